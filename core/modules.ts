@@ -1,16 +1,16 @@
 // The modules that Akamu consists of, and the types that follow from them.
 // Jobs that start at the same event start in the order of this list.
 
-import { acme } from './acme/module.ts';
-import { auditLog } from './audit/module.ts';
-import { ca } from './ca/module.ts';
-import { cluster } from './cluster/module.ts';
 import type { Akamu } from './contract/akamu.ts';
 import type { FeatureInput } from './contract/input.ts';
-import { issuanceLog } from './issuance-log/module.ts';
-import { notifications } from './notifications/module.ts';
-import { operators } from './operators/module.ts';
-import { revocation } from './revocation/module.ts';
+import { acme } from './features/acme/module.ts';
+import { auditLog } from './features/audit/module.ts';
+import { ca } from './features/ca/module.ts';
+import { cluster } from './features/cluster/module.ts';
+import { issuanceLog } from './features/issuance-log/module.ts';
+import { notifications } from './features/notifications/module.ts';
+import { operators } from './features/operators/module.ts';
+import { revocation } from './features/revocation/module.ts';
 import type { RuntimeInput } from './runtime/contract.ts';
 import type { CommandOf, CommandValue } from './runtime/module.ts';
 import { Registry } from './runtime/registry.ts';

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { AUTHORIZATION } from './object/kinds.ts';
+import { AUTHORIZATION } from './features/acme/records/kinds.ts';
 import { Client, read } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
 import { POLICY, plainIssue, Rig } from './testing/rig.ts';

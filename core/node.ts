@@ -1,13 +1,13 @@
 // An Akamu node: the generic runtime with Akamu's modules.
 
-import { keyChangeUsage } from './acme/external-account.ts';
-import { lags } from './cluster/commands.ts';
-import { featureGate } from './cluster/features.ts';
 import type { Akamu, NodeOptions } from './contract/akamu.ts';
 import { vectorOf } from './crdt/replica.ts';
+import { keyChangeUsage } from './features/acme/external-account.ts';
+import { lags } from './features/cluster/commands.ts';
+import { featureGate } from './features/cluster/features.ts';
+import { stoppedLog } from './features/issuance-log/status.ts';
 import type { Feature } from './gossip/protocol.ts';
 import { type Drift, settingsDrift } from './gossip/settings-drift.ts';
-import { stoppedLog } from './issuance-log/status.ts';
 import { LIMITS } from './lib/limits.ts';
 import { type Command, REGISTRY } from './modules.ts';
 import { Node as Runtime } from './runtime/node.ts';

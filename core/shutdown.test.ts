@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { batchesFrom, entriesOfTile } from './issuance-log/rows.ts';
+import { batchesFrom, entriesOfTile } from './features/issuance-log/rows.ts';
 import { issue } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
 import type { Rig } from './testing/rig.ts';

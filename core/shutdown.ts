@@ -7,7 +7,7 @@ import type { Module, Transaction } from './contract/akamu.ts';
 import { LIMITS } from './contract/limits.ts';
 import { vectorOf } from './crdt/replica.ts';
 import { EMPTY_VECTOR, hasNewsOf, withDot } from './crdt/version-vector.ts';
-import { logOf } from './issuance-log/replica.ts';
+import { logOf } from './features/issuance-log/replica.ts';
 import { slot } from './runtime/context.ts';
 import { release } from './runtime/leases.ts';
 import type { Wait } from './runtime/module.ts';

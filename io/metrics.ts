@@ -2,7 +2,7 @@
 // Invariant: one table names every metric, its labels and the values they may have; a value beyond
 // its bound is counted as "other", so the number of series is bounded whatever clients send.
 
-import { OFFERED_TYPES } from '../core/contract/validation.ts';
+import { OFFERED_TYPES } from '../core/features/acme/contract/validation.ts';
 import { type ProcessSample, processSampler } from './process-sampler.ts';
 
 /** A label's allowed values: a closed set, or the maximum number of distinct values. */

@@ -62,3 +62,9 @@ export function wrap(text: string, width: number): readonly string[] {
   }
   return [...lines, line];
 }
+
+/** Formats operator input for a message: one line, truncated, in double quotes. */
+export function quote(value: string): string {
+  const short = value.length > 80 ? `${value.slice(0, 79)}…` : value;
+  return `"${printable(short)}"`;
+}

@@ -1,12 +1,12 @@
 // The background tasks of `akamu serve`: singleton jobs, upkeep of the issuance log, and the
 // watchers of the CA files and the disk.
 
-import { parseDatabaseUrl } from '../io/config/index.ts';
+import { parseDatabaseUrl } from './config/index.ts';
+import { watchAuthorities } from './features/ca/watch.ts';
+import { noticeTasks } from './features/notifications/job.ts';
+import { recallTask } from './features/revocation/recall-job.ts';
 import { roomOf, watchDisk } from './host/disk.ts';
-import { noticeTasks } from './jobs/notifications.ts';
-import { recallTask } from './jobs/recalls.ts';
-import { runSingletonJobs } from './jobs/singleton.ts';
-import { watchAuthorities } from './node/ca-watch.ts';
+import { runSingletonJobs } from './node/jobs.ts';
 import type { ServerNode } from './serve-node.ts';
 
 export class BackgroundTasks {

@@ -1,5 +1,5 @@
 // How the server process ends: by a failure while it starts, and when nobody reads its log. The
-// program runs as it is installed. Never here: what it serves (bench/interop has the scenarios).
+// program runs as it is installed. Never here: what it serves (tools/interop has the scenarios).
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -11,8 +11,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { suite, test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freeStablePorts } from '../bench/rig/ports.ts';
 import { chooseDriver, connectSqlite } from '../io/store/sql/sqlite-driver.ts';
+import { freeStablePorts } from '../tools/rig/ports.ts';
 import { until } from './testing/member.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));

@@ -3,18 +3,19 @@
 // The database closes last.
 
 import { setFlagsFromString } from 'node:v8';
-import type { Config, LoadResult } from '../io/config/index.ts';
+import { watchShortage } from '../io/http/connection-limit.ts';
 import type { Log } from '../io/log.ts';
+import type { LoadResult } from './config/index.ts';
+import type { Config } from './config/setting/config.ts';
+import { greeting } from './features/acme/welcome/greeting.ts';
+import { welcomeFirstOperator } from './features/operators/first-operator.ts';
 import { thisMachine } from './host/machine.ts';
 import { type Signals, sleepUntilSignal, terminate } from './host/signals.ts';
 import { requireFree } from './http/listeners.ts';
-import { watchShortage } from './http/shortage.ts';
 import { awaitStore, logSqliteDriver, warnIfStartHangs } from './node/store.ts';
 import { NodeListeners } from './serve-listeners.ts';
 import { ServerNode } from './serve-node.ts';
 import { BackgroundTasks } from './serve-tasks.ts';
-import { welcomeFirstOperator } from './welcome/first-operator.ts';
-import { greeting } from './welcome/greeting.ts';
 
 /**
  * How much the old generation may grow between collections. On a machine with spare memory, V8

@@ -5,10 +5,10 @@
 import type { WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
 import type { Schema } from '../core/crdt/schema.ts';
+import { type CrlEntry, CrlScan } from '../core/features/revocation/crl-entries.ts';
 import type { BuiltList, CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
 import { type Command, type Input, SCHEMA } from '../core/modules.ts';
-import { type CrlEntry, CrlScan } from '../core/revocation/crl-entries.ts';
 import type { CrashSite } from './check/verdict.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';

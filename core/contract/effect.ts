@@ -2,13 +2,13 @@
 // Invariant: effects run in order. One that is visible outside waits until every earlier `persist` is
 // durable, unless it reveals nothing (`goesAhead`).
 
+import type { IssueRequest } from '../features/acme/contract/issuance.ts';
+import type { CaaQuestion, ValidationRequest } from '../features/acme/contract/validation.ts';
+import type { AuditPassage, AuditTold } from '../features/audit/contract.ts';
+import type { LogOrder } from '../features/issuance-log/contract.ts';
 import type { Json } from '../lib/json.ts';
 import type { RuntimeEffect } from '../runtime/contract.ts';
-import type { AuditPassage, AuditTold } from './audit-command.ts';
 import type { AuditChain, EventKind } from './event.ts';
-import type { IssueRequest } from './issuance.ts';
-import type { LogOrder } from './log.ts';
-import type { CaaQuestion, ValidationRequest } from './validation.ts';
 
 export interface WebResponse {
   readonly status: number;

@@ -2,8 +2,8 @@
 // Invariant: audit names and field names are stored and searched for, so they never change. Log
 // messages are prose and may be reworded.
 
+import type { Role } from '../features/operators/role.ts';
 import type { LogLevel } from '../lib/log.ts';
-import type { Role } from './role.ts';
 
 /** Who caused an event. `via` is set unless that was an operator, whatever operators are named. */
 export type Actor = { readonly by: string; readonly via?: 'acme' | 'recall' };

@@ -1,10 +1,10 @@
 // The inputs that Akamu's features add to those of the runtime (core/runtime/contract.ts).
 
+import type { IssueAnswer } from '../features/acme/contract/issuance.ts';
+import type { ValidationRequest, ValidationResult } from '../features/acme/contract/validation.ts';
+import type { LogOrder, SignedLog } from '../features/issuance-log/contract.ts';
 import type { Json } from '../lib/json.ts';
 import type { HandedBack, Relayed } from './effect.ts';
-import type { IssueAnswer } from './issuance.ts';
-import type { LogOrder, SignedLog } from './log.ts';
-import type { ValidationRequest, ValidationResult } from './validation.ts';
 
 /** A request to the public listener, with what the HTTP edge already knows about it. */
 export interface WebRequest {

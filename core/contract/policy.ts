@@ -1,13 +1,13 @@
 // The configuration in the form that the core uses. The shell parses it and applies defaults.
 // Invariant: plain data, replaced as a whole when the configuration is reloaded.
 
+import type { AttestationPolicy } from '../features/acme/contract/attestation.ts';
+import type { Profile } from '../features/acme/contract/profile.ts';
+import type { OrderRules } from '../features/acme/contract/rules.ts';
+import type { ChallengeType } from '../features/acme/contract/validation.ts';
+import type { LogPolicy } from '../features/issuance-log/contract.ts';
 import type { Fingerprints } from '../gossip/contract.ts';
-import type { AttestationPolicy } from './attestation.ts';
-import type { LogPolicy } from './log.ts';
-import type { NameConstraints } from './name-constraints.ts';
-import type { Profile } from './profile.ts';
-import type { OrderRules } from './rules.ts';
-import type { ChallengeType } from './validation.ts';
+import type { NameConstraints } from '../lib/names/name-constraints.ts';
 
 export interface CaPolicy {
   readonly id: string;

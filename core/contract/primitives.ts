@@ -3,10 +3,10 @@
 // Invariant: every function is synchronous and deterministic, so there is no signing, key
 // generation or randomness here.
 
+import type { AttestationQuestion, AttestedKey } from '../features/acme/contract/attestation.ts';
 import type { Reading } from '../lib/json.ts';
-import type { AttestationQuestion, AttestedKey } from './attestation.ts';
-import type { DeviceName } from './device.ts';
-import type { Identifier } from './identifier.ts';
+import type { DeviceName } from '../lib/names/device.ts';
+import type { Identifier } from '../lib/names/identifier.ts';
 
 /** A public key as a JSON Web Key (RFC 7517); only public members are ever kept. */
 export type Jwk = { readonly [member: string]: string };

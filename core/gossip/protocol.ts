@@ -14,7 +14,7 @@ export const PROTOCOL = 1;
 export const FEATURES = {
   /** Nodes compare their shared settings. */
   'settings-check': 1,
-  /** Chain records, which give a CA a new chain or root (core/ca/files.ts). */
+  /** Chain records, which give a CA a new chain or root (core/features/ca/files.ts). */
   'ca-chains': 1,
   /** EAB keys grant names and impose profiles. */
   'eab-policy': 1,

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { entriesOf, LOG } from '../issuance-log/testing/logged.ts';
+import { entriesOf, LOG } from '../features/issuance-log/testing/logged.ts';
 import { issue, type JsonBody, read } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { nodeRecord } from '../testing/node-record.ts';

@@ -1,5 +1,5 @@
 // The limits that operators put on the timestamp of a peer message. They keep a node with a wrong
-// clock out of the cluster. Replay protection does not depend on them (io/channel/replay-guard.ts).
+// clock out of the cluster. Replay protection does not depend on them (io/peer/channel/replay-guard.ts).
 
 export interface FreshnessLimits {
   /** How far a message's issue time may be from our clock, in either direction. */

@@ -5,8 +5,8 @@
 // has it.
 
 import { type Effect, type EffectOf, goesAhead, type WebResponse } from '../contract/effect.ts';
-import type { IssueAnswer } from '../contract/issuance.ts';
-import type { ValidationResult } from '../contract/validation.ts';
+import type { IssueAnswer } from '../features/acme/contract/issuance.ts';
+import type { ValidationResult } from '../features/acme/contract/validation.ts';
 import { unreachable } from '../lib/assert.ts';
 import { InFlight } from '../lib/in-flight.ts';
 import type { Json } from '../lib/json.ts';

@@ -1,5 +1,5 @@
 // Rotates a running node's KEM key, when an operator asks or when a peer knows a later key than our
-// database has. The core decides whether the node may rotate (core/cluster/rotation.ts).
+// database has. The core decides whether the node may rotate (core/features/cluster/rotation.ts).
 // Invariants: one rotation runs at a time. A key is durable before it is used, and in use before it
 // is announced, so the next start finishes a rotation that was interrupted.
 

@@ -1,5 +1,5 @@
 // What a feature exports to run on the runtime: kinds, commands and jobs, and optionally handlers for
-// other inputs and a few hooks. core/kv/kv.ts is a complete example.
+// other inputs and a few hooks. core/features/kv/kv.ts is a complete example.
 // Invariant: a handler may be stopped by a cache miss and run again from the start, so it changes
 // memory only after its last read.
 

@@ -1,6 +1,6 @@
 // One attempt to prove control, for tests in which it does not matter of what.
 
-import type { ValidationRequest } from '../contract/validation.ts';
+import type { ValidationRequest } from '../features/acme/contract/validation.ts';
 
 export const ATTEMPT: ValidationRequest = {
   type: 'http-01',

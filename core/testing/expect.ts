@@ -2,7 +2,7 @@
 // Invariant: fails unless the whole problem document is as expected.
 
 import * as assert from 'uvu/assert';
-import { PROBLEMS, type ProblemType } from '../web/problem.ts';
+import { PROBLEMS, type ProblemType } from '../features/acme/web/problem.ts';
 import type { Reply } from './client.ts';
 
 /** Asserts that a reply is the problem document of this type, and returns the reply. */

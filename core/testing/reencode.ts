@@ -1,8 +1,8 @@
 // Decodes DER and encodes it anew, the slow way to tell whether bytes are DER.
 // Invariant: what comes out is DER.
 
-import { encode, setOf, TAG } from '../../io/crypto/der.ts';
-import { childrenOf, DerError, DerReader } from '../../io/crypto/der-reader.ts';
+import { encode, setOf, TAG } from '../../io/pki/der.ts';
+import { childrenOf, DerError, DerReader } from '../../io/pki/der-reader.ts';
 import { concatBytes } from '../lib/bytes.ts';
 
 /** Values one after the other; `depth` bounds the nesting. Throws a DerError. */

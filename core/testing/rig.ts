@@ -3,25 +3,25 @@
 // Invariant: deterministic but for the keys clients draw.
 
 import { createPrimitives } from '../../io/crypto/primitives.ts';
-import { readAttestation } from '../../io/validate/device-attest-01.ts';
+import { readAttestation } from '../../server/features/acme/validate/device-attest-01.ts';
 import { responseOf } from '../contract/admin-response.ts';
 import type { NodeOptions } from '../contract/akamu.ts';
 import type { Effect, WebResponse } from '../contract/effect.ts';
-import { type Identifier, readIdentifier } from '../contract/identifier.ts';
 import type { Via, WebRequest } from '../contract/input.ts';
-import type { IssueAnswer, IssueRequest, IssueResult } from '../contract/issuance.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { CertificateFacts, Primitives } from '../contract/primitives.ts';
-import type { ValidationRequest, ValidationResult } from '../contract/validation.ts';
 import type { RangeQuery } from '../crdt/columns.ts';
 import { meets, type Selection } from '../crdt/columns.ts';
 import { changedMetadata, replicaFrom } from '../crdt/metadata.ts';
 import { keyText, type Record } from '../crdt/record.ts';
 import { emptyReplica, type ReplicaState } from '../crdt/replica.ts';
+import type { IssueAnswer, IssueRequest, IssueResult } from '../features/acme/contract/issuance.ts';
+import type { ValidationRequest, ValidationResult } from '../features/acme/contract/validation.ts';
 import { issuerOf } from '../gossip/descriptor.ts';
 import { fromBase64Url, fromUtf8, toBase64, toBase64Url, toHex, toUtf8 } from '../lib/bytes.ts';
 import type { Reading } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
+import { type Identifier, readIdentifier } from '../lib/names/identifier.ts';
 import { DAY_MS, type Now } from '../lib/time.ts';
 import type { Command, Input } from '../modules.ts';
 import { SCHEMA } from '../modules.ts';

@@ -8,7 +8,7 @@ import { ed25519 } from '@noble/curves/ed25519.js';
 import type { Jwk } from '../../core/contract/primitives.ts';
 import { concatBytes, fromBase64Url } from '../../core/lib/bytes.ts';
 import { bad, isJsonObject, type Reading } from '../../core/lib/json.ts';
-import { bitString, integer, nullValue, objectIdentifier, sequence } from './der.ts';
+import { bitString, integer, nullValue, objectIdentifier, sequence } from '../pki/der.ts';
 
 export interface KeyMaterial {
   /** Required members only, in the order RFC 7638 §3.2 hashes them. */

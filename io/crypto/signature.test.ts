@@ -6,7 +6,7 @@ import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Jwk } from '../../core/contract/primitives.ts';
-import { SIGNATURE_ALGORITHM_NAMES } from '../../core/web/jws-algorithm.ts';
+import { SIGNATURE_ALGORITHM_NAMES } from '../../core/features/acme/web/jws-algorithm.ts';
 import { newKeyPair } from './key-pair.ts';
 import { PublicKeyCache } from './public-key-cache.ts';
 import { verifySignature } from './signature.ts';

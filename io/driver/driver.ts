@@ -4,13 +4,13 @@
 
 import type { Effect, EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered, Via, WebRequest } from '../../core/contract/input.ts';
-import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
-import type { LogOrder, SignedLog } from '../../core/contract/log.ts';
+import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import type {
   CaaQuestion,
   ValidationRequest,
   ValidationResult,
-} from '../../core/contract/validation.ts';
+} from '../../core/features/acme/contract/validation.ts';
+import type { LogOrder, SignedLog } from '../../core/features/issuance-log/contract.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { type Answered, Host } from '../../core/host/host.ts';
 import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';

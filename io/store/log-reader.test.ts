@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NO_EVENT, type Record } from '../../core/crdt/record.ts';
-import { batchKey, loggedText } from '../../core/issuance-log/rows.ts';
+import { batchKey, loggedText } from '../../core/features/issuance-log/rows.ts';
 import { LogReader } from './log-reader.ts';
 import { MemoryStore } from './memory.ts';
 

@@ -4,7 +4,7 @@
 
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
-import { mayDropTerms, searchTermsOf } from '../../core/object/search-terms.ts';
+import { mayDropTerms, searchTermsOf } from '../../core/features/acme/records/search-terms.ts';
 import { StoreError } from './store.ts';
 
 export type Cell = string | number | null;

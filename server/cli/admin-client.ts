@@ -4,12 +4,12 @@
 import { request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
 import { ownValue, parseJson } from '../../core/lib/json.ts';
-import type { Config } from '../../io/config/index.ts';
-import { parseListenAddress } from '../../io/config/setting/address.ts';
+import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printableData } from '../../io/printable.ts';
-import type { Method } from '../admin/route.ts';
-import { TRIAL } from '../admin/trial.ts';
+import { TRIAL } from '../api/dry-run.ts';
+import type { Method } from '../api/route.ts';
+import type { Config } from '../config/setting/config.ts';
 import type { Remote } from './remote.ts';
 
 type Headers = Readonly<Record<string, string>>;

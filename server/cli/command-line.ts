@@ -6,7 +6,7 @@
 
 import { ownValue } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
-import { quote } from '../../io/config/error.ts';
+import { quote } from '../../io/printable.ts';
 import type { Command, Option, OptionValues } from './command.ts';
 
 export type CommandLine =

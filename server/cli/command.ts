@@ -2,8 +2,9 @@
 // table in commands.ts.
 // Invariant: a handler does I/O only through its `Context`, and returns an exit code.
 
-import type { Config, LoadResult } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
+import type { LoadResult } from '../config/index.ts';
+import type { Config } from '../config/setting/config.ts';
 import type { Ask } from './terminal.ts';
 
 /** Exit codes that scripts can rely on. The simulator has its own. */

@@ -2,16 +2,16 @@
 // Invariant: no command's words equal, or are a prefix of, another's. An option means the same in
 // every command, since it may come before the command.
 
-import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
-import { deactivateAccount, revokeCertificate, revokeKey } from './ca-commands.ts';
-import { KEY_COMMANDS, ROLLOVER_COMMANDS } from './ca-table.ts';
-import { showStatus } from './cluster-status.ts';
+import { REVOCATION_REASONS } from '../../core/features/acme/records/revocation-reason.ts';
+import { FOUND_COMMANDS } from '../features/acme/cli/commands.ts';
+import { handOverReply } from '../features/acme/cli/mail-reply.ts';
+import { deactivateAccount, revokeCertificate, revokeKey } from '../features/acme/cli/revoke.ts';
+import { KEY_COMMANDS, ROLLOVER_COMMANDS } from '../features/ca/cli/commands.ts';
+import { showStatus } from '../features/cluster/cli/status.ts';
+import { LOG_COMMANDS } from '../features/issuance-log/cli/commands.ts';
+import { OPERATOR_COMMANDS } from '../features/operators/commands.ts';
 import { type Command, later } from './command.ts';
 import { printCompletion } from './completion.ts';
-import { FOUND_COMMANDS } from './found-table.ts';
-import { LOG_COMMANDS } from './log-commands.ts';
-import { handOverReply } from './mail-reply.ts';
-import { OPERATOR_COMMANDS } from './operator-table.ts';
 import { CONFIG, HERE_OPTIONS, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS } from './options.ts';
 import { showReadiness } from './ready.ts';
 import { reloadServer } from './reload.ts';
@@ -63,7 +63,7 @@ export const COMMANDS: readonly Command[] = [
         'for each, and exits with 1 if any delivery failed or no channel is configured.',
     ],
     options: [...SERVER_OPTIONS, JSON_OPTION],
-    run: later(async () => (await import('./notify.ts')).testNotifications),
+    run: later(async () => (await import('../features/notifications/cli.ts')).testNotifications),
   },
   STATUS_COMMAND,
   {
@@ -213,7 +213,7 @@ export const COMMANDS: readonly Command[] = [
       { name: 'yes', short: 'y', doc: 'Skip the confirmation prompt.' },
       { name: 'json', doc: 'Print the result as JSON.' },
     ],
-    run: later(async () => (await import('./rekey.ts')).rekeyCluster),
+    run: later(async () => (await import('../features/cluster/cli/rekey.ts')).rekeyCluster),
   },
   {
     words: ['node', 'identity'],
@@ -223,7 +223,7 @@ export const COMMANDS: readonly Command[] = [
       'manually, pass the --json output to `akamu node register` on another node.',
     ],
     options: [SERVER_CONFIG, { name: 'json', doc: 'Print the full node descriptor as JSON.' }],
-    run: later(async () => (await import('./node.ts')).showIdentity),
+    run: later(async () => (await import('../features/cluster/cli/node.ts')).showIdentity),
   },
   {
     words: ['node', 'rotate'],
@@ -235,7 +235,7 @@ export const COMMANDS: readonly Command[] = [
       'identity`.',
     ],
     options: [...SERVER_OPTIONS, { name: 'json', doc: 'Print the full node descriptor as JSON.' }],
-    run: later(async () => (await import('./node.ts')).rotateKey),
+    run: later(async () => (await import('../features/cluster/cli/node.ts')).rotateKey),
   },
   {
     words: ['node', 'register'],
@@ -249,7 +249,7 @@ export const COMMANDS: readonly Command[] = [
       doc: 'Output of `akamu node identity --json` on the node to register, or - for standard input.',
     },
     options: [...SERVER_OPTIONS],
-    run: later(async () => (await import('./node.ts')).registerNode),
+    run: later(async () => (await import('../features/cluster/cli/node.ts')).registerNode),
   },
   {
     words: ['node', 'remove'],
@@ -267,7 +267,7 @@ export const COMMANDS: readonly Command[] = [
         doc: 'Remove the node even if it is running. It is notified and stops serving.',
       },
     ],
-    run: later(async () => (await import('./node.ts')).removeNode),
+    run: later(async () => (await import('../features/cluster/cli/node.ts')).removeNode),
   },
   ...OPERATOR_COMMANDS,
   {

@@ -3,7 +3,7 @@
 // Never here: shell syntax (shells.ts).
 
 import { nearest } from '../../core/lib/suggest.ts';
-import { quote } from '../../io/config/error.ts';
+import { quote } from '../../io/printable.ts';
 import { type Command, type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { following, GLOBAL_OPTIONS } from './command-line.ts';
 import { type Place, SHELLS, type Shell } from './shells.ts';

@@ -2,17 +2,17 @@
 // Invariant: it reads what `akamu serve` reads and changes nothing; no secret is printed; warnings
 // change neither the exit code nor the last line.
 
+import { parseListenAddress } from '../../io/address.ts';
 import {
-  type Config,
   type ConfigError,
   effectiveConfig,
   loadConfig,
   renderErrors,
   warningsOf,
-} from '../../io/config/index.ts';
-import { sharesAdminPort } from '../../io/config/peer-address.ts';
-import { parseListenAddress } from '../../io/config/setting/address.ts';
-import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
+} from '../config/index.ts';
+import { sharesAdminPort } from '../config/peer-address.ts';
+import type { Config } from '../config/setting/config.ts';
+import { isLoopbackHost } from '../features/acme/validate/own-addresses.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 
 export async function checkConfig(values: OptionValues, context: Context): Promise<ExitCode> {

@@ -1,14 +1,14 @@
 // The cluster secret as a command on a node's host finds it, and the proof of it that authenticates
 // the command to the local server. Invariant: the secret is read but never sent.
 
-import type { Config } from '../../io/config/index.ts';
-import { clusterSecretFile } from '../../io/config/secret-file.ts';
-import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import { hostProof } from '../admin/host-proof.ts';
-import { openKey } from '../ca/checks.ts';
-import { firstSecret, readSecretFile } from '../ca/cluster-secret-file.ts';
-import { caPaths } from '../ca/config.ts';
+import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
+import { clusterSecretFile } from '../config/secret-file.ts';
+import type { Config } from '../config/setting/config.ts';
+import { openKey } from '../features/ca/authority/checks.ts';
+import { firstSecret, readSecretFile } from '../features/ca/authority/cluster-secret-file.ts';
+import { caPaths } from '../features/ca/authority/config.ts';
+import { hostProof } from '../features/operators/host-proof.ts';
 
 /** An Authorization header for a request; undefined where this user cannot read the secret. */
 export function proofFor(

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Config, exampleConfig, loadConfig, warningsOf } from '../../io/config/index.ts';
-import { HOUSE_CA } from '../../io/config/testing/house-ca.ts';
+import { exampleConfig, loadConfig, warningsOf } from '../config/index.ts';
+import type { Config } from '../config/setting/config.ts';
+import { HOUSE_CA } from '../config/testing/house-ca.ts';
 import { runCommand } from './testing/command.ts';
 
 const test = suite<{ directory: string; before: string }>('init');

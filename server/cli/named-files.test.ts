@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../../io/config/index.ts';
-import { openCa } from '../ca/ca.ts';
+import { readConfig } from '../config/index.ts';
+import { openCa } from '../features/ca/authority/ca.ts';
 import { fileFaults } from './named-files.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-named-'));

@@ -3,27 +3,28 @@
 // error here, because the server may run on another host or as another user.
 
 import { existsSync } from 'node:fs';
-import { ATTESTATION_FORMATS } from '../../core/contract/attestation.ts';
-import { callsPeers } from '../../io/config/derived.ts';
-import type { CaConfig, ConfigError, LoadedConfig } from '../../io/config/index.ts';
-import type { Path } from '../../io/config/locate.ts';
-import { logKeyFile } from '../../io/config/log-settings.ts';
-import { Places } from '../../io/config/places.ts';
-import { parseDatabaseUrl } from '../../io/config/setting/address.ts';
-import { SYSTEM_ROOTS } from '../../io/config/setting/database-url.ts';
-import { isTokenUri } from '../../io/config/setting/token-uri.ts';
-import { readCertificates, readPrivateKey } from '../../io/files/credentials.ts';
+import { ATTESTATION_FORMATS } from '../../core/features/acme/contract/attestation.ts';
+import { parseDatabaseUrl } from '../../io/address.ts';
 import { FileError } from '../../io/files/operator-file.ts';
-import { readTrustAnchors } from '../../io/files/trust-anchors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import type { Doubt } from '../ca/chain-doubts.ts';
-import { checkIssuing, openKey, readCertFile } from '../ca/checks.ts';
-import { caPaths } from '../ca/config.ts';
-import { loadIfPresent } from '../ca/files.ts';
-import { fromFiles, listenerDoubts } from '../http/tls.ts';
-import { readLogKey } from '../issuance-log/key-file.ts';
-import { rootFiles } from '../node/attestation.ts';
-import { cosignerIn } from '../node/cosigners.ts';
+import { readCertificates, readPrivateKey } from '../../io/pki/credentials.ts';
+import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
+import { readTrustAnchors } from '../../io/pki/trust-anchors.ts';
+import { SYSTEM_ROOTS } from '../../io/store/database-url.ts';
+import { callsPeers } from '../config/derived.ts';
+import type { ConfigError, LoadedConfig } from '../config/index.ts';
+import type { Path } from '../config/locate.ts';
+import { logKeyFile } from '../config/log-settings.ts';
+import { Places } from '../config/places.ts';
+import type { CaConfig } from '../config/setting/config.ts';
+import { rootFiles } from '../features/acme/attestation.ts';
+import { fromFiles, listenerDoubts } from '../features/acme/http/tls.ts';
+import type { Doubt } from '../features/ca/authority/chain-warnings.ts';
+import { checkIssuing, openKey, readCertFile } from '../features/ca/authority/checks.ts';
+import { caPaths } from '../features/ca/authority/config.ts';
+import { loadIfPresent } from '../features/ca/authority/files.ts';
+import { cosignerIn } from '../features/issuance-log/cosigners.ts';
+import { readLogKey } from '../features/issuance-log/key-file.ts';
 
 export interface FileFaults {
   /** Errors that would prevent the server from starting. */

@@ -2,15 +2,15 @@
 // Invariant: every default passes its own validation, and an invalid answer is rejected with a
 // reason. An empty default means that there is none.
 
-import { readDnsName, readIpAddress } from '../../core/contract/identifier.ts';
-import { parseNetwork } from '../../core/contract/ip-network.ts';
-import { objectionTo } from '../../core/contract/name-constraints.ts';
-import { isWildcard } from '../../io/config/setting/address.ts';
-import { type Complaint, checkFormat } from '../../io/config/setting/format.ts';
+import { readDnsName, readIpAddress } from '../../core/lib/names/identifier.ts';
+import { parseNetwork } from '../../core/lib/names/ip-network.ts';
+import { objectionTo } from '../../core/lib/names/name-constraints.ts';
+import { isWildcard } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable } from '../../io/printable.ts';
-import { adds } from '../../io/validate/address-policy.ts';
-import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
+import { type Complaint, checkFormat } from '../config/setting/format.ts';
+import { adds } from '../features/acme/validate/address-policy.ts';
+import { isLoopbackHost } from '../features/acme/validate/own-addresses.ts';
 import type { Machine } from '../host/machine.ts';
 import { type OptionValues, textOption } from './command.ts';
 

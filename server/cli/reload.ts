@@ -2,17 +2,17 @@
 // Invariant: it reports only what the server returned.
 // Never here: which settings can change at run time (server/node/reload.ts).
 
+import { plainJson, printableData } from '../../io/printable.ts';
 import {
   type ConfigError,
   loadConfig,
   renderErrors,
   warningsOf,
   withoutSettings,
-} from '../../io/config/index.ts';
-import { plainJson, printableData } from '../../io/printable.ts';
+} from '../config/index.ts';
+import { driftRows } from '../features/cluster/cli/status.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
-import { driftRows } from './cluster-status.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { definitions } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';

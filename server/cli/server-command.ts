@@ -3,13 +3,9 @@
 // Invariant: a response is printed as plain text, whatever control characters it contains.
 // Never here: individual commands, or HTTP (admin-client.ts).
 
-import {
-  type Config,
-  loadConfig,
-  renderErrors,
-  type WantedSecrets,
-} from '../../io/config/index.ts';
 import { plainJson, printableData } from '../../io/printable.ts';
+import { loadConfig, renderErrors, type WantedSecrets } from '../config/index.ts';
+import type { Config } from '../config/setting/config.ts';
 import { AdminFailure, type AskedServer } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { messageText } from './layout.ts';

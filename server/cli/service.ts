@@ -3,14 +3,14 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { OperatorError } from '../../io/operator-error.ts';
 import {
   DEFAULT_CONFIG_FILE,
   type LoadedConfig,
   loadConfig,
   parseDatabaseUrl,
   renderErrors,
-} from '../../io/config/index.ts';
-import { OperatorError } from '../../io/operator-error.ts';
+} from '../config/index.ts';
 import { thisMachine } from '../host/machine.ts';
 import { installService } from '../setup/service.ts';
 import { type System, servicePaths, thisSystem } from '../setup/system.ts';

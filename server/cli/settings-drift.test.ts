@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freeStablePort } from '../../bench/rig/ports.ts';
-import { clusterPage } from '../console/cluster.ts';
+import { freeStablePort } from '../../tools/rig/ports.ts';
+import { clusterPage } from '../features/cluster/console/page.ts';
 import { until } from '../testing/member.ts';
 import { runCommand } from './testing/command.ts';
 

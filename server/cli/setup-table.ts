@@ -88,7 +88,7 @@ export const CLUSTER_SETUP_COMMANDS: readonly Command[] = [
       address("this host's first address; only used in single-node mode"),
       FORCE,
     ],
-    run: later(async () => (await import('./invite.ts')).invite),
+    run: later(async () => (await import('../features/cluster/cli/invite.ts')).invite),
   },
   {
     words: ['cluster', 'join'],
@@ -112,7 +112,7 @@ export const CLUSTER_SETUP_COMMANDS: readonly Command[] = [
       address('the one that connects to the cluster'),
       { name: 'force', doc: 'Overwrite the config file. Keys and databases are never replaced.' },
     ],
-    run: later(async () => (await import('./join-invitation.ts')).join),
+    run: later(async () => (await import('../features/cluster/cli/join-invitation.ts')).join),
   },
   {
     words: ['cluster', 'balancer'],
@@ -134,7 +134,7 @@ export const CLUSTER_SETUP_COMMANDS: readonly Command[] = [
         doc: 'Hostnames or IP addresses of the nodes, separated by commas. Default: ask the server.',
       },
     ],
-    run: later(async () => (await import('./balancer.ts')).printBalancer),
+    run: later(async () => (await import('../features/cluster/cli/balancer.ts')).printBalancer),
   },
 ];
 

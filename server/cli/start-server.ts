@@ -2,15 +2,15 @@
 // Invariant: nothing starts with an invalid configuration.
 
 import { errorMessage } from '../../core/lib/errors.ts';
+import { createProcessLog, type Log, withPriority } from '../../io/log.ts';
+import { isForeseen } from '../../io/operator-error.ts';
 import {
   type LoadedConfig,
   type LoadResult,
   loadConfig,
   renderErrors,
   warningsOf,
-} from '../../io/config/index.ts';
-import { createProcessLog, type Log, withPriority } from '../../io/log.ts';
-import { isForeseen } from '../../io/operator-error.ts';
+} from '../config/index.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 
 export async function startServer(values: OptionValues, context: Context): Promise<ExitCode> {

@@ -1,9 +1,9 @@
 // `akamu stats` and `akamu config show`: the running server's statistics and configuration.
-// Invariant: no secret is printed. Never here: counting (server/records/statistics.ts).
+// Invariant: no secret is printed. Never here: counting (server/features/acme/queries/statistics.ts).
 
 import { counted } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';
-import type { Statistics } from '../records/statistics.ts';
+import type { Statistics } from '../features/acme/queries/statistics.ts';
 import { askAdmin } from './admin-client.ts';
 import type { Context, ExitCode, OptionValues } from './command.ts';
 import { columns } from './layout.ts';

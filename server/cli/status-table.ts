@@ -24,5 +24,5 @@ export const CA_SHOW_COMMAND: Command = {
     ...SERVER_OPTIONS,
     JSON_OPTION,
   ],
-  run: later(async () => (await import('./ca-show.ts')).showCa),
+  run: later(async () => (await import('../features/ca/cli/show.ts')).showCa),
 };

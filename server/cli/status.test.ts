@@ -3,8 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Role } from '../../core/contract/role.ts';
-import { newToken } from '../admin/token.ts';
+import type { Role } from '../../core/features/operators/role.ts';
+import { newToken } from '../features/operators/token.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { BASE_URL, type Member, until } from '../testing/member.ts';

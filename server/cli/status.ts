@@ -1,20 +1,20 @@
 // `akamu status`: readiness, CAs, certificates and cluster of the running server on one screen.
 // Invariant: a part that the server withholds is null, and is never shown as healthy or empty.
 
-import type { CaList } from '../admin/authorities.ts';
+import { oneWayText } from '../../io/peer/one-way-links.ts';
+import type { Statistics } from '../features/acme/queries/statistics.ts';
+import type { CaList } from '../features/ca/api/authorities.ts';
+import { expiryText } from '../features/ca/cli/show.ts';
+import type { CaDetails } from '../features/ca/queries.ts';
 import {
   type ClusterStatus,
   type Health,
   healthOf,
   UNCONFIRMED_FIX,
-} from '../console/cluster-health.ts';
-import { oneWayText } from '../peer/one-way-links.ts';
-import type { CaDetails } from '../records/authorities.ts';
-import type { Statistics } from '../records/statistics.ts';
+} from '../features/cluster/console/health.ts';
 import { AdminFailure, type AskedServer, askAdmin, callAdmin } from './admin-client.ts';
-import { expiryText } from './ca-show.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
-import { facts } from './found.ts';
+import { facts } from './search-results.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 /** What --json prints. */

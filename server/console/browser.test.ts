@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
-import { newKey } from '../ca/key-bundle.ts';
+import { newKey } from '../features/ca/authority/key-bundle.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { until as eventually, Member } from '../testing/member.ts';
 import { PAGES } from './pages.ts';

@@ -2,8 +2,8 @@
 // Invariant: a control's behaviour is declared in its attributes, which script/main.ts reads.
 
 import { scanPem } from '../../core/lib/pem.ts';
-import { type Html, html } from '../welcome/html.ts';
 import { pemText } from './format.ts';
+import { type Html, html } from './html.ts';
 
 export type Choice = readonly [value: string, text: string];
 

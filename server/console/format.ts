@@ -1,7 +1,7 @@
 // How the console writes times, numbers, names and states. Invariant: all times are UTC.
 
 import { DAY_MS } from '../../core/lib/time.ts';
-import { type Html, html } from '../welcome/html.ts';
+import { type Html, html } from './html.ts';
 
 const HOUR_MS = 3_600_000;
 const MAX_NAMES = 4;

@@ -2,11 +2,11 @@
 // Invariant: it links only to pages that the viewer may open.
 
 import { assert } from '../../core/lib/assert.ts';
-import { type Caller, refuseRole } from '../admin/route.ts';
-import { ROUTES } from '../admin/routes.ts';
-import { type Html, html } from '../welcome/html.ts';
-import { LOGO } from '../welcome/logo.ts';
+import { type Caller, refuseRole } from '../api/route.ts';
+import { ROUTES } from '../api/routes.ts';
 import { roleName } from './format.ts';
+import { type Html, html } from './html.ts';
+import { LOGO } from './logo.ts';
 import { UI } from './paths.ts';
 
 /** The logged-in operator and the context of the page. */

@@ -1,10 +1,10 @@
 // The login page, and error pages.
 // Invariant: nothing here needs a login or reveals anything that is not public.
-// Never here: checking tokens (server/http/authentication.ts).
+// Never here: checking tokens (server/features/operators/authentication.ts).
 
-import { type Html, html } from '../welcome/html.ts';
-import { LOGO } from '../welcome/logo.ts';
 import { documentOf } from './frame.ts';
+import { type Html, html } from './html.ts';
+import { LOGO } from './logo.ts';
 import { UI } from './paths.ts';
 
 /** `back`: where to go after login. The first-login secret is in the URL fragment, out of logs. */

@@ -1,16 +1,16 @@
 // The first page: cluster health, upcoming expiries, issuance and failures.
 // Invariant: a figure that is a link leads to what it counts.
-// Never here: counting (server/records/statistics.ts).
+// Never here: counting (server/features/acme/queries/statistics.ts).
 
 import { dayOf } from '../../io/printable.ts';
-import type { CaList } from '../admin/authorities.ts';
-import type { Statistics, Week } from '../records/statistics.ts';
-import { type Html, html } from '../welcome/html.ts';
-import { caExpiries } from './authorities.ts';
-import { clusterSummary } from './cluster.ts';
-import type { ClusterStatus } from './cluster-health.ts';
+import type { Statistics, Week } from '../features/acme/queries/statistics.ts';
+import type { CaList } from '../features/ca/api/authorities.ts';
+import { caExpiries } from '../features/ca/pages.ts';
+import type { ClusterStatus } from '../features/cluster/console/health.ts';
+import { clusterSummary } from '../features/cluster/console/page.ts';
 import { capitalized, number } from './format.ts';
 import { heading, type Viewer } from './frame.ts';
+import { type Html, html } from './html.ts';
 import { UI } from './paths.ts';
 import { barPlot } from './plots.ts';
 import { empty, tableOf } from './tables.ts';

@@ -1,25 +1,25 @@
 // The table of console pages: each one's path, the admin routes that it reads, and its renderer.
-// The routes (server/admin/routes.ts) are called with the viewer's role.
+// The routes (server/api/routes.ts) are called with the viewer's role.
 // Invariant: a page shows nothing that its viewer could not get from the API.
 
-import type { CaList } from '../admin/authorities.ts';
-import type { CertificateList } from '../admin/certificate-list.ts';
-import type { Statistics } from '../records/statistics.ts';
-import type { Html } from '../welcome/html.ts';
-import { accountPage, accountsPage } from './accounts.ts';
-import { auditPage } from './audit.ts';
-import { caPage, casPage } from './authorities.ts';
-import { certificatePage } from './certificate.ts';
-import { certificateQuery, certificatesPage } from './certificates.ts';
-import { clusterPage } from './cluster.ts';
-import type { ClusterStatus } from './cluster-health.ts';
-import { keysPage } from './eab-keys.ts';
+import type { CertificateList } from '../features/acme/api/certificate-list.ts';
+import { accountPage, accountsPage } from '../features/acme/console/accounts.ts';
+import { certificatePage } from '../features/acme/console/certificate.ts';
+import { certificateQuery, certificatesPage } from '../features/acme/console/certificates.ts';
+import { keysPage } from '../features/acme/console/eab-keys.ts';
+import { orderPage, ordersPage } from '../features/acme/console/orders.ts';
+import type { Statistics } from '../features/acme/queries/statistics.ts';
+import { auditPage } from '../features/audit/pages.ts';
+import type { CaList } from '../features/ca/api/authorities.ts';
+import { caPage, casPage } from '../features/ca/pages.ts';
+import type { ClusterStatus } from '../features/cluster/console/health.ts';
+import { clusterPage } from '../features/cluster/console/page.ts';
+import { logPage } from '../features/issuance-log/pages.ts';
+import { operatorsPage } from '../features/operators/pages.ts';
+import { recallsPage } from '../features/revocation/pages.ts';
 import type { Viewer } from './frame.ts';
-import { logPage } from './log.ts';
-import { operatorsPage } from './operators.ts';
-import { orderPage, ordersPage } from './orders.ts';
+import type { Html } from './html.ts';
 import { overview } from './overview.ts';
-import { recallsPage } from './recalls.ts';
 
 /** Answers 409 in single-node mode, which pages get as null. */
 export const CLUSTER_STATUS = '/admin/gossip/status';

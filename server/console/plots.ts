@@ -1,7 +1,7 @@
 // Stacked bar charts with axes, as SVG that needs no script.
 // Invariant: widths are percentages and heights are pixels, so text keeps its size on any screen.
 
-import { type Html, html } from '../welcome/html.ts';
+import { type Html, html } from './html.ts';
 
 /** From the bottom of a bar to its top. */
 const SERIES = ['alarm', 'calm', 'later'] as const;

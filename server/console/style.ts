@@ -3,7 +3,7 @@
 // Invariant: text and marks stay readable (WCAG 2.2 AA) in light and dark themes, and no meaning is
 // conveyed by colour alone. Nothing here depends on the configuration.
 
-import { STYLE } from '../welcome/style.ts';
+import { STYLE } from './base-style.ts';
 
 const BASE = `
 :root {

@@ -1,8 +1,8 @@
 // Tables, detail lists and pagination. Invariant: a row is one line unless a column says `wrap`.
 
-import type { Page } from '../records/find.ts';
-import { type Html, html } from '../welcome/html.ts';
+import type { Page } from '../api/find.ts';
 import type { Viewer } from './frame.ts';
+import { type Html, html } from './html.ts';
 import { UI } from './paths.ts';
 
 /**

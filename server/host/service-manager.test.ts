@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freeStablePort } from '../../bench/rig/ports.ts';
+import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../testing/member.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));

@@ -7,17 +7,20 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
-import { type Answer, rendered } from '../admin/answer.ts';
-import type { ServerSide } from '../admin/route.ts';
+import { Intake } from '../../io/peer/intake.ts';
+import { GOSSIP_PATHS, type GossipPathName } from '../../io/peer/paths.ts';
+import { Notices } from '../../io/peer/peer-log.ts';
+import { type Answer, rendered } from '../api/answer.ts';
+import { OperatorRoutes } from '../api/handler.ts';
+import type { Refusals } from '../api/refusals.ts';
+import type { ServerSide } from '../api/route.ts';
+import { send } from '../features/acme/http/listener.ts';
+import { Endpoints, type PeerView } from '../features/cluster/endpoints.ts';
+import {
+  Authentication,
+  type AuthenticationOptions,
+} from '../features/operators/authentication.ts';
 import type { OperatorView } from '../node/engine.ts';
-import { Endpoints, type PeerView } from '../peer/endpoints.ts';
-import { Intake } from '../peer/intake.ts';
-import { GOSSIP_PATHS, type GossipPathName } from '../peer/paths.ts';
-import { Notices } from '../peer/peer-log.ts';
-import { Authentication, type AuthenticationOptions } from './authentication.ts';
-import { send } from './http.ts';
-import { OperatorRoutes } from './operator.ts';
-import type { Refusals } from './refusals.ts';
 
 /** The dependencies of the listener. */
 export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report'> {

@@ -4,14 +4,14 @@
 
 import type { Server, ServerOptions } from 'node:https';
 import { createServer, type Server as TlsServer } from 'node:tls';
-import { objectionTo } from '../../core/contract/name-constraints.ts';
-import type { Config } from '../../io/config/index.ts';
+import { objectionTo } from '../../core/lib/names/name-constraints.ts';
 import type { Log } from '../../io/log.ts';
 import { accountOf } from '../../io/operator-error.ts';
-import type { CertificateAuthority } from '../ca/ca.ts';
-import { hostOf, type OwnCertificate } from '../node/own-certificate.ts';
-import { HTTP_LIMITS } from './http.ts';
-import { identitySource, ListenerTls, type Withdrawn } from './tls.ts';
+import type { Config } from '../config/setting/config.ts';
+import { HTTP_LIMITS } from '../features/acme/http/listener.ts';
+import { identitySource, ListenerTls, type Withdrawn } from '../features/acme/http/tls.ts';
+import type { CertificateAuthority } from '../features/ca/authority/ca.ts';
+import { hostOf, type OwnCertificate } from '../features/ca/own-certificate.ts';
 
 export interface AdminTlsOptions {
   readonly config: Config;

@@ -7,12 +7,12 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
 import { METRICS_CONTENT_TYPE } from '../../io/metrics.ts';
+import { isPeerPath } from '../../io/peer/paths.ts';
+import { isOverLoopback } from '../api/caller.ts';
+import { createServer, send } from '../features/acme/http/listener.ts';
 import type { Engine } from '../node/engine.ts';
-import { isPeerPath } from '../peer/paths.ts';
 import type { GossipListener } from './admin-listener.ts';
-import { isOverLoopback } from './caller.ts';
-import { createServer, send } from './http.ts';
-import { acceptMux, MuxMessage } from './mux.ts';
+import { acceptMux, MuxMessage } from './mux-server.ts';
 
 interface Page {
   readonly status: number;

@@ -3,11 +3,11 @@ import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../../io/config/index.ts';
+import { drain, listen } from '../../io/http/listen.ts';
+import { readConfig } from '../config/index.ts';
+import { createServer, edge } from '../features/acme/http/listener.ts';
 import type { Answerer } from '../node/engine.ts';
 import { clientAddress, clientsBy } from './client-address.ts';
-import { createServer, edge } from './http.ts';
-import { drain, listen } from './listen.ts';
 
 function message(remoteAddress: string | undefined, forwarded?: string): IncomingMessage {
   const headers = forwarded === undefined ? {} : { 'x-forwarded-for': forwarded };

@@ -3,14 +3,14 @@
 // trusted proxy can override the address of the connection.
 
 import type { IncomingMessage } from 'node:http';
-import { bytesToIp, ipToBytes } from '../../core/contract/ip-address.ts';
+import { bytesToIp, ipToBytes } from '../../core/lib/names/ip-address.ts';
 import {
   covers,
   type IpNetwork,
   networkText,
   parseNetwork,
-} from '../../core/contract/ip-network.ts';
-import type { Config } from '../../io/config/index.ts';
+} from '../../core/lib/names/ip-network.ts';
+import type { Config } from '../config/setting/config.ts';
 
 /** IPv6 clients are grouped by prefix, since one customer has at least a /64. */
 const IPV6_BITS = 64;

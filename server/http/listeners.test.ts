@@ -6,8 +6,8 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freeStablePorts } from '../../bench/rig/ports.ts';
-import { readConfig } from '../../io/config/index.ts';
+import { freeStablePorts } from '../../tools/rig/ports.ts';
+import { readConfig } from '../config/index.ts';
 import { requireFree } from './listeners.ts';
 
 const REQUEST = 'POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n';

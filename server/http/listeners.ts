@@ -3,9 +3,9 @@
 // sockets (listen.ts).
 
 import { createServer, type Server } from 'node:http';
-import type { Config } from '../../io/config/index.ts';
-import { sharesAdminPort } from '../../io/config/peer-address.ts';
-import { listen } from './listen.ts';
+import { listen } from '../../io/http/listen.ts';
+import { sharesAdminPort } from '../config/peer-address.ts';
+import type { Config } from '../config/setting/config.ts';
 
 type Name = 'acme' | 'admin' | 'ca' | 'gossip';
 

@@ -5,19 +5,19 @@
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { EventKind } from '../../core/contract/event.ts';
 import { labelOf } from '../../core/contract/labels.ts';
-import type { AttemptedType } from '../../core/contract/validation.ts';
+import type { AttemptedType } from '../../core/features/acme/contract/validation.ts';
 import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Input } from '../../core/modules.ts';
 import type { Gauges } from '../../core/node.ts';
-import type { ChannelStats } from '../../io/channel/channel.ts';
 import type { Watch } from '../../io/driver/driver.ts';
 import { hostNow } from '../../io/host.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
+import type { ChannelStats } from '../../io/peer/channel/channel.ts';
 import type { StoreStats } from '../../io/store/store.ts';
+import type { Observer } from '../features/acme/http/listener.ts';
+import { tellRefusal } from '../features/acme/http/refusal-log.ts';
 import type { Engine } from '../node/engine.ts';
-import type { Observer } from './http.ts';
-import { tellRefusal } from './refusal-log.ts';
 
 /** Counts the core's inputs and effects. */
 export function watchCore(metrics: Metrics): Watch {

@@ -1,19 +1,23 @@
 // The one TLS policy for outgoing connections: SMTP, webhooks, syslog, cosigners and peers. They
 // trust the host's CAs and this node's own, and present a client certificate where configured.
 // Invariant: a client certificate that cannot be loaded or renewed is logged, and the last good one
-// stays in use. Never here: validation, which trusts no CA (io/validate/connect.ts).
+// stays in use. Never here: validation, which trusts no CA (server/features/acme/validate/connect.ts).
 
 import { X509Certificate } from 'node:crypto';
 import type { SecureContext } from 'node:tls';
-import type { Config } from '../../io/config/index.ts';
-import type { Destination } from '../../io/config/setting/config.ts';
 import { type ClientTls, trustingContext } from '../../io/files/client-tls.ts';
-import { tlsTrust } from '../../io/files/trust-anchors.ts';
 import type { Log } from '../../io/log.ts';
 import { accountOf } from '../../io/operator-error.ts';
-import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
-import type { OwnCertificate, TlsIdentity } from '../node/own-certificate.ts';
-import { fromFiles, type IdentitySource, identitySource, type Withdrawn } from './tls.ts';
+import { tlsTrust } from '../../io/pki/trust-anchors.ts';
+import type { Config, Destination } from '../config/setting/config.ts';
+import {
+  fromFiles,
+  type IdentitySource,
+  identitySource,
+  type Withdrawn,
+} from '../features/acme/http/tls.ts';
+import type { CertificateAuthority, OpenedCa } from '../features/ca/authority/ca.ts';
+import type { OwnCertificate, TlsIdentity } from '../features/ca/own-certificate.ts';
 
 export interface OutboundOptions {
   readonly config: Config;

@@ -4,13 +4,11 @@
 
 import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
-import type { Config, DatabaseConfig } from '../../io/config/index.ts';
-import { logKeyFile } from '../../io/config/log-settings.ts';
-import { clusterSecretFile } from '../../io/config/secret-file.ts';
-import { parseDatabaseUrl } from '../../io/config/setting/address.ts';
-import { isTokenUri } from '../../io/config/setting/token-uri.ts';
+import { parseDatabaseUrl } from '../../io/address.ts';
 import { seal, unseal } from '../../io/crypto/sealing.ts';
 import { OperatorError } from '../../io/operator-error.ts';
+import { encryptedKeyText } from '../../io/pki/signer/key-file.ts';
+import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
 import { copyAll, markOf, UNFINISHED } from '../../io/store/copy.ts';
 import {
   copySqlite,
@@ -19,9 +17,14 @@ import {
   writeBackup,
 } from '../../io/store/sql/sqlite-backup.ts';
 import type { Store } from '../../io/store/store.ts';
-import { encryptedSecretText, portableSecretFile } from '../ca/cluster-secret-file.ts';
-import { readIfPresent, settle, writePending } from '../ca/durable-files.ts';
-import { encryptedKeyText } from '../signer/key-file.ts';
+import { logKeyFile } from '../config/log-settings.ts';
+import { clusterSecretFile } from '../config/secret-file.ts';
+import type { Config, DatabaseConfig } from '../config/setting/config.ts';
+import {
+  encryptedSecretText,
+  portableSecretFile,
+} from '../features/ca/authority/cluster-secret-file.ts';
+import { readIfPresent, settle, writePending } from '../features/ca/authority/durable-files.ts';
 import { databasePlace, openSnapshot, openStore } from './store.ts';
 
 /** RFC 7914: 128 MiB and some tenths of a second for each guess. */

@@ -4,13 +4,13 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Driver } from '../../io/driver/driver.ts';
+import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
 import type { Store } from '../../io/store/store.ts';
-import type { PeerSide } from '../peer/endpoints.ts';
-import { GOSSIP_PATHS } from '../peer/paths.ts';
+import type { PeerSide } from '../features/cluster/endpoints.ts';
+import { saveStartBudget } from '../features/cluster/start-budget.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 import type { OperatorSide } from './engine.ts';
-import { saveStartBudget } from './start-budget.ts';
 
 function storeOf({ engine }: Member): Store {
   return (engine.operator() as OperatorSide).records as Store;

@@ -7,9 +7,9 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeOptions } from '../../core/contract/akamu.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
-import { LOG_CA } from '../../core/contract/log.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
+import { LOG_CA } from '../../core/features/issuance-log/contract.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import type { Feature } from '../../core/gossip/protocol.ts';
@@ -20,7 +20,6 @@ import { LIMITS } from '../../core/lib/limits.ts';
 import { Node } from '../../core/node.ts';
 import type { Result } from '../../core/runtime/result.ts';
 import type { StorageOperation } from '../../core/runtime/storage-watchdog.ts';
-import type { ChannelStats } from '../../io/channel/channel.ts';
 import {
   type Answered,
   Driver,
@@ -32,27 +31,33 @@ import { recordedNode, type Steppable } from '../../io/driver/recorder.ts';
 import { entropy, hostNow } from '../../io/host.ts';
 import type { Log, LogFields } from '../../io/log.ts';
 import { accountOf } from '../../io/operator-error.ts';
+import type { ChannelStats } from '../../io/peer/channel/channel.ts';
+import { Handover } from '../../io/peer/handover.ts';
+import { listLinks, OneWayLinks } from '../../io/peer/one-way-links.ts';
+import { Notices, say } from '../../io/peer/peer-log.ts';
+import { SignerUnavailable } from '../../io/pki/x509/signer.ts';
 import { LogReader } from '../../io/store/log-reader.ts';
 import { type Store, StoreError, type StoreStats } from '../../io/store/store.ts';
-import type { Validator } from '../../io/validate/validator.ts';
-import type { LogCa } from '../issuance-log/log-ca.ts';
-import { withVotes } from '../issuance-log/vote-file.ts';
-import type { PeerView } from '../peer/endpoints.ts';
-import { Handover } from '../peer/handover.ts';
-import { listLinks, OneWayLinks } from '../peer/one-way-links.ts';
-import { Notices, say } from '../peer/peer-log.ts';
-import { SignerUnavailable } from '../x509/signer.ts';
-import { type CaFiles, readCaFiles } from './authorities.ts';
-import { buildList } from './crl-source.ts';
+import { type Authorities, authorityOf } from '../features/acme/policy.ts';
+import type { Validator } from '../features/acme/validate/validator.ts';
+import { type CaFiles, readCaFiles } from '../features/ca/authorities.ts';
+import type { OwnCertificate } from '../features/ca/own-certificate.ts';
+import { TokenWatch } from '../features/ca/token-watch.ts';
+import type { PeerView } from '../features/cluster/endpoints.ts';
+import {
+  type ClusterOptions,
+  joinCluster,
+  leaveCluster,
+  type Membership,
+} from '../features/cluster/join.ts';
+import type { NodeSecret } from '../features/cluster/node-secret.ts';
+import { createRotation, type KeyRotation } from '../features/cluster/rotation.ts';
+import { SecretRotation } from '../features/cluster/secret-rotation.ts';
+import { loadStartBudget, saveStartBudget } from '../features/cluster/start-budget.ts';
+import type { LogCa } from '../features/issuance-log/log-ca.ts';
+import { withVotes } from '../features/issuance-log/vote-file.ts';
+import { buildList } from '../features/revocation/crl-source.ts';
 import { loadIdentity } from './identity.ts';
-import { type ClusterOptions, joinCluster, leaveCluster, type Membership } from './join.ts';
-import type { NodeSecret } from './node-secret.ts';
-import type { OwnCertificate } from './own-certificate.ts';
-import { type Authorities, authorityOf } from './policy.ts';
-import { createRotation, type KeyRotation } from './rotation.ts';
-import { SecretRotation } from './secret-rotation.ts';
-import { loadStartBudget, saveStartBudget } from './start-budget.ts';
-import { TokenWatch } from './token-watch.ts';
 
 /** The interface of a running node for operators and jobs. */
 export interface OperatorSide {

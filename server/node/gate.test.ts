@@ -4,19 +4,19 @@ import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import * as logged from '../../core/acme/testing/logged-order.ts';
-import type { Identifier } from '../../core/contract/identifier.ts';
-import type { IssueRequest } from '../../core/contract/issuance.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Policy } from '../../core/contract/policy.ts';
+import type { IssueRequest } from '../../core/features/acme/contract/issuance.ts';
+import * as logged from '../../core/features/acme/testing/logged-order.ts';
+import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../core/lib/time.ts';
 import { Client, type JsonBody, path } from '../../core/testing/client.ts';
 import { Cluster } from '../../core/testing/cluster.ts';
 import { accepted } from '../../core/testing/expect.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../core/testing/rig.ts';
 import { runs } from '../../core/testing/runs.ts';
-import { readConfig } from '../../io/config/index.ts';
-import { rulesOf } from './rules.ts';
+import { readConfig } from '../config/index.ts';
+import { rulesOf } from '../features/acme/rules.ts';
 
 /**
  * The oracle's view of names and patterns: a path in a tree, from the root down. The labels of a domain

@@ -3,8 +3,8 @@
 // can be reloaded (reload.ts).
 
 import type { Drift } from '../../core/gossip/settings-drift.ts';
+import type { Log } from '../../io/log.ts';
 import {
-  type Config,
   type ConfigError,
   effectiveConfig,
   type LoadedConfig,
@@ -12,9 +12,9 @@ import {
   openings,
   renderErrors,
   unenforceableProfiles,
-} from '../../io/config/index.ts';
-import type { Log } from '../../io/log.ts';
-import type { Report } from './audit-log.ts';
+} from '../config/index.ts';
+import type { Config } from '../config/setting/config.ts';
+import type { Report } from '../features/audit/audit-log.ts';
 import { reloadChanges } from './reload.ts';
 
 /** The result of a reload. Settings are named as in the file: `section.key`. */

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Config, issuesWithoutProfile, readConfig } from '../../io/config/index.ts';
+import { issuesWithoutProfile, readConfig } from '../config/index.ts';
+import type { Config } from '../config/setting/config.ts';
 import { LIVE_ADMIN, LIVE_SERVER, reloadChanges } from './reload.ts';
 
 function config(text: string): Config {

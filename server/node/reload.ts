@@ -1,13 +1,9 @@
 // Splits configuration changes into those that a reload (SIGHUP) applies and those that need a
 // restart. Invariant: every changed key is one or the other; none is silently dropped.
 
-import {
-  type CaConfig,
-  type Config,
-  type GossipConfig,
-  issuesWithoutProfile,
-} from '../../io/config/index.ts';
-import { sharesAdminPort } from '../../io/config/peer-address.ts';
+import { issuesWithoutProfile } from '../config/index.ts';
+import { sharesAdminPort } from '../config/peer-address.ts';
+import type { CaConfig, Config, GossipConfig } from '../config/setting/config.ts';
 
 /**
  * Keys of `server` that take effect at once, as `profiles`, `policy`, `email_challenge`, `notices`, `log.level`,

@@ -4,9 +4,9 @@
 import { createServer } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freeStablePort } from '../../bench/rig/ports.ts';
 import type { Log } from '../../io/log.ts';
 import { createProcessLog } from '../../io/log.ts';
+import { freeStablePort } from '../../tools/rig/ports.ts';
 import { awaitStore, warnIfStartHangs } from './store.ts';
 
 /** A server of PostgreSQL that answers everybody with this error (its protocol, ErrorResponse). */

@@ -4,18 +4,18 @@
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../core/lib/limits.ts';
-import { databaseTarget, parseDatabaseUrl } from '../../io/config/setting/address.ts';
-import type { DatabaseConfig } from '../../io/config/setting/config.ts';
-import { labelOf } from '../../io/config/setting/database-url.ts';
+import { databaseTarget, parseDatabaseUrl } from '../../io/address.ts';
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { UNFINISHED } from '../../io/store/copy.ts';
+import { labelOf } from '../../io/store/database-url.ts';
 import { MemoryStore } from '../../io/store/memory.ts';
 import { type Connection, type Reader, ReaderOnDemand } from '../../io/store/reader.ts';
 import { ServerAway, type Session, SILENCE_SECS } from '../../io/store/sql/session.ts';
 import { openSqlite } from '../../io/store/sql/sqlite.ts';
 import { readSqlite } from '../../io/store/sql/sqlite-reader.ts';
 import { type Store, StoreError } from '../../io/store/store.ts';
+import type { DatabaseConfig } from '../config/setting/config.ts';
 
 const RETRY_MS = 2_000;
 /** If opening takes longer, it is probably waiting for another process. */

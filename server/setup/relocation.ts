@@ -14,14 +14,14 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { type Change, withSettings } from '../../io/config/edit.ts';
-import { type FileSetting, fileSettings } from '../../io/config/file-settings.ts';
-import type { LoadedConfig } from '../../io/config/index.ts';
-import { indexToml } from '../../io/config/locate.ts';
-import { SECRET_FILE_NAME } from '../../io/config/secret-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import { dropPending, pendingPath, settle } from '../ca/durable-files.ts';
-import { votesFile } from '../issuance-log/vote-file.ts';
+import { type Change, withSettings } from '../config/edit.ts';
+import { type FileSetting, fileSettings } from '../config/file-settings.ts';
+import type { LoadedConfig } from '../config/index.ts';
+import { indexToml } from '../config/locate.ts';
+import { SECRET_FILE_NAME } from '../config/secret-file.ts';
+import { dropPending, pendingPath, settle } from '../features/ca/authority/durable-files.ts';
+import { votesFile } from '../features/issuance-log/vote-file.ts';
 import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
 
 export interface Move {

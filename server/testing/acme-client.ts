@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
 import { newKeyPair } from '../../io/crypto/key-pair.ts';
-import { generateCaKey } from '../x509/keys.ts';
-import { makeCsr } from '../x509/make-csr.ts';
+import { generateCaKey } from '../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { BASE_URL, type Member } from './member.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: a test says what it expects of every member it reads.

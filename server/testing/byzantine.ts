@@ -4,14 +4,19 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Json } from '../../core/lib/json.ts';
-import { BOOT_HEADER, type Channel, NODE_ID_HEADER, type Sent } from '../../io/channel/channel.ts';
-import { openChannel } from '../../io/channel/open-channel.ts';
-import { REFUSALS } from '../../io/channel/refusal.ts';
-import { makeNodeKeys } from '../../io/identity/node-keys.ts';
-import { openCa } from '../ca/ca.ts';
-import { firstSecret } from '../ca/cluster-secret-file.ts';
-import { PeerClient, type PeerResponse } from '../peer/https-client.ts';
-import { GOSSIP_PATHS, type GossipPathName } from '../peer/paths.ts';
+import {
+  BOOT_HEADER,
+  type Channel,
+  NODE_ID_HEADER,
+  type Sent,
+} from '../../io/peer/channel/channel.ts';
+import { openChannel } from '../../io/peer/channel/open-channel.ts';
+import { REFUSALS } from '../../io/peer/channel/refusal.ts';
+import { PeerClient, type PeerResponse } from '../../io/peer/https-client.ts';
+import { makeNodeKeys } from '../../io/peer/identity/node-keys.ts';
+import { GOSSIP_PATHS, type GossipPathName } from '../../io/peer/paths.ts';
+import { openCa } from '../features/ca/authority/ca.ts';
+import { firstSecret } from '../features/ca/authority/cluster-secret-file.ts';
 import { configOf } from './member.ts';
 
 const LIMITS = {

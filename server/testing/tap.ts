@@ -3,7 +3,7 @@
 // proxies, the headers that ask for one end here (RFC 9110 §7.6.1).
 
 import { createServer, type IncomingMessage, request, type Server } from 'node:http';
-import { freeStablePort } from '../../bench/rig/ports.ts';
+import { freeStablePort } from '../../tools/rig/ports.ts';
 
 export interface Passed {
   readonly path: string;

@@ -3,10 +3,10 @@
 // Invariant: whatever responses it gets, a client sends only requests that a real one would.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { Identifier } from '../../core/contract/identifier.ts';
-import { isForDomains, type OfferedType } from '../../core/contract/validation.ts';
+import { isForDomains, type OfferedType } from '../../core/features/acme/contract/validation.ts';
 import { fromBase64, toBase64Url } from '../../core/lib/bytes.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
+import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../core/lib/time.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
 import { encodeToken, type SimKey } from '../lib/crypto.ts';

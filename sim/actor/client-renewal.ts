@@ -3,8 +3,8 @@
 // names.
 // Invariant: a client whose `replaces` is rejected orders again without it.
 
-import type { Identifier } from '../../core/contract/identifier.ts';
 import { fromBase64Url } from '../../core/lib/bytes.ts';
+import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { done, go, pick, type Scene, type Stages } from './client-flow.ts';
 import type { HeldCertificate } from './client-state.ts';
 import { renewalId, serialIn } from './serial-number.ts';

@@ -4,9 +4,9 @@
 // Invariant: this is all of a client's state, so two runs that agree on it agree on what the client
 // does next.
 
-import type { Identifier } from '../../core/contract/identifier.ts';
-import type { ChallengeType } from '../../core/contract/validation.ts';
+import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
+import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { clientKey, type SimKey } from '../lib/crypto.ts';
 import { type Draws, stream } from '../lib/prng.ts';
 import { POLICY } from '../world/build.ts';

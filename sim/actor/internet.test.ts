@@ -1,6 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { ValidationRequest, ValidationResult } from '../../core/contract/validation.ts';
+import type {
+  ValidationRequest,
+  ValidationResult,
+} from '../../core/features/acme/contract/validation.ts';
 import { SECOND } from '../lib/clock.ts';
 import { Draws } from '../lib/prng.ts';
 import { Queue } from '../lib/queue.ts';

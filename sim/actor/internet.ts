@@ -11,8 +11,8 @@ import {
   type ValidationFailure,
   type ValidationRequest,
   type ValidationResult,
-} from '../../core/contract/validation.ts';
-import { MANUAL } from '../../core/object/records.ts';
+} from '../../core/features/acme/contract/validation.ts';
+import { MANUAL } from '../../core/features/acme/records/records.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import type { Internet, World } from '../world/world.ts';

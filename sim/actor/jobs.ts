@@ -2,10 +2,10 @@
 // recalls with deadlines that give them work.
 // Invariant: it draws only from its own streams, and plans nothing unless `jobsPerHour` is set.
 
+import { recallOf } from '../../core/features/acme/records/recall.ts';
+import type { Reading } from '../../core/features/notifications/due.ts';
+import { candidateOf, replacedIn } from '../../core/features/revocation/replacement.ts';
 import type { Command, ValueOf } from '../../core/modules.ts';
-import type { Reading } from '../../core/notifications/due.ts';
-import { recallOf } from '../../core/object/recall.ts';
-import { candidateOf, replacedIn } from '../../core/revocation/replacement.ts';
 import { stream } from '../lib/prng.ts';
 import type { Planner } from '../plan/plan.ts';
 import type { Reply } from '../world/observation.ts';

@@ -3,7 +3,7 @@
 // Invariant: a reply needs both token parts. An email may arrive twice and then gets two replies.
 // Delivery failures are simulated in internet.ts.
 
-import type { ValidationRequest } from '../../core/contract/validation.ts';
+import type { ValidationRequest } from '../../core/features/acme/contract/validation.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import type { Command } from '../../core/modules.ts';
 import { SECOND } from '../lib/clock.ts';

@@ -3,7 +3,7 @@
 // Invariant: it draws only from its own streams, and plans nothing unless `manualPerHour` is set.
 // Sending is in operator.ts; sim/invariant/manual-issuance.ts checks the outcome.
 
-import type { Identifier } from '../../core/contract/identifier.ts';
+import type { Identifier } from '../../core/lib/names/identifier.ts';
 import type { Command } from '../../core/modules.ts';
 import { stream } from '../lib/prng.ts';
 import type { Planner } from '../plan/plan.ts';

@@ -2,10 +2,10 @@
 // unlike ACME records, and both sides of a partition may act on the same one at once.
 // Invariant: this file has its own random streams, so it affects no other decision of a seed.
 
-import type { OperatorCommand, OperatorProof } from '../../core/contract/operator-command.ts';
-import { ROLES, type Role } from '../../core/contract/role.ts';
+import type { OperatorCommand, OperatorProof } from '../../core/features/operators/contract.ts';
+import { MARK_LENGTH } from '../../core/features/operators/identify.ts';
+import { ROLES, type Role } from '../../core/features/operators/role.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { MARK_LENGTH } from '../../core/operators/identify.ts';
 import { stream } from '../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../plan/plan.ts';
 import type { NodeView, WorldView } from '../world/world.ts';

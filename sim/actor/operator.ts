@@ -7,9 +7,9 @@
 // Targets are chosen in operator-acts.ts.
 
 import { valueOf } from '../../core/crdt/lattice.ts';
+import type { RecallCommand } from '../../core/features/revocation/recall.ts';
 import { readDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Command } from '../../core/modules.ts';
-import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import { isByzantine } from '../plan/members.ts';

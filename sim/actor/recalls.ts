@@ -5,9 +5,9 @@
 
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { recallOf } from '../../core/features/acme/records/recall.ts';
+import type { RecallCommand } from '../../core/features/revocation/recall.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { recallOf } from '../../core/object/recall.ts';
-import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { stream } from '../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../plan/plan.ts';
 import type { WorldView } from '../world/world.ts';

@@ -2,12 +2,17 @@
 // Invariant: reads only durable state.
 
 import type { Record } from '../../core/crdt/record.ts';
-import type { DurableVotes } from '../../core/issuance-log/issuance-log.ts';
-import { tileHashes, tileKey } from '../../core/issuance-log/rows.ts';
-import type { Tiles } from '../../core/issuance-log/tiles.ts';
-import type { Sha256 } from '../../core/issuance-log/tree-hash.ts';
-import { hasLostVotes, leftAt } from '../../core/issuance-log/vote-file.ts';
-import { type Batch, firstVotes, remembers, type Votes } from '../../core/issuance-log/votes.ts';
+import type { DurableVotes } from '../../core/features/issuance-log/issuance-log.ts';
+import { tileHashes, tileKey } from '../../core/features/issuance-log/rows.ts';
+import type { Tiles } from '../../core/features/issuance-log/tiles.ts';
+import type { Sha256 } from '../../core/features/issuance-log/tree-hash.ts';
+import { hasLostVotes, leftAt } from '../../core/features/issuance-log/vote-file.ts';
+import {
+  type Batch,
+  firstVotes,
+  remembers,
+  type Votes,
+} from '../../core/features/issuance-log/votes.ts';
 import type { Changes, DiskView } from '../world/observation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 

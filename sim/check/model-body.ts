@@ -3,15 +3,12 @@
 // Read-only. The expected status is decided in model.ts.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
-import type { ChallengeType } from '../../core/contract/validation.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import type { Json, JsonObject } from '../../core/lib/json.ts';
-import { formatTime } from '../../core/lib/time.ts';
-import { recallOf } from '../../core/object/recall.ts';
+import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
+import { recallOf } from '../../core/features/acme/records/recall.ts';
 import {
   authorizationSpec,
   authorizationStatus,
@@ -20,7 +17,14 @@ import {
   orderSpec,
   registerMember,
   storedStatus,
-} from '../../core/object/records.ts';
+} from '../../core/features/acme/records/records.ts';
+import type { Json, JsonObject } from '../../core/lib/json.ts';
+import {
+  type Identifier,
+  identifierKey,
+  sortIdentifiers,
+} from '../../core/lib/names/identifier.ts';
+import { formatTime } from '../../core/lib/time.ts';
 import { bodyOf, headerOf, idOf, type RequestFacts } from '../actor/exchange-facts.ts';
 import { serialOfRenewal } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';

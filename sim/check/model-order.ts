@@ -2,13 +2,13 @@
 // The rules in model.ts apply.
 
 import type { Record } from '../../core/crdt/record.ts';
-import { DAY_MS } from '../../core/lib/time.ts';
 import {
   authorizationStatus,
   orderSpec,
   registerMember,
   storedStatus,
-} from '../../core/object/records.ts';
+} from '../../core/features/acme/records/records.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import type { ModelStore, StatusText } from './model-types.ts';
 
 /** An order's status, derived from its own state and its authorizations (§7.1.6). */

@@ -4,9 +4,9 @@
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { recallOf, replacedMsOf } from '../../core/object/recall.ts';
-import { certificateSpec, storedStatus } from '../../core/object/records.ts';
-import type { RecallCommand } from '../../core/revocation/recall.ts';
+import { recallOf, replacedMsOf } from '../../core/features/acme/records/recall.ts';
+import { certificateSpec, storedStatus } from '../../core/features/acme/records/records.ts';
+import type { RecallCommand } from '../../core/features/revocation/recall.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { NodeModelStore } from './model-store.ts';
 

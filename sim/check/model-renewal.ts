@@ -3,10 +3,14 @@
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import {
+  certificateSpec,
+  orderSpec,
+  storedStatus,
+} from '../../core/features/acme/records/records.ts';
 import { fromBase64 } from '../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../core/lib/time.ts';
-import { certificateSpec, orderSpec, storedStatus } from '../../core/object/records.ts';
 import type { RequestFacts } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';

@@ -2,11 +2,15 @@
 // names that a subdomain authorization covers (RFC 9444).
 // The rules in model.ts apply. Rate limits are checked in sim/invariant/rules.ts.
 
-import { type Identifier, identifierKey } from '../../core/contract/identifier.ts';
-import type { Rules } from '../../core/contract/rules.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import type { Rules } from '../../core/features/acme/contract/rules.ts';
+import {
+  authorizationSpec,
+  orderSpec,
+  registerMember,
+} from '../../core/features/acme/records/records.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
+import { type Identifier, identifierKey } from '../../core/lib/names/identifier.ts';
 import { KEYED } from '../world/profiles.ts';
 import type { ModelStore, StatusText } from './model-types.ts';
 

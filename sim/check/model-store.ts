@@ -13,7 +13,7 @@ import {
   orderSpec,
   registerMember,
   storedStatus,
-} from '../../core/object/records.ts';
+} from '../../core/features/acme/records/records.ts';
 import { POLICY } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { ModelStore } from './model-types.ts';

@@ -2,10 +2,10 @@
 // reads match those records.
 // The rules in model-command.ts apply.
 
-import { caFileIn } from '../../core/ca/files.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
+import { certificateSpec, storedStatus } from '../../core/features/acme/records/records.ts';
+import { caFileIn } from '../../core/features/ca/files.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
-import { certificateSpec, storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { TaskCommand } from '../actor/server-tasks.ts';
 import type { NodeModelStore } from './model-store.ts';

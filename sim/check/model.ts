@@ -4,14 +4,14 @@
 // Nonces are checked in sim/invariant/nonce-single-use.ts and bodies in model-body.ts. Where the
 // records come from is not the model's concern.
 
-import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
-import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { fromBase64Url, fromUtf8, toBase64 } from '../../core/lib/bytes.ts';
-import type { Json } from '../../core/lib/json.ts';
-import { CLOCK_GRACE_MS, parseTime } from '../../core/lib/time.ts';
-import { agreedFingerprint, entriesOf, REMOVED } from '../../core/object/eab-listing.ts';
+import { CHALLENGE_TYPES } from '../../core/features/acme/contract/validation.ts';
+import {
+  agreedFingerprint,
+  entriesOf,
+  REMOVED,
+} from '../../core/features/acme/records/eab-listing.ts';
 import {
   accountKey,
   activeChallenge,
@@ -23,7 +23,15 @@ import {
   registerMember,
   SERVER,
   storedStatus,
-} from '../../core/object/records.ts';
+} from '../../core/features/acme/records/records.ts';
+import { fromBase64Url, fromUtf8, toBase64 } from '../../core/lib/bytes.ts';
+import type { Json } from '../../core/lib/json.ts';
+import {
+  type Identifier,
+  identifierKey,
+  sortIdentifiers,
+} from '../../core/lib/names/identifier.ts';
+import { CLOCK_GRACE_MS, parseTime } from '../../core/lib/time.ts';
 import type { Bend, Inner, RequestFacts } from '../actor/exchange-facts.ts';
 import { serialIn, serialOfRenewal } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';

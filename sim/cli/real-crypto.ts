@@ -3,20 +3,20 @@
 // reproducible as with the fake cryptography. It uses no randomness and no files.
 
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
-import type { Identifier } from '../../core/contract/identifier.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
+import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { createPrimitives } from '../../io/crypto/primitives.ts';
-import { toPem } from '../../io/files/pem.ts';
-import { issueLeaf, type LeafAuthority } from '../../server/ca/issue.ts';
-import { planRoot } from '../../server/ca/profile.ts';
-import { readCertificate, signCertificate } from '../../server/x509/certificate.ts';
-import { buildCrl } from '../../server/x509/crl.ts';
-import { readCsr } from '../../server/x509/csr.ts';
-import { makeIssuer } from '../../server/x509/issuer.ts';
-import { type CaKey, readCaKey } from '../../server/x509/keys.ts';
-import { makeCsr } from '../../server/x509/make-csr.ts';
-import { encodeName } from '../../server/x509/name.ts';
+import { toPem } from '../../io/pki/pem.ts';
+import { readCertificate, signCertificate } from '../../io/pki/x509/certificate.ts';
+import { buildCrl } from '../../io/pki/x509/crl.ts';
+import { readCsr } from '../../io/pki/x509/csr.ts';
+import { makeIssuer } from '../../io/pki/x509/issuer.ts';
+import { type CaKey, readCaKey } from '../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../io/pki/x509/make-csr.ts';
+import { encodeName } from '../../io/pki/x509/name.ts';
+import { issueLeaf, type LeafAuthority } from '../../server/features/ca/authority/issue.ts';
+import { planRoot } from '../../server/features/ca/authority/profile.ts';
 import { readToken, SEALING_KEY, type SimCrypto, type SimKey } from '../lib/crypto.ts';
 
 /** The PKCS#8 prefix of a 32-byte Ed25519 private key (RFC 8410 §7). */

@@ -1,14 +1,14 @@
 // One voter of an issuance log model, as plain data, stepped by the core's production functions.
 // Voters and events are interned: equal values share an id, so steps can be memoized.
 
-import { forgetful, type Votes } from '../../core/issuance-log/votes.ts';
+import { forgetful, type Votes } from '../../core/features/issuance-log/votes.ts';
 import {
   type SlotEffect,
   type SlotInput,
   startSlot,
   step,
   type WriteSlot,
-} from '../../core/issuance-log/write-slot.ts';
+} from '../../core/features/issuance-log/write-slot.ts';
 
 export interface SmallVoter {
   readonly id: number;

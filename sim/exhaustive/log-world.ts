@@ -4,8 +4,13 @@
 // anything, or could only rule out behavior that is possible without it. The invariants are in
 // log.ts.
 
-import { agrees, type Batch, firstVotes, remembers } from '../../core/issuance-log/votes.ts';
-import type { SlotInput } from '../../core/issuance-log/write-slot.ts';
+import {
+  agrees,
+  type Batch,
+  firstVotes,
+  remembers,
+} from '../../core/features/issuance-log/votes.ts';
+import type { SlotInput } from '../../core/features/issuance-log/write-slot.ts';
 import type { LogEvent, SmallVoter, Voters } from './log-voter.ts';
 
 export interface SmallLog {

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { step } from '../../core/issuance-log/write-slot.ts';
+import { step } from '../../core/features/issuance-log/write-slot.ts';
 import { exploreLog } from './log.ts';
 import { SMALL_LOGS } from './log-table.ts';
 import { SOUND_VOTER, type VoterEngine } from './log-voter.ts';

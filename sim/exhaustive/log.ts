@@ -4,8 +4,8 @@
 // with all voters present, one that lost its votes recovers them. The result depends only on the
 // model and the engine.
 
-import { remembers } from '../../core/issuance-log/votes.ts';
-import type { SlotInput } from '../../core/issuance-log/write-slot.ts';
+import { remembers } from '../../core/features/issuance-log/votes.ts';
+import type { SlotInput } from '../../core/features/issuance-log/write-slot.ts';
 import { SOUND_VOTER, type VoterEngine, Voters } from './log-voter.ts';
 import {
   firstLog,

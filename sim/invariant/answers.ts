@@ -7,9 +7,9 @@
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
 import type { Policy } from '../../core/contract/policy.ts';
+import type { RecallCommand } from '../../core/features/revocation/recall.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Command } from '../../core/modules.ts';
-import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import type { CaCommand } from '../actor/operator-acts.ts';
 import { isAct, idOf as subjectOf } from '../actor/operator-acts.ts';

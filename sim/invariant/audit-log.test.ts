@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { lineHash } from '../../core/object/audit-page.ts';
+import { lineHash } from '../../core/features/audit/page.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import { History } from '../testing/history.ts';
 import { auditLog } from './audit-log.ts';

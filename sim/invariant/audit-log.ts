@@ -4,8 +4,8 @@
 // process stored just before it died; a node whose disk was replaced or cloned, because its peers
 // may hold another branch of its chain.
 
-import type { AuditPassage } from '../../core/contract/audit-command.ts';
-import { lineHash } from '../../core/object/audit-page.ts';
+import type { AuditPassage } from '../../core/features/audit/contract.ts';
+import { lineHash } from '../../core/features/audit/page.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
 import { cheapCrypto } from '../lib/crypto.ts';

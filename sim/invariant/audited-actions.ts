@@ -6,9 +6,9 @@
 import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Last } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { membersOf } from '../../core/features/acme/records/kinds.ts';
+import { auditPageIn } from '../../core/features/audit/page.ts';
 import { formatTime } from '../../core/lib/time.ts';
-import { auditPageIn } from '../../core/object/audit-page.ts';
-import { membersOf } from '../../core/object/kinds.ts';
 import type { Checker } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';
 import { isExempt } from '../release/release.ts';

@@ -4,10 +4,14 @@
 // Detects: authorizations that become valid unvalidated; failed validations counted as passed.
 // Misses: bugs in the validator itself (sim/actor/internet.ts plays both sides).
 
-import { isForDomains, OFFERED_TYPES } from '../../core/contract/validation.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { isForDomains, OFFERED_TYPES } from '../../core/features/acme/contract/validation.ts';
+import {
+  authorizationSpec,
+  registerMember,
+  storedStatus,
+} from '../../core/features/acme/records/records.ts';
 import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
-import { authorizationSpec, registerMember, storedStatus } from '../../core/object/records.ts';
 import { factsOf } from '../actor/exchange-facts.ts';
 import { authorizationIn } from '../actor/mail.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';

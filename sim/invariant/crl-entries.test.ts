@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Record } from '../../core/crdt/record.ts';
+import type { CrlEntry } from '../../core/features/revocation/crl-entries.ts';
 import { toUtf8 } from '../../core/lib/bytes.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import { History, record } from '../testing/history.ts';
 import { crlEntries } from './crl-entries.ts';
 

@@ -5,9 +5,9 @@
 // of the log's CA. Allows: replaced disks, and an older CRL between a failed signature and the
 // next signed CRL.
 
-import { serialAt } from '../../core/issuance-log/rows.ts';
+import { registerMember, storedStatus } from '../../core/features/acme/records/records.ts';
+import { serialAt } from '../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../core/lib/bytes.ts';
-import { registerMember, storedStatus } from '../../core/object/records.ts';
 import { bodyOf, factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';

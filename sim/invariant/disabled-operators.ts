@@ -3,8 +3,8 @@
 // Allows: logins on nodes that the change has not reached yet; replaced disks.
 
 import type { Record } from '../../core/crdt/record.ts';
+import { storedStatus } from '../../core/features/acme/records/records.ts';
 import { SCHEMA } from '../../core/modules.ts';
-import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';

@@ -3,14 +3,14 @@
 // Detects: grants for other names or other accounts; new authorizations, finalizations and STAR
 // renewals after a revocation. Allows: both on a node that the revocation has not reached yet.
 
-import { grantCovers } from '../../core/contract/grant.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { grantCovers } from '../../core/features/acme/contract/grant.ts';
 import {
   authorizationSpec,
   orderSpec,
   registerMember,
   storedStatus,
-} from '../../core/object/records.ts';
+} from '../../core/features/acme/records/records.ts';
 import { GRANTS } from '../actor/grants.ts';
 import { type Checker, type Finding, perProcess } from '../check/checker.ts';
 import { about, recordText } from '../check/explanation.ts';

@@ -7,7 +7,7 @@
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { RecordKey } from '../../core/crdt/record.ts';
-import { taggedIn, tagOf } from '../../core/object/creator.ts';
+import { taggedIn, tagOf } from '../../core/features/acme/records/creator.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';

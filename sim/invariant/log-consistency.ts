@@ -4,8 +4,8 @@
 // runs with real cryptography.
 
 import { keyText } from '../../core/crdt/record.ts';
-import { consistencyProof, isConsistent } from '../../core/issuance-log/proof.ts';
-import { checkpointKey } from '../../core/issuance-log/rows.ts';
+import { consistencyProof, isConsistent } from '../../core/features/issuance-log/proof.ts';
+import { checkpointKey } from '../../core/features/issuance-log/rows.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';

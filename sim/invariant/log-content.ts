@@ -4,7 +4,7 @@
 // nodes may diverge, but each must keep its own entries for as long as its disk lasts.
 
 import { keyText } from '../../core/crdt/record.ts';
-import { batchKey } from '../../core/issuance-log/rows.ts';
+import { batchKey } from '../../core/features/issuance-log/rows.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
 import { batchesIn, batchText, LOG } from '../check/log-state.ts';

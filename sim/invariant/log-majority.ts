@@ -3,7 +3,7 @@
 // Misses: later disk loss. Allows: one of two voters, if the other was removed.
 
 import { keyText } from '../../core/crdt/record.ts';
-import { batchKey } from '../../core/issuance-log/rows.ts';
+import { batchKey } from '../../core/features/issuance-log/rows.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
 import { acceptedIn, batchesIn, batchText, LOG, type Placed } from '../check/log-state.ts';

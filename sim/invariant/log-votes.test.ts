@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NO_EVENT } from '../../core/crdt/record.ts';
-import { batchKey, votesKey } from '../../core/issuance-log/rows.ts';
+import { batchKey, votesKey } from '../../core/features/issuance-log/rows.ts';
 import { LOG } from '../check/log-state.ts';
 import { History } from '../testing/history.ts';
 import { logVotes } from './log-votes.ts';

@@ -6,8 +6,8 @@
 // Allows: state that is recovered after votes were lost.
 
 import { keyText } from '../../core/crdt/record.ts';
-import { votesKey } from '../../core/issuance-log/rows.ts';
-import type { Ballot, Votes } from '../../core/issuance-log/votes.ts';
+import { votesKey } from '../../core/features/issuance-log/rows.ts';
+import type { Ballot, Votes } from '../../core/features/issuance-log/votes.ts';
 import type { Checker } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
 import { batchesIn, batchText, LOG, votesIn, votesOn } from '../check/log-state.ts';

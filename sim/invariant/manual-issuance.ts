@@ -4,12 +4,12 @@
 // Other checkers cover its audit line, its second disk, the issuance log and CRLs.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import { identifierKey } from '../../core/contract/identifier.ts';
-import { LOG_CA } from '../../core/contract/log.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { certificateSpec, MANUAL } from '../../core/features/acme/records/records.ts';
+import { LOG_CA } from '../../core/features/issuance-log/contract.ts';
+import { identifierKey } from '../../core/lib/names/identifier.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { certificateSpec, MANUAL } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { ManualCommand } from '../actor/manual.ts';
 import { type Checker, type Observed, perProcess } from '../check/checker.ts';

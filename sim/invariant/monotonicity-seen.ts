@@ -7,7 +7,7 @@
 
 import type { WebRequest } from '../../core/contract/input.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../core/features/acme/records/revocation-reason.ts';
 import { bodyOf, factsOf } from '../actor/exchange-facts.ts';
 import type { CaCommand } from '../actor/operator-acts.ts';
 import { idOf, isAct } from '../actor/operator-acts.ts';

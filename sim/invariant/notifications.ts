@@ -2,7 +2,7 @@
 // Cannot see: the readings and the delivery, which are the server's. Excuses: a node that has not
 // received the record of a notification yet sends it again.
 
-import type { Reading } from '../../core/notifications/due.ts';
+import type { Reading } from '../../core/features/notifications/due.ts';
 import type { Checker } from '../check/checker.ts';
 import { type Call, commandChecker, type Wrong } from '../check/command-checker.ts';
 

@@ -5,11 +5,11 @@
 // Allows: two signatures over the same certificate; an order finalized with different CSRs on two
 // sides of a partition, until it heals; losing data that existed only on a replaced disk.
 
-import type { IssueRequest } from '../../core/contract/issuance.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import type { IssueRequest } from '../../core/features/acme/contract/issuance.ts';
+import { certificateSpec } from '../../core/features/acme/records/records.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { certificateSpec } from '../../core/object/records.ts';
 import { bodyOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';

@@ -3,8 +3,8 @@
 // Cannot see: a replacement that is overlooked, unless the client named the old certificate.
 
 import type { Record } from '../../core/crdt/record.ts';
-import { recallOf, replacedMsOf } from '../../core/object/recall.ts';
-import { certificateSpec, issuedMsOf } from '../../core/object/records.ts';
+import { recallOf, replacedMsOf } from '../../core/features/acme/records/recall.ts';
+import { certificateSpec, issuedMsOf } from '../../core/features/acme/records/records.ts';
 import type { Checker } from '../check/checker.ts';
 import { type Call, commandChecker, type Wrong } from '../check/command-checker.ts';
 

@@ -3,7 +3,7 @@
 // Allows: issuance on nodes that the report has not reached yet.
 
 import type { Record } from '../../core/crdt/record.ts';
-import { certificateSpec } from '../../core/object/records.ts';
+import { certificateSpec } from '../../core/features/acme/records/records.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { about, originOf, recordText } from '../check/explanation.ts';
 import { isExempt } from '../release/release.ts';

@@ -3,7 +3,7 @@
 // jumps or pauses, where a node may switch late or switch back.
 
 import { valueOf } from '../../core/crdt/lattice.ts';
-import { caOf, type OrderSpec } from '../../core/object/records.ts';
+import { caOf, type OrderSpec } from '../../core/features/acme/records/records.ts';
 import type { Checker } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';
 import { EPOCH_MS } from '../lib/clock.ts';

@@ -6,18 +6,18 @@
 // Allows: usage from before the process started, which does not count; orders that replace a
 // certificate, which may be exempt.
 
-import type { IssueRequest } from '../../core/contract/issuance.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import type { Now } from '../../core/lib/time.ts';
+import type { IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import {
   authorizationSpec,
   certificateSpec,
   issuedMsOf,
   orderSpec,
   registerMember,
-} from '../../core/object/records.ts';
+} from '../../core/features/acme/records/records.ts';
+import type { Now } from '../../core/lib/time.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { about, originOf, recordText } from '../check/explanation.ts';

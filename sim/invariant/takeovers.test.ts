@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LOG_CA } from '../../core/contract/log.ts';
 import type { Lease } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { LOG_CA } from '../../core/features/issuance-log/contract.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
 import { History, record, stamp } from '../testing/history.ts';

@@ -10,13 +10,13 @@
 // this node does not run; orders shortly after its signer failed; exhausted epochs; nodes that are
 // Byzantine or removed.
 
-import { LOG_CA } from '../../core/contract/log.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import { LATTICES } from '../../core/crdt/lattice.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
+import { caOf, orderSpec } from '../../core/features/acme/records/records.ts';
+import { LOG_CA } from '../../core/features/issuance-log/contract.ts';
 import { LEASE, leaseOf } from '../../core/lease/leases.ts';
 import { SCHEMA } from '../../core/modules.ts';
-import { caOf, orderSpec } from '../../core/object/records.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { about, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';

@@ -1,7 +1,7 @@
 // The clients of the key-value workload. They put, get, delete and take leases at random nodes, and
 // never retry. After the faults end, they read every key at every node until all nodes agree.
 
-import type { kv } from '../../core/kv/kv.ts';
+import type { kv } from '../../core/features/kv/kv.ts';
 import type { Command } from '../../core/modules.ts';
 import type { CommandOf } from '../../core/runtime/module.ts';
 import { talk } from '../actor/command.ts';

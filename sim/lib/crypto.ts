@@ -3,9 +3,6 @@
 // signature is a keyed hash of the message, so a forged or corrupted one is rejected. With
 // --real-crypto, sim/cli injects real cryptography instead.
 
-import type { AttestationQuestion, AttestedKey } from '../../core/contract/attestation.ts';
-import type { Identifier } from '../../core/contract/identifier.ts';
-import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts';
 import type {
   CertificateFacts,
   CsrFacts,
@@ -13,6 +10,12 @@ import type {
   KeyFacts,
   Primitives,
 } from '../../core/contract/primitives.ts';
+import type {
+  AttestationQuestion,
+  AttestedKey,
+} from '../../core/features/acme/contract/attestation.ts';
+import type { IssueRequest, IssueResult } from '../../core/features/acme/contract/issuance.ts';
+import type { CrlEntry } from '../../core/features/revocation/crl-entries.ts';
 import {
   fromBase64Url,
   fromUtf8,
@@ -22,7 +25,7 @@ import {
   toUtf8,
 } from '../../core/lib/bytes.ts';
 import { bad, isJsonObject, parseJson, type Reading } from '../../core/lib/json.ts';
-import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
+import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { digestOf, keyedDigest } from './hash.ts';
 
 /** A key pair of a client. */

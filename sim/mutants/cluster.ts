@@ -2,10 +2,11 @@
 // barriers before an error, and the expiry of old records.
 // The rules in mutant.ts apply.
 
-import { signedOf } from '../../core/acme/routes.ts';
-import { progressOf } from '../../core/cluster/forwarding.ts';
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
+import { progressOf } from '../../core/features/acme/forwarding/forwarding.ts';
+import { signedOf } from '../../core/features/acme/routes.ts';
+import { NonceBook } from '../../core/features/acme/web/nonce.ts';
 import { Barrier } from '../../core/gossip/barrier.ts';
 import { ClockVotes } from '../../core/gossip/expiry-clock.ts';
 import { Peers } from '../../core/gossip/peers.ts';
@@ -13,7 +14,6 @@ import { Leases } from '../../core/lease/leases.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
-import { NonceBook } from '../../core/web/nonce.ts';
 import {
   AS_IT_IS,
   type Members,

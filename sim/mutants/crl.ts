@@ -1,6 +1,6 @@
 // Mutants of the scan that decides which entries a CRL holds.
 
-import { CrlScan } from '../../core/revocation/crl-entries.ts';
+import { CrlScan } from '../../core/features/revocation/crl-entries.ts';
 import { SUCCESSOR } from '../world/rollover.ts';
 import { AS_IT_IS, type Mutant, patch } from './mutant.ts';
 

@@ -1,11 +1,11 @@
 // Mutants of the CA: validation, certificates, revocations and CRLs.
 // The rules in mutant.ts apply.
 
-import type { IssuedCertificate } from '../../core/contract/issuance.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import type { IssuedCertificate } from '../../core/features/acme/contract/issuance.ts';
+import { registerMember } from '../../core/features/acme/records/records.ts';
+import type { CrlEntry } from '../../core/features/revocation/crl-entries.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
-import { registerMember } from '../../core/object/records.ts';
-import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import { originOf } from '../check/explanation.ts';
 import type { Build, Machine } from '../world/machine.ts';
 import {

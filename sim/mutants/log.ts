@@ -2,7 +2,7 @@
 // signed.
 // The rules in mutant.ts apply.
 
-import { IssuanceLog } from '../../core/issuance-log/issuance-log.ts';
+import { IssuanceLog } from '../../core/features/issuance-log/issuance-log.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Options } from '../plan/options.ts';
 import {

@@ -1,6 +1,6 @@
 // Defects in manual issuance. The rules in mutant.ts apply.
 
-import { acme } from '../../core/acme/module.ts';
+import { acme } from '../../core/features/acme/module.ts';
 import type { Input } from '../../core/modules.ts';
 import { withClosedNames } from '../world/rules.ts';
 import { AS_IT_IS, type Damage, type Mutant, onEffect, onInput, onStep } from './mutant.ts';

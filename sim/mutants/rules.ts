@@ -4,7 +4,12 @@
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { caOf, orderSpec, registerMember, storedStatus } from '../../core/object/records.ts';
+import {
+  caOf,
+  orderSpec,
+  registerMember,
+  storedStatus,
+} from '../../core/features/acme/records/records.ts';
 import { done } from '../../core/runtime/result.ts';
 import { withClosedNames } from '../world/rules.ts';
 import { type Members, type Mutant, onEffect, onInput, onRecord, onStep } from './mutant.ts';

@@ -3,9 +3,9 @@
 // one meets the old rules in the simulator. release.test.ts compares it with the compiled release.
 
 import type { Policy } from '../../core/contract/policy.ts';
-import type { ChallengeType } from '../../core/contract/validation.ts';
 import type { Kind } from '../../core/crdt/kind.ts';
 import type { Fields } from '../../core/crdt/record.ts';
+import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
 
 /** The members of a JSON object. `true` stands for a value that is not looked into. */
 export interface Members {

@@ -1,5 +1,5 @@
 // The second release, as what it added to the first: commit 06a60a9, database format 6. The sources
-// are core/record/schema.ts, core/object/contents.ts and io/channel/fast-call.ts of that commit.
+// are core/record/schema.ts, core/object/contents.ts and io/peer/channel/fast-call.ts of that commit.
 
 import { field, type Kind, kind } from '../../core/crdt/kind.ts';
 import type { Fields } from '../../core/crdt/record.ts';
@@ -17,7 +17,7 @@ import {
   text,
   time,
 } from '../../core/crdt/shape.ts';
-import { identifier } from '../../core/object/kinds.ts';
+import { identifier } from '../../core/features/acme/records/kinds.ts';
 import type { Release } from './description.ts';
 import { base64, challenge, FORMAT_2, hash, MADE, plain } from './format-2.ts';
 

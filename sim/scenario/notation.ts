@@ -2,10 +2,13 @@
 // notation parses a TOML value and writes it back without loss, and its errors say what is
 // expected. verbs.ts and operations.ts define which member uses which notation.
 
-import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
+import { CHALLENGE_TYPES } from '../../core/features/acme/contract/validation.ts';
+import {
+  isRevocationReason,
+  REVOCATION_REASONS,
+} from '../../core/features/acme/records/revocation-reason.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
-import { isRevocationReason, REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
 import { durationText, durationUs } from '../plan/text.ts';
 

@@ -2,7 +2,7 @@
 // Invariant: whatever comes out could stand in a scenario file.
 
 import fc from 'fast-check';
-import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
+import { CHALLENGE_TYPES } from '../../core/features/acme/contract/validation.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { BENDS } from '../actor/exchange-facts.ts';
 import { SECOND } from '../lib/clock.ts';

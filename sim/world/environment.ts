@@ -3,8 +3,8 @@
 // Interfaces only; no logic.
 
 import type { Akamu } from '../../core/contract/akamu.ts';
-import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
+import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import type { BuiltList, CrlOrder } from '../../core/host/ports.ts';
 import type { Command, Input } from '../../core/modules.ts';
 import type { Node as Runtime } from '../../core/runtime/node.ts';

@@ -1,4 +1,4 @@
-// Stands in for io/config/fingerprints.ts, for the settings that simulated reloads change.
+// Stands in for server/config/fingerprints.ts, for the settings that simulated reloads change.
 
 import type { Policy } from '../../core/contract/policy.ts';
 

@@ -2,13 +2,13 @@
 // inclusion proof from that entry to a signed subtree, the certificate.
 // Invariant: like every simulated CA, it is a pure function of the request.
 
-import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
-import { encodeEntry } from '../../core/issuance-log/entry.ts';
-import { FORMAT } from '../../core/issuance-log/format.ts';
-import { hashFromInclusion } from '../../core/issuance-log/proof.ts';
-import { serialAt } from '../../core/issuance-log/rows.ts';
-import { entryHash } from '../../core/issuance-log/tree-hash.ts';
+import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
+import { encodeEntry } from '../../core/features/issuance-log/entry.ts';
+import { FORMAT } from '../../core/features/issuance-log/format.ts';
+import { hashFromInclusion } from '../../core/features/issuance-log/proof.ts';
+import { serialAt } from '../../core/features/issuance-log/rows.ts';
+import { entryHash } from '../../core/features/issuance-log/tree-hash.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 

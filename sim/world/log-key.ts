@@ -1,8 +1,8 @@
 // The issuance log's key on a simulated machine, and the vote file next to it.
 // Invariant: the same log state gives the same signed note on every machine.
 
-import type { LogOrder, SignedLog } from '../../core/contract/log.ts';
 import type { Policy } from '../../core/contract/policy.ts';
+import type { LogOrder, SignedLog } from '../../core/features/issuance-log/contract.ts';
 import { toBase64 } from '../../core/lib/bytes.ts';
 
 export function signLog({ log, size, hash, subtrees }: LogOrder): SignedLog {

@@ -1,4 +1,4 @@
-// The peer transport of one simulated process, in place of server/peer and io/channel. It turns
+// The peer transport of one simulated process, in place of io/peer and io/peer/channel. It turns
 // calls into network messages, and models what sealing adds: KEM keys, per-process keys and clock
 // checks. Admission, timeouts and the inputs that result are the product's own code.
 
@@ -155,7 +155,7 @@ export class Peers {
     return handedBack ? { ...LOST, why: handedBack } : { answer: { status, headers, body } };
   }
 
-  /** Reports what a response to a sync shows about the clocks, as server/peer/calls.ts does. */
+  /** Reports what a response to a sync shows about the clocks, as io/peer/calls.ts does. */
   #readClock(peer: string, content: PeerContent): void {
     if (content.kind !== 'page' && content.kind !== 'unreachable') return;
     if (content.kind === 'page' && content.sealedTo === null) return;

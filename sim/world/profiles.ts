@@ -3,7 +3,7 @@
 // Invariant: profile names are the same on all nodes at all times.
 
 import type { Policy } from '../../core/contract/policy.ts';
-import type { Profile } from '../../core/contract/profile.ts';
+import type { Profile } from '../../core/features/acme/contract/profile.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { withClosedNames } from './rules.ts';
 

@@ -1,8 +1,8 @@
 // CA rollover in a simulated cluster, with the option `rekeySecs`. Every node has the successor from
-// the start, and switches to it by its own clock, as server/node/ca-watch.ts does.
+// the start, and switches to it by its own clock, as server/features/ca/watch.ts does.
 
-import { activationMs, issuingFirst } from '../../core/ca/rollover.ts';
 import { type CaPolicy, defaultCa, type Policy } from '../../core/contract/policy.ts';
+import { activationMs, issuingFirst } from '../../core/features/ca/rollover.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
 

@@ -2,7 +2,7 @@
 // outages of a few seconds, and now and then takes long enough for a lease to expire.
 // Invariant: tokens are healthy once the safety phase has ended.
 
-import { LOG_CA } from '../../core/contract/log.ts';
+import { LOG_CA } from '../../core/features/issuance-log/contract.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import type { Environment } from './environment.ts';

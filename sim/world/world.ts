@@ -4,9 +4,12 @@
 
 import type { WebRequest } from '../../core/contract/input.ts';
 import type { Policy } from '../../core/contract/policy.ts';
-import type { ValidationRequest, ValidationResult } from '../../core/contract/validation.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
+import type {
+  ValidationRequest,
+  ValidationResult,
+} from '../../core/features/acme/contract/validation.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Command } from '../../core/modules.ts';
 import type { SimCrypto } from '../lib/crypto.ts';

@@ -2,8 +2,8 @@
 // Invariant: no row changes the scene, so one scene serves them all.
 
 import type { WebRequest } from '../../contract/input.ts';
+import type { ProblemType } from '../../features/acme/web/problem.ts';
 import { toBase64Url, toUtf8 } from '../../lib/bytes.ts';
-import type { ProblemType } from '../../web/problem.ts';
 import { type Bend, Client, derOf, type JsonBody, path } from '../client.ts';
 import { BASE_URL, Rig } from '../rig.ts';
 

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
 import { userInfo } from 'node:os';
 import { type Connection, createConnection, type SqlError } from 'mariadb';
-import { type DatabaseServer, isSocket, labelOf } from '../../config/setting/database-url.ts';
+import { type DatabaseServer, isSocket, labelOf } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import {
   explain,

@@ -1,6 +1,6 @@
 // The contract for the store in MariaDB, against the server that AKAMU_TEST_MARIADB_URL names.
 
-import { labelOf } from '../../config/setting/database-url.ts';
+import { labelOf } from '../database-url.ts';
 import { contractCases } from '../testing/store.contract.ts';
 import { MARIADB, suiteOn } from '../testing/test-database.ts';
 import { connectMariadb, lockName } from './mariadb-open.ts';

@@ -5,7 +5,7 @@
 import type { Connection } from 'mariadb';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { RecordKey } from '../../../core/crdt/record.ts';
-import type { DatabaseServer } from '../../config/setting/database-url.ts';
+import type { DatabaseServer } from '../database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, TERM_CELLS } from '../row.ts';
 import type { Store } from '../store.ts';
 import { conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';

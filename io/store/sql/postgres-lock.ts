@@ -4,7 +4,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type pg from 'pg';
-import { type DatabaseServer, labelOf } from '../../config/setting/database-url.ts';
+import { type DatabaseServer, labelOf } from '../database-url.ts';
 import { lockedBy } from './remedies.ts';
 import { rememberCut, wasCutHere } from './session.ts';
 

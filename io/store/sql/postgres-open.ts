@@ -4,7 +4,7 @@
 
 import { userInfo } from 'node:os';
 import pg from 'pg';
-import type { DatabaseServer } from '../../config/setting/database-url.ts';
+import type { DatabaseServer } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import { lockPostgres } from './postgres-lock.ts';
 import { explain, foreignTables, pendingMigrations, tlsOptions, unfit } from './remedies.ts';

@@ -5,7 +5,7 @@
 import type pg from 'pg';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { RecordKey } from '../../../core/crdt/record.ts';
-import type { DatabaseServer } from '../../config/setting/database-url.ts';
+import type { DatabaseServer } from '../database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, type Row, TERM_CELLS, type TermRow } from '../row.ts';
 import type { Store } from '../store.ts';
 import { type Condition, conditionsOf, RECORD_COLUMNS } from './conditions.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type DatabaseServer, readDatabaseUrl } from '../../config/setting/database-url.ts';
+import { type DatabaseServer, readDatabaseUrl } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import { tlsOptions } from './remedies.ts';
 

@@ -4,16 +4,11 @@
 import { isIP } from 'node:net';
 import { ownValue } from '../../../core/lib/json.ts';
 import { joinLines } from '../../../core/lib/text.ts';
-import {
-  type DatabaseServer,
-  isSocket,
-  labelOf,
-  SYSTEM_ROOTS,
-} from '../../config/setting/database-url.ts';
-import { readCertificates, readPrivateKey } from '../../files/credentials.ts';
 import { FileError } from '../../files/operator-file.ts';
-import { systemRoots } from '../../files/system-roots.ts';
-import { readTlsTrust } from '../../files/trust-anchors.ts';
+import { readCertificates, readPrivateKey } from '../../pki/credentials.ts';
+import { systemRoots } from '../../pki/system-roots.ts';
+import { readTlsTrust } from '../../pki/trust-anchors.ts';
+import { type DatabaseServer, isSocket, labelOf, SYSTEM_ROOTS } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import type { Migration } from './schema.ts';
 import { ConnectionLost, ServerAway, type ServerOptions } from './session.ts';

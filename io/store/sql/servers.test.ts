@@ -4,7 +4,7 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as assert from 'uvu/assert';
-import type { DatabaseServer } from '../../config/setting/database-url.ts';
+import type { DatabaseServer } from '../database-url.ts';
 import { type Store, StoreError } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { MARIADB, POSTGRES, suiteOn, type TestDatabase } from '../testing/test-database.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Prng } from '../../../bench/rig/prng.ts';
+import { Prng } from '../../../tools/rig/prng.ts';
 import type { Batch, Store } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';

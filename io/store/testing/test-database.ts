@@ -6,7 +6,7 @@ import { type Connection, createConnection } from 'mariadb';
 import pg from 'pg';
 import { type Callback, suite, type Test } from 'uvu';
 import { skip } from '../../../core/testing/skip.ts';
-import { type DatabaseServer, readDatabaseUrl } from '../../config/setting/database-url.ts';
+import { type DatabaseServer, readDatabaseUrl } from '../database-url.ts';
 import { openMariadb } from '../sql/mariadb.ts';
 import { openPostgres } from '../sql/postgres.ts';
 import type { ServerOptions } from '../sql/session.ts';

@@ -3,9 +3,10 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Config, loadConfig, renderErrors } from '../../../io/config/index.ts';
-import { openCa } from '../../ca/ca.ts';
-import { plainConfig } from '../../node/authorities.ts';
+import { loadConfig, renderErrors } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { plainConfig } from '../../features/ca/authorities.ts';
+import { openCa } from '../../features/ca/authority/ca.ts';
 
 /** Creates the directory and makes it the working directory. */
 export function enter(directory: string, files: Readonly<Record<string, string>> = {}): void {

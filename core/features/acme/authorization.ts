@@ -1,0 +1,338 @@
+// Authorizations (RFC 8555 §7.1.4, §7.5): creation, pre-authorization (§7.4.1), reuse, deactivation
+// (§7.5.2) and their JSON representation.
+// Invariant: an authorization's identifier never starts with `*.`; `wildcard` is set instead.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Policy } from '../../contract/policy.ts';
+import type { Selection } from '../../crdt/columns.ts';
+import { first, valueOf } from '../../crdt/lattice.ts';
+import type { Draft } from '../../crdt/record.ts';
+import type { JsonObject } from '../../lib/json.ts';
+import { isDevice } from '../../lib/names/device.ts';
+import { type Identifier, isWildcard } from '../../lib/names/identifier.ts';
+import { formatTime } from '../../lib/time.ts';
+import { audit } from '../audit/trail.ts';
+import { retryAfterSecs } from './attempts.ts';
+import {
+  CHALLENGE_TYPES,
+  type ChallengeType,
+  isForDomains,
+  type OfferedType,
+} from './contract/validation.ts';
+import { requireFresh } from './forwarding/fresh-reads.ts';
+import { readCertifiable } from './gate.ts';
+import { grantingKey } from './grant.ts';
+import { askByMail } from './mail-reply.ts';
+import { recordMembers } from './persistent-record.ts';
+import { chosenIssuer } from './profile.ts';
+import { newObjectId } from './records/creator.ts';
+import { AUTHORIZATION } from './records/kinds.ts';
+import {
+  type AuthorizationSpec,
+  activeChallenge,
+  authorizationEndMs,
+  authorizationSpec,
+  authorizationStatus,
+  authorizationsOf,
+  challengeStatus,
+  nameKey,
+  registerMember,
+  storedStatus,
+} from './records/records.ts';
+import type { Call } from './request.ts';
+import { requireRoom, requireRoomForMail } from './rules.ts';
+import { reusableOf } from './state.ts';
+import { type Cover, coversOf, domainKey, wantsSubdomains } from './subdomain.ts';
+import { answer, type Outcome, waitFor } from './web/answer.ts';
+import { stringMember } from './web/member.ts';
+import { problem } from './web/problem.ts';
+
+/** POST new-authz (§7.4.1). */
+export function newAuthorization(call: Call): Outcome {
+  const { tx, policy, signed } = call;
+  const payload = signed!.payload;
+  if (payload === undefined) throw problem('malformed', 'new-authz requires a payload');
+  const holder = signed!.account!;
+  const { ca } = chosenIssuer(call, holder, undefined);
+  const reading = readCertifiable(policy, ca, holder, payload['identifier']);
+  // §7.4.1: 403 for an identifier that the CA will not issue for.
+  if (!reading.ok) {
+    const unwilling = reading.problem === 'malformed' ? {} : { status: 403 };
+    throw problem(reading.problem, reading.reason, unwilling);
+  }
+  if (isWildcard(reading.value)) {
+    const why = 'wildcards cannot be pre-authorized (RFC 8555 §7.4.1)';
+    throw problem('rejectedIdentifier', why, { status: 403 });
+  }
+  requireRoom(call, holder, [reading.value]);
+  requireRoom(call, holder, [reading.value], 'authorizations');
+  const account = holder.id;
+  const subdomains = wantsSubdomains(policy, payload['identifier']);
+  const covers = subdomains
+    ? [{ key: domainKey(reading.value.value), ...reading.value }]
+    : undefined;
+  const [reused] = reusableAuthorizations(call, account, [reading.value], lastsFor(policy), covers);
+  if (reused === undefined) requireRoomForMail(call, holder, [reading.value]);
+  const grantedBy = reused || subdomains ? undefined : grantingKey(tx, holder, reading.value);
+  const how = { subdomains, grantedBy, asker: call.web };
+  const id = reused ?? createAuthorization(tx, policy, account, reading.value, how);
+  if (grantedBy !== undefined) {
+    const names = reading.value.value;
+    audit(tx, { kind: 'names-granted', account, kid: grantedBy, names, order: undefined });
+  }
+  if (reused === undefined && reading.value.type === 'email') askByMail(call, id);
+  return answer(201, {
+    ...authorizationAnswer(tx, policy, tx.get('authorization', id)!),
+    location: authorizationUrl(policy, id),
+  });
+}
+
+/** POST authz/{id}: fetch (POST-as-GET) or deactivate (§7.5.2). */
+export function updateAuthorization({ tx, policy, signed, ids }: Call): Outcome {
+  const authorization = ownAuthorization(tx, signed!.account!.id, ids[0]!);
+  const { payload } = signed!;
+  if (payload !== undefined) deactivate(tx, authorization, payload);
+  else if (activeChallenge(authorization) !== undefined && !tx.memory.waited) {
+    return waitFor('authorization', authorization.id, LIMITS.longPollMs);
+  }
+  return answer(200, {
+    ...authorizationAnswer(tx, policy, tx.get('authorization', authorization.id)!),
+    location: authorizationUrl(policy, authorization.id),
+  });
+}
+
+/**
+ * For each name, the id of an authorization of this account that stays valid for `lastsMs`
+ * (§7.1.4), or undefined. Cache misses are loaded in one batch.
+ */
+export function reusableAuthorizations(
+  { tx, policy }: Call,
+  account: string,
+  identifiers: readonly Identifier[],
+  lastsMs = 0,
+  covers?: readonly Cover[],
+): readonly (string | undefined)[] {
+  const perName = identifiers.map((name) => covers ?? coversOf(policy, name));
+  // The names of an order usually share parent domains.
+  const all = [...new Map(perName.flat().map((cover) => [cover.key, cover])).values()];
+  const found = findCovers({ tx, policy }, account, all, tx.now.wallMs + lastsMs);
+  const byKey = new Map(all.map(({ key }, index) => [key, found[index]]));
+  return perName.map((own) => own.map(({ key }) => byKey.get(key)).find((id) => id !== undefined));
+}
+
+function findCovers(
+  { tx, policy }: Pick<Call, 'tx' | 'policy'>,
+  account: string,
+  covers: readonly Cover[],
+  untilMs: number,
+): readonly (string | undefined)[] {
+  const reusable = reusableOf(tx.node);
+  const known = covers.map(({ key }) => reusable.find(account, key));
+  authorizationsOf(
+    tx,
+    known.filter((id) => id !== undefined),
+  );
+  const good = known.map((id) =>
+    id !== undefined && isReusable(tx, policy, id, untilMs) ? id : undefined,
+  );
+  const searches = covers.map(({ key, value }, index) => {
+    if (good[index] !== undefined) return undefined;
+    const mayHaveMore = reusable.mayHaveMore(account, key, tx.now.wallMs);
+    return mayHaveMore ? validSelection(tx, account, value) : undefined;
+  });
+  // One search finds the authorizations both for a host and for the domain of that name.
+  const byName = new Map(searches.map((search) => [search?.name, search]));
+  tx.need(
+    [],
+    [...byName.values()].filter((search) => search !== undefined),
+  );
+  return covers.map(({ key }, index) => {
+    const search = searches[index];
+    if (search === undefined) return good[index];
+    const found = tx.select(search).map(({ id }) => id);
+    // Search results may be stale, so check the records themselves.
+    authorizationsOf(tx, found);
+    return found.find((id) => isReusable(tx, policy, id, untilMs, key));
+  });
+}
+
+/** The minimum remaining lifetime for reuse: the client needs time to complete its order. */
+export function lastsFor({ orderExpiryMs, authorizationExpiryMs }: Policy): number {
+  return Math.min(orderExpiryMs, authorizationExpiryMs / 2, LIMITS.reuseMinMs);
+}
+
+interface AuthorizationOptions {
+  readonly subdomains?: boolean;
+  /** The EAB key that grants the name. */
+  readonly grantedBy?: string | undefined;
+  /** The request, if this is a pre-authorization (§7.4.1). */
+  readonly asker?: Call['web'];
+}
+
+/** Writes a new authorization, which is pending unless it is granted. Returns its id. */
+export function createAuthorization(
+  tx: Transaction,
+  policy: Policy,
+  account: string,
+  identifier: Identifier,
+  { subdomains = false, grantedBy, asker }: AuthorizationOptions = {},
+): string {
+  const id = newObjectId(tx);
+  const wildcard = isWildcard(identifier);
+  const value = wildcard ? identifier.value.slice(2) : identifier.value;
+  const isGranted = grantedBy !== undefined;
+  const made = {
+    account,
+    identifier: { type: identifier.type, value },
+    wildcard,
+    ...(subdomains && { subdomains }),
+    ...(isGranted && { grantedBy }),
+    ...(asker && { alone: { ...(asker.client !== undefined && { client: asker.client }) } }),
+    createdMs: tx.now.wallMs,
+    // A granted authorization serves one order only.
+    expiresMs: tx.now.wallMs + (isGranted ? policy.orderExpiryMs : policy.authorizationExpiryMs),
+    token: tx.newId() + tx.newId(),
+    ...(identifier.type === 'email' && { mailSecret: tx.newId() }),
+    challenges: isGranted ? [] : challengesFor(policy, identifier, subdomains),
+  };
+  const status = isGranted ? 'valid' : 'pending';
+  tx.create(AUTHORIZATION, id, { made: first(tx.timestamp(), made), status });
+  return id;
+}
+
+/** The authorization. Throws if it is missing or belongs to another account. */
+export function ownAuthorization(tx: Transaction, account: string, id: string): Draft {
+  const authorization = tx.get('authorization', id);
+  if (authorization === undefined) {
+    throw problem('malformed', 'authorization not found', { status: 404 });
+  }
+  if (authorizationSpec(authorization).account !== account) {
+    throw problem('unauthorized', 'this authorization belongs to another account');
+  }
+  requireFresh(tx, authorization);
+  return authorization;
+}
+
+/** Holds an answer that shows the outcome of an authorization until a peer has it. */
+export function acknowledgeOutcome(tx: Transaction, authorization: Draft): void {
+  if (storedStatus(authorization, 'status') !== 'pending') tx.acknowledge(authorization);
+}
+
+export function authorizationUrl(policy: Policy, id: string): string {
+  return `${policy.baseUrl}/acme/authz/${id}`;
+}
+
+/** The JSON representation of a challenge (§7.1.5, §8). */
+export function challengeBody(policy: Policy, authorization: Draft, type: OfferedType): JsonObject {
+  const status = challengeStatus(authorization, type);
+  const atMs = registerMember(authorization, 'validated', 'atMs');
+  const error = valueOf(authorization.fields['error']);
+  // After a rejected email reply, the client may reply again.
+  const mayAnswer = type === 'email-reply-00' && status === 'pending';
+  const hasFailed = status === 'processing' || status === 'invalid' || mayAnswer;
+  return {
+    type,
+    url: `${policy.baseUrl}/acme/chall/${authorization.id}/${type}`,
+    // Some clients stop polling unless the status is pending, so report that until it is decided.
+    status: status === 'processing' ? 'pending' : status,
+    // Sent even if this type does not use it: clients parse all challenges before choosing one.
+    token: authorizationSpec(authorization).token,
+    ...(type === 'email-reply-00' && { from: policy.mail?.from ?? '' }),
+    ...(type === 'dns-persist-01' && recordMembers(policy, authorizationSpec(authorization))),
+    ...(status === 'valid' && typeof atMs === 'number' && { validated: formatTime(atMs) }),
+    ...(hasFailed && error !== undefined && { error }),
+  };
+}
+
+function authorizationAnswer(
+  tx: Transaction,
+  policy: Policy,
+  authorization: Draft,
+): { readonly body: JsonObject; readonly retryAfterSecs?: number } {
+  const made = authorizationSpec(authorization);
+  const { type, value } = made.identifier;
+  acknowledgeOutcome(tx, authorization);
+  const body = {
+    identifier: { type, value },
+    status: authorizationStatus(authorization, tx.now.wallMs),
+    expires: formatTime(authorizationEndMs(authorization)),
+    challenges: shownChallenges(authorization, made).map((challenge) => {
+      return challengeBody(policy, authorization, challenge);
+    }),
+    ...(made.wildcard && { wildcard: true }),
+    ...(made.subdomains && { subdomainAuthAllowed: true }),
+  };
+  const busy = activeChallenge(authorization) !== undefined;
+  return { body, ...(busy && { retryAfterSecs: retryAfterSecs(authorization) }) };
+}
+
+/** §7.1.4: all of them while pending, afterwards the one that decided it. */
+function shownChallenges(authorization: Draft, made: AuthorizationSpec): readonly OfferedType[] {
+  const decided = made.challenges.filter((type) => {
+    const status = challengeStatus(authorization, type);
+    return status === 'valid' || status === 'invalid';
+  });
+  return decided.length > 0 ? decided : made.challenges;
+}
+
+/**
+ * The challenges to offer. Wildcards require DNS, IP addresses rule it out (RFC 8738 §7), devices
+ * require attestation, and email addresses require an email reply.
+ */
+function challengesFor(
+  policy: Policy,
+  identifier: Identifier,
+  subdomains: boolean,
+): readonly OfferedType[] {
+  if (isDevice(identifier)) return ['device-attest-01'];
+  if (identifier.type === 'email') return ['email-reply-00'];
+  const fits = (type: ChallengeType): boolean => {
+    if (isWildcard(identifier) || subdomains) return isForDomains(type);
+    return identifier.type === 'dns' || !isForDomains(type);
+  };
+  return policy.challengeTypes.filter(fits);
+}
+
+function validSelection(tx: Transaction, account: string, value: string): Selection {
+  return {
+    kind: 'authorization',
+    owner: account,
+    name: value,
+    state: 'valid',
+    expiresAfterMs: tx.startedMs,
+    limit: LIMITS.reuseCandidates,
+  };
+}
+
+function isReusable(
+  tx: Transaction,
+  policy: Policy,
+  id: string,
+  untilMs: number,
+  name?: string,
+): boolean {
+  const authorization = tx.get('authorization', id);
+  if (authorization === undefined || authorizationSpec(authorization).grantedBy !== undefined) {
+    return false;
+  }
+  const method = CHALLENGE_TYPES.find(
+    (type) => type === registerMember(authorization, 'validated', 'type'),
+  );
+  if (method !== undefined && !policy.challengeTypes.includes(method)) return false;
+  const fits = name === undefined || nameKey(authorization) === name;
+  return fits && authorizationStatus(authorization, untilMs) === 'valid';
+}
+
+function deactivate(tx: Transaction, authorization: Draft, payload: JsonObject): void {
+  const status = stringMember(payload, 'status');
+  if (status !== 'deactivated') {
+    throw problem('malformed', '"status" can only be set to "deactivated" (RFC 8555 §7.5.2)');
+  }
+  const current = authorizationStatus(authorization, tx.now.wallMs);
+  if (current === 'deactivated') return;
+  if (current !== 'pending' && current !== 'valid') {
+    throw problem('malformed', `cannot deactivate an authorization that is ${current}`);
+  }
+  tx.put(AUTHORIZATION, authorization.id, { status });
+}

@@ -1,0 +1,144 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { CaPolicy } from '../../contract/policy.ts';
+import { formatTime } from '../../lib/time.ts';
+import { Client, path } from '../../testing/client.ts';
+import { accepted, refused } from '../../testing/expect.ts';
+import { POLICY, plainIssue, Rig } from '../../testing/rig.ts';
+import type { CaaQuestion } from './contract/validation.ts';
+
+const HOUR_MS = 3_600_000;
+const [DEFAULT] = POLICY.cas;
+const FIRST: CaPolicy = { ...DEFAULT, id: 'first', caaIdentities: ['first.test'] };
+const SECOND: CaPolicy = { ...DEFAULT, id: 'second', caaIdentities: ['second.test'] };
+
+function scene(ca: CaPolicy): Client {
+  const authorizationExpiryMs = 30 * 24 * HOUR_MS;
+  return Client.registered(new Rig({ policy: { cas: [ca], authorizationExpiryMs } }));
+}
+
+/** What CAA is asked before the last certificate is signed. */
+function asked({ rig }: Client): readonly CaaQuestion[] | undefined {
+  return rig.effects.filter((effect) => effect.kind === 'issue').at(-1)?.caa;
+}
+
+test('RFC 8659 §4: what was asked for a validation counts for 8 hours, and is asked again then', () => {
+  const client = scene(FIRST);
+  client.certificate(['www.example.com']);
+  assert.equal(asked(client), []);
+  client.rig.advance(8 * HOUR_MS - 1);
+  client.certificate(['www.example.com']);
+  assert.equal(asked(client), []);
+  client.rig.advance(1);
+  client.certificate(['www.example.com']);
+  assert.equal(asked(client), [
+    {
+      identifier: { type: 'dns', value: 'www.example.com' },
+      wildcard: false,
+      type: 'http-01',
+      accountUrl: client.kid,
+      caaIdentities: ['first.test'],
+    },
+  ]);
+});
+
+test('RFC 8659 §4.2: what was asked for one CA does not speak for another', () => {
+  const client = scene(FIRST);
+  client.certificate(['*.example.com']);
+  const { policy } = client.rig;
+  client.rig.submit({ kind: 'configure', policy: { ...policy, cas: [SECOND, FIRST] } });
+  client.certificate(['*.example.com']);
+  const [question] = asked(client)!;
+  assert.equal(question!.caaIdentities, ['second.test']);
+  assert.equal(question!.identifier, { type: 'dns', value: 'example.com' });
+  assert.is(question!.wildcard, true);
+  assert.is(question!.type, 'dns-01');
+});
+
+test('RFC 8659 §4.2: a CA that became the default during a validation was not asked for', () => {
+  const client = scene(FIRST);
+  const order = client.order(['www.example.com']).body;
+  client.rig.validator = () => undefined;
+  client.prove(order);
+  const { policy, probes } = client.rig;
+  client.rig.submit({ kind: 'configure', policy: { ...policy, cas: [SECOND, FIRST] } });
+  const { authorization, request } = probes[0]!;
+  const result = { ok: true } as const;
+  client.rig.submit({ kind: 'validated', authorization, attempt: request, result });
+  client.certificate(['www.example.com']);
+  assert.equal(asked(client)?.[0]?.caaIdentities, ['second.test']);
+});
+
+test('a validation accepts the identities of every CA that takes orders, and signing only one', () => {
+  const retired = { ...DEFAULT, id: 'retired', caaIdentities: ['retired.test'] };
+  const cas = [FIRST, { ...SECOND, issuesWithoutProfile: true }, retired] as const;
+  const client = Client.registered(new Rig({ policy: { cas } }));
+  client.certificate(['www.example.com']);
+  const { request } = client.rig.effects.find((effect) => effect.kind === 'validate')!;
+  assert.equal(request.caaIdentities, ['first.test', 'second.test']);
+  assert.equal(asked(client)?.[0]?.caaIdentities, ['first.test']);
+});
+
+test('a CA that gets a name in CAA records asks for what was validated without', () => {
+  const client = scene({ ...FIRST, caaIdentities: [] });
+  client.certificate(['www.example.com']);
+  client.rig.submit({ kind: 'configure', policy: { ...client.rig.policy, cas: [FIRST] } });
+  client.certificate(['www.example.com']);
+  assert.equal(asked(client)?.[0]?.caaIdentities, ['first.test']);
+});
+
+test('a CA without names in CAA records asks nothing, however old the validation is', () => {
+  const client = scene(DEFAULT);
+  client.certificate(['www.example.com']);
+  client.rig.advance(100 * HOUR_MS);
+  client.certificate(['www.example.com']);
+  assert.equal(asked(client), []);
+});
+
+test('RFC 8555 §6.7: an order that CAA forbids ends with the problem caa, and says what stood there', () => {
+  const client = scene(FIRST);
+  client.rig.issuer = () => ({ ok: false, problem: 'caa', detail: 'CAA at example.com: nobody' });
+  const order = client.order(['www.example.com']).body;
+  client.prove(order);
+  refused(client.finalize(order), 'caa', /CAA at example\.com: nobody/);
+  client.rig.issuer = plainIssue;
+  const later = client.order(['www.example.com']).body;
+  assert.is(client.finalize(later).body['status'], 'valid');
+});
+
+test('a restart while a certificate is being made asks CAA again where it is due', () => {
+  const client = scene(FIRST);
+  client.rig.issuer = () => undefined;
+  const order = client.order(['www.example.com']).body;
+  client.prove(order);
+  client.rig.advance(9 * HOUR_MS);
+  const csr = client.begin(order['finalize'].slice('https://ca.test'.length), {
+    csr: Buffer.from(JSON.stringify({ names: order['identifiers'], spkiHash: 'leaf' })).toString(
+      'base64url',
+    ),
+  });
+  assert.is(csr.response, undefined);
+  const { database, facts, policy, now } = client.rig;
+  const next = new Rig({ database, facts, policy });
+  next.advance(now.wallMs - next.now.wallMs);
+  const restarted = next.effects.filter((effect) => effect.kind === 'issue');
+  assert.is(restarted.length, 1);
+});
+
+test('RFC 8657 §4: how names were shown is known at a renewal long after their authorizations are gone', () => {
+  const autoRenewal = { minLifetimeMs: 24 * HOUR_MS, maxDurationMs: 365 * 24 * HOUR_MS };
+  const client = Client.registered(new Rig({ policy: { cas: [FIRST], autoRenewal } }));
+  const wish = { 'end-date': formatTime(client.rig.now.wallMs + 720 * HOUR_MS), lifetime: 345_600 };
+  const order = accepted(client.order(['a.example'], { 'auto-renewal': wish }), 201).body;
+  client.prove(order);
+  const made = accepted(client.finalize(order)).body;
+  for (let renewal = 1; renewal < 8; renewal++) {
+    client.rig.advance(72 * HOUR_MS);
+    accepted(client.post(path(made['star-certificate']), undefined));
+    assert.is(asked(client)?.[0]?.type, 'http-01', `renewal ${renewal}`);
+  }
+  const [url] = order['authorizations'] as readonly string[];
+  assert.is(client.post(path(url!), undefined).status, 404);
+});
+
+test.run();

@@ -1,0 +1,50 @@
+// The revocation status of a single certificate, as public JSON. OCSP responses sign the same
+// information (RFC 6960 §2.2).
+// Invariant: a certificate is reported as unknown only after syncing with peers that may have it.
+
+import { formatTime } from '../../lib/time.ts';
+import { askedCa } from './ca-certificates.ts';
+import { revocationReason } from './compromise.ts';
+import {
+  certificateSpec,
+  issuedCertificate,
+  registerMember,
+  storedStatus,
+} from './records/records.ts';
+import { REVOCATION_REASONS } from './records/revocation-reason.ts';
+import type { Call } from './request.ts';
+import { answer, type Outcome } from './web/answer.ts';
+import { problem } from './web/problem.ts';
+
+/** GET /ca/{id}/status/{serial}. */
+export function certificateStatus(call: Call): Outcome {
+  const { tx, ids } = call;
+  const ca = askedCa(call);
+  // OpenSSL prints serial numbers in upper case.
+  const certificate = issuedCertificate(tx, ids[1]!.toLowerCase());
+  if (certificate === undefined || certificateSpec(certificate).ca !== ca.id) {
+    throw problem('malformed', 'this certificate was not issued by this CA', { status: 404 });
+  }
+  const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
+  const expires = formatTime(notAfterMs);
+  const headers = { 'Cache-Control': 'no-cache' };
+  if (storedStatus(certificate, 'status') !== 'revoked') {
+    return answer(200, {
+      headers,
+      body: { status: 'good', since: formatTime(notBeforeMs), expires },
+    });
+  }
+  // A Byzantine peer may mark a certificate as revoked without a time or a reason.
+  const atMs = registerMember(certificate, 'revocation', 'atMs');
+  const reason = Number(revocationReason(certificate));
+  const isKnown = Object.values(REVOCATION_REASONS).some((one) => one === reason);
+  return answer(200, {
+    headers,
+    body: {
+      status: 'revoked',
+      since: formatTime(typeof atMs === 'number' ? atMs : notBeforeMs),
+      reason: isKnown ? reason : REVOCATION_REASONS.unspecified,
+      expires,
+    },
+  });
+}

@@ -1,0 +1,118 @@
+// The core's requests to the signer, and their results. Invariant: the TBSCertificate depends only
+// on the request and the CA, so all nodes issue the same one for an order. The serial is a PRF of
+// the order and the CSR under a CA-derived secret, and the validity comes from the order.
+
+import type { Identifier } from '../../../lib/names/identifier.ts';
+
+export interface IssueRequest {
+  /** The id of the issuing `[[ca]]`. */
+  readonly ca: string;
+  readonly order: string;
+  /** Canonical and sorted; equal to the names of the CSR, unless the request is manual. */
+  readonly identifiers: readonly Identifier[];
+  /** DER of the CSR, unpadded base64url, as the client sent it. */
+  readonly csr: string;
+  /** Unix milliseconds. The profile's validity counts from here when `notAfterMs` is absent. */
+  readonly notBeforeMs: number;
+  readonly notAfterMs?: number;
+  /** The terms of the order's profile. If absent, the CA's defaults apply. */
+  readonly terms?: CertificateTerms;
+  /** For a Merkle Tree Certificate, once its entry is in the log. */
+  readonly proof?: LogProof;
+  /** An operator chose the names, so only the key of the CSR counts. */
+  readonly isManual?: true;
+}
+
+/** An inclusion proof for a log entry, with the log's signature. Bytes are in base64. */
+export interface LogProof {
+  /** Its index in the log. */
+  readonly place: number;
+  /** The signed subtree, as the interval [start, end). */
+  readonly start: number;
+  readonly end: number;
+  /** Hashes from the entry up to the subtree. */
+  readonly inclusion: readonly string[];
+  readonly signature: string;
+}
+
+/** An object identifier such as `1.3.6.1.5.5.7.3.1`. */
+export type DottedOid = `${number}.${string}`;
+
+/** emailProtection (RFC 5280 §4.2.1.12). */
+export const MAIL_PURPOSE: DottedOid = '1.3.6.1.5.5.7.3.4';
+
+/** RFC 5280 §4.2.1.3: the key usages that a leaf can have. */
+export const LEAF_KEY_USAGES = [
+  'digitalSignature',
+  'contentCommitment',
+  'keyEncipherment',
+  'dataEncipherment',
+  'keyAgreement',
+] as const;
+export type LeafKeyUsage = (typeof LEAF_KEY_USAGES)[number];
+
+/** Attributes of a subject (RFC 5280 appendix A.1), in the order they are written. */
+export const SUBJECT_PARTS = [
+  'country',
+  'state',
+  'locality',
+  'organization',
+  'organizationalUnit',
+] as const;
+export type SubjectPart = (typeof SUBJECT_PARTS)[number];
+
+/** The parts of a certificate that a profile determines. They are stored in the order. */
+export type CertificateTerms = {
+  /** The id of the issuing CA. */
+  readonly ca: string;
+  readonly validityMs: number;
+  /** A certificate gets those that its key type supports. */
+  readonly keyUsages: readonly LeafKeyUsage[];
+  /** RFC 5280 §4.2.1.12. */
+  readonly purposes: readonly DottedOid[];
+  /** The allowed key types, as in `CsrFacts.keyType`. If absent, all are allowed. */
+  readonly keyTypes?: readonly string[];
+  readonly subject: { readonly [part in SubjectPart]?: string };
+  /** Whether the first DNS name is in the subject too. */
+  readonly hasCommonName: boolean;
+  /** If false, the certificate has no CRL or OCSP URL, and has noRevAvail (RFC 9608). */
+  readonly isRevocable: boolean;
+};
+
+export interface IssuedCertificate {
+  /** Lower-case hexadecimal, as `CertificateFacts.serial`. */
+  readonly serial: string;
+  /** DER, padded standard base64 (what PEM wraps). */
+  readonly der: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  /** SHA-256 over the DER SubjectPublicKeyInfo, unpadded base64url. */
+  readonly spkiHash: string;
+}
+
+/**
+ * Why issuance failed. `serverInternal` is the server's fault, such as a lint failure. `caa` means
+ * that CAA forbids it, and `dns` that the CAA lookup failed. The rest are client errors.
+ */
+export const ISSUE_PROBLEMS = [
+  'badCSR',
+  'caa',
+  'dns',
+  'invalidProfile',
+  'rejectedIdentifier',
+  'serverInternal',
+  'unauthorized',
+] as const;
+export type IssueProblem = (typeof ISSUE_PROBLEMS)[number];
+
+/** Maps an order's error URN to one of these. A newer version may have written others. */
+export function issueProblemOf(type: string): IssueProblem {
+  return ISSUE_PROBLEMS.find((known) => type.endsWith(`:${known}`)) ?? 'serverInternal';
+}
+
+export type IssueResult =
+  | { readonly ok: true; readonly certificate: IssuedCertificate }
+  | { readonly ok: false; readonly problem: IssueProblem; readonly detail: string };
+
+/** A result, or the base64 entry that must be in the issuance log before there is a certificate. */
+export type IssueAnswer = IssueResult | { readonly ok: true; readonly entry: string };

@@ -1,0 +1,35 @@
+// Named certificate profiles (draft-ietf-acme-profiles). core/features/acme/profile.ts selects one.
+// Invariant: everything a profile says about a certificate is in its terms, which are copied into
+// the order. So even if the profile changes, every node issues the certificate that was ordered.
+
+import type { CertificateTerms } from './issuance.ts';
+
+/**
+ * Reserved for Merkle Tree Certificates, so a config file cannot define a profile of this name. The
+ * server adds it to `Policy.profiles` when it offers them.
+ */
+export const MTC_PROFILE = 'mtc';
+
+export interface Profile {
+  /** The description in the directory. */
+  readonly description: string;
+  readonly terms: CertificateTerms;
+  /** `dns:` or `ip:` plus a regular expression. One must match the whole name, unless empty. */
+  readonly allowedIdentifiers: readonly string[];
+  /** The EAB key IDs and account ids that may use it. If both are empty, any account may. */
+  readonly allowedBindings: readonly string[];
+  readonly allowedAccounts: readonly string[];
+}
+
+/** The CA or the profile that a directory is for. The main directory has neither. */
+export interface Scope {
+  /** The ID of a configured CA. */
+  readonly ca?: string;
+  readonly profile?: string;
+}
+
+/** The path that a directory shares with its new-order and new-authz URLs. */
+export function directoryPrefix({ ca, profile }: Scope): string {
+  if (profile !== undefined) return `/acme/profile/${profile}`;
+  return ca === undefined ? '/acme' : `/acme/${ca}`;
+}

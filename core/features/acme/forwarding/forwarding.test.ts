@@ -1,0 +1,349 @@
+// Requests that are handed on: to the node that made their nonce, and to the one that made what they
+// are about.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../../contract/limits.ts';
+import { Client, type JsonBody, path, type Reply, read } from '../../../testing/client.ts';
+import { Cluster } from '../../../testing/cluster.ts';
+import { encodeCsr, type Rig } from '../../../testing/rig.ts';
+import { taggedIn } from '../records/creator.ts';
+
+const NAMES = ['a', 'b', 'c'];
+const ORDER = { identifiers: [{ type: 'dns', value: 'x.example.com' }] };
+
+function started(names: readonly string[] = NAMES): Cluster {
+  const cluster = new Cluster(names);
+  cluster.run(2);
+  return cluster;
+}
+
+function problemOf(reply: Reply): string {
+  return String(reply.body['type'] ?? '').replace('urn:ietf:params:acme:error:', '');
+}
+
+function nonceOf(client: Client, rig: Rig): string {
+  const { rig: before } = client;
+  client.rig = rig;
+  const nonce = client.nonce();
+  client.rig = before;
+  return nonce;
+}
+
+interface Scene {
+  readonly cluster: Cluster;
+  /** It has an account that all nodes know, and asks `b`. */
+  readonly client: Client;
+  /** An order made on `a`, of which nobody else has heard. */
+  readonly order: JsonBody;
+  readonly target: string;
+}
+
+function scene(cluster: Cluster = started()): Scene {
+  const client = Client.registered(cluster.rig('a'));
+  cluster.run(2);
+  const reply = client.order(['x.example.com']);
+  client.rig = cluster.rig('b');
+  return { cluster, client, order: reply.body, target: path(reply.header('location')!) };
+}
+
+test('the node that made the nonce answers, and no record travels for it', () => {
+  const { cluster, client, target } = scene();
+  const nonce = nonceOf(client, cluster.rig('a'));
+  const before = cluster.messages;
+  const reply = client.post(target, undefined, { nonce });
+  assert.is(reply.status, 200);
+  assert.is(cluster.messages - before, 1);
+  assert.not.ok([...cluster.rig('b').database.keys()].some((key) => key.startsWith('order')));
+  assert.is(client.post(target, undefined, { nonce: reply.header('replay-nonce')! }).status, 200);
+});
+
+test('from there a request goes on to the node that made what it is about', () => {
+  const { cluster, client, order, target } = scene();
+  const before = cluster.messages;
+  for (const url of [target, path(order['authorizations'][0])]) {
+    const reply = client.post(url, undefined, { nonce: nonceOf(client, cluster.rig('c')) });
+    assert.is(reply.status, 200, url);
+  }
+  assert.is(cluster.messages - before, 4, 'two hops each');
+  const wrong = client.post(path(order['finalize']), {}, { nonce: nonceOf(client, client.rig) });
+  assert.is(problemOf(wrong), 'malformed', 'refusals too');
+});
+
+test('what comes to its maker with a nonce of another node stays there', () => {
+  const { cluster, client, target } = scene();
+  client.rig = cluster.rig('a');
+  const nonce = nonceOf(client, cluster.rig('c'));
+  const before = cluster.messages;
+  assert.is(client.post(target, undefined, { nonce }).status, 200);
+  assert.is(cluster.messages - before, 1);
+  client.rig = cluster.rig('b');
+  assert.is(problemOf(client.post(target, undefined, { nonce })), 'badNonce');
+});
+
+test('orders, authorizations and certificates name their maker; older ids name nobody', () => {
+  const cluster = started();
+  const client = Client.registered(cluster.rig('b'));
+  const order = client.order(['x.example.com']).body;
+  client.prove(order);
+  const { certificate } = client.finalize(order).body;
+  const [authorization] = order['authorizations'];
+  for (const url of [order['finalize'], authorization, certificate]) {
+    assert.is(taggedIn(path(url))?.tag, 'b---', url);
+  }
+  const { links } = client.post(path(certificate), undefined);
+  assert.ok(links.some((link) => /cert\/\w+\/full\?n=b---/.test(link)));
+  const old = 'A'.repeat(22);
+  for (const url of [
+    `/acme/order/${old}`,
+    `/acme/authz/${old}`,
+    '/acme/cert/00',
+    '/acme/new-order',
+  ]) {
+    assert.is(taggedIn(url), undefined, url);
+  }
+});
+
+test('a client with a fresh nonce of any node for each request never sees an old state', () => {
+  const cluster = started();
+  let turn = 0;
+  const anyRig = (): Rig => cluster.rig(NAMES[turn++ % 3]!);
+  const client = Client.registered(cluster.rig('a'));
+  const post = (url: string, payload?: JsonBody): Reply => {
+    const nonce = nonceOf(client, anyRig());
+    if (turn % 4 === 0) turn++;
+    client.rig = anyRig();
+    return client.post(path(url), payload, { nonce });
+  };
+  for (let i = 0; i < 12; i++) {
+    const identifiers = [{ type: 'dns', value: `n${i}.example.com` }];
+    const made = post('https://ca.test/acme/new-order', { identifiers });
+    assert.is(made.status, 201);
+    const [authorization] = made.body['authorizations'];
+    const { challenges } = post(authorization).body;
+    assert.is(post(challenges[0].url, {}).status, 200);
+    assert.is(post(authorization).body['status'], 'valid');
+    const url = made.header('location')!;
+    assert.is(post(url).body['status'], 'ready');
+    const csr = encodeCsr({ names: made.body['identifiers'], spkiHash: `key${i}` });
+    assert.is(post(made.body['finalize'], { csr }).body['status'], 'valid');
+    const { status, certificate } = post(url).body;
+    assert.is(status, 'valid');
+    assert.match(post(certificate).text, /BEGIN CERTIFICATE/);
+  }
+});
+
+test('RFC 8555 §6.5: a nonce is good once, wherever its request goes', () => {
+  const { cluster, client, target } = scene();
+  const nonces = NAMES.map((name) => nonceOf(client, cluster.rig(name)));
+  for (const nonce of nonces) assert.is(client.post(target, undefined, { nonce }).status, 200);
+  for (const nonce of nonces) {
+    for (const name of NAMES) {
+      client.rig = cluster.rig(name);
+      assert.is(problemOf(client.post(target, undefined, { nonce })), 'badNonce', name);
+    }
+  }
+});
+
+test('a nonce counts as spent only when the node that made it says so', () => {
+  const { cluster, client, target } = scene();
+  const handed = (nonce: string, from: string, isSpent: boolean): Reply => {
+    const body = JSON.stringify(client.jws(target, undefined, { nonce }));
+    const web = { method: 'POST', target, contentType: 'application/jose+json', body };
+    const replies: Reply[] = [];
+    cluster.rig('a').take(web, { from, isSpent }, (response) => replies.push(read(response)));
+    return replies[0]!;
+  };
+  const ofC = nonceOf(client, cluster.rig('c'));
+  assert.is(problemOf(handed(ofC, 'b', true)), 'badNonce', 'it is of another node');
+  assert.is(problemOf(handed(ofC, 'c', false)), 'badNonce', 'it was not spent');
+  assert.is(problemOf(handed('A'.repeat(60), 'c', true)), 'badNonce', 'it is forged');
+  assert.is(handed(ofC, 'c', true).status, 200);
+  const own = nonceOf(client, cluster.rig('a'));
+  assert.is(handed(own, 'b', true).status, 200, 'its own it knows better');
+  assert.is(problemOf(handed(own, 'b', true)), 'badNonce');
+});
+
+test('when the node that made a nonce is gone, the next one is good, and serves what it knows', () => {
+  const { cluster, client, target } = scene();
+  cluster.run(2);
+  const [first, second] = [1, 2].map(() => nonceOf(client, cluster.rig('a')));
+  cluster.split(['a'], ['b', 'c']);
+  const refused = client.post(target, undefined, { nonce: first! });
+  assert.is(problemOf(refused), 'badNonce');
+  const before = cluster.messages;
+  assert.is(problemOf(client.post(target, undefined, { nonce: second! })), 'badNonce');
+  assert.is(cluster.messages, before, 'a silent node is left alone');
+  const nonce = refused.header('replay-nonce')!;
+  assert.is(client.post(target, undefined, { nonce }).status, 200);
+  cluster.heal();
+  cluster.run(3);
+  const third = nonceOf(client, cluster.rig('a'));
+  assert.is(
+    client.post(target, undefined, { nonce: third }).status,
+    200,
+    'until it is heard again',
+  );
+});
+
+test('what a node lacks whose maker is away is 503; when the maker was removed it is 404', () => {
+  const { cluster, client, target } = scene();
+  cluster.stop('a');
+  const missing = client.post(target, undefined);
+  assert.is(missing.status, 503);
+  assert.ok(missing.header('retry-after'));
+  cluster.rig('b').administer({ kind: 'remove', node: 'a' });
+  assert.is(client.post(target, undefined).status, 404);
+});
+
+test('an order that is not ready, as far as is known without its maker, is 503', () => {
+  const { cluster, client, order } = scene();
+  cluster.run(2);
+  cluster.stop('a');
+  assert.is(client.finalize(order).status, 503);
+  cluster.rig('b').administer({ kind: 'remove', node: 'a' });
+  assert.is(problemOf(client.finalize(order)), 'orderNotReady');
+});
+
+test('who has served in the place of the maker goes on until the maker has heard of it', () => {
+  const { cluster, client, order, target } = scene();
+  cluster.run(2);
+  cluster.split(['a'], ['b', 'c']);
+  client.prove(order);
+  assert.is(client.finalize(order).body['status'], 'valid');
+  cluster.heal();
+  // It is heard again, and has yet to hear what has happened.
+  const b = cluster.rig('b');
+  b.submit({ kind: 'sync-response', from: 'a', page: null });
+  assert.is(client.post(target, undefined).body['status'], 'valid');
+  assert.is(cluster.rig('a').record('order', target.split('/')[3]!).fields['status'], 'pending');
+  cluster.run(3);
+  const before = cluster.messages;
+  assert.is(client.post(target, undefined).body['status'], 'valid');
+  assert.is(cluster.messages - before, 1, 'the maker answers again');
+});
+
+test('what a node knows its client finds there, also where the maker has not heard of it', () => {
+  const { cluster, client, order } = scene();
+  cluster.run(2);
+  cluster.cut('a', 'b');
+  cluster.run(2);
+  const nonce = nonceOf(client, cluster.rig('c'));
+  client.prove(order);
+  const { certificate } = client.finalize(order).body;
+  const refused = client.post(path(certificate), undefined, { nonce });
+  assert.is(problemOf(refused), 'badNonce', 'and not 404');
+  const fresh = refused.header('replay-nonce')!;
+  assert.is(client.post(path(certificate), undefined, { nonce: fresh }).status, 200);
+  const unknown = path(certificate).replace(/cert\/../, 'cert/ff');
+  cluster.run(LIMITS.recentlyGoneMs / 1000);
+  const other = nonceOf(client, cluster.rig('c'));
+  assert.is(client.post(unknown, undefined, { nonce: other }).status, 404);
+});
+
+/** A request at `b` with a nonce of `a`, which has been handed on and has no answer. */
+function travelling(target: string, payload: JsonBody | undefined): () => Reply | undefined {
+  const { cluster, client } = scene();
+  const nonce = nonceOf(client, cluster.rig('a'));
+  const b = cluster.rig('b');
+  b.settle = () => {};
+  const { id } = client.begin(target, payload, { nonce });
+  assert.is(b.outbox.splice(0).at(-1)?.kind, 'relay');
+  b.advance(LIMITS.relayMs - 1);
+  assert.is(b.response(id), undefined);
+  b.advance(LIMITS.waitCheckMs);
+  return () => read(b.response(id)!);
+}
+
+test('where an answer is lost a client tries again what can be done twice', () => {
+  const account = '/acme/account/x';
+  const cases: readonly (readonly [string, JsonBody | undefined, string, number])[] = [
+    ['/acme/new-order', ORDER, 'badNonce', 400],
+    [account, undefined, 'badNonce', 400],
+    ['/acme/key-change', {}, 'serverInternal', 503],
+    ['/acme/revoke-cert', {}, 'serverInternal', 503],
+    [account, { status: 'deactivated' }, 'serverInternal', 503],
+  ];
+  for (const [target, payload, problem, status] of cases) {
+    const reply = travelling(target, payload)()!;
+    assert.is(problemOf(reply), problem, target);
+    assert.is(reply.status, status, target);
+    assert.ok(reply.header('replay-nonce'));
+  }
+});
+
+test('a request that was handed on is answered before its client’s node gives up', () => {
+  const cluster = started();
+  const client = Client.registered(cluster.rig('a'));
+  const order = client.order(['x.example.com']).body;
+  client.prove(order);
+  const a = cluster.rig('a');
+  a.issuer = () => undefined;
+  const target = path(order['finalize']);
+  const csr = encodeCsr({ names: order['identifiers'], spkiHash: 'leaf' });
+  const nonce = client.nonce();
+  const body = JSON.stringify(client.jws(target, { csr }, { nonce }));
+  const web = { method: 'POST', target, contentType: 'application/jose+json', body };
+  const replies: Reply[] = [];
+  a.take(web, { from: 'b', isSpent: false }, (response) => replies.push(read(response)));
+  a.advance(LIMITS.relayedMs - 1);
+  assert.is(replies.length, 0);
+  a.advance(LIMITS.waitCheckMs);
+  assert.is(replies[0]?.body['status'], 'processing');
+});
+
+test('a node that has just started takes no request, and its client is told at once', () => {
+  const { cluster, client, target } = scene();
+  cluster.run(3);
+  const { database, facts } = cluster.rig('a');
+  cluster.split(['a'], ['b', 'c']);
+  cluster.restart('a', { database, facts });
+  const nonce = nonceOf(client, cluster.rig('a'));
+  assert.ok(cluster.rig('a').node.unready);
+  cluster.heal();
+  const reply = client.post(target, undefined, { nonce });
+  assert.is(problemOf(reply), 'badNonce');
+  assert.is(client.post(target, undefined, { nonce: reply.header('replay-nonce')! }).status, 200);
+});
+
+test('a node of an older version is asked about the nonce, until it starts as a newer one', () => {
+  const { cluster, client, target } = scene();
+  cluster.older.add('a');
+  const kinds = (): readonly string[] => {
+    const b = cluster.rig('b');
+    const before = b.effects.length;
+    const nonce = nonceOf(client, cluster.rig('a'));
+    assert.is(client.post(target, undefined, { nonce }).status, 200);
+    const sent = b.effects.slice(before).map(({ kind }) => kind);
+    return sent.filter((kind) => kind === 'relay' || kind === 'redeem');
+  };
+  assert.equal(kinds(), ['relay', 'redeem']);
+  assert.equal(kinds(), ['redeem']);
+  cluster.older.delete('a');
+  const { database, facts } = cluster.rig('a');
+  cluster.restart('a', { database, facts });
+  cluster.run(3);
+  assert.equal(kinds(), ['relay']);
+});
+
+test('an unknown object of a node of an older version is 404 once the others were asked', () => {
+  const { cluster, client, target } = scene();
+  const unknown = `${target.slice(0, -4)}0000`;
+  cluster.older.add('a');
+  assert.is(client.post(unknown, undefined).status, 503, 'it might have answered');
+  assert.is(client.post(unknown, undefined).status, 404);
+});
+
+test('a client that has gone leaves nothing behind', () => {
+  const { cluster, client, target } = scene();
+  const nonce = nonceOf(client, cluster.rig('a'));
+  const b = cluster.rig('b');
+  b.settle = () => {};
+  const { id } = client.begin(target, undefined, { nonce });
+  b.submit({ kind: 'abandon', request: id });
+  cluster.deliver();
+  assert.is(b.response(id), undefined);
+  assert.is(b.node.gauges.parked, 0);
+});
+
+test.run();

@@ -1,0 +1,230 @@
+// Request forwarding. A request goes to the node that issued its nonce: the client heard from that
+// node last, and single use is one bit there. From there it goes on to the creator of the order or
+// authorization it refers to, which has the latest state. If the node that first received the
+// request is the creator, the nonce's issuer hands it back. When a node does not respond:
+// - The request was certainly not delivered: badNonce, with a nonce from this node, which serves
+//   the client from replicated state from then on.
+// - The response was lost: the same if the request is idempotent, otherwise 503.
+// - It is the object's creator: the node that spent the nonce serves the request, and returns 503
+//   instead of 404 for anything it lacks (acme/routes.ts). After the creator is back, a node keeps
+//   serving the object while it has changes that the creator may not have seen. If a forwarded
+//   request reaches a node that lacks such an object: badNonce, and the retry is served here.
+// - It is a legacy peer: it is only asked to redeem the nonce (redeem.ts).
+//
+// Invariant: a request is forwarded at most twice, to the creator only after its nonce is spent,
+// and never to an unresponsive node until that node has been heard from again.
+
+import type { Context, Transaction } from '../../../contract/akamu.ts';
+import type { Relayed } from '../../../contract/effect.ts';
+import type { InputOf, WebRequest } from '../../../contract/input.ts';
+import { LIMITS } from '../../../contract/limits.ts';
+import type { RecordKey } from '../../../crdt/record.ts';
+import { covers, EMPTY_VECTOR } from '../../../crdt/version-vector.ts';
+import { issuerOf } from '../../../gossip/descriptor.ts';
+import type { Gossip } from '../../../gossip/gossip.ts';
+import { toHex } from '../../../lib/bytes.ts';
+import { slot } from '../../../runtime/context.ts';
+import type { Memory } from '../../../runtime/transaction.ts';
+import { taggedIn, tagOf } from '../records/creator.ts';
+import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
+import { noncesOf } from '../web/nonce.ts';
+import { Problem, problem } from '../web/problem.ts';
+
+export type ClientRequest = InputOf<'request'>;
+type News = InputOf<'relayed' | 'unrelayed' | 'redeemed' | 'unredeemed'>;
+
+/** Which node serves the request: `to`, or this one, perhaps in place of the object's creator. */
+type Forwarding =
+  | { readonly to: string; readonly isSpent: boolean }
+  | { readonly to?: undefined; readonly isInstead: boolean };
+
+/** What a request remembers between its attempts. */
+interface Progress {
+  jws?: OuterJws;
+  forwarding?: Forwarding;
+  /** The outcome of its last call to a peer. */
+  news?: News;
+  /** Its nonce was spent by another node, or here before it was forwarded. */
+  isNonceSpent?: boolean;
+}
+
+export const progressOf = slot((_: Memory): Progress => ({}));
+/** The requests that have a call to a peer in flight. */
+export const callsOf = slot((_: Context) => new Map<string, Progress>());
+
+/** A request that was handed back, awaits a peer, or has a peer's response. */
+export type Elsewhere =
+  | { readonly kind: 'yours' }
+  | { readonly kind: 'wait'; readonly key: RecordKey; readonly ms: number }
+  | { readonly kind: 'relayed'; readonly from: string; readonly answer: Relayed };
+
+/** Routes that are not idempotent. If a forwarded response is lost, return 503, not badNonce. */
+const ONCE = /^\/acme\/(?:key-change|revoke-cert|account\/|authz\/|order\/[\w-]+$)/;
+const NO_ANSWER = 'the node that issued this nonce is unreachable';
+
+/** Forwards a request if needed; undefined if it is served here. Throws if no node can serve it. */
+export function relay(
+  tx: Transaction,
+  cluster: Gossip,
+  input: ClientRequest,
+): Elsewhere | undefined {
+  const { forwarding } = progressOf(tx.memory);
+  if (forwarding === undefined) return begin(tx, cluster, input);
+  return forwarding.to === undefined ? undefined : conclude(tx, cluster, forwarding, input.web);
+}
+
+/** Whether this node serves the request because the creator of its object is unavailable. */
+export function isServedInstead(tx: Transaction): boolean {
+  if (tx.isSingleNode) return false;
+  const { forwarding } = progressOf(tx.memory);
+  return forwarding?.to === undefined && forwarding?.isInstead === true;
+}
+
+/** Registers a call to a peer. Returns what the request waits for. */
+export function awaitCall(tx: Transaction, call: 'relay' | 'redeem', request: number) {
+  const id = `${call} ${request}`;
+  callsOf(tx.node).set(id, progressOf(tx.memory));
+  return { kind: 'wait', key: { kind: 'call', id }, ms: LIMITS.relayMs } as const;
+}
+
+/** Hands the outcome of a call to its request. */
+export function endCall(tx: Transaction, call: 'relay' | 'redeem', news: News): void {
+  const [calls, id] = [callsOf(tx.node), `${call} ${news.request}`];
+  const progress = calls.get(id);
+  if (progress !== undefined) progress.news = news;
+  calls.delete(id);
+  tx.notify({ kind: 'call', id });
+}
+
+export function receiveForwarded(tx: Transaction, news: InputOf<'relayed' | 'unrelayed'>): void {
+  if (news.kind === 'unrelayed' && news.why !== 'yours') {
+    tx.gossip({ kind: news.why === 'not understood' ? 'legacy' : 'unresponsive', peer: news.peer });
+  }
+  endCall(tx, 'relay', news);
+}
+
+function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewhere | undefined {
+  const [progress, nonces] = [progressOf(tx.memory), noncesOf(tx.node)];
+  const { web, via } = input;
+  const jws = outerOf(tx, web);
+  const nonce = jws && nonces.read(jws.nonce, tx.now.monoMs);
+  const creator = nonce?.ok && !via?.isSpent ? creatorOf(tx, cluster, web) : undefined;
+  progress.forwarding = { isInstead: creator !== undefined };
+  if (nonce === undefined) return undefined;
+  if (nonce.ok) {
+    const isBackThere = creator !== undefined && creator === via?.from;
+    if (creator === undefined || !(isBackThere || cluster.peers.isAvailable(creator)))
+      return undefined;
+    nonces.spend(nonce.counter);
+    if (isBackThere) return { kind: 'yours' };
+    progress.isNonceSpent = true;
+    return send(tx, cluster, input, creator, true);
+  }
+  if (nonce.issuer === undefined) return undefined;
+  if (via !== undefined) {
+    // Only the node that issued a nonce may claim to have spent it.
+    progress.isNonceSpent = via.isSpent && nonce.issuer === toHex(issuerOf(via.from));
+    if (progress.isNonceSpent) return undefined;
+    throw problem('badNonce', 'this nonce was forwarded to a node that did not issue it');
+  }
+  const issuer = cluster.membership.withIssuer(nonce.issuer);
+  if (issuer === undefined || cluster.peers.isLegacy(issuer)) return undefined;
+  if (!cluster.peers.isAvailable(issuer)) throw problem('badNonce', NO_ANSWER);
+  return send(tx, cluster, input, issuer, false);
+}
+
+/** The outer JWS; undefined if the request cannot be forwarded. */
+function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
+  const { method, contentType, body } = web;
+  const mayTravel = method === 'POST' && contentType === 'application/jose+json';
+  if (!mayTravel || typeof body !== 'string') return undefined;
+  try {
+    const jws = parseOuter(body);
+    progressOf(tx.memory).jws = jws;
+    return jws;
+  } catch (error) {
+    // A malformed request is rejected by the node that received it.
+    if (error instanceof Problem) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The peer that created the object of a request. Undefined if this node may have newer state, or if
+ * that peer was removed or is a legacy peer: a sync barrier with all peers applies instead.
+ */
+function creatorOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): string | undefined {
+  const { membership, rounds } = cluster;
+  const { tag, key } = taggedIn(target) ?? {};
+  if (key === undefined || tag === tagOf(membership.self.node)) return undefined;
+  const creator = membership.peers.find((peer) => tagOf(peer) === tag);
+  if (creator === undefined || cluster.peers.isLegacy(creator)) return undefined;
+  const dot = tx.stored(key)?.dot;
+  if (dot === undefined || dot.origin.startsWith(`${creator}.`)) return creator;
+  return covers(rounds.seenBy(creator) ?? EMPTY_VECTOR, dot) ? creator : undefined;
+}
+
+/** Whether this node has the object, and would serve a request with its own nonce itself. */
+function isKnownHereAlone(tx: Transaction, cluster: Gossip, web: WebRequest): boolean {
+  const { key } = taggedIn(web.target) ?? {};
+  return (
+    key !== undefined && tx.stored(key) !== undefined && creatorOf(tx, cluster, web) === undefined
+  );
+}
+
+function send(
+  tx: Transaction,
+  cluster: Gossip,
+  { request, web }: ClientRequest,
+  peer: string,
+  isSpent: boolean,
+): Elsewhere {
+  const url = cluster.membership.urlOf(peer);
+  const { target, client } = web;
+  const from = client === undefined ? {} : { client };
+  const body = String(web.body);
+  tx.emit({ kind: 'relay', request, peer, url, target, body, isSpent, ...from });
+  progressOf(tx.memory).forwarding = { to: peer, isSpent };
+  return awaitCall(tx, 'relay', request);
+}
+
+function conclude(
+  tx: Transaction,
+  cluster: Gossip,
+  { isSpent }: Extract<Forwarding, { readonly to: string }>,
+  web: WebRequest,
+): Elsewhere | undefined {
+  const progress = progressOf(tx.memory);
+  const { news, jws } = progress;
+  tx.memory.waited = false;
+  if (news?.kind === 'relayed') {
+    const isLacking = news.answer.status === 404 || news.answer.status === 503;
+    if (isLacking && isKnownHereAlone(tx, cluster, web)) {
+      throw problem(
+        'badNonce',
+        'this resource has not replicated to the node that issued this nonce yet',
+      );
+    }
+    tx.mark(isSpent ? 'the maker of an object answered' : 'the issuer of a nonce answered');
+    return { kind: 'relayed', from: news.from, answer: news.answer };
+  }
+  const why = news?.kind === 'unrelayed' ? news.why : 'lost';
+  progress.forwarding = { isInstead: isSpent };
+  if (why === 'yours') {
+    tx.mark('a request came back to the maker of its object');
+    progress.isNonceSpent = true;
+    return undefined;
+  }
+  if (isSpent) tx.mark('a request was served in the place of the maker');
+  if (isSpent || why === 'not understood') return undefined;
+  const isOnce = ONCE.test(web.target) && !isPostAsGet(jws!);
+  if (why === 'not taken' || !isOnce) throw problem('badNonce', NO_ANSWER);
+  throw problem(
+    'serverInternal',
+    'the request may or may not have been applied; check the result before you try again',
+    {
+      status: 503,
+      headers: { 'Retry-After': String(LIMITS.retryAfterSecs) },
+    },
+  );
+}

@@ -1,0 +1,51 @@
+// Pre-authorized names. An account copies the grants of its EAB key when it registers, so it has those
+// of the key whose secret it proved, even if a partition let two keys have the same ID.
+// A granted authorization is valid from the start. It is never reused, and the gate checks the key
+// again before each signature. An operator vouches for granted names, so the name policy for operators
+// limits them, as it does manual issuance.
+// Invariant: a node that knows of a key's revocation signs nothing on the strength of its grants.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import type { Policy } from '../../contract/policy.ts';
+import type { Draft } from '../../crdt/record.ts';
+import type { Identifier } from '../../lib/names/identifier.ts';
+import { parseNetwork } from '../../lib/names/ip-network.ts';
+import { objectionTo } from '../../lib/names/name-constraints.ts';
+import { featureGate } from '../cluster/features.ts';
+import { grantCovers } from './contract/grant.ts';
+import { ACCOUNT } from './records/kinds.ts';
+import { eabRecordOf, MANUAL, storedStatus } from './records/records.ts';
+
+/** The ID of the EAB key that grants this name to the account; undefined if it needs a challenge. */
+export function grantingKey(tx: Transaction, account: Draft, name: Identifier): string | undefined {
+  const binding = ACCOUNT.read(account, 'eab');
+  if (!binding?.grants?.some((grant) => grantCovers(grant, name))) return undefined;
+  if (operatorObjection(tx.policy, name) !== undefined) return undefined;
+  // An older node would finalize the order even after the key has been revoked.
+  if (!featureGate(tx.node, 'eab-policy').enabled) return undefined;
+  const key = eabRecordOf(tx, account);
+  if (key === undefined) tx.syncBarrier('a refusal');
+  return isGranting(key) ? binding.kid : undefined;
+}
+
+/** Whether the grants of an EAB key are in force. They are not if its record is missing. */
+export function isGranting(key: Draft | undefined): boolean {
+  return key !== undefined && storedStatus(key, 'status') === 'active';
+}
+
+/**
+ * Why operators may not create this canonical grant; undefined if they may. A domain or network can
+ * contain denied names: `grantingKey` leaves those out.
+ */
+export function grantObjection(policy: Policy, grant: string): string | undefined {
+  const start: Identifier = parseNetwork(grant)
+    ? { type: 'ip', value: grant.split('/')[0]! }
+    : { type: 'dns', value: grant.replace('*', '') };
+  return operatorObjection(policy, start);
+}
+
+/** Only the section for operators counts here. The gate applies the account's own name policy. */
+function operatorObjection({ rules }: Policy, name: Identifier): string | undefined {
+  const own = rules?.accounts.get(MANUAL);
+  return own && objectionTo([{ permitted: own.permitted ?? {}, excluded: own.excluded }], name);
+}

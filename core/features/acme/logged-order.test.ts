@@ -1,0 +1,224 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { First } from '../../crdt/lattice.ts';
+import { toBase64 } from '../../lib/bytes.ts';
+import { path } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { PRIMITIVES, Rig } from '../../testing/rig.ts';
+import type { DurableVotes } from '../issuance-log/issuance-log.ts';
+import { logOf } from '../issuance-log/replica.ts';
+import { batchesFrom, entriesOfTile, orderName, serialAt } from '../issuance-log/rows.ts';
+import { takeProvenOrders } from './logged-order.ts';
+import { issuer, ordered, policy } from './testing/logged-order.ts';
+
+function entriesOf(rig: Rig): readonly string[] {
+  const logged = entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256)));
+  return logged.map(({ serial }) => serial).filter((serial) => serial !== '');
+}
+
+test('an order gets its certificate once the log has its entry, and that at once', () => {
+  const rig = new Rig({ node: 'a', policy, issuer });
+  const { client, url } = ordered(rig, 'a.test');
+  rig.advance(LIMITS.logSignPauseMs);
+  rig.advance(LIMITS.logSignPauseMs);
+  const order = client.post(url, undefined).body;
+  assert.is(order['status'], 'valid');
+  const serial = serialAt(1);
+  assert.ok(String(order['certificate']).includes(`/acme/cert/${serial}`));
+  const { text } = client.post(path(order['certificate']), undefined);
+  assert.is(text.match(/BEGIN CERTIFICATE/g)?.length, 1, 'the leaf alone');
+  rig.advance(3_600_000);
+  assert.is(entriesOf(rig).length, 1, 'the certificate is no entry of its own');
+});
+
+test('in another log no certificate takes the serial number that a former one has given', () => {
+  const before = new Rig({ node: 'a', policy, issuer });
+  const former = ordered(before, 'a.test');
+  for (let step = 0; step < 4; step++) before.advance(LIMITS.logSignPauseMs);
+  const url = path(former.client.post(former.url, undefined).body['certificate']);
+  const { text } = former.client.post(url, undefined);
+  const { database, facts } = before;
+  const one = before.record('certificate', serialAt(1));
+  for (let place = 2; place < 300; place++) {
+    database.set(`certificate/${serialAt(place)}`, { ...one, id: serialAt(place) });
+  }
+  const log = { ...policy.log, id: 'next' };
+  const rig = new Rig({ node: 'a', policy: { ...policy, log }, issuer, database, facts });
+  const { client, url: next } = ordered(rig, 'b.test');
+  for (let step = 0; step < 4; step++) rig.advance(LIMITS.logSignPauseMs);
+  const order = client.post(next, undefined).body;
+  assert.is(order['status'], 'valid');
+  assert.is.not(path(order['certificate']), url);
+  former.client.rig = rig;
+  assert.is(former.client.post(url, undefined).text, text, 'the former certificate is there');
+});
+
+test('without the log the order waits until there is one, or it has expired', () => {
+  const { log, ...rest } = policy;
+  const rig = new Rig({ node: 'a', policy: rest, issuer });
+  const { client, url, status } = ordered(rig, 'a.test');
+  assert.is(status, 'processing');
+  const late = { database: new Map(rig.database), facts: new Map(rig.facts) };
+  rig.submit({ kind: 'configure', policy: { ...rig.policy, log } });
+  for (let step = 0; step < 4; step++) rig.advance(LIMITS.logSignPauseMs);
+  assert.is(client.post(url, undefined).body['status'], 'valid');
+
+  const [order] = rig.select({ kind: 'order', limit: 1 });
+  const made = order!.fields['made'] as { value: { expiresMs: number } };
+  const expired = { ...made, value: { ...made.value, expiresMs: 1 } };
+  const before = late.database.get(`order/${order!.id}`)!;
+  late.database.set(`order/${order!.id}`, {
+    ...before,
+    fields: { ...before.fields, made: expired },
+  });
+  const next = new Rig({ node: 'a', policy: rest, issuer, ...late });
+  next.advance(1000);
+  const { status: last, error } = next.record('order', order!.id).fields;
+  assert.is(last, 'invalid');
+  assert.match(JSON.stringify(error), /the issuance log is disabled/);
+});
+
+test('while the log is switched on node by node, an order that another node has is finished', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], { policy, issuer });
+  cluster.run(6);
+  const { log: _, ...rest } = policy;
+  // They have the orders, and keep no log.
+  for (const name of ['b', 'c']) {
+    const { database, facts } = cluster.rig(name);
+    cluster.restart(name, { database, facts, policy: rest });
+  }
+  cluster.run(6);
+  for (const name of ['b', 'c']) {
+    const { client, url } = ordered(cluster.rig(name), `${name}.test`, (ms) => cluster.pass(ms));
+    cluster.run(6);
+    assert.is(client.post(url, undefined).body['status'], 'valid', name);
+  }
+});
+
+test('an order that waits when its node is stopped is finished by another one within seconds', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], { policy, issuer });
+  cluster.run(6);
+  const rig = cluster.rig('a');
+  // It comes no further than to the entry.
+  rig.issuer = (request) => (request.proof === undefined ? issuer(request) : undefined);
+  const { url, status } = ordered(rig, 'a.test', (ms) => cluster.pass(ms));
+  assert.is(status, 'processing');
+  assert.is(rig.administer({ kind: 'leave' })?.status, 200);
+  cluster.stop('a');
+  cluster.run(10);
+  const id = url.split('/').at(-1)!;
+  for (const other of cluster.rigs.values())
+    assert.is(other.record('order', id).fields['status'], 'valid');
+});
+
+test('a node that dies between entry and certificate goes on with the same entry', () => {
+  const rig = new Rig({
+    node: 'a',
+    policy,
+    issuer: (request) => {
+      // The process dies before the certificate is there.
+      return request.proof === undefined ? issuer(request) : undefined;
+    },
+  });
+  const { client, url, status } = ordered(rig, 'a.test');
+  rig.advance(LIMITS.logSignPauseMs);
+  rig.advance(LIMITS.logSignPauseMs);
+  assert.is(status, 'processing');
+  const before = entriesOf(rig);
+  assert.is(before.length, 1);
+  const { database, facts } = rig;
+  const next = new Rig({ node: 'a', policy, issuer, database, facts });
+  next.advance(LIMITS.logSignPauseMs);
+  next.advance(LIMITS.logSignPauseMs);
+  client.rig = next;
+  assert.is(client.post(url, undefined).body['status'], 'valid');
+  assert.equal(entriesOf(next), before);
+});
+
+test('when the log goes on after a long pause, certificates are made in portions', () => {
+  const node = new Rig({ node: 'a', policy }).node.context;
+  const { log } = logOf(node)!;
+  const size = 1024;
+  for (let place = 0; place < size; place++) log.awaitOrder(`order:${place}:1`, place, 0);
+  const hashes = toBase64(new Uint8Array(256 * 32));
+  const csr = { at: '1', value: { spkiHash: 'key', keyType: 'ec:P-256' } };
+  const order = { status: 'processing', made: { at: '1', value: { account: 'a' } }, csr };
+  const get = (kind: string, id: string): object => {
+    return { kind, id, fields: kind === 'order' ? order : { hashes } };
+  };
+  const tx = { node, need: () => {}, mark: () => {}, get, primitives: PRIMITIVES };
+  const subtrees = [{ start: 0, end: size, hash: new Uint8Array(32) }];
+  const signed = { note: '', signatures: [''] };
+  const portion = (): number => {
+    const whole = { log: 'log', size, hash: new Uint8Array(32), subtrees };
+    let count = 0;
+    takeProvenOrders(tx as unknown as Transaction, whole, signed, (orders) => {
+      count = orders.length;
+    });
+    return count;
+  };
+  assert.equal([1, 2, 3, 4, 5].map(portion), [256, 256, 256, 256, 0]);
+});
+
+test('an order that is denied after a restart does not hold up those proven with it', () => {
+  const rig = new Rig({
+    node: 'a',
+    policy,
+    issuer: (request) => (request.proof ? undefined : issuer(request)),
+  });
+  ordered(rig, 'a.test');
+  ordered(rig, 'b.test');
+  for (let i = 0; i < 3; i++) rig.advance(LIMITS.logSignPauseMs);
+  const next = new Rig({ node: 'a', policy, issuer, database: rig.database, facts: rig.facts });
+  const rules = { excluded: { dns: ['a.test'] }, bindings: new Map(), accounts: new Map() };
+  next.submit({ kind: 'configure', policy: { ...next.policy, rules } });
+  for (let i = 0; i < 6; i++) next.advance(10_000);
+  const statuses = next.select({ kind: 'order', limit: 9 }).map(({ fields }) => fields['status']);
+  assert.equal(statuses.sort(), ['invalid', 'valid']);
+});
+
+test('in a cluster the order may be on any node, whoever writes the log', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], { policy, issuer });
+  cluster.run(6);
+  for (const name of ['a', 'b', 'c']) {
+    const { client, url } = ordered(cluster.rig(name), `${name}.test`, (ms) => cluster.pass(ms));
+    cluster.run(6);
+    assert.is(client.post(url, undefined).body['status'], 'valid', name);
+  }
+  for (const rig of cluster.rigs.values()) assert.is(entriesOf(rig).length, 3);
+});
+
+test('a member cannot have another entry written for an order', () => {
+  const log = { ...policy.log, intervalMs: 1000 };
+  const cluster = new Cluster(['a', 'b'], { policy: { ...policy, log }, issuer });
+  cluster.run(6);
+  const rig = cluster.rig('a');
+  cluster.split(['a'], ['b']);
+  ordered(rig, 'a.test', (ms) => cluster.pass(ms));
+  const [order] = rig.select({ kind: 'order', state: 'processing', limit: 1 });
+  const { at } = order!.fields['entry'] as First;
+  const { votes, head } = rig.record('log.votes', 'log').fields as unknown as DurableVotes;
+  const batch = { entries: [`${orderName(order!.id, at)} AAAAAA==`], voters: ['a', 'b'] };
+  const question = { log: 'log', place: votes.place, head, kind: 'accept', epoch: 99, batch };
+  rig.submit({ kind: 'poll-asked', exchange: 1, from: 'b', question });
+  assert.ok(rig.logs.some(({ message }) => /does not match the certificate/.test(message)));
+});
+
+test('while the log pauses the order is being processed, and then goes on', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], { policy, issuer });
+  cluster.run(6);
+  ordered(cluster.rig('a'), 'first.test', (ms) => cluster.pass(ms));
+  cluster.run(6);
+  cluster.split(['a'], ['b'], ['c']);
+  const { client, url, status } = ordered(cluster.rig('b'), 'b.test', (ms) => cluster.pass(ms));
+  assert.is(status, 'processing');
+  cluster.run(6);
+  assert.is(client.post(url, undefined).body['status'], 'processing');
+  cluster.heal();
+  cluster.run(20);
+  assert.is(client.post(url, undefined).body['status'], 'valid');
+});
+
+test.run();

@@ -1,0 +1,159 @@
+// The ACME module (RFC 8555): its kinds, commands, jobs and leased work, and what it derives from
+// records as they are stored.
+
+import type { Akamu, Context, Module, Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { keyOf, type Record } from '../../crdt/record.ts';
+import { forPage } from '../../runtime/jobs.ts';
+import type { Commit, Page } from '../../runtime/module.ts';
+import { noteSigned } from '../issuance-log/module.ts';
+import { concludeValidation, validateAgain } from './challenge.ts';
+import { createEabKey, deactivateAccount, revokeEabKey } from './commands.ts';
+import { noteCompromises } from './compromise.ts';
+import { abandonList, concludeList } from './crl.ts';
+import { disableIfRemoved, publishKeys } from './external-account.ts';
+import { concludeIssuance, requestProven, resumeIssuance } from './finalize.ts';
+import { loadForGate } from './issue.ts';
+import { needsAbsentLog, noteEntry, takeProvenOrders } from './logged-order.ts';
+import { takeMailReply } from './mail-reply.ts';
+import { issueManually, previewManually, takeManualAnswer } from './manual.ts';
+import { falseCertificate, isDisputed } from './records/genuine-certificate.ts';
+import {
+  ACCOUNT,
+  AUTHORIZATION,
+  CERTIFICATE,
+  COMPROMISED_KEY,
+  CRL,
+  EAB,
+  KEY,
+  ORDER,
+  RESERVED,
+} from './records/kinds.ts';
+import { authorizationSpec, caOf, certificateSpec, orderSpec } from './records/records.ts';
+import { handleRequest, turnAway } from './routes.ts';
+import { isBackingOff, postpone, retryJob } from './signer-outage.ts';
+import { crlsOf, ratesOf, reusableOf } from './state.ts';
+import { busyAnswer, problemAnswer } from './web/answer.ts';
+import { problem } from './web/problem.ts';
+
+/** An operator who issues by hand is waiting, and can try again or ask another node. */
+const NO_SIGNER = {
+  ok: false,
+  problem: 'serverInternal',
+  detail: "this node cannot reach the CA's key; try again, or use another node",
+} as const;
+
+const FAILURES = {
+  overloaded: busyAnswer('the server is too busy; try again'),
+  unreplicated: busyAnswer(
+    'the result is saved on this node, but no other node has confirmed it; try again',
+  ),
+  invalid: problemAnswer(
+    problem('serverInternal', "the result cannot be stored; the server's log says why"),
+  ),
+};
+
+export const acme = {
+  kinds: [ACCOUNT, ORDER, CERTIFICATE, AUTHORIZATION, KEY, COMPROMISED_KEY, EAB, CRL, ...RESERVED],
+  commands: {
+    deactivate: { run: deactivateAccount, isAcknowledged: true },
+    'create-eab': { run: createEabKey, isAcknowledged: true },
+    'revoke-eab': { run: revokeEabKey, isAcknowledged: true },
+    'issue-manually': { run: issueManually, isAcknowledged: true },
+    'preview-manually': { run: previewManually },
+    'mail-reply': { run: takeMailReply },
+  },
+  jobs: {
+    'index-authorizations': {
+      on: ['background'],
+      pauses: (tx, { afterId }) => afterId !== '' && !tx.memory.waited,
+      run: indexAuthorizations,
+    },
+    // Not at the start: after a restore, only peers know which keys this node used to list.
+    'publish-eab-keys': { on: ['ready', 'configure'], run: publishKeys },
+    'disable-eab-keys': { run: disableRemovedKeys },
+    'retry-unsigned': retryJob(resumeIssuance),
+  },
+  work: [
+    {
+      kind: AUTHORIZATION.name,
+      needs: (record) => [{ kind: 'account', id: authorizationSpec(record).account }],
+      run: (tx, record) => validateAgain(tx, tx.policy, record),
+    },
+    {
+      kind: ORDER.name,
+      needs: (record) =>
+        orderSpec(record).authorizations.map((id) => ({ kind: 'authorization', id })),
+      prepare: (tx, page) => {
+        loadForGate(tx, page);
+        for (const row of page) noteEntry(tx.node, tx.stored(row) ?? { ...row, fields: {} });
+      },
+      canTakeOver: (tx, order) =>
+        !needsAbsentLog(tx, tx.policy, order) && !isBackingOff(tx.node, caOf(orderSpec(order))),
+      run: resumeIssuance,
+    },
+  ],
+  inputs: {
+    request: handleRequest,
+    validated: concludeValidation,
+    issued: (tx, input) => {
+      if (!takeManualAnswer(tx, input.order, input.result)) concludeIssuance(tx, input);
+    },
+    unsigned: (tx, input) => {
+      if (!takeManualAnswer(tx, input.order, NO_SIGNER)) postpone(tx, input);
+    },
+    'crl-unsigned': abandonList,
+    'crl-built': (tx, { ca, number, der, unnoted = [] }) => {
+      noteCompromises(tx, unnoted);
+      concludeList(tx, ca, number, der);
+    },
+    'log-signed': (tx, { order, signed }) => {
+      // First, because it may miss the cache.
+      takeProvenOrders(tx, order, signed, (orders) => requestProven(tx, orders));
+      noteSigned(tx, order, signed);
+    },
+  },
+  errorResponse: (node, input, cause) => turnAway(node, isPost(input), FAILURES[cause]),
+  committed: (node, commit) => {
+    for (const record of commit.records) derive(node, commit, record);
+  },
+  validate: ({ options }, theirs, ours) => falseCertificate(theirs, ours, options.primitives),
+  resolve: (theirs, ours) => {
+    if (!isDisputed(theirs, ours)) return undefined;
+    return { ...theirs, fields: { ...theirs.fields, made: ours.fields['made']! } };
+  },
+} satisfies Module;
+
+function isPost(input: Akamu['input']): boolean {
+  return input.kind === 'request' && input.web.method === 'POST';
+}
+
+function derive(node: Context, { isNew, isBulk }: Commit, record: Record): void {
+  const { policy, now } = node;
+  if ((policy.rules ?? policy.mail) !== undefined && isNew(record)) ratesOf(node).note(record, now);
+  if (record.kind === 'order') noteEntry(node, record);
+  else if (record.kind === 'authorization')
+    reusableOf(node)[isBulk ? 'pass' : 'write'](record, now.wallMs);
+  else if (record.kind === 'certificate' && record.fields['status'] === 'revoked') {
+    crlsOf(node).outdate(certificateSpec(record).ca);
+  }
+}
+
+/** Until this has finished, reusable authorizations are looked up in the database. */
+function indexAuthorizations(tx: Transaction, page: Page): Page | undefined {
+  const reusable = reusableOf(tx.node);
+  const valid = { kind: 'authorization', state: 'valid', expiresAfterMs: page.nowMs };
+  const index = (rows: readonly Record[]): void => {
+    for (const row of rows) reusable.write(row, tx.now.wallMs);
+  };
+  const next = forPage(tx, page, valid, index, LIMITS.indexPage);
+  if (next === undefined) reusable.markLoaded(page.nowMs);
+  return next;
+}
+
+function disableRemovedKeys(tx: Transaction, page: Page): Page | undefined {
+  return forPage(tx, page, { kind: 'eab' }, (rows) => {
+    tx.need(rows.filter(({ fields }) => fields['listed'] !== undefined).map(keyOf));
+    for (const row of rows) disableIfRemoved(tx, row);
+  });
+}

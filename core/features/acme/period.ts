@@ -1,0 +1,69 @@
+// A certificate's validity period (RFC 8555 §7.4): exactly as requested, or an error. It is fixed
+// when the order is created, so that every node issues the same certificate for it.
+// Invariant: the period lies within that of the CA certificate.
+
+import type { CaPolicy } from '../../contract/policy.ts';
+import type { JsonObject } from '../../lib/json.ts';
+import { formatTime, graceOf, lasting } from '../../lib/time.ts';
+import { caDenial } from './gate.ts';
+import { optionalTime } from './web/member.ts';
+import { type Problem, problem } from './web/problem.ts';
+
+/** Unix milliseconds. */
+export interface Period {
+  readonly notBeforeMs: number;
+  /** If absent, the CA's default validity applies. */
+  readonly notAfterMs?: number;
+}
+
+/** Parses the requested period. Throws malformed if this CA cannot honor it exactly. */
+export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Period {
+  const { validFromMs, validUntilMs, validityMs } = ca;
+  const denial = caDenial(ca, nowMs);
+  if (denial !== undefined) throw problem(denial.problem, denial.detail, { status: 503 });
+  const graceMs = graceOf(validityMs);
+  const notBeforeMs = wholeSecond(optionalTime(payload, 'notBefore'));
+  const notAfterMs = wholeSecond(optionalTime(payload, 'notAfter'));
+  if (notBeforeMs === undefined && validFromMs > nowMs + graceMs) {
+    const detail = `the CA certificate is not valid until ${formatTime(validFromMs)}`;
+    throw problem('serverInternal', detail, { status: 503 });
+  }
+  if (notBeforeMs !== undefined) {
+    if (Math.abs(notBeforeMs - nowMs) > validityMs) {
+      throw malformed('"notBefore" is too far from the current time');
+    }
+    if (notBeforeMs < validFromMs || notBeforeMs >= validUntilMs) {
+      const [from, until] = [formatTime(validFromMs), formatTime(validUntilMs)];
+      throw malformed(
+        `"notBefore" is outside the CA certificate's validity period (${from} to ${until})`,
+      );
+    }
+  }
+  const startMs = notBeforeMs ?? nowMs;
+  if (notAfterMs !== undefined) {
+    if (notAfterMs <= Math.max(startMs, nowMs)) {
+      throw malformed('"notAfter" must be after "notBefore" and in the future');
+    }
+    if (notAfterMs > startMs + validityMs + graceMs) {
+      throw malformed(`"notAfter" exceeds the maximum validity of ${lasting(validityMs)}`);
+    }
+    if (notAfterMs > validUntilMs) {
+      throw malformed(
+        `"notAfter" is after the CA certificate expires at ${formatTime(validUntilMs)}`,
+      );
+    }
+  }
+  const beginsMs = notBeforeMs ?? Math.max(nowMs - graceMs, validFromMs);
+  // Without a requested `notAfter`, cap the validity at the CA's own expiry.
+  const endsMs = notAfterMs ?? (beginsMs + validityMs > validUntilMs ? validUntilMs : undefined);
+  return { notBeforeMs: beginsMs, ...(endsMs !== undefined && { notAfterMs: endsMs }) };
+}
+
+/** Many clients send fractional seconds, which certificates cannot have (RFC 5280 §4.1.2.5). */
+function wholeSecond(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : Math.floor(ms / 1000) * 1000;
+}
+
+function malformed(detail: string): Problem {
+  return problem('malformed', detail);
+}

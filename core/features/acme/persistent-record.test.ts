@@ -1,0 +1,262 @@
+// dns-persist-01, as the core has it. Each § is of the text that persistent-record.ts names.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Policy } from '../../contract/policy.ts';
+import { MAX_SET_MEMBERS } from '../../crdt/lattice.ts';
+import { formatTime } from '../../lib/time.ts';
+import { Client, type JsonBody, path, type Reply } from '../../testing/client.ts';
+import { accepted, refused } from '../../testing/expect.ts';
+import { POLICY, Rig } from '../../testing/rig.ts';
+import type { ValidationRequest, ValidationResult } from './contract/validation.ts';
+
+const TYPE = 'dns-persist-01';
+const OFFERED: Partial<Policy> = { challengeTypes: ['dns-01', TYPE] };
+const HOUR_MS = 3_600_000;
+
+interface Scene {
+  readonly rig: Rig;
+  readonly client: Client;
+  readonly asked: ValidationRequest[];
+  /** What the next probes find; undefined: they stay under way. */
+  result: ValidationResult | undefined;
+}
+
+function scene(policy: Partial<Policy> = {}): Scene {
+  const rig = new Rig({ policy: { ...OFFERED, ...policy } });
+  const made: Scene = { rig, client: Client.registered(rig), asked: [], result: { ok: true } };
+  rig.validator = (request) => {
+    made.asked.push(request);
+    return made.result;
+  };
+  return made;
+}
+
+/** The authorization of a name, and its challenge. */
+function pending({ client }: Scene, name: string): { readonly url: string; readonly at: string } {
+  const url = path(client.order([name]).body['authorizations'][0]);
+  return { url, at: `${url.replace('authz', 'chall')}/${TYPE}` };
+}
+
+const answered = (made: Scene, name: string, payload: JsonBody = {}): Reply => {
+  return made.client.post(pending(made, name).at, payload);
+};
+
+test('it is not offered unless an operator wants it', () => {
+  const client = Client.registered(new Rig());
+  const { body } = client.post(
+    path(client.order(['a.example']).body['authorizations'][0]),
+    undefined,
+  );
+  assert.not.ok(body['challenges'].some(({ type }: JsonBody) => type === TYPE));
+  assert.is('issuerDomainNames' in client.get('/acme/directory').body['meta'], false);
+});
+
+test('§3.1, -01 §3.1: the challenge says what to publish, in the words of both', () => {
+  const made = scene({ cas: [{ ...POLICY.cas[0], caaIdentities: ['CA.example', 'ca.test'] }] });
+  const { body } = made.client.post(pending(made, 'a.example').at, undefined);
+  const names = ['ca.example', 'ca.test'];
+  assert.equal(body['issuerDomainNames'], names);
+  assert.equal(body['issuer-domain-names'], names);
+  assert.is(body['accounturi'], made.client.kid);
+  assert.equal(made.client.get('/acme/directory').body['meta'].issuerDomainNames, names);
+});
+
+test('without names for CAA the CA is named by the hosts it has and had', () => {
+  const formerBaseUrls = [
+    ...['https://old.test:8443/ca', 'https://ca.test:444'],
+    ...['http://192.0.2.1', 'http://[::1]', 'http://my_ca'],
+  ];
+  const made = scene({ formerBaseUrls });
+  answered(made, 'a.example');
+  assert.equal(made.asked[0]!.record!.issuers, ['ca.test', 'old.test']);
+  const urls = formerBaseUrls.map((url) => made.client.kid.replace('https://ca.test', url));
+  assert.equal(made.asked[0]!.formerAccountUrls, urls);
+});
+
+test('§5.1: a wildcard and a domain with all below it need a record that says so', () => {
+  const made = scene({ allowsSubdomains: true });
+  answered(made, 'a.example');
+  answered(made, '*.a.example');
+  const identifier = { type: 'dns', value: 'a.example', subdomainAuthAllowed: true };
+  const { body } = made.client.post('/acme/new-authz', { identifier });
+  const [challenge] = body['challenges'].filter(({ type }: JsonBody) => type === TYPE);
+  accepted(made.client.post(path(challenge.url), {}));
+  assert.equal(
+    made.asked.map(({ record }) => [record!.domain, record!.isWide]),
+    [
+      ['a.example', false],
+      ['a.example', true],
+      ['a.example', true],
+    ],
+  );
+});
+
+test('§6.1: the record of a domain above can prove a name, and that name alone', () => {
+  const made = scene({ allowsSubdomains: true });
+  accepted(answered(made, 'a.b.example', { ancestorDomain: 'b.example' }));
+  accepted(answered(made, '*.a.b.example', { ancestorDomain: 'b.example' }));
+  for (const { record } of made.asked) {
+    assert.equal([record!.domain, record!.isWide], ['b.example', true]);
+  }
+  assert.is(made.client.order(['a.b.example', '*.a.b.example']).body['status'], 'ready');
+  assert.is(made.client.order(['c.b.example']).body['status'], 'pending');
+});
+
+test('§6.2: what is no domain above the name is malformed, and the challenge stays pending', () => {
+  const made = scene({ allowsSubdomains: true });
+  const { at } = pending(made, 'a.b.example');
+  for (const ancestorDomain of [
+    'a.b.example',
+    'xb.example',
+    'B.example',
+    'b.example.',
+    '*.b.example',
+    7,
+  ]) {
+    refused(made.client.post(at, { ancestorDomain }), 'malformed', /"ancestorDomain"/);
+  }
+  assert.is(made.client.post(at, undefined).body['status'], 'pending');
+  assert.is(made.asked.length, 0);
+  accepted(made.client.post(at, { ancestorDomain: 'b.example' }));
+});
+
+test('§6.2: where no domain speaks for names below it, that is unauthorized', () => {
+  const made = scene();
+  const { at } = pending(made, 'a.b.example');
+  const reply = made.client.post(at, { ancestorDomain: 'b.example' });
+  refused(reply, 'unauthorized', /record at _validation-persist\.a\.b\.example/);
+  accepted(made.client.post(at, {}));
+  assert.is(made.asked.length, 1);
+});
+
+test('§6.2: a name too long for a record of its own can be proven from above only', () => {
+  const made = scene({ allowsSubdomains: true });
+  const long = `${'a.'.repeat(112)}b.example`;
+  assert.is(`_validation-persist.${long}`.length, 253);
+  accepted(answered(made, long));
+  const { at } = pending(made, `x${long}`);
+  refused(made.client.post(at, {}), 'malformed', /too long.*ancestorDomain/);
+  accepted(made.client.post(at, { ancestorDomain: 'b.example' }));
+});
+
+test('§4: the domain stays the one that was chosen first, also on a node that starts again', () => {
+  const made = scene({ allowsSubdomains: true });
+  made.result = undefined;
+  const { at } = pending(made, 'a.b.example');
+  const chosen = { ancestorDomain: 'b.example' };
+  accepted(made.client.post(at, chosen));
+  accepted(made.client.post(at, chosen));
+  refused(
+    made.client.post(at, {}),
+    'malformed',
+    /already answered with a different "ancestorDomain"/,
+  );
+  refused(made.client.post(at, { ancestorDomain: 'example' }), 'malformed', /already answered/);
+  assert.is(made.asked.length, 1);
+  const { database, facts } = made.rig;
+  const policy = { ...OFFERED, allowsSubdomains: true };
+  const again = new Rig({ database, facts, policy, validator: () => undefined });
+  assert.equal(again.probes[0]!.request.record, made.asked[0]!.record);
+});
+
+test('§4.1: the authorization ends with the record, and is not used again for its last minutes', () => {
+  const made = scene();
+  const untilMs = made.rig.now.wallMs + HOUR_MS;
+  made.result = { ok: true, untilMs };
+  const { body: order } = made.client.order(['a.example']);
+  made.client.prove(order, TYPE);
+  const look = (): JsonBody => made.client.post(path(order['authorizations'][0]), undefined).body;
+  assert.equal([look()['status'], look()['expires']], ['valid', formatTime(untilMs)]);
+  made.rig.advance(HOUR_MS);
+  assert.is(look()['status'], 'expired');
+  refused(made.client.finalize(order), 'orderNotReady', /invalid/);
+  assert.is(made.client.order(['a.example']).body['status'], 'pending');
+});
+
+test('§4.1: a record that outlasts the authorization changes nothing', () => {
+  const made = scene();
+  made.result = { ok: true, untilMs: 9e21 };
+  const { url, at } = pending(made, 'a.example');
+  const before = made.client.post(url, undefined).body['expires'];
+  made.client.post(at, {});
+  const { body } = made.client.post(url, undefined);
+  assert.equal([body['status'], body['expires']], ['valid', before]);
+});
+
+test('§12.3.1: a record that has ended is persistExpired, with the time here', () => {
+  const made = scene({ validationRetryMs: 0 });
+  made.result = { ok: true, untilMs: made.rig.now.wallMs };
+  const { at } = pending(made, 'a.example');
+  made.client.post(at, {});
+  const { body } = made.client.post(at, undefined);
+  assert.equal([body['status'], body['error'].status], ['invalid', 403]);
+  assert.match(body['error'].type, /:persistExpired$/);
+  const now = formatTime(made.rig.now.wallMs);
+  assert.ok(body['error'].detail.endsWith(`persistUntil is ${now} and the server time is ${now}`));
+});
+
+test('§4.1: an order that renews itself needs a record that lasts as long', () => {
+  const made = scene({ autoRenewal: { minLifetimeMs: 60_000, maxDurationMs: 1000 * HOUR_MS } });
+  const inMs = (ms: number): string => formatTime(made.rig.now.wallMs + ms);
+  const renewal = { 'end-date': inMs(100 * HOUR_MS), lifetime: 3600 };
+  const order = (name: string): JsonBody => {
+    const { body } = accepted(made.client.order([name], { 'auto-renewal': renewal }), 201);
+    made.client.prove(body, TYPE);
+    return body;
+  };
+  made.result = { ok: true, untilMs: made.rig.now.wallMs + 2 * HOUR_MS };
+  refused(made.client.finalize(order('a.example')), 'unauthorized', /"a\.example" expires before/);
+  made.result = { ok: true };
+  accepted(made.client.finalize(order('b.example')));
+});
+
+test('§4.2: keys that the account had are still looked for', () => {
+  const made = scene();
+  const thumbprints = (): readonly string[] => made.asked.at(-1)!.record!.thumbprints;
+  answered(made, 'a.example');
+  const [first] = thumbprints();
+  const clients = [made.client, new Client(made.rig), new Client(made.rig)] as const;
+  for (const [index, next] of clients.slice(1).entries()) {
+    const client = clients[index]!;
+    accepted(client.post('/acme/key-change', client.keyChange(next)));
+    next.kid = client.kid;
+  }
+  answered({ ...made, client: clients[2] }, 'b.example');
+  assert.is(new Set(thumbprints()).size, 3);
+  assert.is(thumbprints().indexOf(first!) > 0, true);
+});
+
+test('§4.2: further key changes succeed, and never displace an earlier key', () => {
+  const made = scene();
+  let { client } = made;
+  const formerKeysAfter = (changes: number): readonly string[] => {
+    for (let n = 0; n < changes; n++) {
+      const next = new Client(made.rig);
+      accepted(client.post('/acme/key-change', client.keyChange(next)));
+      next.kid = client.kid;
+      client = next;
+    }
+    answered({ ...made, client }, `after-${changes}.example`);
+    return made.asked.at(-1)!.record!.thumbprints.slice(1);
+  };
+  const warnings = () => made.rig.logs.filter(({ message }) => /earlier keys/.test(message));
+  const kept = formerKeysAfter(LIMITS.formerKeys);
+  assert.equal([kept.length, warnings().length], [LIMITS.formerKeys, 0]);
+  assert.equal(formerKeysAfter(MAX_SET_MEMBERS), kept);
+  assert.is(warnings().length, MAX_SET_MEMBERS);
+});
+
+test('§4.2: an account that was deactivated while it was probed proves nothing', () => {
+  const made = scene();
+  made.result = undefined;
+  answered(made, 'a.example');
+  accepted(made.client.post(path(made.client.kid), { status: 'deactivated' }));
+  const { authorization, request } = made.rig.probes.at(-1)!;
+  made.rig.submit({ kind: 'validated', authorization, attempt: request, result: { ok: true } });
+  const line = made.rig.logs.find(({ message }) => message === 'validation failed')!;
+  assert.match(String(line.fields['detail']), /no longer valid/);
+});
+
+test.run();

@@ -1,0 +1,51 @@
+// Identifies the node that created an order or authorization. The object's id starts with a tag:
+// the first characters of the node id (not of the incarnation). A certificate URL has its order's
+// tag in the query, because older versions know no other paths. Objects created in single-node
+// mode, or before tags existed, have none.
+// Invariant: a tag is only a hint for forwarding; two nodes may share one.
+
+import type { Transaction } from '../../../contract/akamu.ts';
+import type { RecordKey } from '../../../crdt/record.ts';
+
+const TAG = 4;
+const UNTAGGED = 22;
+const BY_ID = /^\/acme\/(order|authz|chall)\/(([\w-]{4})[\w-]{22})(?:[/?]|$)/;
+const BY_QUERY = /^\/acme\/cert\/([\w-]+)(?:\/full|\/alternate)?\?n=([\w-]{4})$/;
+
+/** The object of a request, and the tag of its creator. */
+export interface Tagged {
+  readonly tag: string;
+  readonly key: RecordKey;
+}
+
+export function tagOf(node: string): string {
+  return node.slice(0, TAG).padEnd(TAG, '-');
+}
+
+/** A new ID that names this node as the creator. */
+export function newObjectId(tx: Transaction): string {
+  return (tx.isSingleNode ? '' : tagOf(tx.node.options.node)) + tx.newId();
+}
+
+/** Whether the ID of an order or authorization has the tag of this node. */
+export function isCreatedBy(id: string, node: string): boolean {
+  return id.length === TAG + UNTAGGED && id.startsWith(tagOf(node));
+}
+
+/** Undefined if the request does not refer to a tagged object. */
+export function taggedIn(target: string): Tagged | undefined {
+  const [, path, id, tag] = BY_ID.exec(target) ?? [];
+  if (id !== undefined) {
+    return { tag: tag!, key: { kind: path === 'order' ? 'order' : 'authorization', id } };
+  }
+  const [, serial, ofOrder] = BY_QUERY.exec(target) ?? [];
+  return serial === undefined
+    ? undefined
+    : { tag: ofOrder!, key: { kind: 'certificate', id: serial } };
+}
+
+/** The path of an order's certificate. `form` is a suffix such as `/full`. */
+export function certificatePath(order: string, serial: string, form: string = ''): string {
+  const tagged = taggedIn(`/acme/order/${order}`);
+  return `/acme/cert/${serial}${form}${tagged === undefined ? '' : `?n=${tagged.tag}`}`;
+}

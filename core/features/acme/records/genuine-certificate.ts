@@ -1,0 +1,53 @@
+// Checks that a peer's certificate record matches its serial number. The serial is derived from the
+// order, the CSR and the validity (core/features/acme/contract/issuance.ts), so two records with the same serial
+// can differ only in the signature, and the DER must match the record. The CA's signature is not
+// verified: a node that has the CA's key can sign anything.
+// Invariant: an honest node's record always passes, on either side of a partition, and a stored
+// certificate never changes.
+
+import type { CertificateFacts, Primitives } from '../../../contract/primitives.ts';
+import { sameJson } from '../../../crdt/canonical.ts';
+import type { Record } from '../../../crdt/record.ts';
+import { fromBase64 } from '../../../lib/bytes.ts';
+import { type CertificateSpec, certificateSpec } from './records.ts';
+
+/**
+ * Returns `certificate.made` if a well-formed record does not match the certificate it names.
+ * `held` is this node's record with the same serial, if any.
+ */
+export function falseCertificate(
+  theirs: Record,
+  held: Record | undefined,
+  { readCertificate }: Pick<Primitives, 'readCertificate'>,
+): 'certificate.made' | undefined {
+  if (theirs.kind !== 'certificate' || theirs.fields['made'] === undefined) return undefined;
+  const made = certificateSpec(theirs);
+  const ours = held?.fields['made'] === undefined ? undefined : certificateSpec(held);
+  if (ours !== undefined && ours.der === made.der && saysTheSame(made, ours)) return undefined;
+  const bytes = fromBase64(made.der);
+  const reading = bytes && readCertificate(bytes);
+  const isGenuine =
+    reading?.ok === true && reading.value.serial === theirs.id && saysTheSame(made, reading.value);
+  return isGenuine ? undefined : 'certificate.made';
+}
+
+/** A node that accepted a false early expiry would discard the certificate and its revocation. */
+function saysTheSame(made: CertificateSpec, facts: Omit<CertificateFacts, 'serial'>): boolean {
+  return (
+    made.spkiHash === facts.spkiHash &&
+    made.notBeforeMs === facts.notBeforeMs &&
+    made.notAfterMs === facts.notAfterMs
+  );
+}
+
+/**
+ * Whether two records of one certificate disagree, such as on its account or its names. One of two
+ * honest nodes was then deceived by a Byzantine one, and there is no way to tell which.
+ */
+export function isDisputed(theirs: Record, held: Record | undefined): boolean {
+  if (theirs.kind !== 'certificate' || theirs.fields['made'] === undefined) return false;
+  if (held?.fields['made'] === undefined) return false;
+  const { der: _, ...facts } = certificateSpec(theirs);
+  const { der: __, ...known } = certificateSpec(held);
+  return !sameJson(facts as never, known as never);
+}

@@ -1,0 +1,66 @@
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Record } from '../../../crdt/record.ts';
+import { Rates } from './rates.ts';
+
+const HOUR_MS = 3_600_000;
+const WALL_MS = 1_800_000_000_000;
+
+function order(account: string, atMs: number, client?: string): Record {
+  const identifiers = [{ type: 'dns', value: 'a.example' }];
+  const value = { account, identifiers, createdMs: WALL_MS + atMs, ...(client && { client }) };
+  return {
+    kind: 'order',
+    id: `${account}-${atMs}`,
+    fields: { made: { at: '', value } },
+    dot: { origin: 'a.1', seq: 1 },
+  } as unknown as Record;
+}
+
+const at = (ms: number) => ({ wallMs: WALL_MS + ms, monoMs: ms });
+
+test('whoever heeds what he is told never has more in an hour, and waits for five minutes too long at most', () => {
+  const gaps = fc.array(fc.integer({ min: 0, max: 1_200_000 }), { minLength: 1, maxLength: 60 });
+  fc.assert(
+    fc.property(gaps, fc.integer({ min: 1, max: 7 }), (pauses, most) => {
+      const rates = new Rates(10);
+      const taken: number[] = [];
+      let ms = 0;
+      for (const pause of pauses) {
+        ms += pause;
+        const waitMs = rates.waitMs('account a', most, ms);
+        const recent = taken.filter((then) => then > ms - HOUR_MS);
+        assert.ok(waitMs > 0 || recent.length < most, `${recent.length} of ${most}`);
+        if (waitMs > 0) {
+          const dueMs = taken.at(-most)! + HOUR_MS;
+          assert.ok(ms + waitMs >= dueMs && ms + waitMs <= dueMs + 300_000);
+          ms += waitMs;
+          assert.is(rates.waitMs('account a', most, ms), 0);
+        }
+        rates.note(order('a', ms), at(ms));
+        taken.push(ms);
+      }
+    }),
+  );
+});
+
+test('an order counts for its account, its names and its client, and not if it is old', () => {
+  const rates = new Rates(10);
+  rates.note(order('a', 0, '10.0.0.1'), at(0));
+  rates.note(order('b', -2 * HOUR_MS), at(0));
+  const keys = ['account a', 'name a dns:a.example', 'client 10.0.0.1', 'account b'] as const;
+  assert.equal(
+    keys.map((key) => rates.waitMs(key, 1, 0) > 0),
+    [true, true, true, false],
+  );
+});
+
+test('the counts that are longest ago make room for others', () => {
+  const rates = new Rates(6);
+  for (const name of ['a', 'b', 'a', 'c', 'd']) rates.note(order(name, 0), at(0));
+  assert.is(rates.waitMs('account b', 1, 0), 0);
+  assert.ok(rates.waitMs('account a', 1, 0) > 0);
+});
+
+test.run();

@@ -1,0 +1,122 @@
+// Rate limit counters for the last hour, per account, name and client: orders, certificates, new
+// accounts, challenge emails and pre-authorizations (RFC 8555 §7.4.1). Records are counted as they
+// are written or merged, so counting needs no requests to peers and no writes.
+//
+// The counts miss records that have not replicated yet and those from before startup. Beyond
+// LIMITS.rates keys, the least recently used counters are dropped.
+// Invariant: a counted record counts for at least an hour, and at most an hour plus one slot.
+
+import { valueOf } from '../../../crdt/lattice.ts';
+import type { Record } from '../../../crdt/record.ts';
+import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
+import { mailboxOf } from '../../../lib/names/mail-address.ts';
+import type { Now } from '../../../lib/time.ts';
+import {
+  authorizationSpec,
+  certificateSpec,
+  issuedMsOf,
+  MANUAL,
+  orderSpec,
+  SERVER,
+} from './records.ts';
+
+/** The width of one time bucket: a twelfth of an hour. */
+const SLOT_MS = 300_000;
+const SLOTS = 13;
+const HOUR_MS = 3_600_000;
+
+interface Count {
+  readonly slot: number;
+  number: number;
+}
+
+/**
+ * `name` counts one account's orders for a name, and `issued` all certificates for it. `mailbox` and
+ * `mails of` count challenge emails per recipient and per account (RFC 8823).
+ */
+export type RateKey =
+  `${'account' | 'name' | 'issued' | 'client' | 'registrar' | 'mailbox' | 'mails of'} ${string}`;
+
+/** The key prefix for pre-authorizations, which are counted separately from orders. */
+export const ALONE = 'alone ';
+
+export function nameRateKey(account: string, name: Identifier): RateKey {
+  return `name ${account} ${identifierKey(name)}`;
+}
+
+export class Rates {
+  readonly #limit: number;
+  /** A few slots per key, with the most recently counted key last. */
+  readonly #counts = new Map<RateKey, Count[]>();
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  /** Counts a record that is new to this node. */
+  note(record: Record, now: Now): void {
+    for (const key of keysOf(record, now.wallMs)) this.#add(key, now.monoMs);
+  }
+
+  /** How long until one more would be within the limit; 0 if it already is. */
+  waitMs(key: RateKey, perHour: number, monoMs: number): number {
+    const counts = current(this.#counts.get(key) ?? [], monoMs);
+    let sum = counts.reduce((all, { number }) => all + number, 0);
+    if (sum < perHour) return 0;
+    for (const { slot, number } of counts) {
+      sum -= number;
+      if (sum < perHour) return (slot + SLOTS) * SLOT_MS - monoMs;
+    }
+    return HOUR_MS;
+  }
+
+  #add(key: RateKey, monoMs: number): void {
+    const counts = current(this.#counts.get(key) ?? [], monoMs);
+    const slot = Math.floor(monoMs / SLOT_MS);
+    const last = counts.at(-1);
+    if (last?.slot === slot) last.number++;
+    else counts.push({ slot, number: 1 });
+    this.#counts.delete(key);
+    this.#counts.set(key, counts);
+    if (this.#counts.size > this.#limit) {
+      const [oldest] = this.#counts.keys();
+      this.#counts.delete(oldest!);
+    }
+  }
+}
+
+function current(counts: readonly Count[], monoMs: number): Count[] {
+  const slot = Math.floor(monoMs / SLOT_MS);
+  return counts.filter((count) => count.slot > slot - SLOTS);
+}
+
+/** Skips records over an hour old by their creator's clock, which arrive after an outage. */
+function keysOf(record: Record, nowMs: number): readonly RateKey[] {
+  if (record.kind === 'order') {
+    const { account, identifiers, createdMs, client, renewalOf } = orderSpec(record);
+    if (createdMs < nowMs - HOUR_MS || renewalOf !== undefined) return [];
+    const names = identifiers.map((name) => nameRateKey(account, name));
+    return [`account ${account}`, ...names, ...(client ? [`client ${client}` as const] : [])];
+  }
+  if (record.kind === 'certificate') {
+    if (record.fields['made'] === undefined || issuedMsOf(record) < nowMs - HOUR_MS) return [];
+    const { account, identifiers, order, renewalOf = order } = certificateSpec(record);
+    const isOrdered = account !== SERVER && account !== MANUAL && renewalOf === order;
+    return isOrdered ? identifiers.map((name) => `issued ${identifierKey(name)}` as const) : [];
+  }
+  if (record.kind === 'authorization') {
+    const { account, identifier, createdMs, alone } = authorizationSpec(record);
+    if (createdMs < nowMs - HOUR_MS) return [];
+    const mails: readonly RateKey[] =
+      identifier.type === 'email'
+        ? [`mailbox ${mailboxOf(identifier.value)}`, `mails of ${account}`]
+        : [];
+    if (alone === undefined) return mails;
+    const name = nameRateKey(ALONE + account, identifier);
+    const client = alone.client && (`client ${ALONE}${alone.client}` as const);
+    return [...mails, `account ${ALONE}${account}`, name, ...(client ? [client] : [])];
+  }
+  const made = valueOf(record.fields['made']) as { client?: string; createdMs: number } | undefined;
+  if (made?.client === undefined || made.createdMs < nowMs - HOUR_MS) return [];
+  return [`registrar ${made.client}`];
+}

@@ -1,0 +1,43 @@
+// Reads the recall (forced renewal) of a certificate. core/features/revocation/recall.ts writes it.
+
+import type { Transaction } from '../../../contract/akamu.ts';
+import type { Value } from '../../../crdt/kind.ts';
+import type { Draft, Record, RecordKey } from '../../../crdt/record.ts';
+import { CERTIFICATE } from './kinds.ts';
+
+export type Recall = Value<typeof CERTIFICATE, 'recall'>;
+
+/** A certificate's active recall, if any. */
+export function recallOf(certificate: Pick<Record, 'fields'>): Recall | undefined {
+  const recall = CERTIFICATE.read(certificate, 'recall');
+  return recall === undefined || recall.isOver === true ? undefined : recall;
+}
+
+/**
+ * The record that says when a recall last started and when it was ended as a whole. It is a
+ * `notice`, because all versions know that kind.
+ */
+export function endKey(recall: string): RecordKey & { readonly kind: 'notice' } {
+  return { kind: 'notice', id: `recall/${recall}` };
+}
+
+/** Whether a recall started before one with its name was ended. `end` is the `endKey` record. */
+export function isEnded({ atMs }: Recall, end: Pick<Record, 'fields'> | undefined): boolean {
+  return atMs <= Number(end?.fields['over'] ?? -1);
+}
+
+/** When a recalled certificate was found to have been replaced, Unix ms. */
+export function replacedMsOf({ fields }: Pick<Record, 'fields'>): number | undefined {
+  return fields['renewed'] as number | undefined;
+}
+
+/** A certificate's active recall, unless that has since been ended as a whole. */
+export function standingRecall(tx: Transaction, certificate: Draft): Recall | undefined {
+  const recall = recallOf(certificate);
+  return recall && !isEnded(recall, findEnd(tx, recall.id)) ? recall : undefined;
+}
+
+export function findEnd(tx: Transaction, recall: string): Draft | undefined {
+  const { kind, id } = endKey(recall);
+  return tx.get(kind, id);
+}

@@ -1,0 +1,215 @@
+// Typed accessors for the ACME records, and the status derived from them. The stored status is
+// monotonic. A status that depends on the clock (expired) or on other records (ready) is computed
+// on every read.
+// Invariant: reading changes nothing.
+
+import type { Transaction } from '../../../contract/akamu.ts';
+import { LIMITS } from '../../../contract/limits.ts';
+import type { Primitives } from '../../../contract/primitives.ts';
+import { isTimestamp, timestampMs } from '../../../crdt/hlc.ts';
+import type { Patch, Value } from '../../../crdt/kind.ts';
+import { unite } from '../../../crdt/lattice.ts';
+import type { Draft, RecordKey } from '../../../crdt/record.ts';
+import { toBase64Url } from '../../../lib/bytes.ts';
+import type { Json } from '../../../lib/json.ts';
+import { identifierKey } from '../../../lib/names/identifier.ts';
+import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
+import { ACCOUNT, AUTHORIZATION, CERTIFICATE, membersOf, ORDER } from './kinds.ts';
+
+export type AccountKey = Value<typeof ACCOUNT, 'key'>;
+export type OrderSpec = Value<typeof ORDER, 'made'>;
+export type AuthorizationSpec = Value<typeof AUTHORIZATION, 'made'>;
+export type CertificateSpec = Value<typeof CERTIFICATE, 'made'>;
+
+/** Takes the place of an account in the server's own certificates. No account has this ID. */
+export const SERVER = 'server';
+/** The same for certificates that an operator issued manually. */
+export const MANUAL = 'manual';
+
+/** What computing a status needs: a transaction, or records read directly from a database. */
+export interface Look extends Pick<Transaction, 'get' | 'need'> {
+  readonly now: Pick<Transaction['now'], 'wallMs'>;
+  readonly primitives: Pick<Primitives, 'sha256'>;
+}
+
+export type AccountStatus = 'valid' | 'deactivated' | 'revoked';
+export type OrderStatus = 'pending' | 'ready' | 'processing' | 'valid' | 'invalid';
+export type AuthorizationStatus =
+  | 'pending'
+  | 'valid'
+  | 'invalid'
+  | 'deactivated'
+  | 'expired'
+  | 'revoked';
+export type ChallengeStatus = 'pending' | 'processing' | 'valid' | 'invalid';
+
+export function accountKey(account: Draft): AccountKey {
+  return ACCOUNT.read(account, 'key');
+}
+
+export function orderSpec(order: Draft): OrderSpec {
+  return ORDER.read(order, 'made');
+}
+
+/** The id of an order's issuing CA. */
+export function caOf({ ca, issuer, terms }: Pick<OrderSpec, 'ca' | 'issuer' | 'terms'>): string {
+  return terms?.ca ?? issuer ?? ca;
+}
+
+export function authorizationSpec(authorization: Draft): AuthorizationSpec {
+  return AUTHORIZATION.read(authorization, 'made');
+}
+
+export function certificateSpec(certificate: Draft): CertificateSpec {
+  return CERTIFICATE.read(certificate, 'made')!;
+}
+
+/** When a certificate was stored; its validity begins earlier. */
+export function issuedMsOf(record: Draft): number {
+  const at = (record.fields['made'] as { readonly at?: unknown } | undefined)?.at;
+  return isTimestamp(at) ? timestampMs(at) : certificateSpec(record).notBeforeMs;
+}
+
+/**
+ * An issued certificate, if it has replicated to this node. Before that, its record may already
+ * exist and name only the order that replaced it.
+ */
+export function issuedCertificate(tx: Transaction, serial: string): Draft | undefined {
+  const found = tx.get('certificate', serial);
+  return found?.fields['made'] === undefined ? undefined : found;
+}
+
+/** The stored value of a status field; empty if it is not set. */
+export function storedStatus(record: Draft, field: string): string {
+  const value = record.fields[field];
+  return typeof value === 'string' ? value : '';
+}
+
+/** A member of the object in a register; undefined if either is absent. */
+export function registerMember(record: Draft, field: string, member: string): Json | undefined {
+  return membersOf(record.fields[field])[member];
+}
+
+/** RFC 8555 §7.1.6: a pending or valid authorization expires. */
+export function authorizationStatus(authorization: Draft, nowMs: number): AuthorizationStatus {
+  const stored = storedStatus(authorization, 'status') as AuthorizationStatus;
+  const perishable = stored === 'pending' || stored === 'valid';
+  return perishable && authorizationEndMs(authorization) <= nowMs ? 'expired' : stored;
+}
+
+/** An authorization's expiry, or that of its dns-persist-01 record if that is earlier. */
+export function authorizationEndMs(authorization: Draft): number {
+  const { expiresMs } = authorizationSpec(authorization);
+  const untilMs = registerMember(authorization, 'validated', 'untilMs');
+  return typeof untilMs === 'number' ? Math.min(untilMs, expiresMs) : expiresMs;
+}
+
+export function challengeStatus(authorization: Draft, type: OfferedType): ChallengeStatus {
+  if (AUTHORIZATION.read(authorization, 'failed')?.includes(type)) return 'invalid';
+  return (storedStatus(authorization, type) || 'pending') as ChallengeStatus;
+}
+
+/** The fields that make a challenge and its authorization invalid, in a way all releases merge. */
+export function challengeFailure(
+  authorization: Draft,
+  type: OfferedType,
+): Patch<typeof AUTHORIZATION> {
+  if (!AUTHORIZATION.fields[type].retired?.includes('invalid')) {
+    return { [type]: 'invalid', status: 'invalid' };
+  }
+  const failed = AUTHORIZATION.read(authorization, 'failed') ?? [];
+  return { failed: unite(failed, [type]), status: 'invalid' };
+}
+
+/** The challenge that is being validated, if any. */
+export function activeChallenge(authorization: Draft): ChallengeType | undefined {
+  if (storedStatus(authorization, 'status') !== 'pending') return undefined;
+  return CHALLENGE_TYPES.find((type) => challengeStatus(authorization, type) === 'processing');
+}
+
+/** Whether the email of an email-reply-00 challenge has yet to be sent. */
+export function isMailing(authorization: Draft): boolean {
+  return (
+    storedStatus(authorization, 'status') === 'pending' &&
+    storedStatus(authorization, 'mail') === 'processing'
+  );
+}
+
+/** RFC 8555 §7.1.6, computed: `ready` once all authorizations are valid, `invalid` if one failed. */
+export function orderStatus(tx: Look, order: Draft): OrderStatus {
+  const stored = storedStatus(order, 'status') as OrderStatus;
+  if (stored === 'valid' || stored === 'invalid' || stored === 'processing') return stored;
+  if (orderSpec(order).expiresMs <= tx.now.wallMs) return 'invalid';
+  const statuses = proofsOf(tx, order);
+  // Each identifier has its entry; with fewer, "all are valid" would prove nothing.
+  if (statuses.length < Math.max(1, orderSpec(order).identifiers.length)) return 'invalid';
+  if (statuses.every((status) => status === 'valid')) return 'ready';
+  return statuses.every((status) => status === 'valid' || status === 'pending')
+    ? 'pending'
+    : 'invalid';
+}
+
+/**
+ * The current status of an order's authorizations. A missing one has not replicated yet or, if the
+ * order is old enough, has expired and been removed.
+ */
+export function proofsOf(tx: Look, order: Draft): readonly AuthorizationStatus[] {
+  const { authorizations, createdMs } = orderSpec(order);
+  const { wallMs } = tx.now;
+  const missing = createdMs + LIMITS.expiredRetentionMs <= wallMs ? 'expired' : 'pending';
+  return authorizationsOf(tx, authorizations).map((authorization) => {
+    return authorization === undefined ? missing : authorizationStatus(authorization, wallMs);
+  });
+}
+
+/** Loads authorizations in one batch; undefined for each that is missing. */
+export function authorizationsOf(tx: Look, ids: readonly string[]): readonly (Draft | undefined)[] {
+  tx.need(ids.map((id) => ({ kind: 'authorization', id })));
+  return ids.map((id) => tx.get('authorization', id));
+}
+
+/**
+ * What an authorization covers: `dns:example.com`, `dns:*.example.com`, `ip:…`, or
+ * `dns:.example.com` for a domain with its subdomains.
+ */
+export function nameKey(authorization: Draft): string {
+  const { identifier, wildcard, subdomains } = authorizationSpec(authorization);
+  const before = subdomains ? '.' : wildcard ? '*.' : '';
+  return identifierKey({ type: identifier.type, value: before + identifier.value });
+}
+
+/** The maximum length of a record id. */
+const MAX_ID = 200;
+
+/** The effective status: an account is revoked if another account used its EAB key first. */
+export function accountStatus(tx: Look, account: Draft): AccountStatus {
+  const stored = storedStatus(account, 'status') as AccountStatus;
+  return stored !== 'revoked' && hasLostKey(tx, account) ? 'revoked' : stored;
+}
+
+/** Whether another account used this account's EAB key first. */
+function hasLostKey(tx: Look, account: Draft): boolean {
+  if (registerMember(account, 'eab', 'isShared') === true) return false;
+  const record = eabRecordOf(tx, account);
+  const user = record && registerMember(record, 'used', 'account');
+  return user !== undefined && user !== account.id;
+}
+
+/** An account's EAB key; undefined if it has none, or if the key has not replicated yet. */
+export function eabRecordOf(tx: Look, account: Draft): Draft | undefined {
+  const key = eabKeyOf(tx.primitives, account);
+  return key && tx.get(key.kind, key.id);
+}
+
+/** Where the record of an account's EAB key is, if it has one. */
+export function eabKeyOf(primitives: Look['primitives'], account: Draft): RecordKey | undefined {
+  const kid = registerMember(account, 'eab', 'kid');
+  if (typeof kid !== 'string') return undefined;
+  return { kind: 'eab', id: externalKeyId(primitives, kid) };
+}
+
+/** An EAB key's record id: the key ID, or its hash if it is too long or not printable ASCII. */
+export function externalKeyId(primitives: Look['primitives'], kid: string): string {
+  if (kid.length <= MAX_ID && /^[\x21-\x7e]+$/.test(kid)) return kid;
+  return `sha256=${toBase64Url(primitives.sha256(kid))}`;
+}

@@ -1,0 +1,98 @@
+import * as fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Record } from '../../../crdt/record.ts';
+import type { Json } from '../../../lib/json.ts';
+import { MAX_TERM_LENGTH, searchTermsOf, TERMS } from './search-terms.ts';
+
+function at(value: Json): Json {
+  return { at: 'stamp', value };
+}
+
+function terms(kind: string, fields: Record['fields']): string[] {
+  return searchTermsOf({ kind, id: 'x', fields }).map(({ term, atMs }) => `${term} ${atMs}`);
+}
+
+const MADE = {
+  account: 'Ann',
+  spkiHash: 'Abc',
+  identifiers: [
+    { type: 'dns', value: 'A.example' },
+    { type: 'ip', value: '::1' },
+  ],
+  notBeforeMs: 1,
+  notAfterMs: 9,
+};
+
+test('a certificate is found by each name, its account and its key, sorted by its end', () => {
+  const found = [
+    'name:a.example 9',
+    'name:::1 9',
+    'account:Ann 9',
+    'key:Abc 9',
+    'ends 9',
+    'issued 1',
+  ];
+  assert.equal(terms('certificate', { made: at(MADE), status: 'valid' }), found);
+  assert.equal(terms('certificate', { made: at(MADE), status: 'revoked' }), [
+    ...found,
+    'revoked 9',
+  ]);
+});
+
+test('of a certificate that is yet to come nothing is known', () => {
+  assert.equal(terms('certificate', { replaced: at('x') }), []);
+});
+
+test('an account is found by its contacts and the thumbprint of its key', () => {
+  const fields = {
+    made: at({ createdMs: 5 }),
+    contact: at(['mailto:Ops@a.example']),
+    key: at({ thumbprint: 'Tp' }),
+  };
+  assert.equal(terms('account', fields), [
+    'opened 5',
+    'contact:mailto:ops@a.example 5',
+    'thumbprint:Tp 5',
+  ]);
+});
+
+test('a failure leaves its reason and its time, and success nothing', () => {
+  const made = at({ createdMs: 5 });
+  const error = at({ type: 'urn:ietf:params:acme:error:dns' });
+  assert.equal(terms('authorization', { made, status: 'invalid', error }), ['failed:dns 5']);
+  assert.equal(terms('order', { made, status: 'invalid' }), ['failed:other 5']);
+  assert.equal(terms('order', { made, status: 'valid' }), []);
+});
+
+test('whatever a peer sends makes short terms with a time, and not too many', () => {
+  const json = fc.jsonValue({ maxDepth: 3 }) as fc.Arbitrary<Json>;
+  const text = fc.oneof(fc.string({ unit: 'binary', maxLength: 400 }), json);
+  const made = fc.record({
+    account: text,
+    spkiHash: text,
+    identifiers: fc.oneof(json, fc.array(fc.record({ value: text }))),
+    notBeforeMs: fc.oneof(json, fc.integer()),
+    notAfterMs: fc.oneof(json, fc.integer()),
+    createdMs: fc.oneof(json, fc.integer()),
+  });
+  const kind = fc.constantFrom('certificate', 'account', 'order', 'authorization', 'eab');
+  const isTerm = (term: string): boolean => {
+    return Object.values(TERMS).some((field) => {
+      return field.endsWith(':') ? term.startsWith(field) && term !== field : term === field;
+    });
+  };
+  fc.assert(
+    fc.property(kind, made, json, (of, value, contact) => {
+      const fields = { made: at(value as Json), contact: at(contact), status: 'invalid' };
+      const found = searchTermsOf({ kind: of, id: 'x', fields });
+      assert.ok(found.length <= 105);
+      for (const { term, atMs } of found) {
+        assert.ok(isTerm(term) && term.length <= MAX_TERM_LENGTH, term);
+        assert.ok(Number.isSafeInteger(atMs));
+      }
+    }),
+  );
+});
+
+test.run();

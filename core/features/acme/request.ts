@@ -1,0 +1,166 @@
+// Authenticates a request (RFC 8555 §6). Checks the media type, JWS, url, nonce, account or key,
+// and signature, in that order. A nonce is spent here only if the signature is valid.
+// Invariant: a handler never sees an unsigned payload.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import type { WebRequest } from '../../contract/input.ts';
+import type { Policy } from '../../contract/policy.ts';
+import type { KeyFacts } from '../../contract/primitives.ts';
+import type { Draft } from '../../crdt/record.ts';
+import { assert } from '../../lib/assert.ts';
+import type { JsonObject } from '../../lib/json.ts';
+import { accountIdIn } from './account-url.ts';
+import type { Scope } from './contract/profile.ts';
+import type { ClientRequest } from './forwarding/forwarding.ts';
+import { progressOf } from './forwarding/forwarding.ts';
+import { redeem } from './forwarding/redeem.ts';
+import { accountKey, accountStatus } from './records/records.ts';
+import type { Outcome } from './web/answer.ts';
+import { isPostAsGet, type OuterJws, parseOuter, parsePayload, verifyJws } from './web/jws.ts';
+import { noncesOf } from './web/nonce.ts';
+import { Problem, problem, STALE } from './web/problem.ts';
+
+/** Who may sign a request to a resource. */
+export type Signer = 'account' | 'key' | 'either';
+
+export type Wait = Outcome & { readonly kind: 'wait' };
+
+export interface SignedRequest {
+  readonly jws: OuterJws;
+  /** The account that signed (`kid`), or undefined when a bare key (`jwk`) did. */
+  readonly account: Draft | undefined;
+  readonly key: KeyFacts;
+  /** The payload, or undefined for POST-as-GET. */
+  readonly payload: JsonObject | undefined;
+}
+
+/**
+ * Authenticates a POST. Throws the Problem that RFC 8555 §6 prescribes, or returns what to wait for
+ * while another node redeems the nonce.
+ */
+export function authenticate(
+  tx: Transaction,
+  { request, web }: ClientRequest,
+  signer: Signer,
+): SignedRequest | Wait {
+  const { policy, node } = tx;
+  const [progress, nonces, cluster] = [progressOf(tx.memory), noncesOf(node), node.gossip];
+  const jws = (progress.jws ??= parseOuter(bodyOf(web)));
+  if (!isUrlOf(policy, jws.url, web.target)) {
+    throw problem(
+      'unauthorized',
+      `the JWS "url" is "${jws.url.slice(0, 200)}", but the request went to ` +
+        `"${policy.baseUrl}${web.target.slice(0, 200)}" (RFC 8555 §6.4)`,
+    );
+  }
+  const nonce = progress.isNonceSpent ? undefined : nonces.read(jws.nonce, tx.now.monoMs);
+  if (nonce?.ok === false) {
+    if (nonce.issuer === undefined || cluster === undefined)
+      throw problem('badNonce', nonce.reason);
+    const wait = redeem(tx, cluster, request, jws.nonce, nonce.issuer);
+    if (wait !== undefined) return wait;
+  }
+  const { account, key } = findSigner(tx, jws, signer);
+  try {
+    verifyJws(jws, key.jwk, tx.primitives);
+  } catch (error) {
+    // The account may have changed its key on another node a moment ago.
+    if (account === undefined || !(error instanceof Problem)) throw error;
+    throw problem(error.type, error.message, { ...error.extras, ...STALE });
+  }
+  if (nonce?.ok) nonces.spend(nonce.counter);
+  return { jws, account, key, payload: isPostAsGet(jws) ? undefined : parsePayload(jws) };
+}
+
+/** Reloads the account on a later attempt. It must still be valid. */
+export function withAccountOfNow(tx: Transaction, request: SignedRequest): SignedRequest {
+  if (request.account === undefined) return request;
+  const account = tx.get('account', request.account.id);
+  assert(account !== undefined, 'an account never vanishes');
+  requireValid(tx, account);
+  return { ...request, account };
+}
+
+/** §6.4: rejects requests signed for another CA. This server's former URLs are accepted. */
+function isUrlOf({ baseUrl, formerBaseUrls }: Policy, url: string, target: string): boolean {
+  return url === baseUrl + target || formerBaseUrls.some((former) => url === former + target);
+}
+
+function bodyOf(web: WebRequest): string {
+  if (web.contentType !== 'application/jose+json') {
+    throw problem(
+      'malformed',
+      'POST requires Content-Type: application/jose+json (RFC 8555 §6.2)',
+      {
+        status: 415,
+      },
+    );
+  }
+  if (typeof web.body === 'string') return web.body;
+  throw problem('malformed', `the request body is ${web.body.fault}`, {
+    status: web.body.fault === 'too large' ? 413 : 400,
+  });
+}
+
+function findSigner(
+  tx: Transaction,
+  jws: OuterJws,
+  signer: Signer,
+): { readonly account: Draft | undefined; readonly key: KeyFacts } {
+  if (jws.kid !== undefined) {
+    if (signer === 'key') {
+      throw problem(
+        'malformed',
+        'this request must be signed with "jwk", not "kid" (RFC 8555 §6.2)',
+      );
+    }
+    const account = findAccount(tx, jws.kid);
+    return { account, key: accountKey(account) };
+  }
+  if (signer === 'account') {
+    throw problem('malformed', 'this request must be signed with "kid", not "jwk" (RFC 8555 §6.2)');
+  }
+  const reading = tx.primitives.readKey(jws.jwk);
+  if (!reading.ok) throw problem('badPublicKey', reading.reason);
+  return { account: undefined, key: reading.value };
+}
+
+const REGISTER = "register again (you may have to delete the client's saved account first)";
+
+function findAccount(tx: Transaction, kid: string): Draft {
+  const id = accountIdIn(kid);
+  if (id === undefined) {
+    const detail = `"kid" is not an account URL of this server; ${REGISTER}`;
+    throw problem('accountDoesNotExist', detail, { asks: 'nobody' });
+  }
+  const account = tx.get('account', id);
+  if (account === undefined) {
+    const detail = `unknown account: this server has no account "${id}"; ${REGISTER}`;
+    throw problem('accountDoesNotExist', detail, STALE);
+  }
+  requireValid(tx, account);
+  return account;
+}
+
+/** RFC 8555 §7.3.6 wants status 401, where other cases of `unauthorized` have 403. */
+export function requireValid(tx: Transaction, account: Draft): void {
+  const status = accountStatus(tx, account);
+  if (status === 'valid') return;
+  // This is also the answer to a repeated deactivation.
+  tx.acknowledge(account);
+  throw problem('unauthorized', `the account is ${status}`, { status: 401 });
+}
+
+/** What a handler gets. */
+export interface Call {
+  readonly tx: Transaction;
+  readonly policy: Policy;
+  readonly web: WebRequest;
+  /** Variable segments of the path, in order. */
+  readonly ids: readonly string[];
+  /** Set if the request's URL belongs to the directory of a CA or a profile. */
+  readonly scope?: Scope;
+  readonly query: ReadonlyMap<string, string>;
+  /** Set if and only if the request is a POST. */
+  readonly signed: SignedRequest | undefined;
+}

@@ -1,0 +1,352 @@
+// The table of ACME routes (path, methods, signer, payload, handler) and the dispatch over it.
+// Invariant: a handler runs only if its route's conditions hold, and every response to a POST has a
+// fresh nonce, including errors (RFC 8555 §6.5).
+
+import type { Akamu, Context, Transaction } from '../../contract/akamu.ts';
+import type { WebResponse } from '../../contract/effect.ts';
+import type { WebRequest } from '../../contract/input.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { slot } from '../../runtime/context.ts';
+import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
+import type { Memory } from '../../runtime/transaction.ts';
+import { listOrders, newAccount, updateAccount } from './account.ts';
+import { newAuthorization, updateAuthorization } from './authorization.ts';
+import {
+  allRoots,
+  issuerChain,
+  issuingCertificate,
+  rootCertificate,
+  rootList,
+  rootPem,
+} from './ca-certificates.ts';
+import {
+  downloadAlternateChain,
+  downloadCertificate,
+  downloadFullChain,
+  revokeCertificate,
+} from './certificate.ts';
+import { certificateStatus } from './certificate-status.ts';
+import { respondToChallenge } from './challenge.ts';
+import { CA_PATHS } from './contract/ca-paths.ts';
+import { directoryPrefix } from './contract/profile.ts';
+import { chainCrls, revocationList } from './crl.ts';
+import { directory, newNonce, scopedBy } from './directory.ts';
+import { finalizeOrder } from './finalize.ts';
+import { type ClientRequest, isServedInstead, relay } from './forwarding/forwarding.ts';
+import { changeKey } from './key-change.ts';
+import { newOrder } from './order.ts';
+import { renewalInformation } from './renewal.ts';
+import type { Call } from './request.ts';
+import {
+  authenticate,
+  type SignedRequest,
+  type Signer,
+  type Wait,
+  withAccountOfNow,
+} from './request.ts';
+import { currentCertificate, updateOrder } from './star-certificate.ts';
+import {
+  type Answer,
+  answer,
+  BUSY,
+  busyAnswer,
+  type Outcome,
+  problemAnswer,
+  renderAnswer,
+} from './web/answer.ts';
+import { noncesOf } from './web/nonce.ts';
+import { coverageOf, Problem, problem, problemIn } from './web/problem.ts';
+
+interface Route {
+  readonly name: string;
+  /** Segments; `*` is an id. */
+  readonly path: readonly string[];
+  readonly signer: Signer | 'none';
+  /** For a POST: `get` accepts only POST-as-GET, `post` only an object, `both` either. */
+  readonly payload: 'get' | 'post' | 'both';
+  /** `records`: a node that is behind could respond wrongly, such as with an incomplete CRL. */
+  readonly about: 'records' | 'this node';
+  readonly run: (call: Call) => Outcome;
+}
+
+const ROUTES: readonly Route[] = [
+  open('directory', 'acme/directory', directory),
+  open('new-nonce', 'acme/new-nonce', newNonce),
+  signed('new-account', 'acme/new-account', 'key', 'post', newAccount),
+  signed('account', 'acme/account/*', 'account', 'both', updateAccount),
+  signed('orders', 'acme/account/*/orders', 'account', 'get', listOrders),
+  signed('new-order', 'acme/new-order', 'account', 'post', newOrder),
+  signed('order', 'acme/order/*', 'account', 'both', updateOrder),
+  open('star-certificate', 'acme/order/*/certificate', currentCertificate, 'records'),
+  signed('finalize', 'acme/order/*/finalize', 'account', 'post', finalizeOrder),
+  signed('new-authz', 'acme/new-authz', 'account', 'post', newAuthorization),
+  signed('authz', 'acme/authz/*', 'account', 'both', updateAuthorization),
+  signed('challenge', 'acme/chall/*/*', 'account', 'both', respondToChallenge),
+  signed('cert', 'acme/cert/*', 'account', 'get', downloadCertificate),
+  signed('cert-full', 'acme/cert/*/full', 'account', 'get', downloadFullChain),
+  signed('cert-alternate', 'acme/cert/*/alternate', 'account', 'get', downloadAlternateChain),
+  signed('revoke-cert', 'acme/revoke-cert', 'either', 'post', revokeCertificate),
+  signed('key-change', 'acme/key-change', 'account', 'post', changeKey),
+  open('renewal-info', 'acme/renewal-info/*', renewalInformation, 'records'),
+  open('crl', CA_PATHS.crl, revocationList, 'records'),
+  open('crl-of', CA_PATHS['crl-of'], revocationList, 'records'),
+  open('crl-pem', CA_PATHS['crl-pem'], chainCrls, 'records'),
+  open('crl-pem-of', CA_PATHS['crl-pem-of'], chainCrls, 'records'),
+  open('issuer', CA_PATHS.issuer, issuingCertificate),
+  open('issuer-of', CA_PATHS['issuer-of'], issuingCertificate),
+  open('root', CA_PATHS.root, rootPem),
+  open('roots', CA_PATHS.roots, allRoots),
+  open('root-der', CA_PATHS['root-der'], rootCertificate),
+  open('root-der-of', CA_PATHS['root-der-of'], rootCertificate),
+  open('root-crl', CA_PATHS['root-crl'], rootList),
+  open('root-crl-of', CA_PATHS['root-crl-of'], rootList),
+  open('chain', CA_PATHS.chain, issuerChain),
+  open('status', CA_PATHS['status-of'], certificateStatus, 'records'),
+  // Last, so that a CA's ID cannot hide another route.
+  ...(['ca', 'profile'] as const).flatMap((member) => {
+    const prefix = directoryPrefix({ [member]: '*' }).slice(1);
+    return [
+      open('directory', `${prefix}/directory`, scopedBy(member, directory)),
+      signed('new-order', `${prefix}/new-order`, 'account', 'post', scopedBy(member, newOrder)),
+      signed(
+        'new-authz',
+        `${prefix}/new-authz`,
+        'account',
+        'post',
+        scopedBy(member, newAuthorization),
+      ),
+    ];
+  }),
+];
+
+const SEGMENT = /^[A-Za-z0-9_.-]{1,128}$/;
+/** RFC 8555 §6.3: resources that allow GET also allow POST-as-GET. */
+const OPEN_METHODS = ['GET', 'HEAD', 'POST', 'OPTIONS'];
+const SIGNED_METHODS = ['POST', 'OPTIONS'];
+/** Replaces an error that may be wrong because a peer has newer state. */
+const UNSURE = busyAnswer('some cluster nodes did not respond in time; try again');
+/** Tells the node that forwarded a request to serve the request itself. */
+const YOURS: WebResponse = {
+  status: 503,
+  headers: [],
+  body: '',
+  route: 'none',
+  handedBack: 'yours',
+};
+const NO_QUERY: ReadonlyMap<string, string> = new Map();
+/** The routes by segment count, which rules out most of them at once. */
+const BY_LENGTH: ReadonlyMap<number, readonly Route[]> = new Map(
+  ROUTES.map(({ path: { length } }) => [
+    length,
+    ROUTES.filter(({ path }) => path.length === length),
+  ]),
+);
+
+/** Names of all routes, for metrics. */
+export const ROUTE_NAMES: readonly string[] = [...new Set(ROUTES.map(({ name }) => name)), 'none'];
+
+/** Whether the response depends on replicated records. */
+export function asksForRecords({ method, target }: WebRequest): boolean {
+  const [path] = splitOnce(target, '?');
+  const route = findRoute(path)?.route;
+  if (route === undefined || method === 'OPTIONS') return false;
+  return method === 'POST' || route.about === 'records';
+}
+
+export function handleRequest(tx: Transaction, input: ClientRequest): TaskOutcome<Akamu> {
+  const outcome = (tx.memory.isFirstAttempt ? admit(tx, input) : undefined) ?? dispatch(tx, input);
+  if ('kind' in outcome) return { wait: outcome };
+  return { response: outcome, isRejected: outcome.problem !== undefined };
+}
+
+/**
+ * The response to a request that fails outside its handler. A response to a POST still needs a
+ * nonce (RFC 8555 §6.5), because the request may have spent one.
+ */
+export function turnAway(node: Context, isPost: boolean, error: Answer): WebResponse {
+  const nonce = isPost ? noncesOf(node).issue(node.now.monoMs, node.replica.seq) : undefined;
+  return renderAnswer(node.policy, error, {
+    route: 'none',
+    indexLink: true,
+    problem: BUSY,
+    ...(nonce !== undefined && { nonce }),
+  });
+}
+
+/** Turns a request away if this node was removed, or may lack records that the answer depends on. */
+function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | undefined {
+  const { gossip } = tx.node;
+  if (gossip === undefined) return undefined;
+  tx.gossip({ kind: 'client-request' });
+  if (via !== undefined) {
+    tx.gossip({ kind: 'heard', peer: via.from });
+    tx.memory.deadlineMonoMs =
+      tx.now.monoMs + (via.isSpent ? LIMITS.relayedSpentMs : LIMITS.relayedMs);
+  }
+  const mayAnswer = gossip.awaited(tx) === undefined || !asksForRecords(web);
+  if (mayAnswer && !gossip.membership.isRemoved) return undefined;
+  const busy = busyAnswer(`this node is not ready: ${tx.unready}`);
+  return { ...turnAway(tx.node, web.method === 'POST', busy), handedBack: 'not taken' };
+}
+
+/** Runs the handler of a request, or forwards it. Returns the response, or what to wait for. */
+function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
+  const { gossip } = tx.node;
+  const { web } = input;
+  const [path = '', search = ''] = splitOnce(web.target, '?');
+  const match = findRoute(path);
+  try {
+    if (match === undefined) throw problem('malformed', 'not found', { status: 404 });
+    const elsewhere = gossip && relay(tx, gossip, input);
+    if (elsewhere?.kind === 'wait') return elsewhere;
+    if (elsewhere?.kind === 'yours') return YOURS;
+    if (elsewhere?.kind === 'relayed') {
+      const { from, answer } = elsewhere;
+      const type = problemIn(answer);
+      const { status, headers, body } = answer;
+      const response = { status, headers, body, route: match.route.name, from };
+      return type === undefined ? response : { ...response, problem: type };
+    }
+    const outcome = runRoute(tx, input, match.route, match.ids, readQuery(search));
+    if (outcome.kind === 'wait') return outcome;
+    return frame(tx, web, match.route, outcome.answer, undefined);
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    const isSure = match === undefined || isKnown(tx, error);
+    if (!isSure) return frame(tx, web, match?.route, UNSURE, BUSY);
+    return frame(tx, web, match?.route, problemAnswer(error), error.type);
+  }
+}
+
+/** Whether an error is certain: all relevant peers, including the object's creator, responded. */
+function isKnown(tx: Transaction, error: Problem): boolean {
+  const circle = coverageOf(error);
+  if (circle === 'nobody') return true;
+  const isForCreator = error.status === 404 || error.extras.isForCreator === true;
+  return tx.syncBarrier('a refusal', circle) && !(isServedInstead(tx) && isForCreator);
+}
+
+function runRoute(
+  tx: Transaction,
+  input: ClientRequest,
+  route: Route,
+  ids: readonly string[],
+  query: ReadonlyMap<string, string>,
+): Outcome {
+  const [{ web }, { policy }] = [input, tx];
+  const methods = route.signer === 'none' ? OPEN_METHODS : SIGNED_METHODS;
+  if (web.method === 'OPTIONS') return preflight(methods);
+  if (!methods.includes(web.method)) {
+    const allow = methods.join(', ');
+    throw problem('malformed', `${web.method} is not allowed here; use ${allow}`, {
+      status: 405,
+      headers: { Allow: allow },
+    });
+  }
+  if (web.method !== 'POST') return route.run({ tx, policy, web, ids, query, signed: undefined });
+  const signer = route.signer === 'none' ? 'either' : route.signer;
+  const request = signedRequest(tx, input, signer);
+  if ('kind' in request) return request;
+  checkPayload(route, request);
+  return route.run({ tx, policy, web, ids, query, signed: request });
+}
+
+export const signedOf = slot((_: Memory): { request?: SignedRequest } => ({}));
+
+/** Authenticates only once, however often the input runs. The account may change in between. */
+function signedRequest(
+  tx: Transaction,
+  input: ClientRequest,
+  signer: Signer,
+): SignedRequest | Wait {
+  const signed = signedOf(tx.memory);
+  if (signed.request !== undefined) return withAccountOfNow(tx, signed.request);
+  const request = authenticate(tx, input, signer);
+  if (!('kind' in request)) signed.request = request;
+  return request;
+}
+
+function checkPayload(route: Route, request: SignedRequest): void {
+  if (route.payload === 'get' && request.payload !== undefined) {
+    throw problem('malformed', 'this resource requires POST-as-GET: the payload must be empty');
+  }
+  if (route.payload === 'post' && request.payload === undefined) {
+    throw problem(
+      'malformed',
+      'this resource requires a JSON object as its payload, not an empty payload',
+    );
+  }
+}
+
+function frame(
+  tx: Transaction,
+  web: WebRequest,
+  route: Route | undefined,
+  content: Answer,
+  problemType: string | undefined,
+): WebResponse {
+  const needsNonce = web.method === 'POST' || route?.name === 'new-nonce';
+  // Include this transaction's own writes, which get their dots when it commits.
+  const position = tx.replica.seq + tx.drafts.size;
+  return renderAnswer(tx.policy, content, {
+    route: route?.name ?? 'none',
+    nonce: needsNonce ? noncesOf(tx.node).issue(tx.now.monoMs, position) : undefined,
+    indexLink: web.target.startsWith('/acme/') && route?.name !== 'directory',
+    problem: problemType,
+  });
+}
+
+/** CORS (WHATWG Fetch §3.2): browsers send a preflight request before they POST JOSE. */
+function preflight(methods: readonly string[]): Outcome {
+  return answer(204, {
+    headers: {
+      'Access-Control-Allow-Methods': methods.join(', '),
+      'Access-Control-Allow-Headers': 'Content-Type',
+      'Access-Control-Max-Age': '86400',
+    },
+  });
+}
+
+function findRoute(
+  path: string,
+): { readonly route: Route; readonly ids: readonly string[] } | undefined {
+  if (!path.startsWith('/')) return undefined;
+  const segments = path.slice(1).split('/');
+  const route = BY_LENGTH.get(segments.length)?.find(({ path: wanted }) => {
+    return wanted.every((want, index) => {
+      return want === '*' ? SEGMENT.test(segments[index]!) : want === segments[index];
+    });
+  });
+  if (route === undefined) return undefined;
+  return { route, ids: segments.filter((_, index) => route.path[index] === '*') };
+}
+
+function readQuery(search: string): ReadonlyMap<string, string> {
+  if (search === '') return NO_QUERY;
+  const pairs = search.split('&').filter((pair) => pair !== '');
+  return new Map(pairs.map((pair) => splitOnce(pair, '=') as [string, string]));
+}
+
+function splitOnce(text: string, separator: string): [string, string] {
+  const at = text.indexOf(separator);
+  return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + separator.length)];
+}
+
+function open(
+  name: string,
+  path: string,
+  run: Route['run'],
+  about: Route['about'] = 'this node',
+): Route {
+  return { name, path: path.split('/'), signer: 'none', payload: 'get', about, run };
+}
+
+function signed(
+  name: string,
+  path: string,
+  signer: Signer,
+  payload: Route['payload'],
+  run: Route['run'],
+): Route {
+  return { name, path: path.split('/'), signer, payload, about: 'records', run };
+}

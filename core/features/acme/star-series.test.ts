@@ -1,0 +1,108 @@
+// Certificates of an order that renews itself, when an operator wants one of them replaced.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Policy } from '../../contract/policy.ts';
+import { DAY_MS, formatTime } from '../../lib/time.ts';
+import { Client, derOf, type JsonBody, path, type Reply } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { accepted, refused } from '../../testing/expect.ts';
+import { Rig } from '../../testing/rig.ts';
+import type { IssueRequest } from './contract/issuance.ts';
+
+const OFFER: Partial<Policy> = {
+  autoRenewal: { minLifetimeMs: DAY_MS, maxDurationMs: 365 * DAY_MS },
+};
+const NAMES = ['a', 'b', 'c'];
+
+/** An order with its first certificate. */
+const valid = (client: Client, more: JsonBody = {}): JsonBody => {
+  const end = formatTime(client.rig.now.wallMs + 30 * DAY_MS);
+  const wish = { 'end-date': end, lifetime: (4 * DAY_MS) / 1000, ...more };
+  const made = accepted(client.order(['a.example'], { 'auto-renewal': wish }), 201).body;
+  client.prove(made);
+  return accepted(client.finalize(made)).body;
+};
+
+const fetched = (client: Client, { 'star-certificate': url }: JsonBody): Reply => {
+  return client.post(path(url), undefined);
+};
+
+const issuedBy = ({ effects }: Rig): readonly IssueRequest[] => {
+  return effects.flatMap((effect) => (effect.kind === 'issue' ? [effect.request] : []));
+};
+
+const serialIn = (pem: string): string => {
+  return JSON.parse(Buffer.from(derOf(pem), 'base64url').toString()).serial;
+};
+
+test('RFC 8739 §3.5: another takes the place of a recalled certificate, for the same period', () => {
+  const client = Client.registered(new Rig({ policy: OFFER }));
+  const made = valid(client);
+  const serialOf = (): string => serialIn(accepted(fetched(client, made)).text);
+  const recall = (serial: string, reason = 4): void => {
+    client.rig.administer({ kind: 'recall', recall: `of-${serial}`, serials: [serial], reason });
+  };
+  const { issuer } = client.rig;
+  const first = serialOf();
+  recall(first, 1);
+  assert.is(serialOf(), first, 'another would have the same lost key');
+  recall(first);
+  client.rig.issuer = () => ({ ok: false, problem: 'caa', detail: 'forbidden' });
+  assert.equal([serialOf(), serialOf()], [first, first], 'it serves while there is no other');
+  client.rig.issuer = issuer;
+  client.rig.advance(60_000);
+  const second = serialOf();
+  assert.is.not(second, first);
+  client.rig.administer({ kind: 'end-recall', recall: `of-${first}`, serials: [first] });
+  assert.is(serialOf(), second, 'what was replaced does not come back');
+  client.rig.administer({ kind: 'revoke', serial: second, reason: 4 });
+  const third = serialOf();
+  assert.is(new Set([first, second, third]).size, 3);
+  const periods = issuedBy(client.rig).map(({ notBeforeMs, notAfterMs }) => {
+    return `${notBeforeMs} ${notAfterMs}`;
+  });
+  assert.equal([periods.length, new Set(periods).size], [4, 1]);
+  client.rig.administer({ kind: 'revoke', serial: third });
+  refused(fetched(client, made), 'autoRenewalCanceled', /was canceled/);
+});
+
+test('a certificate that was replaced very often in one period is found after a start', () => {
+  const client = Client.registered(new Rig({ policy: OFFER }));
+  const made = valid(client);
+  const serials = new Set<string>();
+  for (let time = 0; time < 70; time++) {
+    const serial = serialIn(accepted(fetched(client, made)).text);
+    serials.add(serial);
+    client.rig.administer({ kind: 'revoke', serial, reason: 4 });
+  }
+  const last = serialIn(accepted(fetched(client, made)).text);
+  assert.is(serials.size, 70);
+  const { database, facts, now } = client.rig;
+  client.rig = new Rig({ policy: OFFER, database, facts });
+  client.rig.now = now;
+  assert.is(serialIn(accepted(fetched(client, made)).text), last);
+});
+
+test('one node of a cluster makes the certificate that replaces a recalled one', () => {
+  const cluster = new Cluster(NAMES, { policy: OFFER });
+  const client = Client.registered(cluster.rig('a'));
+  const made = valid(client, { 'allow-certificate-get': true });
+  const before = accepted(fetched(client, made)).text;
+  const serials = [serialIn(before)];
+  const command = { kind: 'recall', recall: 'r', serials, reason: 4 } as const;
+  cluster.run(3);
+  cluster.rig('b').administer(command);
+  cluster.run(3);
+  const texts = NAMES.map((name) => {
+    client.rig = cluster.rig(name);
+    const { text } = accepted(client.get(path(made['star-certificate'])));
+    cluster.run(3);
+    return text;
+  });
+  assert.equal([new Set(texts).size, texts.includes(before)], [1, false]);
+  const requests = NAMES.flatMap((name) => issuedBy(cluster.rig(name)));
+  assert.is(requests.length, 2);
+});
+
+test.run();

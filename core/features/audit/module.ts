@@ -1,0 +1,32 @@
+// The audit module. Other modules append their events with `audit(tx, event)`. This one takes the
+// server's own lines, such as logins and reloads, which change nothing else.
+// Never here: how lines are chained (core/features/audit/trail.ts).
+
+import type { Module, Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import type { AuditCommand } from './contract.ts';
+import { AUDIT } from './page.ts';
+import { appendLines, audit, flushBacklog } from './trail.ts';
+
+export const auditLog = {
+  kinds: [AUDIT],
+  // While the node is not ready, the server keeps the lines and retries.
+  commands: { audit: { run: append } },
+  jobs: {
+    'flush-audit-backlog': {
+      on: ['ready'],
+      run: (tx) => void flushBacklog(tx),
+    },
+  },
+  membershipChanged: audit,
+} satisfies Module;
+
+function append(tx: Transaction, { chain, lines, told }: AuditCommand) {
+  // Released versions would reject the page, and with it everything after it.
+  if (lines.some((text) => text.length > LIMITS.auditLineLength)) {
+    return refusal('too_large', 'an audit log entry is too long', 'shorten the entry');
+  }
+  appendLines(tx, chain, lines, told);
+  return done({ lines: lines.length });
+}

@@ -1,0 +1,157 @@
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { EffectOf } from '../../contract/effect.ts';
+import { describe } from '../../contract/event.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { Client, read } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { PRIMITIVES, Rig } from '../../testing/rig.ts';
+import type { AuditCommand, AuditPassage, AuditTold } from './contract.ts';
+import { type AuditPage, auditPageIn, endOf, headId, lineHash, pageAfter, pageId } from './page.ts';
+import { auditLine } from './trail.ts';
+
+function submit(rig: Rig, command: Partial<AuditCommand>): EffectOf<'audited'> {
+  rig.administer({ kind: 'audit', chain: 'operators', lines: [], ...command });
+  return rig.effects.filter((effect) => effect.kind === 'audited').at(-1)!;
+}
+
+function append(rig: Rig, ...lines: readonly string[]): AuditPassage {
+  return submit(rig, { lines }).passage;
+}
+
+function eventsIn(rig: Rig, chain: string): readonly string[] {
+  return pageAt(rig, headId(chain)).lines.map((line) => JSON.parse(line).event);
+}
+
+function pageAt(rig: Rig, id: string): AuditPage {
+  return auditPageIn(rig.database.get(`audit/${id}`)!);
+}
+
+test('each line is chained to the one before, from page to page', () => {
+  const rig = new Rig();
+  const texts = Array.from({ length: 50 }, (_, n) => JSON.stringify({ n, text: 'x'.repeat(300) }));
+  let before = '';
+  for (const [index, text] of texts.entries()) {
+    const answer = append(rig, text);
+    assert.equal([answer.first, answer.before], [index + 1, before]);
+    before = lineHash(PRIMITIVES, before, text);
+  }
+  const [one, two] = [pageAt(rig, pageId('node-a', 0)), pageAt(rig, pageId('node-a', 1))];
+  assert.equal({ ...two, end: two.before, lines: [] }, pageAfter(one));
+  const head = pageAt(rig, headId('node-a'));
+  for (const page of [one, two, head]) assert.is(endOf(PRIMITIVES, page), page.end);
+  assert.is(head.end, before);
+  assert.equal([...one.lines, ...two.lines, ...head.lines], texts);
+});
+
+test('an action and its line are one commit, in the chain of the client or of the operator', () => {
+  const rig = new Rig();
+  const client = new Client(rig);
+  client.register();
+  const account = [...rig.database.values()].find(({ kind }) => kind === 'account')!.id;
+  rig.administer({ kind: 'deactivate', account });
+  const commits = rig.effects.flatMap((effect) => {
+    return effect.kind === 'persist' ? [effect.records.map(({ id }) => id)] : [];
+  });
+  assert.equal(commits, [
+    [account, headId('node-a-clients')],
+    [account, headId('node-a')],
+  ]);
+  assert.equal(eventsIn(rig, 'node-a-clients'), ['acme: account created']);
+  assert.equal(JSON.parse(pageAt(rig, headId('node-a')).lines[0]!), {
+    at: new Date(rig.now.wallMs).toISOString(),
+    ...{ event: 'acme: account deactivated', account, by: 'local operator' },
+  });
+});
+
+test('a revocation is in the chain of clients unless an operator asked for it', () => {
+  const revoked = {
+    kind: 'certificate-revoked',
+    serial: 'ab',
+    reason: 0,
+    why: '',
+    by: 'x',
+  } as const;
+  assert.is(describe(revoked).chain, 'operators');
+  for (const via of ['acme', 'recall'] as const)
+    assert.is(describe({ ...revoked, via }).chain, 'clients');
+});
+
+test('a restored node keeps its lines back until it knows the end of its own chain', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const backup = {
+    database: new Map(cluster.rig('a').database),
+    facts: new Map(cluster.rig('a').facts),
+  };
+  append(cluster.rig('a'), '{"event":"after the backup"}');
+  cluster.run(2);
+  cluster.split(['a'], ['b']);
+  cluster.restart('a', backup);
+  cluster.rig('a').administer({ kind: 'add-ca-file', ca: 'default', pem: 'signed' });
+  // The backlog survives a crash.
+  const { database, facts } = cluster.rig('a');
+  cluster.restart('a', { database, facts });
+  cluster.heal();
+  cluster.run(4);
+  const events = eventsIn(cluster.rig('b'), 'a').filter((event) => !event.startsWith('gossip'));
+  assert.equal(events, ['after the backup', 'ca: took over what was signed for a CA']);
+});
+
+test('whatever the fields hold, a line is one line of JSON that released versions accept', () => {
+  const text = fc.oneof(
+    fc.string({ unit: 'binary', maxLength: 500 }),
+    fc.constant('\0'.repeat(9_999)),
+  );
+  const property = fc.property(text, fc.integer({ min: 0, max: 2 ** 42 }), (value, atMs) => {
+    const fields = { act: value, cas: value, by: value, id: value, from: value };
+    const line = auditLine(
+      atMs,
+      describe({ kind: 'access-denied', role: 'auditor', times: 2, ...fields }),
+    );
+    assert.ok(line.length <= LIMITS.auditLineLength && !/[\0\r\n]/.test(line));
+    assert.is(JSON.parse(line).at, new Date(atMs).toISOString());
+  });
+  fc.assert(property);
+});
+
+test('the log goes on after a restart, and every node has it', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const { first } = append(cluster.rig('a'), '{"one":1}', '{"two":2}');
+  const { database, facts } = cluster.rig('a');
+  cluster.restart('a', { database, facts });
+  cluster.run(3);
+  assert.ok(append(cluster.rig('a'), '{"three":3}').first >= first + 2);
+  append(cluster.rig('b'), '{"other":1}');
+  cluster.run(2);
+  const lines = pageAt(cluster.rig('b'), headId('a')).lines.filter(
+    (line) => !line.includes('"at"'),
+  );
+  assert.equal(lines, ['{"one":1}', '{"two":2}', '{"three":3}']);
+});
+
+test('how far the log has got outside stands in it, until something else is said', () => {
+  const rig = new Rig();
+  const say = (lines: readonly string[], told?: AuditTold): unknown => {
+    return submit(rig, { lines, ...(told && { told }) }).told;
+  };
+  const told = { file: { page: 0, line: 1 } };
+  assert.equal([say(['{}']), say(['{}'], told), say(['{}'])], [{}, {}, told]);
+  // Long enough for another page.
+  assert.equal(say(Array(4).fill('x'.repeat(4_000))), told);
+  assert.equal([say([]), say([], {}), say([])], [told, told, {}]);
+  assert.is('told' in pageAt(rig, pageId('node-a', 0)), false);
+});
+
+test('a line that older nodes would refuse is refused here', () => {
+  const rig = new Rig();
+  const lines = ['x'.repeat(4_001)];
+  assert.is(read(rig.administer({ kind: 'audit', chain: 'operators', lines })!).status, 413);
+});
+
+test('in the end the newest page takes the place of the oldest', () => {
+  assert.is(pageId('a', LIMITS.auditPages + 3), pageId('a', 3));
+  assert.is.not(pageId('a', 3), pageId('a', 4));
+});
+
+test.run();

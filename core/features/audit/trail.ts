@@ -1,0 +1,113 @@
+// Appends to this node's audit log, in the transaction of the action that it records.
+// Invariant: an action and its audit line are durable together or not at all. Until the node is
+// ready, lines go into a local backlog: after a restore, its peers may hold a later end of its chain.
+// Never here: the page format (audit-page.ts), files and syslog (server/features/audit/audit-log.ts).
+
+import type { Transaction } from '../../contract/akamu.ts';
+import {
+  type AuditChain,
+  describe,
+  type Event,
+  type EventDescription,
+} from '../../contract/event.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { sameJson } from '../../crdt/canonical.ts';
+import { last } from '../../crdt/lattice.ts';
+import { nodeOf } from '../../crdt/record.ts';
+import { formatTime } from '../../lib/time.ts';
+import type { AuditTold } from './contract.ts';
+import {
+  AUDIT,
+  type AuditPage,
+  auditPageIn,
+  clientsOf,
+  EMPTY_PAGE,
+  hasRoom,
+  headId,
+  lineHash,
+  pageAfter,
+  pageId,
+} from './page.ts';
+
+/** A local record for each chain, with the lines that wait for the node to become ready. */
+const BACKLOG = 'audit.backlog';
+/** Values are cut to the first of these lengths that fits. Escaping can expand them sixfold. */
+const VALUE_LENGTHS = [300, 40] as const;
+
+/** Records an event in the audit log, and emits it for the log and the metrics. */
+export function audit(tx: Transaction, event: Event): void {
+  const description = describe(event);
+  const { level, target, message, fields, chain } = description;
+  const line = auditLine(tx.now.wallMs, description);
+  const backlog = tx.unready === undefined ? undefined : backlogOf(tx, chain);
+  if (backlog !== undefined && backlog.length < LIMITS.auditBacklogLines) {
+    tx.write({ kind: BACKLOG, id: chain }, { lines: [...backlog, line] });
+  } else appendLines(tx, chain, [line]);
+  tx.emit({ kind: 'log', level, target, message, fields, event: event.kind });
+}
+
+/** The JSON text that is stored for an event. It is never longer than released versions accept. */
+export function auditLine(atMs: number, { name, fields }: EventDescription): string {
+  const milliseconds = String(((atMs % 1000) + 1000) % 1000).padStart(3, '0');
+  const at = `${formatTime(atMs).slice(0, -1)}.${milliseconds}Z`;
+  let line = '';
+  for (const length of VALUE_LENGTHS) {
+    const values = Object.entries(fields).map(([field, value]) => {
+      return [field, typeof value === 'string' ? value.slice(0, length) : value];
+    });
+    line = JSON.stringify({ at, event: name, ...Object.fromEntries(values) });
+    if (line.length <= LIMITS.auditLineLength) break;
+  }
+  return line;
+}
+
+/** Moves the backlog into the chains, once the node is ready. */
+export function flushBacklog(tx: Transaction): void {
+  for (const chain of ['operators', 'clients'] as const) {
+    if (backlogOf(tx, chain).length > 0) appendLines(tx, chain, []);
+  }
+}
+
+/** Appends the backlog and then `lines` to a chain. `told` replaces its delivery positions. */
+export function appendLines(
+  tx: Transaction,
+  chain: AuditChain,
+  lines: readonly string[],
+  told?: AuditTold,
+): void {
+  const node = nodeOf(tx.replica.origin);
+  const name = chain === 'clients' ? clientsOf(node) : node;
+  tx.need([
+    { kind: 'audit', id: headId(name) },
+    { kind: BACKLOG, id: chain },
+  ]);
+  const head = tx.get('audit', headId(name));
+  const backlog = backlogOf(tx, chain);
+  if (backlog.length > 0) tx.write({ kind: BACKLOG, id: chain }, { lines: [] });
+  const all = [...backlog, ...lines];
+  const { told: stored = {}, ...start } = head === undefined ? EMPTY_PAGE : auditPageIn(head);
+  const put = (id: string, content: AuditPage): void => {
+    tx.put(AUDIT, id, {
+      page: last(tx.get('audit', id)?.fields['page'], tx.timestamp(), content),
+    });
+  };
+  let page: AuditPage = start;
+  for (const text of all) {
+    if (!hasRoom(page, text)) {
+      put(pageId(name, page.page), page);
+      page = pageAfter(page);
+    }
+    page = { ...page, end: lineHash(tx.primitives, page.end, text), lines: [...page.lines, text] };
+  }
+  const positions = told ?? stored;
+  if (all.length > 0 || (head !== undefined && !sameJson(positions, stored))) {
+    put(headId(name), { ...page, ...(Object.keys(positions).length > 0 && { told: positions }) });
+  }
+  const first = start.first + start.lines.length;
+  const passage = { chain: name, page: start.page, first, before: start.end, lines: all };
+  tx.emit({ kind: 'audited', chain, passage, told: stored });
+}
+
+function backlogOf(tx: Transaction, chain: AuditChain): readonly string[] {
+  return (tx.get(BACKLOG, chain)?.fields['lines'] ?? []) as readonly string[];
+}

@@ -1,0 +1,66 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Command } from '../../modules.ts';
+import { read } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { Rig } from '../../testing/rig.ts';
+import { CHAIN_LABEL } from './files.ts';
+
+function ask(
+  rig: Rig,
+  command: Command,
+): { status: number; body: ReturnType<typeof read>['body'] } {
+  const { status, body } = read(rig.administer(command)!);
+  return { status, body };
+}
+
+test('what was signed for a CA on one node is on all of them, sealed key and all', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const [a, b] = ['a', 'b'].map((name) => cluster.rigs.get(name)!) as [Rig, Rig];
+  const file = { ca: 'default', pem: 'certificate', key: 'sealed' };
+  assert.is(ask(a, { kind: 'add-ca-file', ...file }).body['changed'], true);
+  assert.is(ask(a, { kind: 'add-ca-file', ...file }).body['changed'], false);
+  const atMs = a.now.wallMs;
+  cluster.run(20);
+  assert.equal(ask(b, { kind: 'ca-files', ca: 'default' }).body['files'], [{ ...file, atMs }]);
+  assert.equal(ask(b, { kind: 'ca-files', ca: 'other' }).body['files'], []);
+});
+
+test('the pages list all files of a CA, however many it and other CAs have', () => {
+  const rig = new Rig();
+  const counts = { a: 500, default: 2 * LIMITS.caFilesPage, 'default/first': 1, z: 1 };
+  for (const [ca, count] of Object.entries(counts)) {
+    for (let n = 0; n < count; n++) ask(rig, { kind: 'add-ca-file', ca, pem: `${ca} ${n}` });
+  }
+  const files: { pem: string }[] = [];
+  let cursor = {};
+  for (let pages = 1; pages <= 3; pages++) {
+    const { body } = ask(rig, { kind: 'ca-files', ca: 'default', ...cursor });
+    files.push(...body['files']);
+    assert.is(body['next'] === null, pages === 3);
+    cursor = { after: body['next'] };
+  }
+  assert.is(new Set(files.map(({ pem }) => pem)).size, counts.default);
+});
+
+test('a file over the size limit is refused', () => {
+  const pem = 'x'.repeat(LIMITS.caFileLength + 1);
+  assert.is(ask(new Rig(), { kind: 'add-ca-file', ca: 'default', pem }).status, 413);
+});
+
+test('a chain record waits until every node supports it', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const add = () => {
+    const { database, facts } = cluster.rig('b');
+    cluster.restart('b', { database: new Map(database), facts: new Map(facts) });
+    cluster.run(4);
+    return ask(cluster.rig('a'), { kind: 'add-ca-file', ca: 'default', pem: CHAIN_LABEL }).status;
+  };
+  cluster.protocols.set('b', 0);
+  assert.is(add(), 409);
+  cluster.protocols.clear();
+  assert.is(add(), 200);
+});
+
+test.run();

@@ -1,0 +1,78 @@
+// Files signed for a CA after its creation: the next intermediate certificate, its key if that is
+// new, and the root's next CRL. An operator imports them on one node, and they replicate as
+// records, also to nodes that join later. Keys are always sealed.
+// Invariant: a valid record is never changed or deleted. server/features/ca/authority/issuers.ts decides from the
+// certificates which ones apply.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Value } from '../../crdt/kind.ts';
+import { field, kind } from '../../crdt/kind.ts';
+import { first } from '../../crdt/lattice.ts';
+import type { Record } from '../../crdt/record.ts';
+import { object, optional, text, time } from '../../crdt/shape.ts';
+import { toBase64Url } from '../../lib/bytes.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import { audit } from '../audit/trail.ts';
+import { featureGate } from '../cluster/features.ts';
+
+/** The PEM label of a chain record (server/features/ca/authority/chain-record.ts), which older nodes ignore. */
+export const CHAIN_LABEL = 'AKAMU CA CHAIN';
+
+/** Never deleted. `key` is the PEM of the issuing key, sealed under the cluster secret, in base64url. */
+export const CA_FILE = kind('ca-file', {
+  fields: { made: field.first(object({ ca: text, atMs: time, pem: text, key: optional(text) })) },
+  required: ['made'],
+  isUrgent: true,
+});
+
+export type CaFile = Value<typeof CA_FILE, 'made'>;
+
+export function caFileIn(record: Pick<Record, 'fields'>): CaFile {
+  return CA_FILE.read(record, 'made');
+}
+
+/** One page of a CA's files. `after` is the `next` of the previous page. */
+export function listCaFiles(
+  tx: Transaction,
+  { ca, after }: { readonly ca: string; readonly after?: string },
+) {
+  const [prefix, limit] = [`${ca}/`, LIMITS.caFilesPage];
+  const page = tx.select({ kind: 'ca-file', afterId: after ?? prefix, limit });
+  const lastId = page[limit - 1]?.id;
+  return done({
+    files: page.map(caFileIn).filter((file) => file.ca === ca),
+    next: lastId?.startsWith(prefix) ? lastId : null,
+  });
+}
+
+export function addCaFile(
+  tx: Transaction,
+  { ca, pem, key }: Pick<CaFile, 'ca' | 'pem' | 'key'>,
+  by: string | undefined,
+) {
+  if (pem.length + (key?.length ?? 0) > LIMITS.caFileLength) {
+    return refusal(
+      'too_large',
+      'the file is too large to replicate',
+      `send at most ${LIMITS.caFileLength} characters`,
+    );
+  }
+  const gate = featureGate(tx.node, 'ca-chains');
+  if (!gate.enabled && pem.includes(CHAIN_LABEL)) {
+    const waiting = gate.waitsFor.join(', ') || 'its first sync';
+    return refusal(
+      'conflict',
+      `every node must support this change, and this node is waiting for ${waiting}`,
+      'upgrade or remove the nodes that akamu cluster status names, then try again',
+    );
+  }
+  const id = `${ca}/${toBase64Url(tx.primitives.sha256(pem))}`;
+  const isNew = tx.get('ca-file', id) === undefined;
+  if (isNew) {
+    const made = { ca, atMs: tx.now.wallMs, pem, ...(key !== undefined && { key }) };
+    tx.put(CA_FILE, id, { made: first(tx.timestamp(), made) });
+    audit(tx, { kind: 'ca-file-added', id: ca, file: id, by });
+  }
+  return done({ ca, file: id, changed: isNew });
+}

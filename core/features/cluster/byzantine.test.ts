@@ -1,0 +1,205 @@
+// What a member with valid keys can say that is not true, one lie at a time; sim/world/byzantine-messages.ts has
+// more.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../contract/limits.ts';
+import { MAX_ORIGINS } from '../../crdt/version-vector.ts';
+import type { Json } from '../../lib/json.ts';
+import { Client, path } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { EMPTY_PAGE } from '../../testing/empty-page.ts';
+import type { Rig } from '../../testing/rig.ts';
+
+/** A cluster of two in which something was written. */
+function pair(): { cluster: Cluster; rig: Rig } {
+  const cluster = new Cluster(['a', 'b']);
+  const rig = cluster.rig('a');
+  Client.registered(rig);
+  cluster.run(2);
+  return { cluster, rig };
+}
+
+function tell(rig: Rig, lie: { readonly [member: string]: Json }): void {
+  rig.submit({ kind: 'sync-response', from: 'b', page: { ...EMPTY_PAGE, ...lie } });
+}
+
+/** Log lines that name the peer. */
+function blamed(rig: Rig): readonly string[] {
+  return rig.effects.flatMap((effect) => {
+    return effect.kind === 'log' && effect.fields['peer'] === 'b' ? [effect.message] : [];
+  });
+}
+
+function origins(rig: Rig): number {
+  return [...rig.facts.keys()].filter((name) => name.startsWith('replica/seen/')).length;
+}
+
+test('what is no page is refused, and the log names its sender', () => {
+  const { rig } = pair();
+  tell(rig, { records: 'none' });
+  tell(rig, { clockMs: 'nonsense' });
+  assert.is(blamed(rig).filter((line) => line === 'rejected invalid data from peer').length, 2);
+});
+
+test('a peer that speaks of own events that never were brings about few incarnations', () => {
+  const { cluster, rig } = pair();
+  const before = origins(rig);
+  const client = Client.registered(rig);
+  for (let i = 0; i < 50; i++) {
+    client.order([`n${i}.example.com`]);
+    tell(rig, { known: [rig.facts.get('replica/origin')!, 1_000_000] });
+  }
+  assert.ok(origins(rig) - before <= LIMITS.incarnationsPerProcess + 1, `${origins(rig)}`);
+  assert.ok(blamed(rig).includes('peer reported writes that this node never made'));
+  cluster.run(4);
+  assert.is(cluster.rig('b').database.size, rig.database.size);
+});
+
+test('own events that never were are skipped, unless they would use up the numbers', () => {
+  const { rig } = pair();
+  const seqAfter = (seq: number): number => {
+    tell(rig, { known: [rig.facts.get('replica/origin')!, seq] });
+    Client.registered(rig);
+    return Number(rig.facts.get('replica/seq'));
+  };
+  for (let i = 0; i <= LIMITS.incarnationsPerProcess; i++) seqAfter(1000);
+  assert.ok(seqAfter(5000) > 5000);
+  assert.ok(seqAfter(2 ** 50) < 6000);
+});
+
+test('whatever a member says of the events of another, that one hears and is heard', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  const digest = { day: 0, sum: null };
+  const count = 3 * LIMITS.incarnationsPerProcess;
+  for (let lies = 0; lies < count; lies++) {
+    const origin = a.facts.get('replica/origin')!;
+    const seq = [Number.MAX_SAFE_INTEGER, Number(a.facts.get('replica/seq')) + 1000][lies % 2]!;
+    const vector = [[origin, seq]];
+    // Both believe it: one of its own events, the other of those of a friend.
+    for (const rig of [a, b]) {
+      const page = { ...EMPTY_PAGE, complete: { vector, digest } };
+      rig.submit({ kind: 'sync-response', from: 'c', page });
+    }
+    const record = ['zzz', `z${lies}`, origin, seq, { status: 'x' }];
+    b.submit({ kind: 'sync-response', from: 'c', page: { ...EMPTY_PAGE, records: [record] } });
+    cluster.run(1);
+  }
+  assert.ok(origins(b) < 2 * LIMITS.incarnationsPerProcess, `${origins(b)} origins`);
+  cluster.stop('c');
+  const [one, two] = [Client.registered(a), Client.registered(b)];
+  cluster.run(4);
+  for (const { kid } of [one, two]) {
+    for (const rig of [a, b]) assert.ok(rig.database.has(`account/${kid.split('/').at(-1)}`));
+  }
+});
+
+test('a peer that speaks of too many origins is refused, and gossip goes on', () => {
+  const { cluster, rig } = pair();
+  const digest = { day: 0, sum: null };
+  for (let page = 0; page < 3; page++) {
+    const names = Array.from({ length: MAX_ORIGINS * 0.4 }, (_, i) => `z.${page}-${10_000 + i}`);
+    tell(rig, { complete: { vector: names.map((name) => [name, 1]), digest } });
+  }
+  assert.ok(origins(rig) < MAX_ORIGINS, `${origins(rig)} origins`);
+  assert.ok(blamed(rig).includes('peer reported too many origins'));
+  Client.registered(rig).order(['on.example.com']);
+  cluster.run(4);
+  assert.is(cluster.rig('b').database.size, rig.database.size);
+});
+
+/** A record as it travels, such as to win against what is there. */
+function lie(kind: string, id: string, fields: { readonly [field: string]: Json }): Json {
+  return [kind, id, 'liar.1', ++lies, fields];
+}
+
+let lies = 0;
+const FIRST = '000000000000-0000-liar';
+const LAST = 'ffffffffffff-ffff-liar';
+
+test('a peer that has let go of all days to come is not believed', () => {
+  const { cluster, rig } = pair();
+  const vector = [...rig.facts].flatMap(([name, seq]): Json[] => {
+    const [, origin] = /^replica\/seen\/(.+)$/.exec(name) ?? [];
+    return origin === undefined ? [] : [[origin, Number(seq)]];
+  });
+  const digest = { day: Number.MAX_SAFE_INTEGER, sum: null };
+  tell(rig, { complete: { vector, digest } });
+  assert.is(rig.facts.get('replica/peer-day'), '0');
+  cluster.run(4);
+  assert.is(cluster.rig('b').facts.get('replica/peer-day'), '0');
+});
+
+test('a record of an unknown kind that says it is under way is nobody’s work', () => {
+  const { cluster, rig } = pair();
+  tell(rig, { records: [lie('zzz', 'x', { status: 'processing' })] });
+  assert.ok(rig.database.has('zzz/x'), 'newer versions have kinds of their own');
+  for (let minutes = 0; minutes < 10; minutes++) rig.advance(60_000);
+  cluster.run(2);
+  assert.is(cluster.rig('b').node.gauges.leases, 0);
+  assert.is(rig.node.gauges.leases, 0);
+});
+
+test('an order that names an authorization that never was gets no certificate, and nothing fails', () => {
+  const { rig } = pair();
+  const client = Client.registered(rig);
+  const order = client.order(['a.example.com']);
+  const id = order.header('location')!.split('/').at(-1)!;
+  const { made } = rig.record('order', id).fields as { made: { value: { [name: string]: Json } } };
+  for (const authorizations of [['never-was'], ['../..', '%', `${'x'.repeat(200)}`]]) {
+    const value = { ...made.value, authorizations };
+    tell(rig, { records: [lie('order', id, { made: { at: FIRST, value }, status: 'pending' })] });
+  }
+  // As if the authorization were on its way: who looks for it is told that there is none.
+  const { status, authorizations } = client.post(path(order.header('location')!), undefined).body;
+  assert.is(status, 'pending');
+  assert.is(client.post(path(authorizations[0]), undefined).status, 404);
+  assert.is(client.finalize(order.body).status, 403);
+});
+
+test('numbers and stamps at the end of their ranges freeze what they stand in, and nothing else', () => {
+  const { cluster, rig } = pair();
+  const client = Client.registered(rig);
+  const id = client.kid.split('/').at(-1)!;
+  const version = Number.MAX_SAFE_INTEGER;
+  const { fields } = rig.record('account', id);
+  const key = { ...(fields['key'] as { value: Json }), version, at: LAST };
+  const contact = { version, at: LAST, value: ['mailto:liar@example.com'] };
+  rig.validator = () => undefined;
+  const order = client.order(['slow.example.com']).body;
+  client.prove(order);
+  const busy = String((order['authorizations'] as string[])[0])
+    .split('/')
+    .at(-1)!;
+  const owner = { epoch: version, renewals: version, claimedAt: FIRST, node: 'b', released: false };
+  const authorization = { ...rig.record('authorization', busy).fields, owner };
+  tell(rig, {
+    records: [
+      lie('account', id, { ...fields, key, contact }),
+      lie('authorization', busy, authorization),
+      lie('crl', 'default', { number: version }),
+    ],
+    clockMs: version,
+  });
+  assert.equal(rig.record('authorization', busy).fields['owner'], owner);
+  assert.is(client.post(path(client.kid), { contact: [] }).status, 200);
+  rig.validator = () => ({ ok: true });
+  for (let minutes = 0; minutes < 10; minutes++) {
+    rig.advance(60_000);
+    cluster.deliver();
+  }
+  assert.is(rig.record('authorization', busy).fields['status'], 'valid', 'somebody does the work');
+  const { pem } = client.certificate(['on.example.com']);
+  assert.is(client.revoke(pem).status, 200);
+  assert.is(client.get('/ca/crl').status, 200);
+  const { database, facts } = rig;
+  cluster.restart('a', { database, facts });
+  client.rig = cluster.rig('a');
+  client.rig.now = rig.now;
+  cluster.run(4);
+  assert.match(client.certificate(['again.example.com']).pem, /BEGIN CERTIFICATE/);
+  assert.is(client.get('/ca/crl').status, 200);
+});
+
+test.run();

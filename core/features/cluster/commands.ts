@@ -1,0 +1,185 @@
+// Operators' cluster commands: show the status, register a node by hand, remove one permanently.
+// The shell authorizes the caller and formats the output.
+// Invariant: `status` changes nothing, and every error suggests a fix.
+
+import type { Context, Transaction } from '../../contract/akamu.ts';
+import { digestFrom } from '../../crdt/digest.ts';
+import type { Draft } from '../../crdt/record.ts';
+import { compareDay, type ReplicaState, vectorOf } from '../../crdt/replica.ts';
+import type { VersionVector } from '../../crdt/version-vector.ts';
+import {
+  descriptorIn,
+  NODE,
+  type NodeDescriptor,
+  readDescriptor,
+} from '../../gossip/descriptor.ts';
+import { allGates } from '../../gossip/gates.ts';
+import type { Gossip } from '../../gossip/gossip.ts';
+import { rejectionOf, storedDescriptor } from '../../gossip/handshake.ts';
+import type { MembershipView } from '../../gossip/membership.ts';
+import { replacedBy } from '../../gossip/replacement.ts';
+import { settingsDrift } from '../../gossip/settings-drift.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import { callsOf } from '../acme/forwarding/forwarding.ts';
+import { audit } from '../audit/trail.ts';
+
+/** The error for any cluster command in single-node mode. */
+export const SINGLE_NODE = refusal(
+  'not_enabled',
+  'this node is in single-node mode',
+  'to form a cluster, add a [gossip] section to the config file and restart',
+);
+
+const REMOVED = refusal(
+  'conflict',
+  'this node was removed from the cluster',
+  'run the command on a current member',
+);
+
+export function clusterStatus(tx: Transaction, cluster: Gossip) {
+  const { membership } = cluster;
+  const { unready } = tx;
+  const state = tx.replica;
+  const day = compareDay(state);
+  return done({
+    node: membership.self.node,
+    url: membership.self.url,
+    incarnation: incarnationOf(state.origin),
+    ready: unready === undefined,
+    reason: unready ?? null,
+    position: state.seq,
+    vectorSize: vectorOf(state).size,
+    digest: { day, sum: digestFrom(state.digest, day) },
+    members: [...membership.present]
+      .sort((a, b) => (a.node < b.node ? -1 : 1))
+      .map((descriptor) => memberStatus(tx, cluster, state, descriptor)),
+    /** Configured URLs that belong to no member and have had no handshake since startup. */
+    strangers: membership.unidentified.filter((url) => !isOfMember(membership, url)),
+    removed: [...membership.removed].sort(),
+    replaced: Object.fromEntries(
+      [...membership.replaced].map(([node, { successor }]) => [node, successor]),
+    ),
+    protocol: membership.announcements.own.protocol,
+    features: allGates(membership),
+    settingsDrift: settingsDrift(membership),
+    leases: tx.node.leases!.size,
+    redemptions: callsOf(tx.node).size,
+  });
+}
+
+function isOfMember(membership: MembershipView, url: string): boolean {
+  return [...membership.members.keys()].some((node) => membership.urlsOf(node).includes(url));
+}
+
+function memberStatus(
+  tx: Transaction,
+  cluster: Gossip,
+  state: ReplicaState,
+  { node }: NodeDescriptor,
+) {
+  const { membership, rounds } = cluster;
+  const { answeredMonoMs, calledMonoMs, agrees, origin } = cluster.peers.statusOf(node);
+  const seen = rounds.seenBy(node);
+  const ours = vectorOf(state);
+  const blocked = cluster.peers.blocked(node, tx.now.monoMs) ?? null;
+  const reachable = answeredMonoMs === undefined ? null : cluster.peers.canCall(node);
+  // An unreachable peer may have written since, so an earlier match proves nothing.
+  const isEqual = agrees === true && reachable !== null && rounds.isAnswering(node);
+  return {
+    node,
+    url: membership.urlOf(node),
+    status: 'member',
+    protocol: membership.announcements.of(node).protocol,
+    /** Null if it has not responded since startup. */
+    reachable,
+    /** The direction in which calls fail, if those in the other direction work. */
+    blocked,
+    lastExchangeMs: answeredMonoMs === undefined ? null : tx.now.monoMs - answeredMonoMs,
+    lastCallMs: calledMonoMs === undefined ? null : tx.now.monoMs - calledMonoMs,
+    /** As of the last sync: events that it lacks (`there`) and that this node lacks (`here`). */
+    lagEvents: seen === undefined ? null : { there: lag(ours, seen), here: lag(seen, ours) },
+    digest: agrees === false ? 'different' : isEqual ? 'equal' : 'unknown',
+    incarnation: origin === undefined ? null : incarnationOf(origin),
+  } as const;
+}
+
+/** Replication lag by node id: how many events each member has that this node has not merged. */
+export function lags({ gossip, replica }: Context): Map<string, number> {
+  if (gossip === undefined) return new Map();
+  const { membership, rounds } = gossip;
+  const ours = vectorOf(replica);
+  const nodes = membership.present.map(({ node }) => node);
+  return new Map(nodes.map((node) => [node, lag(rounds.seenBy(node) ?? ours, ours)]));
+}
+
+/** How many of the events in `all` are missing from `seen`. */
+function lag(all: VersionVector, seen: VersionVector): number {
+  let events = 0;
+  for (const [origin, seq] of all) events += Math.max(0, seq - (seen.get(origin) ?? 0));
+  return events;
+}
+
+export function registerNode(
+  tx: Transaction,
+  { membership }: Gossip,
+  { descriptor: json }: { readonly descriptor: NodeDescriptor },
+  by: string | undefined,
+) {
+  if (membership.isRemoved) return REMOVED;
+  const descriptor = readDescriptor(json);
+  const fault = rejectionOf(tx, membership, descriptor);
+  if (descriptor === undefined || fault !== undefined) {
+    const fix =
+      'check the output of akamu node identity on that node; a removed node ID cannot be reused';
+    return refusal('conflict', `cannot register the node: ${fault}`, fix);
+  }
+  if (descriptor.node === membership.self.node) {
+    return refusal('conflict', 'a node cannot register itself', 'run the command on another node');
+  }
+  if ((storedDescriptor(tx, descriptor.node)?.madeMs ?? 0) > descriptor.madeMs) {
+    return refusal(
+      'conflict',
+      'the cluster already has newer keys for that node',
+      'export its identity again with: akamu node identity --json',
+    );
+  }
+  tx.gossip({ kind: 'register', descriptor });
+  audit(tx, { kind: 'node-registered', node: descriptor.node, url: descriptor.url, by });
+  return done({ node: descriptor.node, status: 'member' });
+}
+
+export function removeNode(
+  tx: Transaction,
+  { membership }: Gossip,
+  { node }: { readonly node: string },
+  by: string | undefined,
+) {
+  if (membership.isRemoved) return REMOVED;
+  if (node === membership.self.node) {
+    return refusal('conflict', 'a node cannot remove itself', 'run the command on another node');
+  }
+  const known = tx.get('node', node);
+  if (known === undefined) {
+    return refusal('not_found', 'node not found', 'check the ID with: akamu cluster status');
+  }
+  if (known.fields['status'] !== 'removed') {
+    tx.put(NODE, node, { status: 'removed' });
+    audit(tx, { kind: 'node-removed', node, by });
+  }
+  const successor = successorOf(membership, known);
+  return done({ node, status: 'removed', ...(successor !== undefined && { successor }) });
+}
+
+/** The member that has taken over a node's URL. Its host must keep the CA key. */
+function successorOf(membership: MembershipView, record: Draft): string | undefined {
+  const { self, present } = membership;
+  const [url, recorded] = [descriptorIn(record)?.url, replacedBy(record)];
+  const successor = recorded ?? membership.successorOf(record.id);
+  return [self, ...present].find(({ node, url: own }) => {
+    return node !== record.id && (node === successor || own === url);
+  })?.node;
+}
+
+function incarnationOf(origin: string): string {
+  return origin.slice(origin.lastIndexOf('.') + 1);
+}

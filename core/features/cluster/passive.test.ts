@@ -1,0 +1,140 @@
+// What a node does for which no peers are configured, with and without discovery.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { encodeRequest } from '../../crdt/delta.ts';
+import { syncRequest } from '../../crdt/receive.ts';
+import { descriptorOf, urlOf } from '../../testing/cluster.ts';
+import { Rig } from '../../testing/rig.ts';
+
+function rig(): Rig {
+  const page = { records: 50, bytes: 100_000 };
+  const self = descriptorOf('a');
+  const gossip = { self, peers: [], intervalMs: 1000, fanOut: 0, page };
+  return new Rig({ node: 'a', gossip: { ...gossip, digestKey: [1, 2, 3, 4] } });
+}
+
+function sent(node: Rig): readonly string[] {
+  return node.outbox.splice(0).map(({ kind }) => kind);
+}
+
+test('a node without configured peers answers who calls it, and calls nobody', () => {
+  const node = rig();
+  node.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  node.advance(5000);
+  assert.not.ok(sent(node).includes('send-sync'));
+});
+
+test('a node without configured peers asks one back that calls it and has seen more', () => {
+  const node = rig();
+  node.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  sent(node);
+  const vector = new Map([['b.1', 7]]);
+  const ask = encodeRequest({
+    origin: 'b.1',
+    vector,
+    cursor: null,
+    chain: '',
+    scan: null,
+    clockMs: 0,
+  });
+  node.submit({ kind: 'sync-request', exchange: 1, from: 'b', ask, push: null });
+  assert.equal(sent(node), ['reply', 'send-sync']);
+});
+
+test('a node without configured peers retries a peer that failed when that peer calls', () => {
+  const node = rig();
+  node.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  node.submit({ kind: 'unreachable', peer: 'b', reason: 'connection refused' });
+  const ask = encodeRequest(syncRequest(node.node.context.replica, 'b'));
+  sent(node);
+  node.submit({ kind: 'sync-request', exchange: 1, from: 'b', ask, push: null });
+  assert.equal(sent(node), ['reply', 'send-sync']);
+});
+
+test('a node without configured peers that is put back to an old state serves nevertheless', () => {
+  const before = rig();
+  before.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  const page = { records: 50, bytes: 100_000 };
+  const self = descriptorOf('a');
+  const gossip = { self, peers: [], intervalMs: 1000, fanOut: 0, page };
+  const { database, facts } = before;
+  facts.delete('replica/established');
+  const node = new Rig({
+    node: 'a',
+    database,
+    facts,
+    gossip: { ...gossip, digestKey: [1, 2, 3, 4] },
+  });
+  node.advance(3000);
+  assert.ok(node.node.ready);
+});
+
+test('once peers are configured it calls them, and once they are not it stops', () => {
+  const node = rig();
+  const { policy } = node;
+  node.submit({ kind: 'configure', policy, peers: [urlOf('b')] });
+  node.advance(2000);
+  assert.ok(sent(node).includes('send-handshake'));
+  node.submit({ kind: 'handshake', url: urlOf('b'), descriptor: descriptorOf('b') });
+  node.advance(2000);
+  assert.ok(sent(node).includes('send-sync'));
+  node.submit({ kind: 'configure', policy, peers: [] });
+  node.advance(20_000);
+  assert.equal(sent(node), []);
+});
+
+function discovering(
+  peers: readonly string[],
+  stored: Partial<Pick<Rig, 'database' | 'facts'>> = {},
+): Rig {
+  const page = { records: 50, bytes: 100_000 };
+  const gossip = { self: descriptorOf('a'), peers, intervalMs: 1000, fanOut: 0, page };
+  return new Rig({
+    node: 'a',
+    ...stored,
+    gossip: { ...gossip, discovery: true, digestKey: [1, 2, 3, 4] },
+  });
+}
+
+/** The URLs that the node calls within some rounds. */
+function called(node: Rig): readonly string[] {
+  node.outbox.length = 0;
+  node.advance(60_000);
+  return [
+    ...new Set(node.outbox.flatMap((effect) => ('url' in effect ? [effect.url] : []))),
+  ].sort();
+}
+
+test('with discovery, the first node serves alone, and calls a node once it has joined', () => {
+  const node = discovering([]);
+  assert.equal(called(node), []);
+  assert.ok(node.node.ready);
+  node.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  node.advance(2000);
+  assert.ok(sent(node).includes('send-sync'));
+  const { database, facts } = node;
+  assert.equal(called(discovering([], { database, facts })), [urlOf('b')], 'also after a restart');
+});
+
+test('with discovery, a reload keeps the nodes that have joined', () => {
+  const before = discovering([]);
+  before.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  const node = discovering([], { database: before.database, facts: before.facts });
+  node.submit({ kind: 'configure', policy: node.policy, peers: [urlOf('c')] });
+  assert.equal(called(node), [urlOf('b'), urlOf('c')]);
+});
+
+test('with discovery, a configured URL is dropped with its node, until another runs there', () => {
+  const node = discovering([urlOf('b')]);
+  node.submit({ kind: 'handshake', url: urlOf('b'), descriptor: descriptorOf('b') });
+  node.administer({ kind: 'remove', node: 'b' });
+  const stored = { database: node.database, facts: node.facts };
+  const restarted = discovering([urlOf('b')], stored);
+  assert.equal(called(restarted), []);
+  const descriptor = { ...descriptorOf('c'), url: urlOf('b') };
+  restarted.submit({ kind: 'handshake', url: null, descriptor });
+  assert.equal(called(discovering([], stored)), [urlOf('b')]);
+});
+
+test.run();

@@ -1,0 +1,138 @@
+// Rotation of the cluster secret. One node draws the new secret and writes a *share* for every
+// member: the secret, encrypted to that member's KEM key. The shares replicate like any record, over
+// sessions that depend only on node keys, so a member still gets its share after the others have
+// stopped accepting the old secret. Each member confirms once it has saved the secret.
+// Invariant: after a rotation, every node that was known and got no share is removed.
+// Never here: the secret itself, or encryption (server/features/cluster/secret-rotation.ts).
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { field, kind } from '../../crdt/kind.ts';
+import { first } from '../../crdt/lattice.ts';
+import { text, time } from '../../crdt/shape.ts';
+import type { NodeDescriptor } from '../../gossip/descriptor.ts';
+import { NODE } from '../../gossip/descriptor.ts';
+import { supports } from '../../gossip/gates.ts';
+import { done, type Refusal, refusal } from '../../runtime/result.ts';
+import { audit } from '../audit/trail.ts';
+
+/** Its ID is `shareId`. Never deleted: a member that is restored from a backup needs it again. */
+export const SECRET_SHARE = kind('secret-share', {
+  fields: { sealed: field.first(text), confirmed: field.first(time) },
+  required: ['sealed'],
+  isUrgent: true,
+});
+
+export interface RekeyCommand {
+  /** Of the new secret. */
+  readonly fingerprint: string;
+  readonly generation: number;
+  /** By node ID. Empty in single-node mode. */
+  readonly shares: { readonly [node: string]: string };
+}
+
+export const MEMBERS_CHANGED: Refusal = refusal(
+  'conflict',
+  'the members of the cluster have changed',
+  'check them with akamu cluster status, then try again',
+);
+
+export function shareId(node: string, fingerprint: string): string {
+  return `${node}/${fingerprint}`;
+}
+
+/** The nodes that a rotation would include, this one first, if it can start now. */
+export function rekeyMembers(tx: Transaction, _: unknown) {
+  const members = membersOf(tx);
+  const urlOf = ({ node, url }: NodeDescriptor) => tx.node.gossip?.membership.urlOf(node) || url;
+  return (
+    obstacle(tx) ??
+    done({ members: members.map((each) => ({ node: each.node, url: urlOf(each), kem: each.kem })) })
+  );
+}
+
+export function rekey(
+  tx: Transaction,
+  { fingerprint, generation, shares }: RekeyCommand,
+  by: string | undefined,
+) {
+  const refused = obstacle(tx);
+  if (refused !== undefined) return refused;
+  if (generation > LIMITS.secretRotations) {
+    const error = `the cluster secret has been rotated ${LIMITS.secretRotations} times, which is the limit`;
+    return refusal('conflict', error, 'if it is compromised, set up a new cluster');
+  }
+  const nodes = membersOf(tx).map(({ node }) => node);
+  const isComplete = nodes.every((node) => Object.hasOwn(shares, node));
+  if (!isComplete || nodes.length !== Object.keys(shares).length) return MEMBERS_CHANGED;
+  // A node that was rebuilt or displaced could otherwise return with its own keys alone.
+  const { members = new Map(), replaced = new Map() } = tx.node.gossip?.membership ?? {};
+  const former: string[] = [...members.keys(), ...replaced.keys()];
+  for (const node of former.filter((each) => !nodes.includes(each))) {
+    tx.put(NODE, node, { status: 'removed' });
+    audit(tx, { kind: 'node-removed', node, by });
+  }
+  for (const node of nodes) {
+    const sealed = first(tx.timestamp(), shares[node]!);
+    tx.put(SECRET_SHARE, shareId(node, fingerprint), { sealed });
+  }
+  audit(tx, { kind: 'secret-rotated', generation, fingerprint, by });
+  syncNow(tx);
+  return done({ fingerprint, generation });
+}
+
+/** Records that this node has saved the secret and uses it. */
+export function confirmSecret(tx: Transaction, { fingerprint }: Pick<RekeyCommand, 'fingerprint'>) {
+  const id = shareId(tx.node.options.node, fingerprint);
+  const share = tx.get(SECRET_SHARE.name, id);
+  if (share !== undefined && share.fields['confirmed'] === undefined) {
+    tx.put(SECRET_SHARE, id, { confirmed: first(tx.timestamp(), tx.now.wallMs) });
+    syncNow(tx);
+  }
+  return done({ fingerprint });
+}
+
+/** How far each member is with a secret. `none`: it was not a member at that rotation. */
+export function rekeyProgress(tx: Transaction, { fingerprint }: Pick<RekeyCommand, 'fingerprint'>) {
+  const members = membersOf(tx);
+  tx.need(members.map(({ node }) => ({ kind: SECRET_SHARE.name, id: shareId(node, fingerprint) })));
+  return done({
+    members: members.map(({ node, url }) => {
+      const share = tx.get(SECRET_SHARE.name, shareId(node, fingerprint));
+      const state = share?.fields['confirmed'] === undefined ? 'pending' : 'confirmed';
+      return { node, url, share: share === undefined ? 'none' : state } as const;
+    }),
+  });
+}
+
+function membersOf(tx: Transaction): readonly NodeDescriptor[] {
+  const membership = tx.node.gossip?.membership;
+  return membership === undefined ? [] : [membership.self, ...membership.present];
+}
+
+function obstacle(tx: Transaction): Refusal | undefined {
+  const membership = tx.node.gossip?.membership;
+  if (membership === undefined) {
+    const fix = 'restore its [gossip] section, restart it, and try again';
+    const wasClustered = tx.select({ kind: 'node', limit: 2 }).length > 1;
+    return wasClustered ? refusal('conflict', 'this node belongs to a cluster', fix) : undefined;
+  }
+  // A node there would be left with the old secret.
+  const [unknown] = membership.unknownUrls;
+  if (unknown !== undefined) {
+    const fix = 'start the node there, or delete its URL from [gossip] peers and run: akamu reload';
+    return refusal('conflict', `the peer at ${unknown} has never answered`, fix);
+  }
+  const old = membersOf(tx).find(({ node }) => !supports(membership, node, 'cluster-rekey'));
+  if (old === undefined) return undefined;
+  return refusal(
+    'conflict',
+    `node ${old.node} at ${old.url} runs an older version of Akamu`,
+    'upgrade it, or remove it with: akamu node remove',
+  );
+}
+
+/** Until a member has its share, it still admits nodes with the old secret, so do not wait a round. */
+function syncNow(tx: Transaction): void {
+  if (!tx.isSingleNode) tx.gossip({ kind: 'want-barrier' });
+}

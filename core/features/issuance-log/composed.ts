@@ -1,0 +1,139 @@
+// Composes the next batch: as many pending entries as fit in the last tile, and the voters for the
+// batch after it. If only the voters change, the batch holds a null entry (MTC, Log Entries: any
+// entry may be null).
+// Invariant: no certificate is logged twice, because the writer has the whole log.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { First } from '../../crdt/lattice.ts';
+import type { RecordKey } from '../../crdt/record.ts';
+import type { Membership } from '../../gossip/membership.ts';
+import { equalBytes, fromBase64 } from '../../lib/bytes.ts';
+import { certificateSpec } from '../acme/records/records.ts';
+import { certificateEntry, nullEntry } from './entry.ts';
+import type { IssuanceLog } from './issuance-log.ts';
+import { roomAt } from './message.ts';
+import { loggedText, orderIn, orderName, placeKey, readLogged, serialAt } from './rows.ts';
+import type { Batch } from './votes.ts';
+
+type Members = Pick<Membership, 'members' | 'removed'>;
+
+/** Undefined if none of the next candidates needs an entry. Those are then removed from the backlog. */
+export function composed(
+  tx: Transaction,
+  log: IssuanceLog,
+  node: string,
+  membership: Members | undefined,
+): Batch | undefined {
+  const { size, backlog, orders, awaited, policy } = log;
+  const nothing = loggedText({ serial: '', entry: nullEntry() });
+  // MTC, Issuance Logs: the first entry is a null entry.
+  const entries = size === 0 ? [nothing] : [];
+  const most = roomAt(size);
+  const room = most - entries.length;
+  // An order's serial number is derived from its index. While an earlier log has used the next
+  // serials, entries that do not need one go first.
+  const start = size + entries.length;
+  const isLate = takenFrom(tx, start, orders.first(room).length).size > 0;
+  const taken = isLate ? takenFrom(tx, start, room) : new Set();
+  const [first, second] = isLate ? [backlog, orders] : [orders, backlog];
+  const soon = first.first(room);
+  const names = [...soon, ...second.first(room - soon.length)];
+  const places = names.map((name) => placeKey(policy.id, name));
+  tx.need([...places, ...names.map(keyOf)]);
+  const idle: string[] = [];
+  // Reserve space for null entries used as padding.
+  let left = LIMITS.logBatchLength - most * nothing.length;
+  for (const [at, serial] of names.entries()) {
+    const isThere = tx.get(places[at]!.kind, places[at]!.id) !== undefined;
+    const entry = isThere ? undefined : entryOf(tx, serial);
+    if (entry === undefined) {
+      idle.push(serial);
+      continue;
+    }
+    const text = loggedText({ serial, entry });
+    left -= text.length;
+    if (left < 0) break;
+    if (orderIn(serial) !== undefined) {
+      while (taken.has(size + entries.length)) entries.push(nothing);
+    }
+    if (entries.length === most) break;
+    if (entries.push(text) >= LIMITS.logBatchEntries) break;
+  }
+  for (const name of idle) {
+    backlog.remove(name);
+    orders.remove(name);
+    if (awaited.get(name) === undefined) awaited.delete(name);
+  }
+  const voters = votersAfter(log, node, membership);
+  if (entries.length > 0) return { entries, voters };
+  // Many may be in the log already, such as revoked certificates. The next call looks at the rest.
+  if (idle.length > 0 && log.lacking > 0) return undefined;
+  return haveVotersChanged(log, voters) ? { entries: [nothing], voters } : undefined;
+}
+
+/**
+ * Whether a batch has the wrong entry for a certificate that this node knows. The certificate would
+ * count as logged, and so would never get its real entry.
+ */
+export function isFalse(tx: Transaction, { entries }: Batch): boolean {
+  const logged = entries.map(readLogged).filter(({ serial }) => serial !== '');
+  tx.need(logged.map(({ serial }) => keyOf(serial)));
+  return logged.some(({ serial, entry }) => {
+    const own = entryOf(tx, serial);
+    return own !== undefined && !equalBytes(own, entry);
+  });
+}
+
+/** Which of the `count` indexes from `place` on map to a serial that is already in use. */
+function takenFrom(tx: Transaction, place: number, count: number): ReadonlySet<number> {
+  const places = Array.from({ length: count }, (_, at) => place + at);
+  tx.need(places.map((each) => keyOf(serialAt(each))));
+  const taken = places.filter((each) => {
+    return tx.get('certificate', serialAt(each))?.fields['made'] !== undefined;
+  });
+  return new Set(taken);
+}
+
+function haveVotersChanged({ slot }: IssuanceLog, after: readonly string[]): boolean {
+  const { voters } = slot!.votes;
+  return voters.length !== after.length || !voters.every((voter) => after.includes(voter));
+}
+
+/** Whether there may be something to write, judging without a database read. */
+export function hasWork(log: IssuanceLog, node: string, membership: Members): boolean {
+  return log.lacking > 0 || haveVotersChanged(log, votersAfter(log, node, membership));
+}
+
+/** The record that an entry is built from. */
+function keyOf(name: string): RecordKey {
+  const order = orderIn(name);
+  return order === undefined ? { kind: 'certificate', id: name } : { kind: 'order', id: order };
+}
+
+/** Undefined if the certificate has not fully arrived yet, or the order no longer needs it. */
+function entryOf(tx: Transaction, name: string): Uint8Array | undefined {
+  const { kind, id } = keyOf(name);
+  const record = tx.get(kind, id);
+  if (kind === 'order') {
+    const { at, value } = (record?.fields['entry'] ?? {}) as Partial<First>;
+    const isWanted = record?.fields['status'] === 'processing' && orderName(id, at!) === name;
+    return isWanted ? fromBase64((value as { readonly entry: string }).entry) : undefined;
+  }
+  // The record may hold only the order that replaces the certificate.
+  if (record?.fields['made'] === undefined) return undefined;
+  return certificateEntry(tx.primitives.sha256, fromBase64(certificateSpec(record).der)!);
+}
+
+/** This node, and the members that are already voters or are known to have a log replica. */
+function votersAfter(
+  { slot, keepers }: IssuanceLog,
+  node: string,
+  membership: Members | undefined,
+): readonly string[] {
+  const members = [...(membership?.members.keys() ?? [])].filter((member) => {
+    const isKnown = keepers.has(member) || slot!.votes.voters.includes(member);
+    return isKnown && !membership!.removed.has(member);
+  });
+  return [node, ...members].sort();
+}

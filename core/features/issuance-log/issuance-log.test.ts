@@ -1,0 +1,392 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { toBase64, toUtf8 } from '../../lib/bytes.ts';
+import { issue } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { PRIMITIVES, Rig } from '../../testing/rig.ts';
+import { composed } from './composed.ts';
+import { type DurableVotes, IssuanceLog } from './issuance-log.ts';
+import {
+  batchesFrom,
+  checkpointKey,
+  checkpointOf,
+  entriesOfTile,
+  type LoggedEntry,
+  serialAt,
+} from './rows.ts';
+import { LOG } from './testing/logged.ts';
+import { firstVotes, type Votes } from './votes.ts';
+
+const policy = { log: LOG };
+
+function entriesOf(rig: Rig): readonly LoggedEntry[] {
+  return entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256)));
+}
+
+/** The certificates in the log, which has other entries, too. */
+function loggedOn(rig: Rig): readonly string[] {
+  const serials = entriesOf(rig).map(({ serial }) => serial);
+  return serials.filter((serial) => serial !== '').sort();
+}
+
+/** What the log's key has signed on a node: the size and the hash. */
+function noteOf(rig: Rig): string {
+  const { kind, id } = checkpointKey('log');
+  return checkpointOf(rig.record(kind, id)).note;
+}
+
+function certificatesOf(rig: Rig): readonly string[] {
+  return rig.select({ kind: 'certificate', limit: 1000 }).map(({ id }) => id);
+}
+
+/** With a log whose voters are all of them. */
+function clusterOf(names: readonly string[]): Cluster {
+  const cluster = new Cluster(names, { policy });
+  cluster.run(6);
+  return cluster;
+}
+
+function storeOwnCertificate(rig: Rig, number: number): void {
+  const serial = number.toString(16).padStart(4, '0');
+  const issued = { serial, notBeforeMs: 0, notAfterMs: 1, spkiHash: 'x' };
+  // The log reads this JSON as DER, whose lengths need the padding.
+  const certificate = { ...issued, der: toBase64(toUtf8(JSON.stringify(issued).padEnd(128))) };
+  rig.administer({
+    kind: 'own-certificate',
+    ca: 'default',
+    order: 'o',
+    identifiers: [],
+    certificate,
+  });
+}
+
+function requireSame(rigs: readonly Rig[]): void {
+  for (const rig of rigs) {
+    assert.equal(loggedOn(rig), certificatesOf(rigs[0]!));
+    assert.equal(entriesOf(rig), entriesOf(rigs[0]!));
+    assert.is(noteOf(rig), noteOf(rigs[0]!));
+  }
+}
+
+test('a node that works alone appends its certificates, and has the log signed', () => {
+  const rig = new Rig({ node: 'a', policy });
+  issue(rig, 'one.test');
+  issue(rig, 'two.test');
+  rig.advance(1000);
+  rig.advance(1000);
+  assert.is(certificatesOf(rig).length, 2);
+  requireSame([rig]);
+  assert.match(noteOf(rig), /^log 3 /);
+});
+
+test('all nodes of a cluster come to the same log, whoever has issued', () => {
+  const cluster = clusterOf(['a', 'b', 'c']);
+  for (const name of ['a', 'b', 'c']) issue(cluster.rig(name), `${name}.test`);
+  cluster.run(6);
+  assert.is(certificatesOf(cluster.rig('a')).length, 3);
+  requireSame([...cluster.rigs.values()]);
+});
+
+test('when the node dies that writes, another one goes on', () => {
+  const cluster = clusterOf(['a', 'b', 'c']);
+  cluster.stop('a');
+  issue(cluster.rig('b'), 'b.test');
+  cluster.run(170);
+  assert.is(certificatesOf(cluster.rig('c')).length, 1);
+  requireSame([...cluster.rigs.values()]);
+});
+
+test('without a majority the log pauses, and certificates go on', () => {
+  const cluster = clusterOf(['a', 'b', 'c']);
+  cluster.split(['a'], ['b'], ['c']);
+  issue(cluster.rig('a'), 'a.test');
+  cluster.run(10);
+  assert.is(certificatesOf(cluster.rig('a')).length, 1);
+  assert.equal(loggedOn(cluster.rig('a')), []);
+  cluster.heal();
+  cluster.run(170);
+  requireSame([...cluster.rigs.values()]);
+  assert.is(loggedOn(cluster.rig('a')).length, 1);
+});
+
+test('a node that came back from a backup votes once the others have told what it forgot', () => {
+  const cluster = clusterOf(['a', 'b']);
+  const b = cluster.rig('b');
+  const [database, facts] = [new Map(b.database), new Map(b.facts)];
+  issue(cluster.rig('a'), 'a.test');
+  cluster.run(6);
+  const { voteFile } = b;
+  cluster.stop('b');
+  cluster.restart('b', { database, facts, policy: { log: { ...LOG, voteFile: voteFile! } } });
+  cluster.run(2);
+  assert.ok(cluster.rig('b').logs.some(({ message }) => /votes may have been lost/.test(message)));
+  issue(cluster.rig('a'), 'again.test');
+  cluster.run(10);
+  requireSame([...cluster.rigs.values()]);
+  assert.is(loggedOn(cluster.rig('a')).length, 2);
+});
+
+test('a member that was given another key of the log is named, once', () => {
+  const cluster = clusterOf(['a', 'b']);
+  cluster.stop('b');
+  cluster.restart('b', { policy: { log: { ...LOG, id: 'other' } } });
+  cluster.run(10);
+  const said = cluster
+    .rig('a')
+    .logs.filter(({ message }) => /has a different issuance/.test(message));
+  assert.equal(
+    said.map(({ fields }) => fields),
+    [{ peer: 'b' }],
+  );
+});
+
+test('a single node whose database is a new one says that its log stands still', () => {
+  const rig = new Rig({ node: 'new', policy });
+  rig.advance(1000);
+  assert.is(rig.logs.filter(({ message }) => /stalled/.test(message)).length, 1);
+});
+
+test('a file that a full disk has left behind catches up before there are more votes', () => {
+  const before = new Rig({ node: 'a', policy });
+  before.advance(1000);
+  const { database, facts } = before;
+  const votes = before.record('log.votes', 'log');
+  database.set('log.votes/log', { ...votes, fields: { ...votes.fields, count: 50 } });
+  const rig = new Rig({
+    node: 'a',
+    database,
+    facts,
+    policy: { log: { ...LOG, voteFile: 'a 9' } },
+  });
+  rig.advance(1000);
+  assert.is(rig.voteFile, 'a 50\n');
+});
+
+test('the log of a single node stands still after a restore, and orders go on', () => {
+  const before = new Rig({ node: 'a', policy });
+  before.advance(1000);
+  const [database, facts] = [new Map(before.database), new Map(before.facts)];
+  issue(before, 'lost.test');
+  before.advance(1000);
+  const { voteFile } = before;
+  const rig = new Rig({
+    node: 'a',
+    database,
+    facts,
+    policy: { log: { ...LOG, voteFile: voteFile! } },
+  });
+  issue(rig, 'a.test');
+  for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
+  assert.equal(loggedOn(rig), []);
+  assert.ok(rig.logs.some(({ message }) => /older than the log/.test(message)));
+});
+
+test('the log of a single node goes on once its newest database and file are put back', () => {
+  const before = new Rig({ node: 'a', policy });
+  issue(before, 'before.test');
+  before.advance(1000);
+  const [older, olderFacts] = [new Map(before.database), new Map(before.facts)];
+  issue(before, 'last.test');
+  before.advance(1000);
+  const { database, facts, voteFile } = before;
+  const start = (from: Pick<Rig, 'database' | 'facts'>, file: string | undefined): Rig => {
+    const log = { ...LOG, ...(file !== undefined && { voteFile: file }) };
+    const rig = new Rig({ node: 'a', ...from, policy: { log } });
+    for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
+    return rig;
+  };
+  const isStanding = ({ logs }: Rig): boolean => {
+    return logs.some(({ message }) => /stalled/.test(message));
+  };
+  const wrong = [
+    start({ database: older, facts: olderFacts }, voteFile),
+    start({ database, facts }, undefined),
+    start({ database, facts }, 'another 7'),
+  ];
+  for (const rig of wrong) {
+    assert.ok(isStanding(rig));
+    assert.is(rig.voteFile, undefined, 'the file stays as it is');
+  }
+  const rig = start({ database, facts }, voteFile);
+  assert.not(isStanding(rig));
+  issue(rig, 'next.test');
+  for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
+  assert.is(loggedOn(rig).length, 3);
+});
+
+test('a member cannot have a certificate pass for another', () => {
+  const cluster = clusterOf(['a', 'b']);
+  issue(cluster.rig('a'), 'a.test');
+  const rig = cluster.rig('a');
+  const { votes, head } = rig.record('log.votes', 'log').fields as unknown as DurableVotes;
+  const [serial] = certificatesOf(rig);
+  const batch = { entries: [`${serial} AAAAAA==`], voters: ['a', 'b'] };
+  const question = { log: 'log', place: votes.place, head, kind: 'accept', epoch: 9, batch };
+  rig.submit({ kind: 'poll-asked', exchange: 1, from: 'b', question });
+  assert.ok(rig.logs.some(({ message }) => /does not match the certificate/.test(message)));
+  assert.is((rig.record('log.votes', 'log').fields['votes'] as unknown as Votes).accepted, null);
+});
+
+test('a node that stands where no batch begins has another log, and hears so', () => {
+  const rig = new Rig({ node: 'a', policy });
+  for (const name of ['a.test', 'b.test', 'c.test']) issue(rig, name);
+  rig.advance(1000);
+  const all = rig.select({ kind: 'log.batch', limit: 9 }).map(({ fields }) => fields['entries']);
+  assert.equal(
+    all.map((entries) => (entries as string[]).length),
+    [4],
+  );
+  const question = { log: 'log', place: 2, head: toBase64(new Uint8Array(32)), kind: 'learn' };
+  rig.submit({ kind: 'poll-asked', exchange: 1, from: 'b', question });
+  assert.ok(rig.logs.some(({ message }) => /has conflicting/.test(message)));
+});
+
+test('of two nodes the one that is left goes on when the other was removed', () => {
+  const cluster = clusterOf(['a', 'b']);
+  cluster.stop('b');
+  issue(cluster.rig('a'), 'a.test');
+  cluster.run(4);
+  assert.equal(loggedOn(cluster.rig('a')), []);
+  cluster.rig('a').administer({ kind: 'remove', node: 'b' });
+  cluster.run(4);
+  assert.is(loggedOn(cluster.rig('a')).length, 1);
+});
+
+test('nodes that come together learn the log from the one that is left of those who began it', () => {
+  const cluster = new Cluster(['a', 'b', 'c', 'd', 'e'], { policy });
+  cluster.split(['a', 'b'], ['c'], ['d'], ['e']);
+  issue(cluster.rig('a'), 'a.test');
+  cluster.run(6);
+  cluster.stop('a');
+  cluster.rig('b').administer({ kind: 'remove', node: 'a' });
+  cluster.run(4);
+  cluster.heal();
+  issue(cluster.rig('b'), 'b.test');
+  cluster.run(170);
+  const left = ['b', 'c', 'd', 'e'].map((name) => cluster.rig(name));
+  requireSame(left);
+  assert.is(loggedOn(left[1]!).length, 2);
+});
+
+test('switched on later, the log takes in what is there, in batches', () => {
+  const before = new Rig({ node: 'a' });
+  issue(before, 'a.test');
+  const { database, facts } = before;
+  const [certificate] = before.select({ kind: 'certificate', limit: 1 });
+  for (let number = 0; number < 600; number++) {
+    const id = `00${number.toString(16).padStart(4, '0')}`;
+    database.set(`certificate/${id}`, { ...certificate!, id });
+  }
+  const rig = new Rig({ node: 'a', database, facts, policy });
+  for (let seconds = 0; seconds < 10; seconds++) rig.advance(1000);
+  assert.match(noteOf(rig), /^log 602 /);
+  const batches = rig.select({ kind: 'log.batch', limit: 1000 });
+  assert.ok(batches.every(({ fields }) => (fields['entries'] as string[]).length <= 256));
+  assert.is(rig.select({ kind: 'log.place', limit: 1000 }).length, 601);
+});
+
+test('switched on again, the log takes in what was issued meanwhile, wherever its number is', () => {
+  const before = new Rig({ node: 'a' });
+  issue(before, 'a.test');
+  const [certificate] = before.select({ kind: 'certificate', limit: 1 });
+  const runWith = ({ database, facts, voteFile }: Rig, serials: readonly string[]): Rig => {
+    for (const id of serials) database.set(`certificate/${id}`, { ...certificate!, id });
+    // As an older version has left it: all are looked through.
+    database.delete('log.known/log');
+    const log = { ...LOG, ...(voteFile !== undefined && { voteFile }) };
+    const rig = new Rig({ node: 'a', database, facts, policy: { log } });
+    for (let seconds = 0; seconds < 15; seconds++) rig.advance(1000);
+    return rig;
+  };
+  const serials = Array.from({ length: 1400 }, (_, at) => `00${at.toString(16).padStart(4, '0')}`);
+  const [later, earlier] = [0, 1].map((odd) => serials.filter((_, at) => at % 2 === odd));
+  const first = runWith(before, earlier!);
+  assert.match(noteOf(first), /^log 702 /);
+  assert.match(noteOf(runWith(first, later!)), /^log 1402 /);
+});
+
+test('a batch with its first entry is no longer than others take it', () => {
+  const log = new IssuanceLog(LOG);
+  log.begin('a', { votes: firstVotes(['a']), head: '', epoch: 0, voter: 'a', count: 0 }, 0);
+  const names = ['order:abc:1', 'order:abd:1', 'order:abe:1', 'order:abf:1'];
+  for (const name of names) log.lacksOrder(name, 0);
+  // With the blank after the name all of them would fit exactly.
+  const entry = 'A'.repeat(LIMITS.logBatchLength / names.length - names[0]!.length - 1);
+  const fields = { status: 'processing', entry: { at: '1', value: { entry } } };
+  const get = (kind: string, id: string): object | undefined => {
+    return kind === 'order' ? { kind, id, fields } : undefined;
+  };
+  const { entries } = composed(
+    { need: () => {}, get } as unknown as Transaction,
+    log,
+    'a',
+    undefined,
+  )!;
+  assert.is(entries.length, 4);
+  assert.ok(entries.join('').length <= LIMITS.logBatchLength);
+});
+
+test('certificates of a former log go before an order that would get one of their numbers', () => {
+  const log = new IssuanceLog(LOG);
+  log.begin('a', { votes: firstVotes(['a']), head: '', epoch: 0, voter: 'a', count: 0 }, 0);
+  const former = [1, 2].map(serialAt);
+  log.lacksOrder('order:new:1', 0);
+  for (const serial of former) log.lacks(serial, 0);
+  const order = { status: 'processing', entry: { at: '1', value: { entry: 'AAAA' } } };
+  const made = { made: { value: { der: 'MAIwAA==' } } };
+  const get = (kind: string, id: string): object | undefined => {
+    if (kind === 'order') return { kind, id, fields: order };
+    return kind === 'certificate' && former.includes(id) ? { kind, id, fields: made } : undefined;
+  };
+  const tx = { need: () => {}, get, primitives: PRIMITIVES } as unknown as Transaction;
+  const names = composed(tx, log, 'a', undefined)!.entries.map((text) => text.split(' ')[0]);
+  assert.equal(names, ['', ...former, 'order:new:1']);
+});
+
+test('when memory gets short of room the log grows before its time', () => {
+  const log = { ...LOG, intervalMs: 3_600_000 };
+  const rig = new Rig({ node: 'a', policy: { log } });
+  issue(rig, 'a.test');
+  rig.advance(1000);
+  for (let number = 1; number <= LIMITS.logBacklog; number++) storeOwnCertificate(rig, number);
+  for (let seconds = 0; seconds < 20; seconds++) rig.advance(1000);
+  const [, size] = noteOf(rig).split(' ');
+  assert.ok(Number(size) > LIMITS.logBacklog - 256, size);
+});
+
+test('an order that is gone before the log has its entry is no longer waited for', () => {
+  const log = new IssuanceLog(LOG);
+  const durable = { votes: firstVotes(['a']), head: '', epoch: 0, voter: 'a', count: 0 };
+  log.begin('a', durable, 0);
+  log.awaitOrder('order:gone:1', undefined, 0);
+  const nothingThere = { need: () => {}, get: () => undefined } as unknown as Transaction;
+  composed(nothingThere, log, 'a', undefined);
+  assert.is(log.awaited.size, 0);
+});
+
+test('a log with another key begins anew beside the old one', () => {
+  const rig = new Rig({ node: 'a', policy });
+  issue(rig, 'a.test');
+  rig.advance(1000);
+  rig.submit({ kind: 'configure', policy: { ...rig.policy, log: { ...LOG, id: 'next' } } });
+  for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
+  const { kind, id } = checkpointKey('next');
+  assert.match(checkpointOf(rig.record(kind, id)).note, /^next 2 /);
+  requireSame([rig]);
+});
+
+test('what changes and is in the log already keeps nothing else out of it', () => {
+  const rig = new Rig({ node: 'a', policy });
+  const write = (count: number): void => {
+    for (let number = 1; number <= count; number++) storeOwnCertificate(rig, number);
+    for (let seconds = 0; seconds < 5; seconds++) rig.advance(1000);
+  };
+  write(300);
+  assert.match(noteOf(rig), /^log 301 /);
+  write(301);
+  assert.match(noteOf(rig), /^log 302 /);
+});
+
+test.run();

@@ -1,0 +1,223 @@
+// A node's in-memory state for the issuance log: its Paxos state, the backlog, requests in flight
+// and timers.
+// Invariant: all of it is lost with the process, except `durable`, which mirrors the votes row.
+
+import { LIMITS } from '../../contract/limits.ts';
+import type { RangeQuery } from '../../crdt/columns.ts';
+import { Backlog } from './backlog.ts';
+import type { LogPolicy } from './contract.ts';
+import type { Learner } from './learner.ts';
+import type { LoggedEntry } from './rows.ts';
+import type { Votes } from './votes.ts';
+import { startSlot, type WriteSlot } from './write-slot.ts';
+
+/** The acceptor state that must survive a restart: the votes row. */
+export interface DurableVotes {
+  readonly votes: Votes;
+  /** The log's root hash before the index being voted on, in base64. */
+  readonly head: string;
+  /** The highest epoch seen. */
+  readonly epoch: number;
+  /** The id under which this database first voted, and its write count, as in the vote file. */
+  readonly voter: string;
+  readonly count: number;
+  /** The log size at which this node became the sole voter because the other was removed. */
+  readonly left?: number;
+}
+
+export class IssuanceLog {
+  policy: LogPolicy;
+  readonly backlog: Backlog = new Backlog(LIMITS.logBacklog, true);
+  /** MTC orders that need an entry, by `orderName`. They take priority. */
+  readonly orders: Backlog = new Backlog(LIMITS.loggedOrders, false);
+  /** Those that this node is issuing, with the index of the entry once it is logged. */
+  readonly awaited: Map<string, number | undefined> = new Map();
+  /** Undefined until the rows are loaded at startup. */
+  durable: DurableVotes | undefined;
+  slot: WriteSlot | undefined;
+  /** The epoch in which this process writes. */
+  epoch = 0;
+  /** The last size that was signed, and whether signing is in progress. */
+  signed = 0;
+  isSigning = false;
+  /** The log size when this node last renewed the writer lease. */
+  renewedSize = 0;
+  /** There may be entries to write, or votes to recover. */
+  isWanting = true;
+  /** The cursor of the scan for unlogged certificates; undefined if no scan is running. */
+  walkedTo: string | undefined;
+  /** The ranges of new writes to scan instead of all certificates. */
+  news: readonly RangeQuery[] = [];
+  /** When the last full scan ran (Unix ms), and when the backlog is next saved. */
+  walkedMs = 0;
+  noteMonoMs = 0;
+  /** Only one job runs at a time, or one could read what another is about to change. */
+  #isWorking = false;
+  isDoubted = false;
+  /** The catch-up round in flight for the next batch. */
+  inquiry: Learner | undefined;
+  /** The largest log size that a peer has reported. */
+  heardSize = 0;
+  /** Members that are known to have a replica of this log. */
+  readonly keepers: Set<string> = new Set();
+  /** Members whose last response was that they have no log, or a different one. */
+  readonly absent: Set<string> = new Set();
+  /** Members whose log has a different name or key. */
+  readonly others: Set<string> = new Set();
+  /** Members whose log has the same name but conflicting entries. */
+  readonly strangers: Set<string> = new Set();
+  /** Deadlines on the monotonic clock. */
+  #nextMonoMs = 0;
+  writeMonoMs = 0;
+  signMonoMs = 0;
+  askMonoMs = 0;
+  /** This node writes nothing until then, because it is shutting down. */
+  awayMonoMs = 0;
+  #patientMonoMs = 0;
+
+  constructor(policy: LogPolicy) {
+    this.policy = policy;
+  }
+
+  begin(node: string, durable: DurableVotes, signed: number): void {
+    this.durable = durable;
+    this.slot = startSlot(node, durable.votes);
+    this.epoch = durable.epoch + 1;
+    this.signed = signed;
+  }
+
+  /** This node has lost data, which may include votes. */
+  doubt(): void {
+    this.isDoubted = true;
+    this.#nextMonoMs = 0;
+  }
+
+  /** A peer has reported a log of this size. */
+  hearOf(size: number, monoMs: number): void {
+    if (size <= Math.max(this.size, this.heardSize)) return;
+    this.heardSize = size;
+    this.askMonoMs = Math.max(monoMs, this.#patientMonoMs);
+    this.hurry(this.askMonoMs);
+  }
+
+  /** Backs off after a fruitless catch-up round, in case a peer reported a false size. */
+  concludeInquiry(isLonger: boolean, monoMs: number): void {
+    this.inquiry = undefined;
+    if (!isLonger) {
+      this.heardSize = this.size;
+      this.#patientMonoMs = monoMs + LIMITS.logRetryMs;
+    }
+    this.hurry(Math.max(this.askMonoMs, monoMs));
+  }
+
+  /** There are unsigned entries or waiting orders, and signing is not in progress. */
+  get isUnsigned(): boolean {
+    return this.signFrom !== this.size && !this.isSigning;
+  }
+
+  /** The index from which subtrees must be signed for certificates to refer to. */
+  get signFrom(): number {
+    return Math.min(this.signed, ...[...this.awaited.values()].filter((at) => at !== undefined));
+  }
+
+  /** Schedules the next job once no work is due. Nothing is written before `fromMonoMs`. */
+  planNext(hasPeers: boolean, fromMonoMs: number): void {
+    this.#isWorking = false;
+    if (hasPeers && this.inquiry === undefined) this.hurry(this.askMonoMs);
+    if (this.isUnsigned) this.hurry(this.signMonoMs);
+    if (this.isWanting) this.hurry(Math.max(this.writeMonoMs, fromMonoMs));
+  }
+
+  /** Returns whether work is due, and if so marks it as started. */
+  takeDue(monoMs: number): boolean {
+    if (monoMs < this.nextMonoMs) return false;
+    this.#nextMonoMs = Number.POSITIVE_INFINITY;
+    this.#isWorking = true;
+    return true;
+  }
+
+  get nextMonoMs(): number {
+    return this.#isWorking ? Number.POSITIVE_INFINITY : this.#nextMonoMs;
+  }
+
+  /** A certificate was written or merged. */
+  lacks(serial: string, monoMs: number): void {
+    const wasFull = this.backlog.isFull;
+    this.backlog.add(serial);
+    this.isWanting = true;
+    // Write now, because an overflow would require a scan of the whole database.
+    if (this.backlog.isFull && !wasFull) this.writeMonoMs = Math.min(this.writeMonoMs, monoMs);
+    this.hurry(this.writeMonoMs);
+  }
+
+  /** An MTC order was finalized, so its entry is due at once. */
+  lacksOrder(name: string, monoMs: number): void {
+    this.orders.add(name);
+    this.isWanting = true;
+    this.writeMonoMs = Math.min(this.writeMonoMs, monoMs);
+    this.hurry(monoMs);
+  }
+
+  /** Makes an order of this node wait for the log. `place`: its index, if it is already logged. */
+  awaitOrder(name: string, place: number | undefined, monoMs: number): void {
+    if (this.awaited.size >= LIMITS.loggedOrders && !this.awaited.has(name)) {
+      this.orders.leaveOut();
+      return;
+    }
+    this.awaited.set(name, place);
+    if (place === undefined) {
+      this.lacksOrder(name, monoMs);
+      this.askMonoMs = Math.min(this.askMonoMs, monoMs + LIMITS.logPauseMs);
+    }
+    this.hurry(monoMs);
+  }
+
+  /** Returns true once if orders were dropped for lack of space and half of it is free again. */
+  takeLeftOutOrders(): boolean {
+    const most = Math.max(this.awaited.size, this.orders.size);
+    return 2 * most <= LIMITS.loggedOrders && this.orders.takeIncomplete();
+  }
+
+  /** The interval between catch-up rounds, which find batches that other nodes have written. */
+  get askPauseMs(): number {
+    const { intervalMs } = this.policy;
+    const isAwaited = [...this.awaited.values()].includes(undefined);
+    return isAwaited ? Math.min(intervalMs, LIMITS.logRetryMs) : intervalMs;
+  }
+
+  /** The number of pending entries in memory. */
+  get lacking(): number {
+    return this.backlog.size + this.orders.size;
+  }
+
+  /** The number of entries in this replica. Only valid after `begin`. */
+  get size(): number {
+    return this.slot!.votes.place;
+  }
+
+  /** A batch was appended at this index. */
+  grown(place: number, entries: readonly LoggedEntry[], monoMs: number): void {
+    entries.forEach(({ serial }, at) => {
+      this.backlog.remove(serial);
+      this.orders.remove(serial);
+      if (this.awaited.has(serial)) this.awaited.set(serial, place + at);
+    });
+    const isMore = this.backlog.size >= LIMITS.logBatchEntries || this.orders.size > 0;
+    this.writeMonoMs = monoMs + (isMore ? LIMITS.logPauseMs : this.policy.intervalMs);
+    this.isWanting = true;
+    if (this.size < this.heardSize) this.askMonoMs = monoMs;
+    this.hurry(monoMs);
+  }
+
+  /** Another node has used this epoch or a later one. */
+  outvoted(epoch: number, monoMs: number): void {
+    this.epoch = Math.max(this.epoch, epoch) + 1;
+    this.writeMonoMs = monoMs + LIMITS.logRetryMs;
+    this.hurry(this.writeMonoMs);
+  }
+
+  /** Makes the next job due no later than this. */
+  hurry(monoMs: number): void {
+    this.#nextMonoMs = Math.min(this.#nextMonoMs, monoMs);
+  }
+}

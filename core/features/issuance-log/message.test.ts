@@ -1,0 +1,126 @@
+import * as fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { toBase64 } from '../../lib/bytes.ts';
+import type { Json } from '../../lib/json.ts';
+import { Rig } from '../../testing/rig.ts';
+import {
+  answerToJson,
+  type LogAnswer,
+  type LogQuestion,
+  NO_ANSWER,
+  questionToJson,
+  readAnswer,
+  readQuestion,
+} from './message.ts';
+import type { Batch } from './votes.ts';
+
+const HASH = toBase64(new Uint8Array(32).fill(7));
+const BALLOT = { epoch: 3, node: 'a' };
+const BATCH: Batch = { entries: [' AAAAAA==', '0a0b AAAAAA=='], voters: ['a', 'b'] };
+const STANDING = { log: 'log', place: 250, head: HASH };
+
+const QUESTIONS: readonly LogQuestion[] = [
+  { ...STANDING, kind: 'learn', have: null },
+  { ...STANDING, kind: 'learn', have: HASH },
+  { ...STANDING, kind: 'vote', question: { kind: 'recall', place: 250 } },
+  { ...STANDING, kind: 'vote', question: { kind: 'promise', place: 250, ballot: BALLOT } },
+  {
+    ...STANDING,
+    kind: 'vote',
+    question: { kind: 'accept', place: 250, ballot: BALLOT, batch: BATCH },
+  },
+];
+
+const VOTES = { place: 250, voters: [], promised: BALLOT, forgottenFrom: null };
+const ANSWERS: readonly LogAnswer[] = [
+  NO_ANSWER,
+  { ...NO_ANSWER, size: 250, isFork: true },
+  { ...NO_ANSWER, size: 260, batch: BATCH },
+  { ...NO_ANSWER, size: 260, batch: 'same' },
+  { ...NO_ANSWER, size: 250, accepted: HASH },
+  { ...NO_ANSWER, size: 250, votes: { ...VOTES, accepted: null } },
+  { ...NO_ANSWER, size: 250, votes: { ...VOTES, accepted: { ballot: BALLOT, batch: BATCH } } },
+];
+
+/** As it travels. */
+function sent(json: Json): Json {
+  return JSON.parse(JSON.stringify(json)) as Json;
+}
+
+test('a batch that does not fit its tile, or is no batch, is refused', () => {
+  const accept = questionToJson(QUESTIONS.at(-1)!) as { readonly [name: string]: Json };
+  const refused: readonly Json[] = [
+    { ...BATCH, entries: [] },
+    { ...BATCH, entries: Array.from({ length: 7 }, () => ' AAAAAA==') },
+    { ...BATCH, entries: ['no entry'] },
+    { ...BATCH, entries: [{}] },
+    { ...BATCH, entries: [' AAB='] },
+    // A type, and an extension, that nobody knows.
+    { ...BATCH, entries: [' AAAAAg=='] },
+    { ...BATCH, entries: [' AAT/AQAAAAA='] },
+    { ...BATCH, voters: [] },
+    { ...BATCH, voters: ['a', 'a'] },
+    { ...BATCH, voters: ['a node with spaces'] },
+    'same',
+  ];
+  for (const batch of refused) {
+    assert.is(readQuestion({ ...accept, batch }, 'a'), undefined, JSON.stringify(batch));
+  }
+  for (const change of [{ epoch: 0 }, { place: -1 }, { head: 'AAAA' }, { kind: 'append' }]) {
+    assert.is(readQuestion({ ...accept, ...change }, 'a'), undefined, JSON.stringify(change));
+  }
+});
+
+test('what is said is read as it was meant, and a ballot is always that of the sender', () => {
+  for (const question of QUESTIONS) {
+    assert.equal(readQuestion(sent(questionToJson(question)), 'a'), question);
+  }
+  for (const answer of ANSWERS) {
+    assert.equal(readAnswer(sent(answerToJson(answer)), QUESTIONS[0]!), answer);
+  }
+  const [, , , promise] = QUESTIONS;
+  const read = readQuestion(questionToJson(promise!), 'b') as Extract<
+    LogQuestion,
+    { kind: 'vote' }
+  >;
+  assert.equal(read.question, { kind: 'promise', place: 250, ballot: { epoch: 3, node: 'b' } });
+});
+
+test('whatever a peer asks, it gets one answer, and the node goes on', () => {
+  const rig = new Rig({
+    node: 'a',
+    policy: { log: { id: 'log', founder: 'a', intervalMs: 1000 } },
+  });
+  rig.advance(1000);
+  let exchange = 0;
+  const asked = fc.oneof(
+    fc.jsonValue({ maxDepth: 3 }),
+    fc.record({
+      log: fc.constantFrom('log', 'other'),
+      place: fc.constantFrom(0, 1, 2, 1e9),
+      head: fc.constant(HASH),
+      kind: fc.constantFrom('learn', 'recall', 'promise', 'accept'),
+      epoch: fc.constantFrom(1, 7, Number.MAX_SAFE_INTEGER),
+      have: fc.constant(null),
+      batch: fc.constantFrom<Json>(BATCH as never, null),
+    }),
+  );
+  fc.assert(
+    fc.property(asked, (question) => {
+      rig.outbox.length = 0;
+      rig.submit({
+        kind: 'poll-asked',
+        exchange: ++exchange,
+        from: 'b',
+        question: question as Json,
+      });
+      for (let waited = 0; waited < 3; waited++) rig.advance(1000);
+      const told = rig.outbox.filter(({ kind }) => kind === 'reply');
+      assert.is(told.length, 1);
+    }),
+    { numRuns: 150 },
+  );
+});
+
+test.run();

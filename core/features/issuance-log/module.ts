@@ -1,0 +1,93 @@
+// The issuance log module: its jobs, its lease, and the messages of its consensus protocol.
+// Invariant: a member's question is always answered, or its host would wait.
+
+import type { Context, Module, Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Commit, Page } from '../../runtime/module.ts';
+import type { LogOrder, SignedLog } from './contract.ts';
+import type { IssuanceLog } from './issuance-log.ts';
+import { readQuestion } from './message.ts';
+import { answerPoll, missAnswer, takeAnswer } from './polls.ts';
+import { followPolicy, logOf } from './replica.ts';
+import { checkpointKey } from './rows.ts';
+import { slotExpired } from './slot-lease.ts';
+import { logStatus } from './status.ts';
+import { growthKey } from './steps.ts';
+import { beginWalk, walk } from './walk.ts';
+import { work } from './work.ts';
+
+export const issuanceLog = {
+  commands: { 'log-status': { run: logStatus, runsUnready: true } },
+  jobs: {
+    log: {
+      timer: {
+        nextMonoMs: (node) => logOf(node)?.log.nextMonoMs ?? Number.POSITIVE_INFINITY,
+        takeDue: (node) => logOf(node)?.log.takeDue(node.now.monoMs) ?? false,
+      },
+      run: advance,
+    },
+    'log-walk': {
+      isScan: true,
+      pauses: (tx) => !tx.memory.waited || logOf(tx.node)?.log.backlog.isFull === true,
+      run: (tx, page) => {
+        const replica = logOf(tx.node);
+        return replica && walk(tx, replica.log, page);
+      },
+    },
+  },
+  leases: { log: slotExpired },
+  inputs: {
+    'poll-asked': (tx, input) => {
+      if (tx.node.gossip?.membership.removed.has(input.from)) return {};
+      const log = logOf(tx.node)?.log;
+      const after = answerPoll(tx, log, input, tx.unready === undefined);
+      return after === 'wait' ? { wait: { key: growthKey(log!), ms: LIMITS.logRetryMs } } : {};
+    },
+    polled: (tx, input) => {
+      const log = startedLog(tx);
+      if (log !== undefined) takeAnswer(tx, tx.node.gossip!, log, input);
+    },
+    unpolled: (tx, { peer, question, why }) => {
+      const log = startedLog(tx);
+      if (log === undefined) return;
+      if (why === 'not understood') tx.gossip({ kind: 'legacy', peer });
+      missAnswer(tx, tx.node.gossip!, log, readQuestion(question, log.slot!.node)!, peer);
+    },
+  },
+  configured: followPolicy,
+  committed,
+} satisfies Module;
+
+/** Stores a checkpoint that the host has signed. */
+export function noteSigned(tx: Transaction, order: LogOrder, { note }: SignedLog): void {
+  const log = startedLog(tx);
+  if (log === undefined) return;
+  tx.write(checkpointKey(order.log), { size: order.size, note, atMs: tx.now.wallMs });
+  log.signed = order.size;
+  log.isSigning = false;
+  log.hurry(tx.now.monoMs);
+}
+
+/** A log that has not started yet ignores answers to what was asked under an earlier policy. */
+function startedLog(tx: Transaction): IssuanceLog | undefined {
+  const log = logOf(tx.node)?.log;
+  return log?.durable && log;
+}
+
+function advance(tx: Transaction, page: Page): (Page & { readonly job?: string }) | undefined {
+  const replica = logOf(tx.node);
+  if (replica === undefined) return undefined;
+  if (work(tx, replica, tx.unready === undefined)) return page;
+  if (replica.log.takeLeftOutOrders()) return { ...page, job: 'resume-order' };
+  return beginWalk(replica.log, page);
+}
+
+function committed(node: Context, { records, metadata, isMerge }: Commit): void {
+  const log = logOf(node)?.log;
+  if (log === undefined) return;
+  for (const { kind, id } of records) if (kind === 'certificate') log.lacks(id, node.now.monoMs);
+  if (!isMerge) return;
+  // A peer has writes of an earlier incarnation that we lack, so our votes are stale too.
+  const own = `replica/seen/${node.options.node}.`;
+  for (const name of metadata.keys()) if (name.startsWith(own)) log.doubt();
+}

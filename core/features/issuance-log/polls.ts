@@ -1,0 +1,232 @@
+// Sends the issuance log's requests, responds to those of peers, and processes their responses.
+// Invariant: a vote is on disk before it is sent, nodes with conflicting entries never vote
+// together, and a response applies only to its own request.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import type { InputOf } from '../../contract/input.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Gossip } from '../../gossip/gossip.ts';
+import { toBase64 } from '../../lib/bytes.ts';
+import { isFalse } from './composed.ts';
+import type { IssuanceLog } from './issuance-log.ts';
+import { Learner, type Word } from './learner.ts';
+import {
+  answerToJson,
+  type LogAnswer,
+  type LogQuestion,
+  NO_ANSWER,
+  questionToJson,
+  readAnswer,
+  readQuestion,
+} from './message.ts';
+import { batchKey } from './rows.ts';
+import { advance } from './steps.ts';
+import { type Batch, type Question, remembers } from './votes.ts';
+import type { SlotEffect } from './write-slot.ts';
+
+function ask(tx: Transaction, cluster: Gossip, to: string, question: LogQuestion): void {
+  const url = cluster.membership.urlOf(to);
+  tx.emit({ kind: 'poll', peer: to, url, question: questionToJson(question) });
+}
+
+/** Sends the requests that a Paxos step has produced. */
+export function askVoters(
+  tx: Transaction,
+  cluster: Gossip,
+  log: IssuanceLog,
+  effects: readonly SlotEffect[],
+): void {
+  const { head } = log.durable!;
+  for (const effect of effects) {
+    if (effect.kind !== 'ask' || !cluster.membership.members.has(effect.to)) continue;
+    const { to, question } = effect;
+    const { place } = question;
+    ask(tx, cluster, to, { log: log.policy.id, place, head, kind: 'vote', question });
+  }
+}
+
+/**
+ * Asks all reachable members which batch was chosen at this node's index. Runs periodically, and at
+ * once when a peer reports a longer log.
+ */
+export function inquire(tx: Transaction, cluster: Gossip, log: IssuanceLog): void {
+  const { votes, head } = log.durable!;
+  const { place, accepted } = votes;
+  const { membership } = cluster;
+  const peers = membership.peers.filter((peer) => {
+    return cluster.peers.canCall(peer) && !cluster.peers.isLegacy(peer);
+  });
+  const have = accepted && digestOf(tx, accepted.batch);
+  for (const to of peers) {
+    ask(tx, cluster, to, { log: log.policy.id, place, head, kind: 'learn', have });
+  }
+  log.inquiry = peers.length === 0 ? undefined : new Learner(place, peers);
+  log.askMonoMs = tx.now.monoMs + log.askPauseMs;
+  // The membership may have changed.
+  log.isWanting = true;
+}
+
+/** Responds to a request, or returns `wait` if this node must catch up first. */
+export function answerPoll(
+  tx: Transaction,
+  log: IssuanceLog | undefined,
+  input: InputOf<'poll-asked'>,
+  isReady: boolean,
+): 'wait' | undefined {
+  const { exchange, from } = input;
+  const tell = (answer: LogAnswer): undefined => {
+    tx.emit({ kind: 'reply', exchange, page: answerToJson(answer) });
+  };
+  const asked = readQuestion(input.question, from);
+  if (log?.durable === undefined || asked === undefined) return tell(NO_ANSWER);
+  if (asked.log !== log.policy.id) {
+    noteOther(tx, log, from);
+    return tell(NO_ANSWER);
+  }
+  const { size } = log;
+  if (asked.place > size) {
+    log.hearOf(asked.place, tx.now.monoMs);
+    return tx.memory.waited || asked.kind === 'learn' ? tell({ ...NO_ANSWER, size }) : 'wait';
+  }
+  if (asked.place === size && asked.head !== log.durable.head) return tell(fork(tx, log, from));
+  if (asked.place < size) return tell(chosenAt(tx, log, from, asked));
+  const isSure = isReady && !log.isDoubted && log.durable.votes.voters.includes(from);
+  const mayVote = isSure && asked.kind === 'vote' && isFair(tx, log, from, asked.question);
+  if (!mayVote) {
+    const { votes } = log.durable;
+    const accepted = votes.accepted && digestOf(tx, votes.accepted.batch);
+    const hasForgotten = asked.kind === 'learn' && !remembers(votes);
+    return tell({ ...NO_ANSWER, size, accepted, votes: hasForgotten ? votes : null });
+  }
+  advance(tx, log, { kind: 'asked', from, question: asked.question });
+  return tell({ ...NO_ANSWER, size, votes: log.durable.votes });
+}
+
+/** The response for an index that is already in this node's log. */
+function chosenAt(tx: Transaction, log: IssuanceLog, from: string, asked: LogQuestion): LogAnswer {
+  const { size } = log;
+  const { kind, id } = batchKey(log.policy.id, asked.place);
+  const found = tx.get(kind, id);
+  // If no batch begins here with that root hash, the peer's log has forked.
+  if (found?.fields['before'] !== asked.head) return fork(tx, log, from);
+  if (asked.kind !== 'learn') return { ...NO_ANSWER, size };
+  const batch = found.fields as unknown as Batch;
+  const isSame = asked.have === digestOf(tx, batch);
+  return { ...NO_ANSWER, size, batch: isSame ? 'same' : batch };
+}
+
+/** Processes a peer's response. */
+export function takeAnswer(
+  tx: Transaction,
+  cluster: Gossip,
+  log: IssuanceLog,
+  input: InputOf<'polled'>,
+): void {
+  const { from } = input;
+  const { place } = log.durable!.votes;
+  const asked = readQuestion(input.question, cluster.membership.self.node)!;
+  const answer = readAnswer(input.answer, asked);
+  if (answer === undefined) {
+    tx.log('error', 'gossip', 'peer sent an invalid issuance log response', {
+      peer: from,
+    });
+  }
+  if (answer?.isFork) fork(tx, log, from);
+  if (answer?.size === null) log.absent.add(from);
+  else log.absent.delete(from);
+  if (answer === undefined || answer.size === null || answer.isFork) {
+    missAnswer(tx, cluster, log, asked, from);
+    return;
+  }
+  log.keepers.add(from);
+  log.hearOf(answer.size, tx.now.monoMs);
+  if (asked.kind === 'vote') {
+    const { votes } = answer;
+    if (votes === null || asked.place !== place) return;
+    askVoters(tx, cluster, log, advance(tx, log, { kind: 'told', from, votes }));
+  } else if (log.inquiry?.place === asked.place) {
+    hear(tx, cluster, log, from, wordOf(tx, log, asked.have, answer));
+  }
+}
+
+/** A peer's reply about the batch at this node's index. `have` is from the request. */
+function wordOf(tx: Transaction, log: IssuanceLog, have: string | null, answer: LogAnswer): Word {
+  const { batch, accepted, votes } = answer;
+  if (batch === null)
+    return { digest: accepted, hasForgotten: votes !== null && !remembers(votes) };
+  if (batch !== 'same') return { digest: digestOf(tx, batch), batch };
+  // This node may have accepted another one since it asked.
+  const own = log.durable!.votes.accepted?.batch;
+  return own && digestOf(tx, own) === have ? { digest: have, batch: own } : { digest: have };
+}
+
+/** A peer did not respond. */
+export function missAnswer(
+  tx: Transaction,
+  cluster: Gossip,
+  log: IssuanceLog,
+  asked: LogQuestion,
+  from: string,
+): void {
+  if (asked.kind === 'learn' && log.inquiry?.place === asked.place) {
+    hear(tx, cluster, log, from, undefined);
+  }
+}
+
+/** Records a peer's reply, and learns the next batch once all replies are in. */
+function hear(
+  tx: Transaction,
+  cluster: Gossip,
+  log: IssuanceLog,
+  from: string,
+  word: Word | undefined,
+): void {
+  const inquiry = log.inquiry!;
+  inquiry.hear(from, word);
+  if (!inquiry.isOver) return;
+  const { place } = inquiry;
+  const { members, removed, replaced } = cluster.membership;
+  // Replaced voters cannot reply, just like removed ones.
+  const known = { members, removed: new Set([...removed, ...replaced.keys()]) };
+  const batch = place === log.size ? inquiry.outcome(log.slot!, known, log.keepers) : null;
+  if (batch) {
+    advance(tx, log, { kind: 'learned', place, batch });
+    tx.mark('a node learned what stands in the log');
+  } else if (inquiry.isDisputed) {
+    const message = 'peers disagree about the issuance log; waiting';
+    tx.log('error', 'gossip', message, { peer: from, place });
+  }
+  log.concludeInquiry(batch != null, tx.now.monoMs);
+}
+
+/** Warns, once per peer, that its log has a different key or name. */
+function noteOther(tx: Transaction, { others }: IssuanceLog, peer: string): void {
+  if (others.has(peer)) return;
+  others.add(peer);
+  const message =
+    'peer has a different issuance log; give both nodes the same log-key.pem and trust_anchor_id';
+  tx.log('warn', 'mtc', message, { peer });
+}
+
+/** Reports, once per peer, that it has conflicting entries. */
+function fork(tx: Transaction, log: IssuanceLog, peer: string): LogAnswer {
+  if (!log.strangers.has(peer)) {
+    log.strangers.add(peer);
+    tx.log('error', 'gossip', 'peer has conflicting issuance log entries', { peer });
+  }
+  return { ...NO_ANSWER, size: log.size, isFork: true };
+}
+
+/** Stops a Byzantine peer from exhausting the epochs or keeping a certificate out of the log. */
+function isFair(tx: Transaction, { durable }: IssuanceLog, peer: string, asked: Question): boolean {
+  if (asked.kind === 'recall') return true;
+  if (asked.ballot.epoch > durable!.epoch + LIMITS.logEpochs) return false;
+  if (asked.kind === 'promise' || !isFalse(tx, asked.batch)) return true;
+  const message = 'peer proposed an issuance log entry that does not match the certificate';
+  tx.log('error', 'gossip', message, { peer });
+  return false;
+}
+
+function digestOf(tx: Transaction, { entries, voters }: Batch): string {
+  return toBase64(tx.primitives.sha256(JSON.stringify([entries, voters])));
+}

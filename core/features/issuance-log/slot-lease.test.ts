@@ -1,0 +1,47 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Transaction } from '../../contract/akamu.ts';
+import type { Record } from '../../crdt/record.ts';
+import { Leases } from '../../lease/leases.ts';
+import { PRIMITIVES } from '../../testing/rig.ts';
+import { IssuanceLog } from './issuance-log.ts';
+import { orderName } from './rows.ts';
+import { holdsSlot } from './slot-lease.ts';
+import { firstVotes } from './votes.ts';
+
+const TTL_MS = 1000;
+const LEASE = { epoch: 1, claimedAt: '0', node: 'else', renewals: 0, released: false };
+const SLOT: Record = {
+  kind: 'lease',
+  id: 'log/log',
+  fields: { claim: LEASE },
+  dot: { origin: 'else.1', seq: 1 },
+};
+
+/** Whether `ours` may write at a moment, with this order in the backlog of urgent ones. */
+function mayWrite(monoMs: number, order?: string): boolean {
+  const leases = new Leases({ node: 'ours', ttlMs: TTL_MS, stepMs: 10, sha256: PRIMITIVES.sha256 });
+  leases.step(0, { kind: 'stored', record: SLOT, isActive: true });
+  const log = new IssuanceLog({ id: 'log', founder: 'ours', intervalMs: 1 });
+  const votes = firstVotes(['ours', 'else']);
+  log.begin('ours', { votes, head: '', epoch: 0, voter: 'ours', count: 0 }, 0);
+  if (order !== undefined) log.orders.add(orderName(order, 'at'));
+  const tx = {
+    node: { leases },
+    get: () => SLOT,
+    now: { wallMs: 0, monoMs },
+  } as unknown as Transaction;
+  return holdsSlot(tx, log);
+}
+
+test('nobody writes while the slot is held by another, nor once it lapsed without being asked', () => {
+  assert.not(mayWrite(TTL_MS / 2, 'ours-1'));
+  assert.not(mayWrite(2 * TTL_MS));
+  assert.not(mayWrite(2 * TTL_MS, 'else-1'));
+});
+
+test('a client that waits for an order of this node need not wait for its turn', () => {
+  assert.ok(mayWrite(2 * TTL_MS, 'ours-1'));
+});
+
+test.run();

@@ -1,0 +1,73 @@
+// The log writer lease: one record for the cluster, watched and taken over like the lease on an
+// order (core/lease/leases.ts). It is renewed only when the log grows, so a holder without a
+// majority loses it.
+// Invariant: the lease only avoids competing proposals. Safety does not depend on it.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import type { RecordKey } from '../../crdt/record.ts';
+import { LEASE, leaseOf, mayTakeOver } from '../../lease/leases.ts';
+import { claimed, holdsLease, leaseState, renewed, takeOver } from '../../runtime/leases.ts';
+import { tagOf } from '../acme/records/creator.ts';
+import { hasWork } from './composed.ts';
+import type { IssuanceLog } from './issuance-log.ts';
+import { logOf } from './replica.ts';
+import { orderIn } from './rows.ts';
+import { remembers } from './votes.ts';
+
+export function slotKey({ policy }: IssuanceLog): RecordKey {
+  return { kind: 'lease', id: `log/${policy.id}` };
+}
+
+/**
+ * Whether this node may write. If the holder has long been idle, the creator of a waiting order may
+ * too; that is a single node, so they do not all start at once. A sole voter always may: any other
+ * holder is further ahead and needs it to catch up.
+ */
+export function holdsSlot(tx: Transaction, log: IssuanceLog): boolean {
+  const { kind, id } = slotKey(log);
+  const lease = tx.get(kind, id);
+  const { monoMs } = tx.now;
+  if (monoMs < log.awayMonoMs) return false;
+  if (lease === undefined || holdsLease(tx, lease)) return true;
+  if (log.slot!.votes.voters.length === 1) return true;
+  const own = tagOf(log.slot!.node);
+  const isAwaited = log.orders.first(log.orders.size).some((name) => {
+    return orderIn(name)?.startsWith(own) === true;
+  });
+  return isAwaited && mayTakeOver(leaseState(tx, lease));
+}
+
+/** The first writer claims the slot, and renews it for as long as the log grows. */
+export function renewSlot(tx: Transaction, log: IssuanceLog): void {
+  const { kind, id } = slotKey(log);
+  const lease = tx.get(kind, id);
+  if (lease === undefined || !holdsLease(tx, lease)) {
+    tx.put(LEASE, id, claimed(tx, lease ?? { kind, id, fields: {} }));
+  } else if (log.size > log.renewedSize && leaseState(tx, lease) === 'aging') {
+    tx.put(LEASE, id, renewed(tx, lease));
+    log.renewedSize = log.size;
+  }
+}
+
+/**
+ * Takes over the slot from an idle holder if there is something to write. A released slot is always
+ * taken over, so that the next write does not have to settle who holds it.
+ */
+export function slotExpired(tx: Transaction, key: RecordKey): void {
+  const { log, cluster } = logOf(tx.node) ?? {};
+  const { monoMs } = tx.now;
+  if (log === undefined || slotKey(log).id !== key.id) {
+    tx.node.leases!.step(monoMs, { kind: 'removed', key });
+    return;
+  }
+  const lease = tx.stored(key);
+  const { node, votes } = log.slot ?? {};
+  const mayVote = votes?.voters.includes(node!) === true && remembers(votes);
+  if (lease === undefined || !mayVote || monoMs < log.awayMonoMs) return;
+  const isLeft = leaseOf(lease)?.released === true;
+  if (!isLeft && (!hasWork(log, node!, cluster!.membership) || monoMs < log.writeMonoMs)) return;
+  if (!takeOver(tx, lease)) return;
+  tx.mark(`the write slot of the log was ${isLeft ? 'left' : 'taken over'}`);
+  log.isWanting = true;
+  log.hurry(log.writeMonoMs);
+}

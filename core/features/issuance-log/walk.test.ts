@@ -1,0 +1,88 @@
+// What a start reads to know what the log lacks.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../contract/limits.ts';
+import { issue } from '../../testing/client.ts';
+import { Rig } from '../../testing/rig.ts';
+import { placeKey } from './rows.ts';
+
+const LOG = { id: 'log', founder: 'a', intervalMs: 60_000 };
+const policy = { log: LOG };
+
+/** Lets some seconds pass. */
+function pass(rig: Rig, seconds: number): void {
+  for (let second = 0; second < seconds; second++) rig.advance(1000);
+}
+
+/** A process on what another one has left, `afterMs` later. */
+function restarted(before: Rig, afterMs = 1000, voteFile = before.voteFile ?? ''): Rig {
+  const { database, facts } = before;
+  const rig = new Rig({
+    node: 'a',
+    policy: { log: { ...LOG, voteFile } },
+    database,
+    facts,
+  });
+  rig.voteFile = voteFile;
+  rig.now = { wallMs: before.now.wallMs + afterMs, monoMs: rig.now.monoMs };
+  return rig;
+}
+
+function isWhole(rig: Rig): boolean {
+  return rig.effects.some((effect) => {
+    return effect.kind === 'load' && effect.selections.some(({ kind }) => kind === 'log.place');
+  });
+}
+
+function lackingOn(rig: Rig): readonly string[] {
+  const certificates = rig.select({ kind: 'certificate', limit: 1000 });
+  return certificates
+    .map(({ id }) => id)
+    .filter((id) => {
+      return !rig.database.has(`log.place/${placeKey('log', id).id}`);
+    });
+}
+
+test('the first start with a log looks through all certificates, and later ones through what is new', () => {
+  const rig = new Rig({ node: 'a', policy });
+  issue(rig, 'one.test');
+  pass(rig, 70);
+  assert.ok(isWhole(rig));
+  assert.equal(lackingOn(rig), []);
+  issue(rig, 'two.test');
+  assert.is(lackingOn(rig).length, 1);
+
+  const next = restarted(rig);
+  pass(next, 3);
+  assert.not(isWhole(next));
+  assert.equal(lackingOn(next), []);
+});
+
+test('what the log lacked when that was noted is not forgotten', () => {
+  const rig = new Rig({ node: 'a', policy });
+  issue(rig, 'one.test');
+  pass(rig, 70);
+  issue(rig, 'two.test');
+  // With the file of another node the log stands still.
+  const second = restarted(rig, 1000, 'another 7');
+  pass(second, 3);
+  assert.is(lackingOn(second).length, 1);
+  const third = restarted(second, 1000, rig.voteFile);
+  pass(third, 3);
+  assert.not(isWhole(third));
+  assert.equal(lackingOn(third), []);
+});
+
+test('all are looked through again when that was long ago, or the clock says nothing of it', () => {
+  const rig = new Rig({ node: 'a', policy });
+  issue(rig, 'one.test');
+  pass(rig, 70);
+  for (const afterMs of [LIMITS.logWalkMs + 100_000, -LIMITS.logWalkMs]) {
+    const next = restarted(rig, afterMs);
+    pass(next, 3);
+    assert.ok(isWhole(next));
+  }
+});
+
+test.run();

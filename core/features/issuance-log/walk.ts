@@ -1,0 +1,115 @@
+// Scans the database for unlogged certificates: those from before the log was enabled, or that
+// arrived while it was not running. The first scan compares all certificates with the log's index
+// rows, in serial order. After that, the node periodically saves its backlog with the matching
+// version vector. Any newer certificate has a dot that the vector does not cover, so the next
+// startup scans only those dots.
+// Invariant: the scan reads one page at a time and pauses while the backlog is full. A saved
+// backlog accounts for every certificate that its vector covers.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Fields } from '../../crdt/record.ts';
+import { storedVector, vectorOf } from '../../crdt/replica.ts';
+import type { Page } from '../../runtime/module.ts';
+import { FORMAT } from './format.ts';
+import type { IssuanceLog } from './issuance-log.ts';
+import { knownKey, placeKey } from './rows.ts';
+
+/** The saved backlog. */
+type Known = {
+  /** The version vector. */
+  readonly seen: { readonly [origin: string]: number };
+  /** The serial numbers that were not logged yet. */
+  readonly lacking: readonly string[];
+  /** When the last full scan ran, Unix ms. */
+  readonly walkedMs: number;
+};
+
+/** Saves the backlog if it is complete, small, and was not saved recently. */
+export function noteKnown(tx: Transaction, log: IssuanceLog): void {
+  const { backlog, policy, walkedMs } = log;
+  const isKnown = log.walkedTo === undefined && log.news.length === 0 && !backlog.isIncomplete;
+  if (!isKnown || backlog.size > FORMAT.tileWidth || tx.now.monoMs < log.noteMonoMs) return;
+  const seen = Object.fromEntries(vectorOf(tx.replica));
+  tx.write(knownKey(policy.id), {
+    seen,
+    lacking: backlog.first(backlog.size),
+    walkedMs,
+  } satisfies Known);
+  log.noteMonoMs = tx.now.monoMs + LIMITS.logNoteMs;
+}
+
+/** Resumes from the saved backlog (`fields`) at startup. */
+export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | undefined): void {
+  const { seen, lacking, walkedMs } = (fields ?? { walkedMs: 0 }) as Known;
+  const agoMs = tx.now.wallMs - walkedMs;
+  if (agoMs < 0 || agoMs > LIMITS.logWalkMs || !log.backlog.takeIncomplete()) return;
+  log.walkedMs = walkedMs;
+  for (const serial of lacking) log.lacks(serial, tx.now.monoMs);
+  log.news = [...storedVector(tx.replica)].flatMap(([origin, seq]) => {
+    const afterSeq = seen[origin] ?? 0;
+    return seq > afterSeq ? [{ origin, afterSeq, limit: LIMITS.selectionPage }] : [];
+  });
+}
+
+/** Starts the scan job; undefined if no scan is needed or one is already running. */
+export function beginWalk(log: IssuanceLog, cursor: Page): (Page & { job: string }) | undefined {
+  if (log.walkedTo !== undefined) return undefined;
+  if (log.backlog.takeIncomplete()) log.news = [];
+  else if (log.news.length === 0) return undefined;
+  log.walkedTo = '';
+  return { ...cursor, job: 'log-walk', afterId: '' };
+}
+
+/** Scans one page. Returns the next one, if any. */
+export function walk(tx: Transaction, log: IssuanceLog, cursor: Page): Page | undefined {
+  // This scan was started for a log that has since been disabled.
+  if (log.walkedTo !== cursor.afterId) return undefined;
+  const isOfNews = log.news.length > 0;
+  log.walkedTo = isOfNews ? lookAtNews(tx, log) : lookAtAll(tx, log, cursor.afterId);
+  if (log.walkedTo !== undefined) return { ...cursor, afterId: log.walkedTo };
+  if (!isOfNews) log.walkedMs = cursor.nowMs;
+  noteKnown(tx, log);
+  return undefined;
+}
+
+/** Scans a page of one origin's new writes. Returns the next cursor; undefined at the end. */
+function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
+  const [range, ...rest] = log.news;
+  const [rows] = tx.ranges([range!]);
+  for (const { kind, id, fields } of rows!) {
+    if (kind === 'certificate' && fields['made'] !== undefined) log.lacks(id, tx.now.monoMs);
+  }
+  const afterSeq = rows!.at(-1)?.dot.seq;
+  log.news =
+    rows!.length < LIMITS.selectionPage ? rest : [{ ...range!, afterSeq: afterSeq! }, ...rest];
+  const [next] = log.news;
+  return next && `${next.origin} ${next.afterSeq}`;
+}
+
+/** Scans a page of certificates after this serial. Returns the next cursor, if any. */
+function lookAtAll(tx: Transaction, log: IssuanceLog, afterId: string): string | undefined {
+  const { id } = log.policy;
+  const selections = [
+    { kind: 'certificate', ...(afterId !== '' && { afterId }), limit: LIMITS.selectionPage },
+    { kind: 'log.place', afterId: placeKey(id, afterId).id, limit: LIMITS.selectionPage },
+  ] as const;
+  tx.need([], selections);
+  const [certificates, all] = selections.map((selection) => tx.select(selection));
+  const prefix = placeKey(id, '').id;
+  const places = all!.filter((place) => place.id.startsWith(prefix));
+  const known = new Set(places.map((place) => place.id.slice(prefix.length)));
+  // A full page says nothing about later rows, so stop where the first full page ends.
+  const ends = [
+    ...(certificates!.length === LIMITS.selectionPage ? [certificates!.at(-1)!.id] : []),
+    ...(places.length === LIMITS.selectionPage ? [places.at(-1)!.id.slice(prefix.length)] : []),
+  ];
+  const [end] = ends.sort();
+  const page = certificates!.filter(({ id }) => end === undefined || id <= end);
+  for (const { id: serial, fields } of page) {
+    if (!known.has(serial) && fields['made'] !== undefined) log.lacks(serial, tx.now.monoMs);
+  }
+  const isLast =
+    page.length === certificates!.length && certificates!.length < LIMITS.selectionPage;
+  return isLast ? undefined : end!;
+}

@@ -1,0 +1,161 @@
+// The log's background job: loads the saved state, learns batches that others have chosen, writes
+// while this node has the writer lease, and has the log signed.
+// Invariant: no order blocks on this job, and every step is idempotent.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { fromBase64, toBase64 } from '../../lib/bytes.ts';
+import { watch } from '../../runtime/leases.ts';
+import { tilesOf } from './append.ts';
+import { composed } from './composed.ts';
+import type { LogSubtree } from './contract.ts';
+import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
+import { askVoters, inquire } from './polls.ts';
+import type { LogReplica } from './replica.ts';
+import { checkpointKey, knownKey, votesKey } from './rows.ts';
+import { holdsSlot, renewSlot, slotKey } from './slot-lease.ts';
+import { advance, keep, save } from './steps.ts';
+import { coveringSubtrees } from './subtree.ts';
+import { subtreeHash } from './tiles.ts';
+import { emptyHash } from './tree-hash.ts';
+import { countBeyond, hasLostVotes, isBeyondRecall, isFarBehind, leftAt } from './vote-file.ts';
+import { firstVotes, forgetful, remembers } from './votes.ts';
+import { goOnFrom } from './walk.ts';
+
+/**
+ * Performs one step that is due, and returns true if it should be called again. `isReady`: this
+ * node may serve, and so may vote. A read may restart the transaction, so each call does only one
+ * step and changes memory only after its last read.
+ */
+export function work(tx: Transaction, logReplica: LogReplica, isReady: boolean): boolean {
+  const { log, cluster, node } = logReplica;
+  const { monoMs } = tx.now;
+  if (log.durable === undefined) begin(tx, logReplica);
+  else if (log.isDoubted) forget(tx, log, node);
+  else if (isLeftAlone(logReplica)) advance(tx, log, { kind: 'left' });
+  else if (log.isUnsigned && monoMs >= log.signMonoMs) sign(tx, log);
+  else if (cluster !== undefined && log.inquiry === undefined && monoMs >= log.askMonoMs) {
+    inquire(tx, cluster, log);
+  } else if (isReady && monoMs >= log.writeMonoMs && log.isWanting) write(tx, logReplica);
+  else {
+    log.planNext(cluster !== undefined, isReady ? monoMs : monoMs + LIMITS.logRetryMs);
+    return false;
+  }
+  return true;
+}
+
+/**
+ * Whether there are two voters and the other one was removed from the cluster. A replacement is not
+ * enough: no majority backs this step, so if each voter replaced the other, the log would fork.
+ */
+function isLeftAlone({ log, node, cluster }: LogReplica): boolean {
+  const { voters } = log.slot!.votes;
+  const [other, ...more] = voters.filter((voter) => voter !== node);
+  const isOne = voters.length === 2 && more.length === 0;
+  return isOne && cluster?.membership.removed.has(other!) === true;
+}
+
+/** Loads the state from before startup. */
+function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
+  const { id, founder } = log.policy;
+  const [votes, checkpoint, known] = [votesKey(id), checkpointKey(id), knownKey(id)];
+  tx.need([votes, checkpoint, known]);
+  const found = tx.get(votes.kind, votes.id)?.fields as DurableVotes | undefined;
+  const head = toBase64(emptyHash(tx.primitives.sha256));
+  const first = { votes: firstVotes([founder]), head, epoch: 0, voter: node, count: 0 };
+  const durable = found === undefined ? first : asVoter(found, node);
+  const signed = tx.get(checkpoint.kind, checkpoint.id)?.fields['size'] ?? 0;
+  if (cluster !== undefined) watch(tx.node, tx.stored(slotKey(log)));
+  log.begin(node, durable, signed as number);
+  goOnFrom(tx, log, tx.get(known.kind, known.id)?.fields);
+  const isLost = hasLostVotes(durable, log.policy.voteFile);
+  if (isLost && cluster === undefined) {
+    // Write nothing, so that restoring the latest database and vote file resumes the log.
+    log.begin(node, { ...durable, votes: forgetful(durable.votes) }, log.signed);
+    reportStall(tx, log);
+  } else if (isLost) forget(tx, log, node);
+  // The log was founded with another database, and only that one knows its contents.
+  else if (cluster === undefined && !durable.votes.voters.includes(node)) reportStall(tx, log);
+  else if (isFarBehind(durable, log.policy.voteFile)) save(tx, log, durable);
+}
+
+/** Entries that were signed since are lost, and cannot be reconstructed. */
+function reportStall(tx: Transaction, { size }: IssuanceLog): void {
+  const message =
+    'issuance log stalled: the database is older than the log, ' +
+    'or log-votes does not match it; restore the latest copy of both, or start a new log';
+  tx.log('error', 'log', message, { size });
+}
+
+/**
+ * A node gets a new id when it leaves single-node mode for a cluster. If it was the sole voter, it
+ * remains so under the new id.
+ */
+function asVoter(found: DurableVotes, node: string): DurableVotes {
+  const { votes, voter } = found;
+  const isRenamed = votes.voters.length === 1 && votes.voters[0] === voter && voter !== node;
+  return isRenamed ? { ...found, votes: { ...votes, voters: [node] } } : found;
+}
+
+/** Marks the votes as possibly lost. This node abstains until all other voters report theirs. */
+function forget(tx: Transaction, log: IssuanceLog, node: string): void {
+  const durable = log.durable!;
+  const count = countBeyond(durable, log.policy.voteFile);
+  const left = leftAt(durable, log.policy.voteFile);
+  const votes = forgetful(durable.votes);
+  keep(tx, log, { ...durable, count, votes, ...(left >= 0 && { left }) });
+  log.begin(node, log.durable!, log.signed);
+  log.isDoubted = false;
+  const fields = { size: log.size };
+  if (!isBeyondRecall(log.durable!) || !votes.voters.includes(node)) {
+    tx.log(
+      'warn',
+      'mtc',
+      'issuance log votes may have been lost; recovering them from the other voters',
+      fields,
+    );
+    return;
+  }
+  reportStall(tx, log);
+}
+
+/** Proposes the next batch, or starts recovery if this voter has lost its votes. */
+function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
+  const { votes, asking } = log.slot!;
+  const isVoter = votes.voters.includes(node);
+  const isSure = remembers(votes);
+  const { lacking } = log;
+  const batch =
+    isVoter && isSure ? (asking?.wish ?? composed(tx, log, node, cluster?.membership)) : undefined;
+  const mayWrite = batch !== undefined && (cluster === undefined || holdsSlot(tx, log));
+  if (mayWrite || (isVoter && !isSure && !isBeyondRecall(log.durable!))) {
+    const effects = advance(
+      tx,
+      log,
+      mayWrite ? { kind: 'write', epoch: log.epoch, batch } : { kind: 'recall' },
+    );
+    if (cluster !== undefined) askVoters(tx, cluster, log, effects);
+    if (cluster !== undefined && mayWrite) renewSlot(tx, log);
+    // Schedule a retry in case the responses are lost.
+    if (log.size === votes.place) log.writeMonoMs = tx.now.monoMs + LIMITS.logRetryMs;
+  } else {
+    // The rest of a long backlog takes another turn, because one input may only load so often.
+    log.isWanting = batch === undefined && log.lacking > 0 && log.lacking < lacking;
+  }
+}
+
+/** Has the log signed at its current size. */
+function sign(tx: Transaction, log: IssuanceLog): void {
+  const { size, signFrom: start, policy } = log;
+  const tiles = tilesOf(tx, policy.id);
+  const fresh = coveringSubtrees({ start, end: size }).filter(({ start, end }) => {
+    return start < end;
+  });
+  const subtrees = fresh.map((subtree): LogSubtree => {
+    return { ...subtree, hash: subtreeHash(tiles, subtree) };
+  });
+  const hash = fromBase64(log.durable!.head)!;
+  tx.emit({ kind: 'sign-log', order: { log: policy.id, size, hash, subtrees } });
+  log.isSigning = true;
+  log.signMonoMs = tx.now.monoMs + LIMITS.logSignPauseMs;
+}

@@ -1,0 +1,38 @@
+// Records which notifications have been sent, for the whole cluster, so that the next node to hold
+// the jobs lease does not send them again.
+// Invariant: the recorded times only increase.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Record } from '../../crdt/record.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import { NOTICE } from '../acme/records/kinds.ts';
+
+const ID = /^[\x21-\x7e]{1,200}$/;
+
+/** When a notification was last sent and when its cause was last seen resolved, in Unix ms. */
+export function toldIn({ fields }: Pick<Record, 'fields'>): {
+  readonly toldMs: number;
+  readonly overMs: number;
+} {
+  return { toldMs: Number(fields['told'] ?? 0), overMs: Number(fields['over'] ?? 0) };
+}
+
+export interface NoticeCommand {
+  readonly ids: readonly string[];
+  readonly what: 'told' | 'over';
+  readonly atMs: number;
+}
+
+export function noteNotices(tx: Transaction, { ids, what, atMs }: NoticeCommand) {
+  if (ids.length > LIMITS.noticesAtOnce || !ids.every((id) => ID.test(id))) {
+    return refusal(
+      'invalid_request',
+      'invalid notification IDs',
+      'send fewer IDs, in printable ASCII',
+    );
+  }
+  tx.need(ids.map((id) => ({ kind: 'notice', id })));
+  for (const id of ids) tx.put(NOTICE, id, { [what]: atMs });
+  return done({ noted: ids.length });
+}

@@ -1,0 +1,61 @@
+// Commands that manage operators, and the proofs that authenticate them. The shell authorizes
+// callers. Invariant: credentials are 256-bit hashes; tokens never reach the core.
+
+import type { Role } from './role.ts';
+
+/**
+ * See core/features/operators/operators.ts. `operator` is an id, or a name in commands typed by people.
+ * Credentials are 256-bit hashes in base64url.
+ */
+export type OperatorCommand =
+  | { readonly kind: 'operators' }
+  | {
+      readonly kind: 'create-operator';
+      /** The new operator's id. */
+      readonly operator: string;
+      readonly name: string;
+      readonly role: Role;
+      /** Restricts the operator to viewing and revoking the certificates of these CAs. */
+      readonly cas?: readonly string[];
+      readonly credential: string;
+      readonly certificate?: string;
+      /** Only if there is no operator yet. */
+      readonly isFirst?: true;
+    }
+  | {
+      readonly kind: 'change-operator';
+      readonly operator: string;
+      readonly role?: Role;
+      /** As above. An empty list removes the restriction. */
+      readonly cas?: readonly string[];
+      readonly credential?: string;
+      /** An empty string removes the certificate. */
+      readonly certificate?: string;
+    }
+  | { readonly kind: 'disable-operator'; readonly operator: string }
+  | { readonly kind: 'delete-operator'; readonly operator: string }
+  /** Ends all sessions of an operator, including the one that began at `sinceMs`. */
+  | { readonly kind: 'end-sessions'; readonly operator: string; readonly sinceMs: number }
+  | {
+      readonly kind: 'identify';
+      readonly proof: OperatorProof;
+      /** Do not sync with peers if the token is unknown. */
+      readonly isHereOnly?: true;
+    };
+
+/** A credential that a caller has presented. The shell has already checked its authenticity. */
+export type OperatorProof =
+  | { readonly kind: 'token'; readonly operator: string; readonly credential: string }
+  | {
+      readonly kind: 'session';
+      readonly operator: string;
+      /** A prefix of the hash of the token that opened the session. */
+      readonly mark: string;
+      readonly sinceMs: number;
+    }
+  | {
+      readonly kind: 'certificate';
+      readonly certificate: string;
+      /** Its serial number, in the form of a certificate record's id. */
+      readonly serial: string;
+    };

@@ -1,0 +1,29 @@
+// The operators module: who may administer the CA, and in which role.
+
+import type { Module } from '../../contract/akamu.ts';
+import { done } from '../../runtime/result.ts';
+import { identify } from './identify.ts';
+import { OPERATOR, operatorsOf, shownOperator } from './operator.ts';
+import { changeOperator, createOperator } from './operators.ts';
+import { HAD_OPERATOR, noteOperators, tokenlessAccess } from './tokenless.ts';
+
+export const operators = {
+  kinds: [OPERATOR],
+  commands: {
+    // Operators must be able to log in to find out why a node is not ready.
+    identify: { run: identify, runsUnready: true },
+    tokenless: { run: tokenlessAccess, runsUnready: true },
+    operators: {
+      run: (tx) => done({ operators: operatorsOf(tx).map(shownOperator) }),
+      runsUnready: true,
+    },
+    'create-operator': { run: createOperator, isAcknowledged: true },
+    'change-operator': { run: changeOperator, isAcknowledged: true },
+    'disable-operator': { run: changeOperator, isAcknowledged: true },
+    'delete-operator': { run: changeOperator, isAcknowledged: true },
+    'end-sessions': { run: changeOperator, isAcknowledged: true },
+  },
+  jobs: { 'note-operators': { on: ['ready'], run: (tx) => void noteOperators(tx) } },
+  committed: (_, { records }) =>
+    records.some(({ kind }) => kind === OPERATOR.name) ? [HAD_OPERATOR] : [],
+} satisfies Module;

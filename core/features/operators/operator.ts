@@ -1,0 +1,86 @@
+// The operator record and its typed accessors. Records have random ids, because both sides of a
+// partition can assign the same name. The commands are in core/features/operators.
+// Invariant: reading changes nothing, and credential hashes are never shown.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Selection } from '../../crdt/columns.ts';
+import { field, kind } from '../../crdt/kind.ts';
+import type { Draft, Record } from '../../crdt/record.ts';
+import { object, text, time } from '../../crdt/shape.ts';
+import { hash, membersOf, textIn } from '../acme/records/kinds.ts';
+import { registerMember, storedStatus } from '../acme/records/records.ts';
+import { casOf, roleOf } from './rights.ts';
+
+export const OPERATOR = kind('operator', {
+  fields: {
+    made: field.first(object({ name: text, atMs: time })),
+    credential: field.last(object({ hash })),
+    /** The role, and the CAs that it is limited to: see operator-rights.ts. */
+    role: field.last(text),
+    rank: field.opaque(text),
+    cas: field.opaque(text),
+    status: field.status('active', 'disabled'),
+    /** The hash of a client certificate that is accepted in place of the token. */
+    certificate: field.last(),
+    /** Sessions that began up to this time have ended, Unix ms. */
+    ended: field.max,
+  },
+  isDeletable: true,
+  isUrgent: true,
+  columns: (fields) => ({ name: textIn(membersOf(fields['made'])['name']) }),
+});
+
+/** All operators that are not deleted, sorted by name. */
+export function operatorsOf(tx: Transaction): readonly Draft[] {
+  const limit = LIMITS.operators;
+  const states = ['active', 'disabled'].map((state) => ({ kind: 'operator', state, limit }));
+  tx.need([], states);
+  // The rows may be stale, and an operator may have been disabled since they were loaded.
+  const current = tx.records(
+    states.flatMap((state) => selectAll(tx, state)).map(({ kind, id }) => ({ kind, id })),
+  );
+  const found = current.flatMap((record) =>
+    record && !tx.replica.schema.isTombstone(record) ? [record] : [],
+  );
+  return found.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+/** A partition can leave more operators than the limit, so there may be more than one page. */
+function selectAll(tx: Transaction, selection: Selection): readonly Record[] {
+  const page = tx.select(selection);
+  if (page.length < selection.limit) return page;
+  return [...page, ...selectAll(tx, { ...selection, afterId: page.at(-1)!.id })];
+}
+
+/** Format 6 nodes put this before the hashes of an operator who is limited to some CAs. */
+const LIMITED = 'limited-';
+
+/** The hash of an operator's token or client certificate; empty if there is none. */
+export function hashOf(operator: Draft, field: 'credential' | 'certificate'): string {
+  const hash = registerMember(operator, field, 'hash');
+  if (typeof hash !== 'string') return '';
+  return hash.startsWith(LIMITED) ? hash.slice(LIMITED.length) : hash;
+}
+
+export function operatorName(operator: Draft): string {
+  return String(registerMember(operator, 'made', 'name') ?? operator.id);
+}
+
+/** An operator as the admin API shows it. */
+export function shownOperator(operator: Draft) {
+  return {
+    id: operator.id,
+    name: operatorName(operator),
+    role: roleOf(operator) ?? ('unknown' as const),
+    cas: casOf(operator) ?? null,
+    status: storedStatus(operator, 'status'),
+    createdMs: OPERATOR.read(operator, 'made')?.atMs ?? null,
+    createdBy: textIn(registerMember(operator, 'made', 'by')) ?? null,
+    hasCertificate: typeof registerMember(operator, 'certificate', 'hash') === 'string',
+  };
+}
+
+function keyOf(operator: Draft): string {
+  return `${operatorName(operator)} ${operator.id}`;
+}

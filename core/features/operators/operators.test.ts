@@ -1,0 +1,196 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../contract/limits.ts';
+import { type Reply, read } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { Rig } from '../../testing/rig.ts';
+import type { OperatorCommand, OperatorProof } from './contract.ts';
+import { ROLES } from './role.ts';
+
+const hashOf = (text: string): string => text.padEnd(43, 'x');
+
+function ask(rig: Rig, command: OperatorCommand): Reply {
+  return read(rig.administer(command)!);
+}
+
+function create(rig: Rig, name: string, more: object = {}): Reply {
+  const credential = hashOf(name);
+  const command = { operator: `id-of-${name}`, name, role: 'ca_ra', credential, ...more } as const;
+  return ask(rig, { kind: 'create-operator', ...command });
+}
+
+function withToken(rig: Rig, operator: string, token: string): Reply {
+  const proof: OperatorProof = { kind: 'token', operator, credential: hashOf(token) };
+  return ask(rig, { kind: 'identify', proof });
+}
+
+const namesAt = (rig: Rig): readonly string[] => {
+  const { operators } = ask(rig, { kind: 'operators' }).body as { operators: { name: string }[] };
+  return operators.map(({ name }) => name);
+};
+
+test('what cannot be is refused with what to do', () => {
+  const rig = new Rig();
+  for (const name of ['', ' jane', 'jane ', 'a\nb', 'a\u202eb', 'x'.repeat(65), 'local operator']) {
+    assert.is(create(rig, name, { operator: 'a' }).status, 400, JSON.stringify(name));
+  }
+  assert.is(create(rig, 'jane').status, 200);
+  assert.is(create(rig, 'jane', { operator: 'b' }).body['code'], 'already_exists');
+  assert.is(create(rig, 'jill', { isFirst: true }).status, 409);
+  for (const kind of ['change-operator', 'disable-operator', 'delete-operator'] as const) {
+    assert.is(ask(rig, { kind, operator: 'nobody' }).status, 404);
+  }
+  assert.equal(namesAt(rig), ['jane']);
+});
+
+test('whoever has the token is the operator, and nobody else', () => {
+  const rig = new Rig();
+  assert.is(withToken(rig, 'id-of-jane', 'jane').status, 401);
+  create(rig, 'jane');
+  create(rig, 'jill');
+  const { id, name, role } = withToken(rig, 'id-of-jane', 'jane').body;
+  assert.equal({ id, name, role }, { id: 'id-of-jane', name: 'jane', role: 'ca_ra' });
+  assert.is(withToken(rig, 'id-of-jane', 'jill').status, 401);
+  assert.is(withToken(rig, 'jane', 'jane').status, 401, 'a name proves nothing');
+  ask(rig, { kind: 'change-operator', operator: 'jane', credential: hashOf('new') });
+  assert.is(withToken(rig, 'id-of-jane', 'jane').status, 401, 'the old token is void');
+  assert.is(withToken(rig, 'id-of-jane', 'new').status, 200);
+});
+
+test('a session ends with its token, with all others of the operator, or with him', () => {
+  const rig = new Rig();
+  create(rig, 'jane');
+  const sinceMs = rig.now.wallMs + 5_000;
+  const { mark } = withToken(rig, 'id-of-jane', 'jane').body as { mark: string };
+  const session = (of: { mark?: string; sinceMs?: number } = {}): number => {
+    const proof = { kind: 'session', operator: 'id-of-jane', mark, sinceMs, ...of } as const;
+    return ask(rig, { kind: 'identify', proof }).status;
+  };
+  assert.is(session(), 200);
+  assert.is(session({ mark: '' }), 401);
+  // It began by a clock that is fast.
+  ask(rig, { kind: 'end-sessions', operator: 'jane', sinceMs });
+  assert.is(session(), 401);
+  assert.is(session({ sinceMs: sinceMs + 1 }), 200);
+  const next = withToken(rig, 'id-of-jane', 'jane').body['sinceMs'] as unknown as number;
+  assert.ok(next > sinceMs, String(next));
+  assert.is(session({ sinceMs: next }), 200, 'one that begins at once, by a clock that is behind');
+  ask(rig, { kind: 'change-operator', operator: 'jane', credential: hashOf('new') });
+  assert.is(session({ sinceMs: sinceMs + 1 }), 401);
+});
+
+test('a certificate is as good as a token, until it is taken away', () => {
+  const rig = new Rig();
+  create(rig, 'jane', { certificate: hashOf('certificate') });
+  const identify = (certificate: string): number => {
+    const proof = { kind: 'certificate', certificate, serial: 'ab' } as const;
+    return ask(rig, { kind: 'identify', proof }).status;
+  };
+  assert.equal([identify(hashOf('certificate')), identify(''), identify('x')], [200, 401, 401]);
+  ask(rig, { kind: 'change-operator', operator: 'jane', certificate: '' });
+  assert.equal([identify(hashOf('certificate')), identify('')], [401, 401]);
+});
+
+test('what one node hears of an operator is in force on the others, and disabling is for good', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const [a, b, c] = ['a', 'b', 'c'].map((name) => cluster.rig(name)) as [Rig, Rig, Rig];
+  create(a, 'jill', { role: 'administrator' });
+  create(a, 'jane');
+  assert.is(withToken(b, 'id-of-jane', 'jane').status, 200, 'the others are asked first');
+  for (const role of ROLES) {
+    ask(b, { kind: 'change-operator', operator: 'jane', role });
+    cluster.run(2);
+    assert.is(withToken(c, 'id-of-jane', 'jane').body['role'], role);
+  }
+  ask(c, { kind: 'disable-operator', operator: 'jane' });
+  assert.is(withToken(c, 'id-of-jane', 'jane').status, 401);
+  cluster.run(2);
+  assert.is(withToken(a, 'id-of-jane', 'jane').status, 401);
+  assert.is(ask(a, { kind: 'change-operator', operator: 'jane', role: 'auditor' }).status, 409);
+  ask(a, { kind: 'delete-operator', operator: 'jane' });
+  cluster.run(2);
+  assert.equal(namesAt(b), ['jill']);
+  assert.is(withToken(b, 'id-of-jane', 'jane').status, 401);
+  assert.is(create(b, 'jane', { operator: 'another' }).status, 200);
+});
+
+test('about a token that is locked out no other node is asked', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  create(a, 'jane');
+  const proof: OperatorProof = {
+    kind: 'token',
+    operator: 'id-of-jane',
+    credential: hashOf('jane'),
+  };
+  assert.is(ask(b, { kind: 'identify', proof, isHereOnly: true }).status, 401);
+  assert.is(ask(b, { kind: 'identify', proof }).status, 200);
+  assert.is(ask(b, { kind: 'identify', proof, isHereOnly: true }).status, 200);
+});
+
+test('the last active administrator stays one, and the last operator is not deleted', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  create(a, 'ci');
+  const last = ask(a, { kind: 'delete-operator', operator: 'ci' });
+  assert.equal([last.status, /--role administrator/.test(last.body['fix'])], [409, true]);
+  for (const name of ['jane', 'jill']) create(a, name, { role: 'administrator' });
+  assert.is(ask(a, { kind: 'disable-operator', operator: 'jane' }).status, 200);
+  // At once, on a node that has yet to hear of it.
+  const wanted: OperatorCommand[] = [
+    { kind: 'disable-operator', operator: 'jill' },
+    { kind: 'delete-operator', operator: 'jill' },
+    { kind: 'change-operator', operator: 'jill', role: 'auditor' },
+  ];
+  for (const command of wanted) {
+    assert.match(ask(b, command).body['error'], /no active administrator/, command.kind);
+  }
+  assert.is(withToken(b, 'id-of-jill', 'jill').body['role'], 'administrator');
+  assert.is(ask(b, { kind: 'delete-operator', operator: 'ci' }).status, 200);
+  assert.is(ask(b, { kind: 'delete-operator', operator: 'jane' }).status, 200);
+});
+
+test('a name that two sides of a partition have given is no id any more', () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.split(['a'], ['b']);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  assert.is(create(a, 'jane').status, 200);
+  assert.is(create(b, 'jane', { operator: 'second' }).status, 200);
+  cluster.heal();
+  cluster.run(4);
+  const refused = ask(a, { kind: 'disable-operator', operator: 'jane' });
+  assert.is(refused.status, 409);
+  assert.match(refused.body['fix'], /id-of-jane, second/);
+  assert.is(ask(a, { kind: 'disable-operator', operator: 'second' }).status, 200);
+  assert.is(withToken(a, 'id-of-jane', 'jane').status, 200);
+});
+
+test('a certificate is refused if its operator is disabled while the login waits for the database', () => {
+  const rig = new Rig();
+  const certificate = hashOf('certificate');
+  create(rig, 'jane', { certificate });
+  rig.holds = () => true;
+  const proof = { kind: 'certificate', certificate, serial: '' } as const;
+  rig.submit({ kind: 'command', request: 99, command: { kind: 'identify', proof } });
+  rig.holds = () => false;
+  assert.is(ask(rig, { kind: 'disable-operator', operator: 'jane' }).status, 200);
+  rig.releaseLoads();
+  assert.is(rig.response(99)?.status, 401);
+});
+
+test('operators that a partition admitted beyond the limit are listed and can be deleted', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  for (let n = 1; n < LIMITS.operators; n++) create(a, `operator-${n}`);
+  cluster.run(2);
+  cluster.split(['a'], ['b']);
+  cluster.run(2);
+  assert.equal([create(a, 'yves').status, create(b, 'zoe').status], [200, 200]);
+  cluster.heal();
+  cluster.run(10);
+  assert.is(namesAt(a).length, LIMITS.operators + 1);
+  assert.match(create(a, 'another').body['error'], 'limit of 200 operators');
+  assert.is(ask(a, { kind: 'delete-operator', operator: 'zoe' }).status, 200);
+});
+
+test.run();

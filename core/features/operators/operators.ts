@@ -1,0 +1,201 @@
+// Commands that create, change, disable and delete operators. Records have random ids, because both
+// sides of a partition can assign the same name. Tokens and sessions are in server/api.
+// Invariant: only a token's hash is stored, and disabling an operator is permanent.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { first, last } from '../../crdt/lattice.ts';
+import type { Draft } from '../../crdt/record.ts';
+import { done, peersUnreachable, refusal } from '../../runtime/result.ts';
+import { storedStatus } from '../acme/records/records.ts';
+import { audit } from '../audit/trail.ts';
+import type { OperatorCommand } from './contract.ts';
+import { hashOf, OPERATOR, operatorName, operatorsOf, shownOperator } from './operator.ts';
+import { casOf, rightsFields, roleOf } from './rights.ts';
+import { mayAct, type Role } from './role.ts';
+import { hadOperator } from './tokenless.ts';
+
+/** Printable characters, with no space at either end. */
+const NAME = /^[^\p{C}\p{Z}](?:[^\p{C}]{0,62}[^\p{C}\p{Z}])?$/u;
+/** The actor that is logged for commands from the local host. */
+const LOCAL = 'local operator';
+const NOT_FOUND = refusal(
+  'not_found',
+  'operator not found',
+  'check the name or ID with: akamu operator list',
+);
+
+const UNLIMITED = refusal(
+  'invalid_request',
+  'only the auditor and ca_ra roles can be restricted to specific CAs',
+  'choose one of these roles, or set the CA to "*" to remove the restriction',
+);
+
+const CREDENTIALS = [
+  ['credential', 'operator-token-replaced'],
+  ['certificate', 'operator-certificate-changed'],
+] as const;
+
+/** A command about an existing operator. */
+type Change = Exclude<
+  OperatorCommand,
+  { readonly kind: 'identify' | 'operators' | 'create-operator' }
+>;
+
+export function changeOperator(tx: Transaction, command: Change, by: string = LOCAL) {
+  const found = operatorsOf(tx).filter(
+    (each) => command.operator === each.id || command.operator === operatorName(each),
+  );
+  if (found.length === 1) return change(tx, found[0]!, command, by);
+  if (found.length === 0) {
+    return tx.syncBarrier('a refusal')
+      ? NOT_FOUND
+      : peersUnreachable('operator not found on this node');
+  }
+  const fix = `use one of their IDs instead: ${found.map(({ id }) => id).join(', ')}`;
+  return refusal('conflict', 'several operators have this name', fix);
+}
+
+export function createOperator(
+  tx: Transaction,
+  command: Extract<OperatorCommand, { kind: 'create-operator' }>,
+  by: string = LOCAL,
+) {
+  const { operator: id, name, role, credential, certificate, isFirst } = command;
+  const cas = limitOf(command.cas);
+  if (!isLimitable(role, cas)) return UNLIMITED;
+  if (!NAME.test(name) || name === LOCAL) {
+    const fix = 'use 1 to 64 printable characters, such as jane or jane@example.com';
+    return refusal('invalid_request', 'invalid operator name', fix);
+  }
+  // Both sides of a partition may still assign the same name. Commands then require the id.
+  tx.syncBarrier('a key is bound');
+  const all = operatorsOf(tx);
+  if (isFirst && (all.length > 0 || hadOperator(tx))) {
+    return refusal(
+      'already_exists',
+      'the first operator already exists',
+      'log in with a token, or run: akamu operator create',
+    );
+  }
+  if (all.some((each) => operatorName(each) === name)) {
+    const fix =
+      'choose another name or delete that operator; to replace a token, run: akamu operator token NAME';
+    return refusal('already_exists', 'an operator with this name already exists', fix);
+  }
+  if (all.length >= LIMITS.operators) {
+    return refusal(
+      'conflict',
+      `the limit of ${LIMITS.operators} operators has been reached`,
+      'delete disabled or unused operators',
+    );
+  }
+  const at = tx.timestamp();
+  tx.put(OPERATOR, id, {
+    made: first(at, { name, atMs: tx.now.wallMs, by }),
+    ...rightsFields(undefined, at, role, cas),
+    credential: last(undefined, at, { hash: credential }),
+    ...(certificate !== undefined && {
+      certificate: last(undefined, at, { hash: certificate }),
+    }),
+    status: 'active',
+  });
+  audit(tx, { kind: 'operator-created', operator: name, id, role, cas: cas?.join(' '), by });
+  return done(shownOperator(tx.get('operator', id)!));
+}
+
+/**
+ * Whether this would leave no administrator, or no operator at all. Changes on both sides of a
+ * partition can still combine to cause that.
+ */
+function leavesNobody(tx: Transaction, operator: Draft, command: Change): boolean {
+  const isDeleted = command.kind === 'delete-operator';
+  const { role = 'administrator' } = command.kind === 'change-operator' ? command : {};
+  const isLost = isDeleted || command.kind === 'disable-operator' || role !== 'administrator';
+  if (!isLost || (!isDeleted && !isAdministrator(operator))) return false;
+  // Another node may have just removed the other administrators.
+  tx.syncBarrier('a key is bound');
+  const others = operatorsOf(tx).filter(({ id }) => id !== operator.id);
+  return others.length === 0 || (isAdministrator(operator) && !others.some(isAdministrator));
+}
+
+function isAdministrator(operator: Draft): boolean {
+  // Two sides of a partition may have promoted and limited the same operator. The limit applies.
+  const isUnlimited = roleOf(operator) === 'administrator' && casOf(operator) === undefined;
+  return isUnlimited && storedStatus(operator, 'status') === 'active';
+}
+
+function change(tx: Transaction, operator: Draft, command: Change, by: string) {
+  const { id } = operator;
+  const about = { operator: operatorName(operator), id, by };
+  if (leavesNobody(tx, operator, command)) {
+    const fix = 'create another one first: akamu operator create NAME --role administrator';
+    return refusal('conflict', 'this would leave no active administrator', fix);
+  }
+  if (command.kind === 'delete-operator') {
+    tx.delete(OPERATOR, id);
+    audit(tx, { kind: 'operator-deleted', ...about });
+    return done({ ...shownOperator(operator), status: 'deleted' });
+  }
+  if (command.kind === 'disable-operator') {
+    const isNew = storedStatus(operator, 'status') === 'active';
+    if (isNew) {
+      tx.put(OPERATOR, id, { status: 'disabled' });
+      audit(tx, { kind: 'operator-disabled', ...about });
+    }
+    return done({ ...shownOperator(tx.get('operator', id)!), changed: isNew });
+  }
+  if (storedStatus(operator, 'status') !== 'active') {
+    return refusal(
+      'conflict',
+      'this operator is permanently disabled',
+      'delete the operator and create a new one',
+    );
+  }
+  if (command.kind === 'end-sessions') {
+    // End the requesting session too, even if this clock is behind.
+    tx.put(OPERATOR, id, { ended: Math.max(tx.now.wallMs, command.sinceMs) });
+    audit(tx, { kind: 'logged-out', operator: about.operator, id });
+    return done(about);
+  }
+  return edit(tx, operator, command, by);
+}
+
+/** Writes only what the command changes: a rewritten field could undo another node's change to it. */
+function edit(
+  tx: Transaction,
+  operator: Draft,
+  command: Extract<Change, { kind: 'change-operator' }>,
+  by: string,
+) {
+  const { id, fields } = operator;
+  const about = { operator: operatorName(operator), id, by };
+  const at = tx.timestamp();
+  if (command.role !== undefined || command.cas !== undefined) {
+    const role = command.role ?? roleOf(operator);
+    const cas = command.cas === undefined ? casOf(operator) : limitOf(command.cas);
+    if (role === undefined || !isLimitable(role, cas)) return UNLIMITED;
+    const rights = rightsFields(operator, at, role, cas);
+    if (rights !== undefined) {
+      tx.put(OPERATOR, id, rights);
+      audit(tx, { kind: 'operator-role-changed', ...about, role, cas: cas?.join(' ') });
+    }
+  }
+  for (const [field, kind] of CREDENTIALS) {
+    const hash = command[field];
+    if (hash === undefined || hash === hashOf(operator, field)) continue;
+    tx.put(OPERATOR, id, { [field]: last(fields[field], at, { hash: hash || null }) });
+    audit(tx, { kind, ...about });
+  }
+  return done(shownOperator(tx.get('operator', id)!));
+}
+
+/** Sorted and deduplicated, so that the stored text is canonical. */
+function limitOf(cas: readonly string[] = []): readonly string[] | undefined {
+  return cas.length === 0 ? undefined : [...new Set(cas)].sort();
+}
+
+/** Higher roles have rights that affect all CAs, so they cannot be restricted. */
+function isLimitable(role: Role, cas: readonly string[] | undefined): boolean {
+  return cas === undefined || !mayAct(role, 'ca_operations');
+}

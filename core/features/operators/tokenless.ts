@@ -1,0 +1,35 @@
+// Whether programs on this host may use the admin API without credentials, as they may until the
+// first operator exists.
+// Invariant: a node that has ever held an operator never allows that again, even if every operator
+// is deleted or lost. Never here: which routes always need credentials (server/api/route.ts).
+
+import type { Transaction } from '../../contract/akamu.ts';
+import type { Draft } from '../../crdt/record.ts';
+import { done } from '../../runtime/result.ts';
+import { operatorsOf } from './operator.ts';
+
+/** `unknown`: this node has no operator, but has not caught up with its peers either. */
+export type Tokenless = 'allowed' | 'denied' | 'unknown';
+
+/** A local record that is stored along with every operator record, and is never removed. */
+export const HAD_OPERATOR: Draft = {
+  kind: 'operator.seen',
+  id: 'ever',
+  fields: {},
+};
+
+export function tokenlessAccess(tx: Transaction) {
+  const isDenied = hadOperator(tx) || operatorsOf(tx).length > 0;
+  const access: Tokenless = isDenied ? 'denied' : tx.unready === undefined ? 'allowed' : 'unknown';
+  return done<{ access: Tokenless }>({ access });
+}
+
+/** Adds the marker to a database whose operators were stored by an earlier release. */
+export function noteOperators(tx: Transaction): void {
+  if (hadOperator(tx) || operatorsOf(tx).length === 0) return;
+  tx.write(HAD_OPERATOR, HAD_OPERATOR.fields);
+}
+
+export function hadOperator(tx: Transaction): boolean {
+  return tx.get(HAD_OPERATOR.kind, HAD_OPERATOR.id) !== undefined;
+}

@@ -1,0 +1,66 @@
+// One step of the recall job, for a page of certificates: finishes recalls that were ended, notes
+// replacements, and revokes the certificates that are due.
+// Invariant: a certificate is revoked only if its own record says so in this transaction.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import type { Draft } from '../../crdt/record.ts';
+import { done } from '../../runtime/result.ts';
+import { recallOf, replacedMsOf, standingRecall } from '../acme/records/recall.ts';
+import { issuedCertificate } from '../acme/records/records.ts';
+import { changeRecall } from './recall.ts';
+import { hasNamedSuccessor, isValid } from './replacement.ts';
+import { revokeSerial } from './revoke.ts';
+
+export interface AdvanceCommand {
+  readonly serials: readonly string[];
+  /** The serial numbers that `replacedIn` found to be replaced. */
+  readonly replaced: readonly string[];
+  /** The time that deadlines are compared with, Unix ms. */
+  readonly atMs: number;
+}
+
+/** Servers need some time to start using a new certificate. */
+const REPLACED_GRACE_MS = 3_600_000;
+/** A revocation may have to load records, and each load restarts the handler. */
+const REVOKED_AT_ONCE = 10;
+
+/** Returns the serial numbers that need another call. */
+export function advanceRecalls(tx: Transaction, { serials, replaced, atMs }: AdvanceCommand) {
+  const page = serials.slice(0, LIMITS.recalledAtOnce);
+  tx.need(page.map((id) => ({ kind: 'certificate', id })));
+  const recalled = page
+    .flatMap((serial) => issuedCertificate(tx, serial) ?? [])
+    .filter((one) => recallOf(one) !== undefined && isValid(one, tx.now.wallMs));
+  const active = recalled.filter((one) => standingRecall(tx, one) !== undefined);
+  const ended = recalled.filter((one) => !active.includes(one));
+  finishEnded(tx, ended);
+  const renewed = active.filter((one) => hasNamedSuccessor(one) || replaced.includes(one.id));
+  changeRecall(tx, { kind: 'note-replaced', serials: idsOf(renewed) });
+  const due = active.filter((one) => isDue(one, atMs));
+  for (const certificate of due.slice(0, REVOKED_AT_ONCE)) {
+    const recall = recallOf(certificate)!;
+    const command = { serial: certificate.id, reason: recall.reason, recall };
+    revokeSerial(tx, command, `recall ${recall.id}`);
+  }
+  return done({ remaining: [...idsOf(due.slice(REVOKED_AT_ONCE)), ...serials.slice(page.length)] });
+}
+
+/** The node that ended a recall may have stopped before it had updated every certificate. */
+function finishEnded(tx: Transaction, certificates: readonly Draft[]): void {
+  for (const recall of new Set(certificates.map((one) => recallOf(one)!.id))) {
+    const serials = idsOf(certificates.filter((one) => recallOf(one)!.id === recall));
+    changeRecall(tx, { kind: 'end-recall', recall, serials }, `recall ${recall}`);
+  }
+}
+
+function isDue(certificate: Draft, nowMs: number): boolean {
+  const { revokeMs, revokesReplaced } = recallOf(certificate)!;
+  const replacedMs = replacedMsOf(certificate);
+  const isReplaced = replacedMs !== undefined && nowMs >= replacedMs + REPLACED_GRACE_MS;
+  return (revokeMs !== undefined && nowMs >= revokeMs) || (revokesReplaced === true && isReplaced);
+}
+
+function idsOf(certificates: readonly Draft[]): readonly string[] {
+  return certificates.map(({ id }) => id);
+}

@@ -1,0 +1,68 @@
+// Decides which entries a CRL holds: every revoked certificate of its CA, until well after that
+// certificate expires. The shell runs the queries a page at a time, and serves requests in between.
+// Invariant: the CRL has every revocation that was durable when the scan began.
+
+import type { EffectOf } from '../../contract/effect.ts';
+import type { Selection } from '../../crdt/columns.ts';
+import type { Record } from '../../crdt/record.ts';
+import { DAY_MS } from '../../lib/time.ts';
+import { isCompromised, revocationReason } from '../acme/compromise.ts';
+import { certificateSpec, registerMember } from '../acme/records/records.ts';
+import { isRevocationReason, REVOCATION_REASONS } from '../acme/records/revocation-reason.ts';
+
+export interface CrlEntry {
+  /** In hexadecimal. */
+  readonly serial: string;
+  readonly atMs: number;
+  readonly reason: number;
+}
+
+/** Larger pages delay other requests. Smaller ones delay the CRL: each queues behind commits. */
+const PAGE = 1000;
+/** A client whose clock is behind still accepts a certificate that has expired. */
+const AFTER_EXPIRY_MS = 2 * DAY_MS;
+
+export class CrlScan {
+  /** The next query to run, or undefined when the scan is complete. */
+  query: Selection | undefined;
+  /** Up to a page of serials that an older version revoked without blocking the compromised key. */
+  readonly unnoted: string[] = [];
+  readonly #ca: string;
+
+  constructor(
+    order: Pick<EffectOf<'build-crl'>, 'ca' | 'shownMs' | 'thisUpdateMs'>,
+    limit: number = PAGE,
+  ) {
+    // RFC 5280 §3.3: an entry stays until it has appeared on a CRL issued after its expiry.
+    const expiresAfterMs = Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS);
+    this.query = { kind: 'certificate', state: 'revoked', expiresAfterMs, limit };
+    this.#ca = order.ca;
+  }
+
+  /** Takes the result of `query`, returns its entries, and advances `query`. */
+  take(page: readonly Record[]): readonly CrlEntry[] {
+    const query = this.query!;
+    this.query = page.length < query.limit ? undefined : { ...query, afterId: page.at(-1)!.id };
+    const own = page.filter((certificate) => certificateSpec(certificate).ca === this.#ca);
+    for (const { id } of own.filter(isUnnoted)) {
+      if (this.unnoted.length < query.limit) this.unnoted.push(id);
+    }
+    return own.map(entryOf);
+  }
+}
+
+/** A Byzantine peer may omit the time or send an invalid reason. Neither may block the CRL. */
+function entryOf(certificate: Record): CrlEntry {
+  const atMs = registerMember(certificate, 'revocation', 'atMs');
+  const reason = revocationReason(certificate);
+  return {
+    serial: certificate.id,
+    atMs: typeof atMs === 'number' ? atMs : certificateSpec(certificate).notBeforeMs,
+    reason: isRevocationReason(reason) ? reason : REVOCATION_REASONS.unspecified,
+  };
+}
+
+function isUnnoted(certificate: Record): boolean {
+  const reason = revocationReason(certificate);
+  return reason === REVOCATION_REASONS.keyCompromise && !isCompromised(certificate);
+}

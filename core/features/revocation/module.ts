@@ -1,0 +1,16 @@
+// The revocation module: what operators can do about certificates that must no longer be trusted.
+
+import type { Module } from '../../contract/akamu.ts';
+import { advanceRecalls } from './advance.ts';
+import { changeRecall } from './recall.ts';
+import { revokeSerial } from './revoke.ts';
+
+export const revocation = {
+  commands: {
+    revoke: { run: revokeSerial, isAcknowledged: true },
+    recall: { run: changeRecall, isAcknowledged: true },
+    'end-recall': { run: changeRecall, isAcknowledged: true },
+    'note-replaced': { run: changeRecall },
+    'advance-recalls': { run: advanceRecalls },
+  },
+} satisfies Module;

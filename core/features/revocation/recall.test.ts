@@ -1,0 +1,134 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../contract/limits.ts';
+import { valueOf } from '../../crdt/lattice.ts';
+import { fromHex, toBase64Url } from '../../lib/bytes.ts';
+import type { Json } from '../../lib/json.ts';
+import { Client, serialIn } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { accepted } from '../../testing/expect.ts';
+import { POLICY, Rig } from '../../testing/rig.ts';
+import type { RecallCommand } from './recall.ts';
+
+const URL = 'https://intranet.example.com/incident';
+const recall = (serials: readonly string[], changes: object = {}): RecallCommand => {
+  return { kind: 'recall', recall: 'r1', serials, reason: 4, explanationUrl: URL, ...changes };
+};
+
+function told(rig: Rig, command: RecallCommand): { status: number; [member: string]: unknown } {
+  const { status, body } = rig.administer(command)!;
+  return { ...JSON.parse(body as string), status };
+}
+
+/** What a client hears of a certificate, and how far away its window begins. */
+function heard(rig: Rig, serial: string): { url: string | undefined; isOverdue: boolean } {
+  const bytes = fromHex(serial)!;
+  const der = bytes[0]! >= 0x80 ? Uint8Array.of(0, ...bytes) : bytes;
+  const path = `/acme/renewal-info/${POLICY.cas[0].keyId}.${toBase64Url(der)}`;
+  const { suggestedWindow, explanationURL } = accepted(new Client(rig).get(path)).body;
+  return { url: explanationURL, isOverdue: Date.parse(suggestedWindow.end) < rig.now.wallMs };
+}
+
+function issued(client: Client, name: string): string {
+  return serialIn(client.certificate([name]).url);
+}
+
+test('what makes no sense is refused, and nothing is written', () => {
+  const rig = new Rig();
+  const serial = issued(Client.registered(rig), 'a.example.com');
+  for (const [changes, status] of [
+    [{ recall: 'a b' }, 400],
+    [{ reason: 8 }, 400],
+    [{ explanationUrl: 'javascript:alert(1)' }, 400],
+    [{ explanationUrl: 'https://x/\nSet-Cookie: a' }, 400],
+    [{ serials: Array(LIMITS.recalledAtOnce + 1).fill(serial) }, 413],
+  ] as const) {
+    assert.is(told(rig, recall([serial], changes)).status, status, JSON.stringify(changes));
+  }
+  assert.is(heard(rig, serial).isOverdue, false);
+});
+
+test('RFC 9773 §4.2: who has a recalled certificate is to renew it now, and told why', () => {
+  const rig = new Rig();
+  const client = Client.registered(rig);
+  const [serial, other] = [issued(client, 'a.example.com'), issued(client, 'b.example.com')];
+  assert.equal(told(rig, recall([serial, '0a'])), { status: 200, changed: 1, current: 1 });
+  assert.equal(heard(rig, serial), { url: URL, isOverdue: true });
+  assert.equal(heard(rig, other), { url: undefined, isOverdue: false });
+  assert.is(told(rig, recall([serial]))['changed'], 0, 'again changes nothing');
+  assert.is(told(rig, { kind: 'end-recall', recall: 'r2', serials: [serial] })['changed'], 0);
+  assert.is(told(rig, { kind: 'end-recall', recall: 'r1', serials: [serial] })['changed'], 1);
+  assert.is(heard(rig, serial).isOverdue, false);
+});
+
+test('every node says the same, and a revoked certificate is beyond recall', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const client = Client.registered(cluster.rig('a'));
+  const { url, pem } = client.certificate(['a.example.com']);
+  const serial = serialIn(url);
+  told(cluster.rig('a'), recall([serial]));
+  cluster.run(1);
+  for (const node of ['a', 'b', 'c']) assert.ok(heard(cluster.rig(node), serial).isOverdue, node);
+  accepted(client.revoke(pem));
+  assert.equal(told(cluster.rig('a'), recall([serial], { recall: 'r2' })).status, 200);
+  assert.is(told(cluster.rig('a'), recall([serial], { recall: 'r2' }))['current'], 0);
+});
+
+test('a recall that was ended revokes nothing, also where that is yet to be written', () => {
+  const rig = new Rig();
+  const client = Client.registered(rig);
+  const serials = ['a.example.com', 'b.example.com'].map((name) => issued(client, name));
+  const end: RecallCommand = { kind: 'end-recall', recall: 'r1', serials: [] };
+  const isRevoked = (serial: string): unknown => {
+    const because = valueOf(rig.record('certificate', serial).fields['recall'])!;
+    const command = { kind: 'revoke', serial, reason: 4, recall: because } as const;
+    return JSON.parse(rig.administer(command)!.body as string).changed;
+  };
+  told(rig, recall(serials));
+  assert.is(told(rig, { ...end, isWhole: true })['changed'], 0);
+  assert.is(isRevoked(serials[0]!), false);
+  // Another of the same name begins while the first one is still being ended.
+  told(rig, recall([serials[0]!]));
+  assert.is(told(rig, { ...end, serials })['changed'], 1);
+  assert.equal(serials.map(isRevoked), [true, false]);
+});
+
+test('a recall that was begun by a clock that was ahead is ended as a whole', () => {
+  const ahead = new Rig();
+  const client = Client.registered(ahead);
+  const serials = ['a.example.com', 'b.example.com'].map((name) => issued(client, name));
+  for (const serial of serials) {
+    told(ahead, recall([serial]));
+    ahead.advance(1000);
+  }
+  const { database, facts, now } = ahead;
+  const rig = new Rig({ database, facts });
+  rig.now = { ...now, wallMs: now.wallMs - 3_600_000 };
+  const end: RecallCommand = { kind: 'end-recall', recall: 'r1', serials: [] };
+  told(rig, { ...end, serials: [serials[0]!], isWhole: true });
+  const recalled = valueOf(rig.record('certificate', serials[1]!).fields['recall'])!;
+  const command = { kind: 'revoke', serial: serials[1]!, reason: 4, recall: recalled } as const;
+  assert.is(JSON.parse(rig.administer(command)!.body as string).changed, false);
+  assert.is(told(rig, { ...end, serials })['changed'], 1);
+});
+
+test('who revokes because of a recall does so only while it stands', () => {
+  const rig = new Rig();
+  const serial = issued(Client.registered(rig), 'a.example.com');
+  told(rig, recall([serial]));
+  const read = valueOf(rig.record('certificate', serial).fields['recall'])!;
+  told(rig, { kind: 'end-recall', recall: 'r1', serials: [serial] });
+  const revoke = (because: Json): unknown => {
+    const command = { kind: 'revoke', serial, reason: 4, recall: because } as const;
+    return JSON.parse(rig.administer(command)!.body as string).changed;
+  };
+  assert.is(revoke(read), false);
+  told(rig, recall([serial], { revokeMs: rig.now.wallMs }));
+  assert.is(revoke(read), false, 'it is another now');
+  assert.is(revoke(valueOf(rig.record('certificate', serial).fields['recall'])!), true);
+  const said = rig.logs.filter(({ message }) => message === 'certificate revoked');
+  const how = said.map(({ fields }) => fields?.['via']);
+  assert.equal(how, ['recall'], 'by which the audit log tells it from what an operator does');
+});
+
+test.run();

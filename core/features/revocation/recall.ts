@@ -1,0 +1,137 @@
+// Recalls (forced renewal): after a problem with a key, a CA or the issuance process, an operator
+// has certificates renewed now, and revoked later or once replaced. Clients learn of it through ARI
+// (RFC 9773 §4.2). A recall is written into each of its certificates, so all nodes agree and later
+// certificates are never part of it. Ending a recall first writes a single record, which stops its
+// revocations while the certificates are still being updated. Invariant: nothing is revoked here.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { LIMITS } from '../../contract/limits.ts';
+import { sameJson } from '../../crdt/canonical.ts';
+import { timestampMs } from '../../crdt/hlc.ts';
+import { last } from '../../crdt/lattice.ts';
+import type { Draft } from '../../crdt/record.ts';
+import type { Refusal } from '../../runtime/result.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import { CERTIFICATE, NOTICE } from '../acme/records/kinds.ts';
+import { endKey, findEnd, isEnded, recallOf } from '../acme/records/recall.ts';
+import { issuedCertificate } from '../acme/records/records.ts';
+import { isRevocationReason } from '../acme/records/revocation-reason.ts';
+import { audit } from '../audit/trail.ts';
+import { isValid } from './replacement.ts';
+
+export type RecallCommand =
+  | {
+      readonly kind: 'recall';
+      /** The name of the recall. */
+      readonly recall: string;
+      readonly serials: readonly string[];
+      readonly reason: number;
+      readonly explanationUrl?: string;
+      readonly revokeMs?: number;
+      readonly revokesReplaced?: boolean;
+    }
+  | {
+      readonly kind: 'end-recall';
+      readonly recall: string;
+      readonly serials: readonly string[];
+      /** Stops all revocations under this recall, even of certificates that are updated later. */
+      readonly isWhole?: true;
+    }
+  /** Marks these certificates as replaced. */
+  | { readonly kind: 'note-replaced'; readonly serials: readonly string[] };
+
+const ID = /^[A-Za-z0-9_-]{1,64}$/;
+const MAX_URL = 1_000;
+
+export function changeRecall(tx: Transaction, command: RecallCommand, by = 'local operator') {
+  const fault = faultOf(command);
+  if (fault !== undefined) return fault;
+  const { serials } = command;
+  tx.need(serials.map((id) => ({ kind: 'certificate', id })));
+  const found = serials.map((serial) => issuedCertificate(tx, serial));
+  const current = found.filter(
+    (one): one is Draft => one !== undefined && isValid(one, tx.now.wallMs),
+  );
+  const isWhole = command.kind === 'end-recall' && command.isWhole === true;
+  if (isWhole) endWhole(tx, command.recall);
+  const changed = current.filter((certificate) => write(tx, certificate, command));
+  if ((changed.length > 0 || isWhole) && command.kind !== 'note-replaced') {
+    const kind = command.kind === 'recall' ? 'recall-started' : 'recall-ended';
+    audit(tx, { kind, recall: command.recall, count: changed.length, by });
+  }
+  return done({ changed: changed.length, current: current.length });
+}
+
+function faultOf(command: RecallCommand): Refusal | undefined {
+  if (command.serials.length > LIMITS.recalledAtOnce) {
+    const fix = `send at most ${LIMITS.recalledAtOnce} at a time`;
+    return refusal('too_large', 'too many certificates in one request', fix);
+  }
+  if (command.kind === 'note-replaced') return undefined;
+  if (!ID.test(command.recall)) {
+    return refusal(
+      'invalid_request',
+      'invalid recall name',
+      'use up to 64 letters, digits, _ and -',
+    );
+  }
+  if (command.kind === 'end-recall') return undefined;
+  if (!isRevocationReason(command.reason)) {
+    return refusal(
+      'invalid_request',
+      'invalid revocation reason',
+      'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
+    );
+  }
+  const { explanationUrl: url } = command;
+  // Clients display this, so it must be a URL and not arbitrary text (RFC 9773 §4.2).
+  if (url === undefined || (/^https?:\/\/[\x21-\x7e]+$/.test(url) && url.length <= MAX_URL)) {
+    return undefined;
+  }
+  return refusal(
+    'invalid_request',
+    'the explanation is not a valid URL',
+    `use an http:// or https:// URL of at most ${MAX_URL} characters`,
+  );
+}
+
+/** The end is never recorded before the start, even if the starting node's clock was ahead. */
+function endWhole(tx: Transaction, recall: string): void {
+  tx.put(NOTICE, endKey(recall).id, {
+    over: Math.max(timestampMs(tx.timestamp()), begunMs(findEnd(tx, recall))),
+  });
+}
+
+/** The start time of the most recently recalled certificates. */
+function begunMs(end: Draft | undefined): number {
+  return Number(end?.fields['told'] ?? 0);
+}
+
+/** Returns false if the certificate is already in that state. */
+function write(tx: Transaction, certificate: Draft, command: RecallCommand): boolean {
+  const { id, fields } = certificate;
+  const before = recallOf(certificate);
+  if (command.kind === 'note-replaced') {
+    if (fields['renewed'] !== undefined) return false;
+    tx.put(CERTIFICATE, id, { renewed: tx.now.wallMs });
+    return true;
+  }
+  if (command.kind === 'end-recall') {
+    if (before === undefined || before.id !== command.recall) return false;
+    const end = findEnd(tx, command.recall);
+    // A new recall with the same name has started since.
+    if (end?.fields['over'] !== undefined && !isEnded(before, end)) return false;
+    const over = { ...before, isOver: true };
+    tx.put(CERTIFICATE, id, { recall: last(fields['recall'], tx.timestamp(), over) });
+    return true;
+  }
+  const { kind: _, serials: __, recall, ...terms } = command;
+  const end = findEnd(tx, recall);
+  const isMore = before?.id === recall && !isEnded(before, end);
+  const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, Number(end?.fields['over'] ?? 0) + 1);
+  const next = { id: recall, atMs, ...terms };
+  if (before !== undefined && sameJson(before, next)) return false;
+  tx.put(CERTIFICATE, id, { recall: last(fields['recall'], tx.timestamp(), next) });
+  tx.put(NOTICE, endKey(recall).id, { told: Math.max(atMs, begunMs(end)) });
+  return true;
+}

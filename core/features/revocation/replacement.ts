@@ -1,0 +1,74 @@
+// Decides which recalled certificates have been replaced when clients do not say so (RFC 9773 §5).
+// A fleet is all certificates with one account and the same names. It can be too large for one
+// transaction, so the caller reads it and passes the result to `advance-recalls`.
+// Invariant: a fleet counts as replaced only when each recalled certificate has its own successor.
+
+import type { Draft, Record } from '../../crdt/record.ts';
+import { recallOf } from '../acme/records/recall.ts';
+import { certificateSpec, issuedMsOf, storedStatus } from '../acme/records/records.ts';
+
+/** A certificate, reduced to the fields that decide replacement. */
+export interface Candidate {
+  readonly id: string;
+  readonly fleet: string;
+  readonly issuedMs: number;
+  readonly notAfterMs: number;
+  readonly recalledMs: number | undefined;
+  readonly isValid: boolean;
+  readonly hasNamedSuccessor: boolean;
+}
+
+export function candidateOf(record: Record, nowMs: number): Candidate {
+  const { account, identifiers, notAfterMs } = certificateSpec(record);
+  return {
+    id: record.id,
+    fleet: [account, ...identifiers.map(({ value }) => value).sort()].join(' '),
+    issuedMs: issuedMsOf(record),
+    notAfterMs,
+    recalledMs: recallOf(record)?.atMs,
+    isValid: isValid(record, nowMs),
+    hasNamedSuccessor: hasNamedSuccessor(record),
+  };
+}
+
+/** The serial numbers of the replaced certificates. `candidates` must contain whole fleets. */
+export function replacedIn(candidates: readonly Candidate[]): readonly string[] {
+  const fleets = new Map<string, Candidate[]>();
+  for (const one of candidates) {
+    if (!fleets.has(one.fleet)) fleets.set(one.fleet, []);
+    fleets.get(one.fleet)!.push(one);
+  }
+  return [...fleets.values()].flatMap(replacedInFleet);
+}
+
+function replacedInFleet(fleet: readonly Candidate[]): readonly string[] {
+  const firstMs = firstRecallMs(fleet);
+  // Old ones count even if they have been revoked or have expired since: they used up a successor.
+  const old = fleet.filter((one) => {
+    return one.recalledMs !== undefined && (one.isValid || one.notAfterMs > firstMs);
+  });
+  // A host may have renewed twice; only its last certificate counts.
+  const fresh = fleet.filter((one) => {
+    return one.recalledMs === undefined && one.isValid && !one.hasNamedSuccessor;
+  });
+  // A large recall is written in batches, each with its own time, and hosts renew meanwhile.
+  const recalled = old.map(({ recalledMs }) => recalledMs!).sort((a, b) => b - a);
+  const issued = fresh.map(({ issuedMs }) => issuedMs).sort((a, b) => b - a);
+  const isMatched = recalled.every((atMs, at) => at < issued.length && issued[at]! >= atMs);
+  return isMatched ? old.map(({ id }) => id) : [];
+}
+
+/** When the first of the valid certificates was recalled; infinity if none was. */
+export function firstRecallMs(candidates: readonly Candidate[]): number {
+  const valid = candidates.filter((one) => one.isValid);
+  return valid.reduce((min, { recalledMs }) => Math.min(min, recalledMs ?? min), Infinity);
+}
+
+export function hasNamedSuccessor({ fields }: Draft): boolean {
+  return fields['replaced'] !== undefined;
+}
+
+/** Whether there is anything left to renew or revoke. */
+export function isValid(record: Draft, nowMs: number): boolean {
+  return storedStatus(record, 'status') !== 'revoked' && certificateSpec(record).notAfterMs > nowMs;
+}

@@ -1,0 +1,67 @@
+// Revokes a certificate for an operator or for a recall.
+// Invariant: repeating the command changes nothing, and returns the current state.
+
+import type { Transaction } from '../../contract/akamu.ts';
+import { sameJson } from '../../crdt/canonical.ts';
+import type { Json } from '../../lib/json.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import { cancelWith } from '../acme/auto-renewal.ts';
+import { revoke } from '../acme/certificate.ts';
+import { LOCAL, unknown } from '../acme/commands.ts';
+import { revocationReason } from '../acme/compromise.ts';
+import { CERTIFICATE } from '../acme/records/kinds.ts';
+import { standingRecall } from '../acme/records/recall.ts';
+import { certificateSpec, issuedCertificate, storedStatus } from '../acme/records/records.ts';
+import { isRevocationReason, REVOCATION_REASONS } from '../acme/records/revocation-reason.ts';
+import { isWithin } from '../operators/role.ts';
+
+export interface RevokeCommand {
+  /** Hexadecimal. */
+  readonly serial: string;
+  /** RFC 5280 §5.3.1. */
+  readonly reason?: number;
+  /** Revoke only if the certificate is still under exactly this recall. */
+  readonly recall?: Json;
+  /** Revoke only if one of these CAs issued it. */
+  readonly cas?: readonly string[];
+}
+
+/** RFC 5280 §4.1.2.2: at most 20 bytes. */
+const SERIAL = /^(?:[0-9a-f]{2}){1,20}$/;
+
+export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string = LOCAL) {
+  const { serial, reason = REVOCATION_REASONS.unspecified, recall, cas } = command;
+  if (!SERIAL.test(serial)) {
+    const fix = 'use lowercase hex with an even number of digits and no colons';
+    return refusal('invalid_request', 'invalid serial number', fix);
+  }
+  if (!isRevocationReason(reason)) {
+    return refusal(
+      'invalid_request',
+      'invalid revocation reason',
+      'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
+    );
+  }
+  const certificate = issuedCertificate(tx, serial);
+  if (!certificate || !isWithin(cas, certificateSpec(certificate).ca)) {
+    return unknown(tx, 'certificate not found', 'check the serial number with: akamu cert list');
+  }
+  const stands = (standingRecall(tx, certificate) ?? null) as Json;
+  const isWanted = recall === undefined || sameJson(stands, recall);
+  const isNew =
+    isWanted &&
+    revoke(tx, certificate, reason, { by, ...(recall !== undefined && { via: 'recall' }) });
+  // STAR renewals continue if the certificate is being replaced, unless their key is compromised.
+  const isReplaced = reason === REVOCATION_REASONS.superseded || recall !== undefined;
+  const goesOn = isReplaced && reason !== REVOCATION_REASONS.keyCompromise;
+  if (isNew && !goesOn) cancelWith(tx, certificate);
+  const current = tx.get('certificate', serial)!;
+  return done({
+    serial,
+    names: certificateSpec(current).identifiers.map(({ value }) => value),
+    status: storedStatus(current, 'status'),
+    reason: revocationReason(current) ?? REVOCATION_REASONS.unspecified,
+    revokedMs: CERTIFICATE.read(current, 'revocation')?.atMs ?? null,
+    changed: isNew,
+  });
+}

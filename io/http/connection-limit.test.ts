@@ -1,0 +1,27 @@
+// What a server does that has no connection left. That it serves again after is in
+// server/serve.test.ts.
+
+import { createServer } from 'node:http';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createProcessLog } from '../log.ts';
+import { watchShortage } from './connection-limit.ts';
+
+test('a crowd that is turned away has idle connections looked for once, and is logged once', () => {
+  const lines: string[] = [];
+  const write = (line: string): void => void lines.push(line);
+  const server = createServer();
+  let looks = 0;
+  server.closeIdleConnections = () => {
+    looks += 1;
+  };
+  const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
+  const stop = watchShortage([server], log);
+  for (let client = 0; client < 1_000; client += 1) server.emit('drop');
+  stop();
+  assert.is(looks, 1);
+  assert.is(lines.length, 1);
+  assert.match(lines[0]!, 'rejecting new connections');
+});
+
+test.run();

@@ -1,0 +1,48 @@
+// When a server runs out of connections or file descriptors, closes idle connections and logs an
+// error. Otherwise clients would be rejected with no trace in the log. Invariant: a connection that
+// is waiting for a response is never closed.
+
+import { close, open } from 'node:fs';
+import type { Server } from 'node:http';
+import type { Log } from '../log.ts';
+
+const CHECK_MS = 2_000;
+/** Limits the sweeps: each takes milliseconds, and rejected clients keep retrying. */
+const PAUSE_MS = 500;
+/** How often a lasting shortage is logged again. */
+const REMIND_MS = 60_000;
+const SHORTAGES = {
+  connections: {
+    message: 'connection limit reached; rejecting new connections',
+    fix: 'add nodes behind a load balancer, or lower [server] keep_alive_secs',
+  },
+  descriptors: {
+    message: 'out of file descriptors; rejecting new connections',
+    fix: 'raise LimitNOFILE in the unit, or ulimit -n in the shell',
+  },
+} as const;
+
+/** Watches these servers. Returns a function that stops watching. */
+export function watchShortage(servers: readonly Server[], log: Log): () => void {
+  const saidMs = new Map<string, number>();
+  const madeMs = new Map<string, number>();
+  const makeRoom = (what: keyof typeof SHORTAGES): void => {
+    const nowMs = performance.now();
+    if (nowMs - (madeMs.get(what) ?? -PAUSE_MS) < PAUSE_MS) return;
+    madeMs.set(what, nowMs);
+    for (const server of servers) server.closeIdleConnections();
+    if (nowMs - (saidMs.get(what) ?? -REMIND_MS) < REMIND_MS) return;
+    saidMs.set(what, nowMs);
+    const { message, fix } = SHORTAGES[what];
+    log.error('node', message, { fix });
+  };
+  for (const server of servers) server.on('drop', () => makeRoom('connections'));
+  // libuv silently drops connections when out of descriptors, so probe by opening a file.
+  const timer = setInterval(() => {
+    open('/dev/null', 'r', (error, descriptor) => {
+      if (error === null) close(descriptor);
+      else if (error.code === 'EMFILE' || error.code === 'ENFILE') makeRoom('descriptors');
+    });
+  }, CHECK_MS).unref();
+  return () => clearInterval(timer);
+}

@@ -1,0 +1,123 @@
+// Opens and closes TCP and Unix listening sockets, with errors that an operator can act on.
+// Invariant: a Unix socket is private to its owner and group, and is replaced only if it refuses
+// connections. Files of any other type are never touched.
+
+import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
+import type { Server, ServerResponse } from 'node:http';
+import { type AddressInfo, connect, type ListenOptions } from 'node:net';
+import { InFlight } from '../../core/lib/in-flight.ts';
+import { ownValue } from '../../core/lib/json.ts';
+import { parseListenAddress } from '../address.ts';
+import { OperatorError } from '../operator-error.ts';
+
+const FIXES: { readonly [code: string]: string } = {
+  EADDRINUSE: 'another process is using this address; stop it or choose a different address',
+  EACCES: 'ports below 1024 need CAP_NET_BIND_SERVICE; choose another port or grant it',
+  EADDRNOTAVAIL: 'this address is not assigned to this host',
+};
+
+/** How often a server that is draining looks for connections without a request. */
+const IDLE_CHECK_MS = 50;
+
+/** The in-flight responses of each server. */
+const underWay = new WeakMap<Server, InFlight<ServerResponse>>();
+
+/**
+ * Starts listening and returns the address in use, as text. With `everywhere`, only the port counts,
+ * and the server listens on all of the host's IPv4 and IPv6 addresses.
+ */
+export async function listen(
+  server: Server,
+  text: string,
+  key: string,
+  everywhere: boolean = false,
+): Promise<string> {
+  const address = parseListenAddress(text);
+  if (address === undefined)
+    throw new OperatorError(`${key}: "${text}" is not a valid listen address`);
+  follow(server);
+  try {
+    if (address.kind === 'unix') await removeStaleSocket(address.path);
+    await bind(server, everywhere && address.kind === 'tcp' ? { port: address.port } : address);
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException;
+    throw new OperatorError(`${key} = "${text}": ${ownValue(FIXES, code) ?? message}`);
+  }
+  if (address.kind === 'unix') {
+    chmodSync(address.path, 0o660);
+    return text;
+  }
+  const { address: host, port } = server.address() as AddressInfo;
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/**
+ * Stops accepting connections, lets in-flight requests finish, and closes the rest after `graceMs`.
+ * While a request is open, it waits up to `responseMs` longer. Keep-alive connections are
+ * closed after their next response.
+ */
+export function drain(server: Server, graceMs: number, responseMs = 0): Promise<void> {
+  return new Promise((resolve) => {
+    const endMs = performance.now() + graceMs;
+    const sweeper = setInterval(() => {
+      const extraMs = underWay.get(server)?.size ? responseMs : 0;
+      if (performance.now() >= endMs + extraMs) server.closeAllConnections();
+      else server.closeIdleConnections();
+    }, IDLE_CHECK_MS);
+    endKeepAlive(server);
+    server.close(() => {
+      clearInterval(sweeper);
+      resolve();
+    });
+    server.closeIdleConnections();
+  });
+}
+
+/** From now on, every response closes its connection, so the client's next request is rebalanced. */
+export function endKeepAlive(server: Server): void {
+  const makeLast = (reply: ServerResponse): void => {
+    reply.shouldKeepAlive = false;
+  };
+  underWay.get(server)?.members().forEach(makeLast);
+  server.prependListener('request', (_, reply: ServerResponse) => makeLast(reply));
+}
+
+/** Tracks in-flight responses for `endKeepAlive`. */
+function follow(server: Server): void {
+  const replies = new InFlight<ServerResponse>();
+  underWay.set(server, replies);
+  server.prependListener('request', (_, reply: ServerResponse) => {
+    const ticket = replies.add(reply);
+    reply.once('close', () => replies.take(ticket));
+  });
+}
+
+function bind(server: Server, address: ListenOptions): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(address, () => {
+      server.off('error', reject);
+      resolve();
+    });
+  });
+}
+
+/**
+ * Removes a socket file left by a crash, but not one that is in use. Linux also returns
+ * ECONNREFUSED for files that are not sockets, so the file type is checked first.
+ */
+async function removeStaleSocket(path: string): Promise<void> {
+  const found = lstatSync(path, { throwIfNoEntry: false });
+  if (found === undefined) return;
+  if (!found.isSocket())
+    throw new Error('the path exists and is not a socket; choose another path');
+  const isStale = await new Promise<boolean>((resolve) => {
+    const probe = connect(path);
+    probe.once('connect', () => {
+      probe.destroy();
+      resolve(false);
+    });
+    probe.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED'));
+  });
+  if (isStale) unlinkSync(path);
+}

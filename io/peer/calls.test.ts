@@ -1,0 +1,356 @@
+// How asks, redemptions and requests leave a node, against a peer of which only the channel is real: by which
+// way they go, and what comes of them when that fails.
+
+import { randomBytes } from 'node:crypto';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Relayed } from '../../core/contract/effect.ts';
+import type { Unanswered } from '../../core/contract/input.ts';
+import { LIMITS } from '../../core/contract/limits.ts';
+import type { Json } from '../../core/lib/json.ts';
+import { until } from '../../server/testing/member.ts';
+import { createLog } from '../log.ts';
+import { createMetrics } from '../metrics.ts';
+import { type FindTimeout, withHeldTimeouts } from '../testing/timeouts.ts';
+import { Calls } from './calls.ts';
+import { BOOT_HEADER, type Channel, FAST_BYTES, NODE_ID_HEADER } from './channel/channel.ts';
+import { outcomeContent } from './channel/fast-call.ts';
+import { openChannel } from './channel/open-channel.ts';
+import { ChannelRefusal, REFUSALS } from './channel/refusal.ts';
+import { makeNodeKeys } from './identity/node-keys.ts';
+import { GOSSIP_PATHS } from './paths.ts';
+import { Notices } from './peer-log.ts';
+
+/** How a fast call is answered; undefined: its connection is cut. */
+type Reply =
+  | {
+      readonly status: number;
+      readonly body: Uint8Array | string;
+      readonly headers?: { readonly [name: string]: string };
+    }
+  | undefined;
+
+/** A peer that answers every exchange with the way it came. */
+class Peer {
+  readonly channel: Channel;
+  /** Paths that were posted to, oldest first. */
+  readonly posts: string[] = [];
+  /** What comes of a request that is handed on. */
+  outcome: Relayed | Unanswered = { status: 201, headers: [['Location', '/']], body: 'done' };
+  /** What comes of a fast call. */
+  onFast = (from: string, body: Uint8Array): Promise<Reply> => this.answer(from, body);
+
+  constructor(channel: Channel) {
+    this.channel = channel;
+  }
+
+  async answer(from: string, body: Uint8Array, said: Json = 'fast'): Promise<Reply> {
+    const asked = await this.channel.openFast(from, body);
+    const content = asked.call.kind === 'relay' ? outcomeContent(this.outcome) : { json: said };
+    return { status: 200, body: await this.channel.sealFastAnswer(asked, content) };
+  }
+
+  async post(path: string, from: string, body: Buffer): Promise<Reply> {
+    this.posts.push(path);
+    if (path === GOSSIP_PATHS.fast.path) return await this.onFast(from, body);
+    const asked = await this.channel.openAsk(from, body);
+    return { status: 200, body: await this.channel.sealAnswer(asked, 'sealed') };
+  }
+}
+
+interface Caller {
+  readonly peer: Peer;
+  /** What an ask between two rounds is told. */
+  readonly brief: () => Promise<Json>;
+  readonly redeem: () => Promise<Json>;
+  /** A request, to the peer or to another URL. */
+  readonly relay: (url?: string) => Promise<Relayed | Unanswered>;
+  readonly insteadOf: () => string | undefined;
+  /** The peer seems to have started anew. */
+  readonly doubt: () => void;
+  readonly lines: readonly string[];
+  /** Calls time out only when the test says so. */
+  readonly findTimeout: FindTimeout;
+}
+
+/** Shared by all tests, because each channel starts a thread. */
+let own: Channel;
+let theirs: Channel;
+
+test.before(() => {
+  const clusterSecret = new Uint8Array(randomBytes(32));
+  const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
+  const limits = { ...tolerance, sealedBytes: 16_000_000, inflatedBytes: 64_000_000 };
+  const keys = ['a', 'b'].map((name) => makeNodeKeys(`http://${name}.test`, Date.now()));
+  [own, theirs] = keys.map((each) => {
+    return openChannel({ keys: each, clusterSecret, nowMs: Date.now, limits });
+  }) as [Channel, Channel];
+  theirs.members([own.descriptor], []);
+});
+test.after(async () => {
+  await Promise.all([own.close(), theirs.close()]);
+});
+
+/** Runs when they have met. */
+function withPeer(run: (caller: Caller) => Promise<void>): Promise<void> {
+  return withHeldTimeouts((findTimeout) => meetAndRun(run, findTimeout));
+}
+
+async function meetAndRun(
+  run: (caller: Caller) => Promise<void>,
+  findTimeout: FindTimeout,
+): Promise<void> {
+  const peer = new Peer(theirs);
+  const server = serverOf(peer);
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const lines: string[] = [];
+  const log = createLog({
+    level: 'warn',
+    format: 'text',
+    timestamps: false,
+    now: Date.now,
+    write: (line) => lines.push(line),
+  });
+  const metrics = createMetrics();
+  const calls = new Calls(own, new Notices(log), metrics);
+  calls.members({ kind: 'members', members: [theirs.descriptor], removed: [], farewells: [] });
+  const to = { peer: theirs.node, url, ask: 1 } as const;
+  const ask = (isBrief: boolean): Promise<Json> => {
+    return calls.ask({ kind: 'send-sync', ...to, push: null, isBrief });
+  };
+  const redeem = (): Promise<Json> => {
+    return calls.redeem({ kind: 'redeem', request: 1, ...to, nonce: 'n' });
+  };
+  const relay = (at = url): Promise<Relayed | Unanswered> => {
+    const request = { request: 1, target: '/acme/new-order', isSpent: false, body: '{}' };
+    return calls.relay({ kind: 'relay', peer: theirs.node, url: at, ...request });
+  };
+  const doubt = (): void => assert.ok(own.heardBoot(theirs.node, 'A'.repeat(22)));
+  const insteadOf = (): string | undefined => {
+    return /akamu_gossip_sealed_instead_total\{.*\} (\d+)/.exec(metrics.render())?.[1];
+  };
+  try {
+    assert.is(await ask(true), 'sealed', 'nobody was met yet');
+    assert.is(await ask(true), 'fast');
+    assert.is(await ask(false), 'sealed', 'its turn');
+    peer.posts.length = 0;
+    await run({
+      peer,
+      brief: () => ask(true),
+      redeem,
+      relay,
+      insteadOf,
+      doubt,
+      lines,
+      findTimeout,
+    });
+  } finally {
+    calls.close();
+    server.closeAllConnections();
+    server.close();
+  }
+}
+
+function serverOf(peer: Peer): ReturnType<typeof createServer> {
+  const { node, boot } = peer.channel;
+  const who = { [NODE_ID_HEADER]: node, [BOOT_HEADER]: boot };
+  const senderOf = ({ headers }: IncomingMessage): string => {
+    return String(headers[NODE_ID_HEADER.toLowerCase()]);
+  };
+  const server = createServer(async (incoming, outgoing) => {
+    const chunks: Buffer[] = [];
+    for await (const chunk of incoming) chunks.push(chunk as Buffer);
+    try {
+      const reply = await peer.post(incoming.url!, senderOf(incoming), Buffer.concat(chunks));
+      if (reply === undefined) incoming.socket.destroy();
+      else outgoing.writeHead(reply.status, { ...who, ...reply.headers }).end(reply.body);
+    } catch (error) {
+      const { status, message } = error as ChannelRefusal;
+      outgoing.writeHead(status, who).end(message);
+    }
+  });
+  // Otherwise the client sets a keep-alive timer as long as the timeout of a fast call.
+  server.keepAliveTimeout = 0;
+  return server;
+}
+
+const { sync, fast } = GOSSIP_PATHS;
+
+/** Makes the peer ignore fast calls; resolves when one has arrived. */
+function ignoreFastCalls(peer: Peer): Promise<void> {
+  return new Promise((arrived) => {
+    peer.onFast = () => {
+      arrived();
+      return new Promise(() => {});
+    };
+  });
+}
+
+test('an ask whose connection is cut is sealed, and counted', async () => {
+  await withPeer(async ({ peer, brief, insteadOf }) => {
+    const before = Number(insteadOf() ?? 0);
+    peer.onFast = async () => undefined;
+    assert.is(await brief(), 'sealed');
+    assert.is(peer.posts.at(-1), sync.path);
+    assert.is(Number(insteadOf()), before + 1);
+  });
+});
+
+test('an ask that stays unanswered is sealed in time', async () => {
+  await withPeer(async ({ peer, brief, findTimeout }) => {
+    const arrived = ignoreFastCalls(peer);
+    const answer = brief();
+    await arrived;
+    (await findTimeout(fast.timeoutMs))();
+    assert.is(await answer, 'sealed');
+    assert.ok(fast.timeoutMs < sync.timeoutMs);
+  });
+});
+
+test('an ask for which the peer has no key is sealed once', async () => {
+  await withPeer(async ({ peer, brief }) => {
+    const { status, line } = REFUSALS['no-fast-key'];
+    peer.onFast = async () => ({ status, body: line });
+    assert.is(await brief(), 'sealed');
+    assert.equal(peer.posts, [fast.path, sync.path]);
+  });
+});
+
+test('an ask whose answer is too large for the fast channel is sealed, and redemptions go on', async () => {
+  await withPeer(async ({ peer, brief, redeem }) => {
+    const redemptions: (() => void)[] = [];
+    peer.onFast = async (from, body) => {
+      if (redemptions.length > 0) {
+        return peer.answer(from, body, randomBytes(FAST_BYTES).toString('hex'));
+      }
+      await new Promise<void>((resolve) => redemptions.push(resolve));
+      return peer.answer(from, body);
+    };
+    const redeemed = redeem();
+    await until(
+      () => redemptions.length === 1,
+      () => 'it did not come',
+    );
+    assert.is(await brief(), 'sealed');
+    for (const answer of redemptions) answer();
+    assert.is(await redeemed, 'fast');
+  });
+});
+
+test('an ask that the peer has refused is not made again', async () => {
+  await withPeer(async ({ peer, brief }) => {
+    for (const status of [503, REFUSALS.sender.status]) {
+      peer.onFast = async () => ({ status, body: 'no' });
+      const outcome = await brief().catch((error: Error) => error.message);
+      assert.is(outcome, `the peer returned HTTP ${status}: no`);
+    }
+    peer.onFast = async () => ({ status: 200, body: 'a lie' });
+    assert.instance(await brief().catch((error: unknown) => error), ChannelRefusal);
+    assert.not.ok(peer.posts.includes(sync.path));
+  });
+});
+
+test('a sync whose timestamp is rejected is not repeated, and the next one is sealed', async () => {
+  await withPeer(async ({ peer, brief }) => {
+    peer.onFast = async () => ({ status: REFUSALS.freshness.status, body: 'no' });
+    const outcome = await brief().catch((error: Error) => error.message);
+    assert.is(outcome, 'the peer returned HTTP 412: no');
+    assert.is(await brief(), 'sealed');
+  });
+});
+
+test('a request that is handed on comes back with its answer, or for this node to answer', async () => {
+  await withPeer(async ({ peer, relay }) => {
+    const answered = peer.outcome;
+    assert.equal(await relay(), answered);
+    for (const why of ['yours', 'not taken', 'lost'] as const) {
+      peer.outcome = why;
+      assert.is(await relay(), why);
+    }
+    assert.equal(new Set(peer.posts), new Set([fast.path]));
+  });
+});
+
+test('a request is known not to be taken only where nobody can have looked at it', async () => {
+  await withPeer(async ({ peer, relay }) => {
+    assert.is(await relay('http://127.0.0.1:1'), 'not taken', 'connection refused');
+    const later = { 'Retry-After': '1' };
+    const { sender, freshness, replay, decoding, size } = REFUSALS;
+    for (const [reply, why] of [
+      [{ status: 503, body: 'not running', headers: later }, 'not taken'],
+      [{ status: sender.status, body: sender.line }, 'not taken'],
+      [{ status: freshness.status, body: freshness.line }, 'not taken'],
+      [{ status: decoding.status, body: decoding.line }, 'not understood'],
+      [{ status: replay.status, body: replay.line }, 'lost'],
+      [{ status: size.status, body: size.line }, 'lost'],
+      [{ status: 500, body: 'failed' }, 'lost'],
+      [{ status: 503, body: 'a proxy has given up' }, 'lost'],
+      [{ status: 504, body: 'a proxy has waited' }, 'lost'],
+      [undefined, 'lost'],
+    ] as const) {
+      peer.onFast = async () => reply;
+      assert.is(await relay(), why, reply?.body);
+    }
+    assert.not.ok(peer.posts.includes(sync.path));
+  });
+});
+
+test('an answer that makes no sense is lost, and the log names the peer', async () => {
+  await withPeer(async ({ peer, relay, lines }) => {
+    peer.outcome = { status: 200, headers: [['Location', '\n']], body: '' };
+    assert.is(await relay(), 'lost');
+    const [line = ''] = lines;
+    assert.match(
+      line,
+      /^WARN gossip: verify_and_open response failed peer="http:.*invalid response/,
+    );
+  });
+});
+
+test('a peer that has no key for requests gets one first, and each request once', async () => {
+  await withPeer(async ({ peer, relay, doubt }) => {
+    doubt();
+    const outcomes = await Promise.all([relay(), relay(), relay()]);
+    assert.equal(outcomes, [peer.outcome, peer.outcome, peer.outcome]);
+    assert.is(peer.posts.filter((path) => path === fast.path).length, 3);
+  });
+});
+
+test('a request that a peer may have taken before it started anew is not made again', async () => {
+  await withPeer(async ({ peer, relay }) => {
+    const { status, line } = REFUSALS['no-fast-key'];
+    let calls = 0;
+    peer.onFast = async () => (++calls === 1 ? undefined : { status, body: line });
+    assert.is(await relay(), 'lost');
+    assert.is(calls, 2, 'on another connection, which the peer knows as the same');
+    assert.not.ok(peer.posts.includes(sync.path));
+  });
+});
+
+test('a request that is not answered costs a client no more than its node has for it', async () => {
+  await withPeer(async ({ peer, relay, findTimeout }) => {
+    const arrived = ignoreFastCalls(peer);
+    const outcome = relay();
+    await arrived;
+    (await findTimeout(LIMITS.relayedMs + 1, LIMITS.relayMs))();
+    assert.is(await outcome, 'lost');
+  });
+});
+
+test('a redemption that may have arrived is never sealed anew', async () => {
+  await withPeer(async ({ peer, redeem }) => {
+    const bodies: string[] = [];
+    peer.onFast = async (_, body) => {
+      bodies.push(Buffer.from(body).toString('hex'));
+      return undefined;
+    };
+    assert.match(String(await redeem().catch((error: Error) => error.message)), /reset/);
+    assert.is(new Set(bodies).size, 1, 'the peer can tell that it is the same');
+    assert.not.ok(peer.posts.includes(sync.path));
+  });
+});
+
+test.run();

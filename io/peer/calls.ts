@@ -1,0 +1,443 @@
+// Outgoing calls to peers: seals the request, posts it, opens the response and logs failures for
+// operators. Every call has a timeout, and a response is used only if the channel verifies it. The
+// core decides which peer to call and when.
+
+import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
+import type { Unanswered } from '../../core/contract/input.ts';
+import { LIMITS } from '../../core/contract/limits.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { isReversePoll } from '../../core/host/reverse-sync.ts';
+import type { Json } from '../../core/lib/json.ts';
+import type { PeerPort } from '../driver/driver.ts';
+import type { ClientTls } from '../files/client-tls.ts';
+import type { Metrics } from '../metrics.ts';
+import {
+  BOOT_HEADER,
+  type Channel,
+  CLOCK_JUMP_HEADER,
+  type FastCall,
+  NODE_ID_HEADER,
+  type Sent,
+} from './channel/channel.ts';
+import type { Content } from './channel/content.ts';
+import { readOutcome } from './channel/fast-call.ts';
+import {
+  ANSWER_REFUSED,
+  ChannelRefusal,
+  REFUSALS,
+  type RefusalName,
+  refuse,
+  SENDER_REJECTED,
+} from './channel/refusal.ts';
+import { ClockSkew } from './clock-skew.ts';
+import { ContactErrors, OTHER_CA, OTHER_NODE, OWN_URL } from './contact-errors.ts';
+import { NoAnswer, PeerClient, type PeerResponse } from './https-client.ts';
+import { MuxClient } from './mux-client.ts';
+import { Outages } from './outages.ts';
+import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
+import type { Notices } from './peer-log.ts';
+
+/** Statuses that suggest the peer has restarted since we learned its boot id. */
+const BOOT_STATUSES: readonly number[] = [REFUSALS.boot.status, REFUSALS['no-fast-key'].status];
+
+/** Fast-channel rejections after which a sealed request may still succeed. */
+const UNFIT: readonly RefusalName[] = ['no-fast-key', 'size', 'replay'];
+
+const MAX_MET = 256;
+/** Each peer gets a sealed sync at least this often, which also measures clock skew. */
+const SEALED_EVERY_MS = 60_000;
+/** After a fast sync gets no response, syncs with that peer are sealed for this long. */
+const FAST_PAUSE_MS = 5_000;
+/** Timeout for calls that a client waits on: slightly shorter than the core's own. */
+const HURRIED_MS = LIMITS.relayMs - 500;
+/** Plain connections per peer. A forwarded request can occupy one for seconds. */
+const FAST_CONNECTIONS = 256;
+const OWN_URL_EVERY_MS = 60_000;
+/** How much of a peer's error text is quoted, in bytes. */
+const MAX_WORDS = 200;
+
+export class Calls implements PeerPort {
+  readonly #channel: Channel;
+  readonly #notices: Notices;
+  readonly #metrics: Metrics;
+  readonly #skew: ClockSkew;
+  readonly #absences: Outages;
+  readonly #unmet = new ContactErrors();
+  #ownUrlDueMs = 0;
+  /** Fast calls have their own connections, so that clients do not wait behind large sealed deltas. */
+  readonly #client: PeerClient;
+  readonly #fastClient: MuxClient;
+  /** Boot ids of nodes that have completed a handshake but are not members yet. */
+  readonly #met = new Map<string, string | undefined>();
+  /** Sealed syncs in flight to fetch a session key for waiting clients, by peer. */
+  readonly #meetings = new Map<string, Promise<void>>();
+  /** The latest sync request sent to each peer. */
+  readonly #asks = new Map<string, Json>();
+  /** Per peer, the monotonic time window in which brief syncs may use the fast channel. */
+  readonly #fastTimes = new Map<string, { readonly fromMs: number; readonly untilMs: number }>();
+
+  constructor(channel: Channel, notices: Notices, metrics: Metrics, tls?: ClientTls) {
+    this.#client = new PeerClient(tls);
+    this.#fastClient = new MuxClient(new PeerClient(tls, FAST_CONNECTIONS));
+    this.#channel = channel;
+    this.#notices = notices;
+    this.#metrics = metrics;
+    this.#skew = new ClockSkew(metrics, notices);
+    this.#absences = new Outages(notices);
+  }
+
+  /** For reporting what the requests of peers show about their clocks. */
+  get clocks(): ClockSkew {
+    return this.#skew;
+  }
+
+  /** How far each peer's clock is ahead of ours, in whole seconds, by node id. */
+  get skewSecs(): ReadonlyMap<string, number> {
+    return this.#skew.secs;
+  }
+
+  /** Why this node should not serve clients, judging by its peers' clocks. */
+  get fault(): string | undefined {
+    return this.#skew.fault;
+  }
+
+  /** Why the expected node cannot be contacted, by URL. */
+  get reasons(): ReadonlyMap<string, string> {
+    return this.#unmet.reasons;
+  }
+
+  readonly ask = async ({
+    peer,
+    url,
+    ask,
+    push,
+    isBrief,
+  }: EffectOf<'send-sync'>): Promise<Json> => {
+    // A repeated poll would be held, while a client waits.
+    if (!isReversePoll(ask)) this.#asks.set(peer, ask);
+    const { fromMs, untilMs } = this.#fastTimes.get(peer) ?? { fromMs: 0, untilMs: 0 };
+    let nextFromMs = fromMs;
+    if (isBrief && performance.now() >= fromMs && performance.now() < untilMs) {
+      try {
+        return (await this.#fast(peer, url, { kind: 'sync', ask, push })).json;
+      } catch (error) {
+        // Only a sealed sync measures the clocks, so the retry after the back-off must be one.
+        if (isAboutClocks(error)) this.#fastTimes.delete(peer);
+        // Repeating a sync is harmless, but pointless if the peer would reject it again.
+        if (!mayBeSealed(error)) throw error;
+        this.#metrics.increment('akamu_gossip_sealed_instead_total', { peer });
+        if (!(error instanceof ChannelRefusal)) nextFromMs = performance.now() + FAST_PAUSE_MS;
+      }
+    }
+    const page = await this.#asked(peer, url, ask, push).catch((error: Error) => {
+      if (isAboutClocks(error)) this.#skew.cutoff.checked(peer, 'outgoing', false);
+      if (error instanceof Answered || error instanceof ChannelRefusal) throw error;
+      this.#skew.cutoff.unreachable(peer);
+      this.#absences.failed(peer, url, error.message);
+      this.#unmet.missed(url, error.message);
+      throw error;
+    });
+    this.#skew.cutoff.checked(peer, 'outgoing', true);
+    this.#absences.answered(peer, url);
+    this.#unmet.found(url);
+    const sealedMs = performance.now();
+    this.#fastTimes.set(peer, { fromMs: nextFromMs, untilMs: sealedMs + SEALED_EVERY_MS });
+    return page;
+  };
+
+  readonly redeem = async (effect: EffectOf<'redeem'>): Promise<Json> => {
+    const startMs = performance.now();
+    const { peer, url, nonce, ask } = effect;
+    this.#asks.set(peer, ask);
+    const { json } = await this.#hurry(peer, url, { kind: 'redeem', nonces: [nonce], ask });
+    const seconds = (performance.now() - startMs) / 1000;
+    this.#metrics.observe('akamu_gossip_redemption_seconds', seconds);
+    return json;
+  };
+
+  readonly relay = async (effect: EffectOf<'relay'>): Promise<Relayed | Unanswered> => {
+    const startMs = performance.now();
+    const { peer, url } = effect;
+    try {
+      const content = await this.#hurry(peer, url, effect);
+      const outcome = await this.#opened(url, async () => readOutcome(content));
+      const seconds = (performance.now() - startMs) / 1000;
+      this.#metrics.observe('akamu_gossip_relay_seconds', seconds);
+      return outcome;
+    } catch (error) {
+      return whyOf(error);
+    }
+  };
+
+  readonly poll = async (effect: EffectOf<'poll'>): Promise<{ answer: Json } | Unanswered> => {
+    const { peer, url, question } = effect;
+    try {
+      return { answer: (await this.#hurry(peer, url, { kind: 'poll', question })).json };
+    } catch (error) {
+      return whyOf(error);
+    }
+  };
+
+  readonly introduce = async (url: string): Promise<NodeDescriptor> => {
+    try {
+      const descriptor = await this.whoIs(url);
+      this.#unmet.found(url);
+      return descriptor;
+    } catch (error) {
+      this.#unmet.missed(url, (error as Error).message);
+      throw error;
+    }
+  };
+
+  /** Like `introduce`, but a failure is not recorded as a contact error. */
+  readonly whoIs = async (url: string): Promise<NodeDescriptor> => {
+    const introduction = this.#channel.introduce(url);
+    const answer = await this.#post('identity', url, introduction.body);
+    const isForeign = answer.status === REFUSALS.identity.status && senderOf(answer) !== undefined;
+    if (isForeign) throw new Error(OTHER_CA);
+    if (answer.status !== 200) throw new Error(wordsOf(answer));
+    const descriptor = await this.#opened(url, async () => {
+      return this.#channel.concludeHandshake(introduction, answer.body);
+    });
+    const isClone = descriptor.node === this.#channel.node && bootOf(answer) !== this.#channel.boot;
+    if (isClone)
+      throw new CopyRuns("a node with a copy of this node's database and keys is running there");
+    this.met(descriptor.node, bootOf(answer));
+    return descriptor;
+  };
+
+  /** Warns if another node responds at our URL. No response is fine: peers may still reach it. */
+  async checkOwnUrl(): Promise<void> {
+    if (performance.now() < this.#ownUrlDueMs) return;
+    this.#ownUrlDueMs = performance.now() + OWN_URL_EVERY_MS;
+    const { url, node } = this.#channel.descriptor;
+    const found = await this.whoIs(url).catch(() => undefined);
+    const isTaken = found !== undefined && found.node !== node;
+    if (!this.#unmet.taken(isTaken ? url : undefined)) return;
+    this.#notices.say('warn', 'other nodes cannot reach this node', url, { reason: OWN_URL });
+  }
+
+  /** Notes an authenticated sync request from a member. */
+  calledBy(peer: string): void {
+    this.#absences.called(peer);
+  }
+
+  /** Records a node's boot id from its handshake, for use in our first message to it. */
+  met(node: string, boot: string | undefined): void {
+    this.#met.delete(node);
+    this.#met.set(node, boot);
+    if (this.#met.size > MAX_MET) this.#met.delete(this.#met.keys().next().value!);
+    this.#channel.heardBoot(node, boot);
+  }
+
+  readonly members = ({ members, removed, farewells }: EffectOf<'members'>): void => {
+    for (const { node, fault } of this.#channel.members(members, removed, farewells)) {
+      this.#notices.say('warn', 'ignoring a peer whose descriptor is not authentic', node, {
+        fault,
+      });
+    }
+    for (const { node } of members) this.#channel.heardBoot(node, this.#met.get(node));
+    const ids = new Set(members.map(({ node }) => node));
+    this.#skew.keep(members);
+    this.#absences.keep(ids);
+    this.#met.clear();
+    for (const node of removed) this.#fastTimes.delete(node);
+    for (const peer of this.#asks.keys()) if (!ids.has(peer)) this.#asks.delete(peer);
+  };
+
+  close(): void {
+    this.#client.close();
+    this.#fastClient.close();
+  }
+
+  /** Rejects with `no-fast-key` if a sealed sync must deliver the session key first. */
+  async #fast(peer: string, url: string, call: FastCall, timeoutMs?: number): Promise<Content> {
+    const seal = (): Promise<Sent> => this.#channel.sealFast(peer, call);
+    const { sent, answer } = await this.#exchange('fast', peer, url, seal, timeoutMs);
+    return await this.#opened(url, () => {
+      return this.#channel.openFastAnswer(sent, senderOf(answer), answer.body);
+    });
+  }
+
+  /** A call that a client waits on. It is retried only if the peer says that it lacks the key. */
+  async #hurry(peer: string, url: string, call: FastCall): Promise<Content> {
+    const endMs = performance.now() + HURRIED_MS;
+    try {
+      return await this.#fast(peer, url, call, HURRIED_MS);
+    } catch (error) {
+      if (!lacksKey(error)) throw error;
+    }
+    await this.#meet(peer, url);
+    return await this.#fast(peer, url, call, Math.max(1, endMs - performance.now()));
+  }
+
+  /**
+   * Runs a sealed sync just to obtain a session key, so that a client need not fail or wait for the
+   * next round because a node has just started. It repeats the last sync request and drops the
+   * delta, as if the response were lost. Concurrent callers share one sync.
+   */
+  #meet(peer: string, url: string): Promise<void> {
+    const known = this.#meetings.get(peer);
+    if (known !== undefined) return known;
+    const ask = this.#asks.get(peer);
+    if (ask === undefined)
+      return refuse('no-fast-key', 'no message has been sent to this peer yet');
+    const meeting = this.#asked(peer, url, ask, null, GOSSIP_PATHS.fast.timeoutMs)
+      .then(() => {})
+      .catch((error: Error) => refuse('no-fast-key', error.message))
+      .finally(() => this.#meetings.delete(peer));
+    this.#meetings.set(peer, meeting);
+    return meeting;
+  }
+
+  async #asked(
+    peer: string,
+    url: string,
+    ask: Json,
+    push: Json | null,
+    timeoutMs?: number,
+  ): Promise<Json> {
+    const seal = (): Promise<Sent> => this.#channel.sealAsk(peer, ask, push);
+    const { sent, answer } = await this.#exchange('sync', peer, url, seal, timeoutMs);
+    return await this.#opened(url, () => {
+      return this.#channel.openAnswer(sent, senderOf(answer), answer.body);
+    });
+  }
+
+  /** Seals and posts a request, and retries once if the peer turns out to have restarted. */
+  async #exchange(
+    path: GossipPathName,
+    peer: string,
+    url: string,
+    seal: () => Promise<Sent>,
+    timeoutMs: number = GOSSIP_PATHS[path].timeoutMs,
+  ): Promise<{ readonly sent: Sent; readonly answer: PeerResponse }> {
+    for (let isSecond = false; ; isSecond = true) {
+      const sent = await this.#sealed(url, seal);
+      const answer = await this.#post(path, url, sent.body, timeoutMs);
+      const isOtherNode = (senderOf(answer) ?? peer) !== peer;
+      if (path === 'sync' && !isOtherNode) {
+        this.#skew.observe(peer, url, answer.headers.date);
+        this.#skew.cutoff.blamed(peer, CLOCK_JUMP_HEADER.toLowerCase() in answer.headers);
+      }
+      if (answer.status === 200) return { sent, answer };
+      // Regardless of this status, the peer may have accepted the first attempt.
+      if (answer.isRepeated && path === 'fast') refuse('replay', wordsOf(answer));
+      if (BOOT_STATUSES.includes(answer.status)) {
+        const isNews = this.#channel.heardBoot(peer, bootOf(answer));
+        // A concurrent call may already have recorded the new boot id.
+        const isOutdated = isNews || answer.status === REFUSALS.boot.status;
+        if (isOutdated && !isSecond) continue;
+      }
+      if (answer.status === REFUSALS.removed.status) {
+        this.#notices.say('error', 'gossip: a peer reports that this node was removed', url);
+      }
+      if (answer.status === REFUSALS.sender.status) {
+        const level = this.#fastTimes.has(peer) ? 'warn' : this.#notices.firstContactLevel(peer);
+        this.#notices.say(level, SENDER_REJECTED, url);
+      }
+      if (answer.status === REFUSALS.freshness.status) {
+        this.#notices.say('warn', ANSWER_REFUSED, url, { reason: wordsOf(answer) });
+      }
+      // A different node at the peer's URL cannot open messages sealed to that peer.
+      if (isOtherNode) throw new Error(OTHER_NODE);
+      const unfit = UNFIT.find((name) => REFUSALS[name].status === answer.status);
+      if (unfit !== undefined) throw new ChannelRefusal(unfit, wordsOf(answer));
+      throw new Answered(answer);
+    }
+  }
+
+  async #sealed(url: string, seal: () => Promise<Sent>): Promise<Sent> {
+    try {
+      return await seal();
+    } catch (error) {
+      if (error instanceof ChannelRefusal && error.refusal === 'no-kem-key') {
+        this.#notices.say('warn', REFUSALS['no-kem-key'].line, url);
+      }
+      throw error;
+    }
+  }
+
+  async #opened<T>(url: string, open: () => Promise<T>): Promise<T> {
+    try {
+      return await open();
+    } catch (error) {
+      if (error instanceof ChannelRefusal) {
+        this.#metrics.increment('akamu_gossip_refusals_total', { reason: error.refusal });
+        this.#notices.say('warn', ANSWER_REFUSED, url, { reason: error.message });
+      }
+      throw error;
+    }
+  }
+
+  #post(
+    name: GossipPathName,
+    url: string,
+    body: Uint8Array,
+    timeoutMs: number = GOSSIP_PATHS[name].timeoutMs,
+  ): Promise<PeerResponse> {
+    const client = name === 'fast' ? this.#fastClient : this.#client;
+    const { path, type, maxBytes } = GOSSIP_PATHS[name];
+    const { node, boot } = this.#channel;
+    const headers = { 'Content-Type': type, [NODE_ID_HEADER]: node, [BOOT_HEADER]: boot };
+    return client.post({ url, path, headers, body, timeoutMs, maxBytes });
+  }
+}
+
+/** Another process is running with this node's identity. */
+export class CopyRuns extends Error {}
+
+/** The peer returned an error response. */
+class Answered extends Error {
+  /** The outcome to report if the call was a forwarded request. */
+  readonly why: Unanswered;
+  readonly status: number;
+
+  constructor(answer: PeerResponse) {
+    super(wordsOf(answer));
+    const { status, headers } = answer;
+    this.status = status;
+    const isPassing = status === 503 && headers['retry-after'] !== undefined;
+    if (status === REFUSALS.decoding.status) this.why = 'not understood';
+    else this.why = isPassing || status < 500 ? 'not taken' : 'lost';
+  }
+}
+
+/** Classifies the failure of a forwarded request. */
+function whyOf(error: unknown): Unanswered {
+  if (error instanceof Answered) return error.why;
+  const isUnsent = error instanceof NoAnswer && !error.isSent;
+  return isUnsent || lacksKey(error) ? 'not taken' : 'lost';
+}
+
+/** Whether the peer rejected the timestamp of our request, or we that of its response. */
+function isAboutClocks(error: unknown): boolean {
+  if (error instanceof ChannelRefusal) return error.refusal === 'freshness';
+  return error instanceof Answered && error.status === REFUSALS.freshness.status;
+}
+
+function lacksKey(error: unknown): boolean {
+  return error instanceof ChannelRefusal && error.refusal === 'no-fast-key';
+}
+
+/** Whether a failed fast call is worth retrying as a sealed one. */
+function mayBeSealed(error: unknown): boolean {
+  if (error instanceof ChannelRefusal) return UNFIT.includes(error.refusal);
+  return !(error instanceof Answered);
+}
+
+function senderOf({ headers }: PeerResponse): string | undefined {
+  const header = headers[NODE_ID_HEADER.toLowerCase()];
+  return typeof header === 'string' ? header : undefined;
+}
+
+function bootOf({ headers }: PeerResponse): string | undefined {
+  const header = headers[BOOT_HEADER.toLowerCase()];
+  return typeof header === 'string' ? header : undefined;
+}
+
+/** Describes an error response for the log. */
+function wordsOf({ status, body }: PeerResponse): string {
+  const words = body.toString('utf8', 0, MAX_WORDS).split('\n', 1)[0]!.trim();
+  return `the peer returned HTTP ${status}${words === '' ? '' : `: ${words}`}`;
+}

@@ -1,0 +1,140 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Policy } from '../../../core/contract/policy.ts';
+import { renderAnswer } from '../../../core/features/acme/web/answer.ts';
+import type { Json } from '../../../core/lib/json.ts';
+import { packBeside, unpackBeside } from './content.ts';
+import { contentOf, outcomeContent, readFastCall, readOutcome } from './fast-call.ts';
+import { ChannelRefusal } from './refusal.ts';
+
+const BYTES = new Uint8Array([0, 0xff, 0x7b]);
+
+/** Runs what has to be refused as senseless. */
+function senseless(work: () => unknown, what: unknown): void {
+  try {
+    work();
+  } catch (error) {
+    assert.ok(error instanceof ChannelRefusal && error.refusal === 'decoding', String(error));
+    return;
+  }
+  assert.unreachable(`${JSON.stringify(what)} was taken`);
+}
+
+test('a nonce is redeemed in the words of versions that had reads travel along', () => {
+  const call = { kind: 'redeem', nonces: ['n'], ask: 1 } as const;
+  const json = { kind: 'redeem', nonces: ['n'], reads: [null], ask: 1 };
+  assert.equal(contentOf(call), { json });
+  const theirs = { ...json, nonces: ['n', 'm'], reads: [{ target: '/', body: '{}' }, null] };
+  assert.equal(readFastCall({ json: theirs }), { ...call, nonces: ['n', 'm'] });
+});
+
+test('unknown members of calls and outcomes are ignored', () => {
+  const sync = { kind: 'sync', ask: 1, push: null };
+  assert.equal(readFastCall({ json: { ...sync, more: 1 } }), sync);
+  const [relay, bytes] = [{ kind: 'relay', target: '/', isSpent: false }, new Uint8Array()];
+  assert.equal(readFastCall({ json: { ...relay, more: 1 }, bytes }), { ...relay, body: '' });
+  assert.is(readOutcome({ json: { unanswered: 'lost', more: 1 } }), 'lost');
+});
+
+test('a call that is none is refused', () => {
+  const none: readonly Json[] = [
+    null,
+    [],
+    {},
+    { ask: 1, push: null },
+    { kind: 'sync', ask: 1 },
+    { kind: 'other', ask: 1, push: null },
+    { kind: 'redeem', ask: 1, nonces: 'n', reads: [null] },
+    { kind: 'redeem', ask: 1, nonces: [7], reads: [null] },
+    { kind: 'redeem', ask: 1, nonces: ['n'] },
+    { kind: 'relay', target: '/', isSpent: false },
+  ];
+  for (const json of none) senseless(() => readFastCall({ json }), json);
+});
+
+test('a request that is none is refused', () => {
+  const fine = { kind: 'relay', target: '/', isSpent: false };
+  assert.equal(readFastCall({ json: fine, bytes: new Uint8Array() }), { ...fine, body: '' });
+  senseless(() => readFastCall({ json: fine, bytes: BYTES }), 'a body that is not UTF-8');
+  const none: readonly Json[] = [
+    null,
+    { ...fine, kind: 'redeem' },
+    { ...fine, target: 'http://elsewhere.test/' },
+    { ...fine, target: `/${'x'.repeat(4096)}` },
+    { ...fine, isSpent: 0 },
+  ];
+  for (const json of none) senseless(() => readFastCall({ json, bytes: new Uint8Array() }), json);
+});
+
+test('all that an answer to a POST can say is taken', () => {
+  const answer = {
+    status: 201,
+    body: { status: 'pending', note: 'Grüße' },
+    location: 'https://ca.test/acme/order/1',
+    links: [{ url: 'https://ca.test/acme/orders/1', rel: 'next' }],
+    retryAfterSecs: 1,
+    headers: { Allow: 'POST', ETag: '"1"' },
+  };
+  const framing = { route: 'new-order', indexLink: true };
+  const policy = { baseUrl: 'https://ca.test' } as Policy;
+  for (const parts of [framing, { ...framing, nonce: 'abc' }]) {
+    const { status, headers, body } = renderAnswer(policy, answer, parts);
+    assert.equal(readOutcome(outcomeContent({ status, headers, body })), { status, headers, body });
+  }
+  const certificate = { status: 200, headers: [], body: BYTES };
+  assert.equal(readOutcome(outcomeContent(certificate)), certificate);
+});
+
+test('of the headers of an answer those that no node says are left out', () => {
+  const headers = [
+    ['Set-Cookie', 'a=b'],
+    ['Location', '/'],
+    ['location', '/elsewhere'],
+  ] as const;
+  const outcome = readOutcome(outcomeContent({ status: 200, headers, body: '' }));
+  assert.equal(outcome, { status: 200, headers: [['Location', '/']], body: '' });
+});
+
+test('an answer that makes no sense is refused', () => {
+  const fine = { status: 200, headers: [], isText: true };
+  const none: readonly Json[] = [
+    null,
+    { ...fine, status: 199 },
+    { ...fine, status: 600 },
+    { ...fine, status: 200.5 },
+    { ...fine, status: '200' },
+    { ...fine, isText: 1 },
+    { ...fine, headers: {} },
+    { ...fine, headers: [['Location']] },
+    { ...fine, headers: [['Location', 1]] },
+    { ...fine, headers: [['Location', '/\r\nSet-Cookie: a=b']] },
+    { ...fine, headers: [['Location', 'ü']] },
+    { ...fine, headers: Array.from({ length: 65 }, () => ['Link', '/']) },
+  ];
+  for (const json of none) senseless(() => readOutcome({ json, bytes: new Uint8Array() }), json);
+  senseless(() => readOutcome({ json: fine, bytes: BYTES }), 'text that is not UTF-8');
+  for (const json of [null, {}, { unanswered: 'maybe' }, { unanswered: 'not understood' }, fine]) {
+    senseless(() => readOutcome({ json }), json);
+  }
+});
+
+test('what has bytes beside it is read only if every length is right', () => {
+  const packed = packBeside('{"a":1}', BYTES);
+  assert.equal(unpackBeside(Uint8Array.from(packed)), { json: { a: 1 }, bytes: BYTES });
+  for (let length = 1; length < packed.length; length++) {
+    senseless(() => unpackBeside(packed.slice(0, length)), length);
+  }
+  for (const [at, byte] of [
+    [4, 1],
+    [8, 8],
+    [8, 200],
+    [5, 1],
+    [9, 0x5d],
+  ] as const) {
+    const changed = Uint8Array.from(packed);
+    changed[at] = byte;
+    senseless(() => unpackBeside(changed), [at, byte]);
+  }
+});
+
+test.run();

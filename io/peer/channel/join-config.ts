@@ -1,0 +1,55 @@
+// The protocol by which a joining machine fetches the cluster's shared settings. The machine has
+// the cluster secret but no node keys yet, so the request does not make it a member.
+// The request is a random challenge and its HMAC. The response may contain EAB keys and travel over
+// plain HTTP, so it is encrypted and bound to that request. Only holders of the secret can create a
+// request or read a response, so replaying a request gains nothing.
+
+import { createHmac, randomBytes } from 'node:crypto';
+import { equalBytes, fromUtf8, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
+import type { Json } from '../../../core/lib/json.ts';
+import { seal, unseal } from '../../crypto/sealing.ts';
+import { clusterKey } from '../identity/cluster-key.ts';
+import { refuse } from './refusal.ts';
+
+const CHALLENGE_BYTES = 32;
+
+/** Builds the request body. */
+export function makeJoinRequest(clusterSecret: Uint8Array): Uint8Array {
+  const challenge = randomBytes(CHALLENGE_BYTES);
+  return new Uint8Array(Buffer.concat([challenge, proofOf(clusterSecret, challenge)]));
+}
+
+/** Fails with `identity` unless the request was created with the CA key. */
+export function requireJoinRequest(clusterSecret: Uint8Array, joinRequest: Uint8Array): void {
+  const proof = proofOf(clusterSecret, joinRequest.subarray(0, CHALLENGE_BYTES));
+  const isProven = equalBytes(joinRequest.subarray(CHALLENGE_BYTES), proof);
+  if (!isProven) refuse('identity', "it was not created with this cluster's secret");
+}
+
+export function answerJoinRequest(
+  clusterSecret: Uint8Array,
+  joinRequest: Uint8Array,
+  told: Json,
+): Uint8Array {
+  const text = toUtf8(JSON.stringify(told));
+  return seal(clusterKey(clusterSecret, 'settings'), contextOf(joinRequest), text);
+}
+
+/** Decrypts the response. Fails with `unbound` if it is for another request or cluster. */
+export function concludeJoinRequest(
+  clusterSecret: Uint8Array,
+  joinRequest: Uint8Array,
+  answer: Uint8Array,
+): unknown {
+  const text = unseal(clusterKey(clusterSecret, 'settings'), contextOf(joinRequest), answer);
+  return text === undefined ? refuse('unbound') : JSON.parse(fromUtf8(text) ?? 'null');
+}
+
+function proofOf(clusterSecret: Uint8Array, challenge: Uint8Array): Uint8Array {
+  const key = clusterKey(clusterSecret, 'enquiry');
+  return new Uint8Array(createHmac('sha256', key).update(challenge).digest());
+}
+
+function contextOf(joinRequest: Uint8Array): string {
+  return `settings for ${toHex(joinRequest)}`;
+}

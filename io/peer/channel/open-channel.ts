@@ -1,0 +1,376 @@
+// Implements Channel: tracks members, their boot ids and session keys, and pending requests. Sealed
+// messages are processed in a worker thread, and the fast channel on the main thread. Each request
+// is answered at most once, each response is accepted at most once, and every rejection is counted.
+
+import { randomBytes } from 'node:crypto';
+import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
+import type { Json } from '../../../core/lib/json.ts';
+import type { Now } from '../../../core/lib/time.ts';
+import { Admission, type Hello } from '../../../core/runtime/admission.ts';
+import { clusterKey } from '../identity/cluster-key.ts';
+import { readDescriptor } from '../identity/descriptor.ts';
+import { NODE_ID } from '../identity/node-id.ts';
+import type { NodeKeys } from '../identity/node-keys.ts';
+import {
+  type AnsweredHandshake,
+  type Asked,
+  type Channel,
+  type ChannelLimits,
+  type ChannelOptions,
+  type ChannelStats,
+  FAST_BYTES,
+  type FastAsked,
+  type FastCall,
+  type Forged,
+  type Handshake,
+  type Sent,
+} from './channel.ts';
+import {
+  type Content,
+  isBeside,
+  membersOf,
+  packBeside,
+  packPlain,
+  parseContent,
+  unpack,
+  unpackBeside,
+  unpackedBytes,
+} from './content.ts';
+import { contentOf, readFastCall } from './fast-call.ts';
+import { FastChannel, openFastAnswer, type Pending, sealFastAnswer } from './fast-channel.ts';
+import {
+  answerHandshake,
+  concludeHandshake,
+  readHandshake,
+  requestHandshake,
+} from './handshake.ts';
+import { ChannelRefusal, REFUSAL_NAMES, type RefusalName, refuse } from './refusal.ts';
+import { bodyHash, type Incoming, type MessageKind } from './sealed-messages.ts';
+import { SealingThread } from './sealing-thread.ts';
+
+/**
+ * Fast-channel content up to this size is packed inline; larger content is compressed in the worker
+ * thread. Even a busy node writes less than this between two syncs.
+ */
+const INLINE_BYTES = 65_536;
+const BOOT = /^[A-Za-z0-9_-]{22}$/;
+const BOOT_BYTES = 16;
+
+/** Starts the worker thread. Throws a RangeError if the cluster secret is invalid. */
+export function openChannel(options: ChannelOptions): Channel {
+  return new ThreadedChannel(options);
+}
+
+class ThreadedChannel implements Channel {
+  readonly node: string;
+  readonly boot: string;
+  #descriptor: NodeDescriptor;
+  readonly #nowMs: () => number;
+  readonly #monoMs: () => number;
+  readonly #limits: ChannelLimits;
+  #identityKey: Uint8Array;
+  readonly #thread: SealingThread;
+  readonly #fast: FastChannel;
+  readonly #admission: Admission;
+  /** Unauthenticated boot ids from error responses since each peer's last sealed message. */
+  readonly #heardBoots = new Map<string, string>();
+  readonly #sentAsks = new WeakSet<Sent>();
+  readonly #askedOf = new WeakMap<Asked, { readonly hash: string; readonly boot: string }>();
+  readonly #dueFast = new WeakMap<Sent | FastAsked, Pending>();
+  /** Handshakes in progress, with their URL and what this node sent. */
+  readonly #introductions = new WeakMap<Handshake, readonly [string, Hello]>();
+  readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
+  readonly #refused: { [name in RefusalName]: number };
+
+  constructor(options: ChannelOptions) {
+    const { keys, clusterSecret, boot, nowMs, monoMs, limits, died, outdated } = options;
+    this.#admission = new Admission({
+      descriptor: () => this.#descriptor,
+      outdated: (later) => outdated?.(later),
+    });
+    this.#descriptor = keys.descriptor;
+    this.node = keys.descriptor.node;
+    this.boot = boot ?? toBase64Url(randomBytes(BOOT_BYTES));
+    if (!BOOT.test(this.boot)) throw new RangeError('a boot id is 16 bytes in base64url');
+    this.#nowMs = nowMs;
+    this.#monoMs = monoMs ?? (() => performance.now());
+    this.#limits = limits;
+    this.#identityKey = clusterKey(clusterSecret, 'identity');
+    this.#fast = new FastChannel(this.node, this.boot, limits);
+    this.#refused = Object.fromEntries(REFUSAL_NAMES.map((name) => [name, 0])) as {
+      [name in RefusalName]: number;
+    };
+    this.#thread = new SealingThread({ keys, boot: this.boot, limits }, died);
+  }
+
+  get descriptor(): NodeDescriptor {
+    return this.#descriptor;
+  }
+
+  members(
+    members: readonly NodeDescriptor[],
+    removed: readonly string[],
+    farewells: readonly string[] = [],
+  ): readonly Forged[] {
+    const forged: Forged[] = [];
+    const authentic: NodeDescriptor[] = [];
+    for (const descriptor of members) {
+      const { node, certificate } = descriptor;
+      const known = this.#admission.members.get(node);
+      const read = known?.certificate === certificate ? known : readDescriptor(descriptor);
+      if ('fault' in read) forged.push({ node, fault: read.fault });
+      else authentic.push(read);
+    }
+    this.#admission.setMembers(authentic, removed, farewells);
+    const genuine = this.#admission.members;
+    this.#fast.members(genuine.values(), removed, this.#now());
+    for (const node of this.#heardBoots.keys()) {
+      if (!genuine.has(node)) this.#heardBoots.delete(node);
+    }
+    // A failure of the thread surfaces in the next seal or open.
+    this.#thread.run(['members', [...genuine.values()], removed]).catch(() => {});
+    return forged;
+  }
+
+  sealAsk(peer: string, ask: Json, push: Json | null): Promise<Sent> {
+    return this.#counted(async () => {
+      const body = await this.#seal('ask', peer, this.#bootOf(peer), '', { ask, push });
+      const sent = { peer, body };
+      this.#sentAsks.add(sent);
+      return sent;
+    });
+  }
+
+  openAsk(header: string | undefined, body: Uint8Array): Promise<Asked> {
+    return this.#counted(async () => {
+      const from = this.#senderOf(header, 'request');
+      const hash = bodyHash(body);
+      const { content, boot, issueMs } = await this.#open('ask', from, '', body);
+      const { ask, push } = membersOf(content, ['ask', 'push']);
+      const asked = { from, issueMs, ask: ask!, push: push! };
+      this.#askedOf.set(asked, { hash, boot });
+      return asked;
+    });
+  }
+
+  sealAnswer(asked: Asked, page: Json): Promise<Uint8Array> {
+    return this.#counted(() => {
+      const about = this.#askedOf.get(asked);
+      if (about === undefined) throw new Error('this ask was answered already, or is not ours');
+      this.#askedOf.delete(asked);
+      return this.#seal('answer', asked.from, about.boot, about.hash, { page });
+    });
+  }
+
+  openAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Json> {
+    return this.#counted(async () => {
+      const from = this.#senderOf(header, 'response');
+      if (from !== sent.peer || !this.#sentAsks.has(sent)) refuse('unbound', `from ${from}`);
+      const { content } = await this.#open('answer', from, bodyHash(sent.body), body);
+      if (!this.#sentAsks.delete(sent)) refuse('unbound', 'it was already answered');
+      return membersOf(content, ['page'])['page']!;
+    });
+  }
+
+  heardBoot(peer: string, boot: string | undefined): boolean {
+    const isNews = boot !== undefined && BOOT.test(boot) && boot !== this.#bootOf(peer);
+    if (!isNews || !this.#admission.members.has(peer)) return false;
+    this.#heardBoots.set(peer, boot);
+    this.#fast.doubt(peer);
+    return true;
+  }
+
+  sealFast(peer: string, call: FastCall): Promise<Sent> {
+    return this.#counted(async () => {
+      const isMember = this.#admission.rejection(peer, 'request') === undefined;
+      if (!isMember || !this.#fast.hasKeyOf(peer)) refuse('no-fast-key', peer);
+      const { body, due } = this.#fast.seal(peer, await this.#pack(contentOf(call)), this.#nowMs());
+      this.#sealed(body, FAST_BYTES);
+      const sent = { peer, body };
+      this.#dueFast.set(sent, due);
+      return sent;
+    });
+  }
+
+  openFast(header: string | undefined, body: Uint8Array): Promise<FastAsked> {
+    return this.#counted(async () => {
+      const from = this.#senderOf(header, 'request');
+      requireSize(body, FAST_BYTES);
+      const { content, due } = this.#fast.open(from, body, this.#now());
+      const asked = { from, call: readFastCall(await this.#unpack(content)) };
+      this.#opened(body);
+      this.#dueFast.set(asked, due);
+      return asked;
+    });
+  }
+
+  sealFastAnswer(asked: FastAsked, answer: Content): Promise<Uint8Array> {
+    return this.#counted(async () => {
+      const due = this.#takeDue(asked);
+      return this.#sealed(sealFastAnswer(due, await this.#pack(answer)), FAST_BYTES);
+    });
+  }
+
+  openFastAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Content> {
+    return this.#counted(async () => {
+      const from = this.#senderOf(header, 'response');
+      if (from !== sent.peer) refuse('unbound', `from ${from}`);
+      requireSize(body, FAST_BYTES);
+      const due = this.#dueFast.get(sent) ?? refuse('unbound', 'it was already answered');
+      const content = openFastAnswer(due, body);
+      this.#dueFast.delete(sent);
+      const answer = await this.#unpack(content);
+      this.#opened(body);
+      return answer;
+    });
+  }
+
+  introduce(url: string): Handshake {
+    const own = this.#admission.hello(url);
+    const introduction = { body: requestHandshake(this.#identityKey, own) };
+    this.#introductions.set(introduction, [url, own]);
+    return introduction;
+  }
+
+  answerHandshake(body: Uint8Array): AnsweredHandshake {
+    return this.#countedNow(() => {
+      const theirs = readHandshake(this.#identityKey, body);
+      const own = this.#admission.answer(theirs);
+      const answer = answerHandshake(this.#identityKey, own, body);
+      return { descriptor: theirs.descriptor, isOutdated: own.known !== null, body: answer };
+    });
+  }
+
+  concludeHandshake(introduction: Handshake, body: Uint8Array): NodeDescriptor {
+    return this.#countedNow(() => {
+      const [url, own] =
+        this.#introductions.get(introduction) ?? refuse('unbound', 'it was already answered');
+      const said = concludeHandshake(this.#identityKey, introduction.body, body);
+      this.#introductions.delete(introduction);
+      if (this.#admission.conclude(url, own, said)) return said.descriptor;
+      return refuse('identity', `node ${said.descriptor.node} has sent a newer descriptor`);
+    });
+  }
+
+  async renew(keys: NodeKeys): Promise<void> {
+    const { descriptor } = keys;
+    if (descriptor.node !== this.node) throw new Error('these are the keys of another node');
+    // Publish the new key only once the thread can open messages sealed to it.
+    await this.#thread.run(['keys', keys]);
+    this.#descriptor = descriptor;
+  }
+
+  rekey(clusterSecret: Uint8Array): void {
+    this.#identityKey = clusterKey(clusterSecret, 'identity');
+  }
+
+  stats(): ChannelStats {
+    return { ...this.#counts, refused: { ...this.#refused } };
+  }
+
+  close(): Promise<void> {
+    return this.#thread.close();
+  }
+
+  async #seal(
+    kind: MessageKind,
+    to: string,
+    toBoot: string,
+    inAnswerTo: string,
+    content: Json,
+  ): Promise<Uint8Array> {
+    const fastKey = this.#fast.keyFor(to, this.#now());
+    const outgoing = { kind, to, toBoot, inAnswerTo, fastKey };
+    const task = ['seal', outgoing, JSON.stringify(content), this.#nowMs()] as const;
+    return this.#sealed((await this.#thread.run(task)) as Uint8Array, this.#limits.sealedBytes);
+  }
+
+  async #open(
+    kind: MessageKind,
+    from: string,
+    inAnswerTo: string,
+    body: Uint8Array,
+  ): Promise<{ readonly content: Json; readonly boot: string; readonly issueMs: number }> {
+    const task = ['open', { kind, from, inAnswerTo }, body, this.#nowMs()] as const;
+    const { content, ...handed } = (await this.#thread.run(task)) as Incoming;
+    // The peer may have been removed while the thread was working.
+    if (!this.#admission.members.has(from)) refuse('sender', from);
+    this.#fast.hear(from, handed);
+    this.#heardBoots.delete(from);
+    const json = parseContent(content);
+    this.#opened(body);
+    return { content: json, boot: handed.boot, issueMs: handed.issueMs };
+  }
+
+  #senderOf(header: string | undefined, what: 'request' | 'response'): string {
+    if (header === undefined || !NODE_ID.test(header)) return refuse('header', header);
+    const rejection = this.#admission.rejection(header, what);
+    if (rejection !== undefined) refuse(rejection === 'removed' ? 'removed' : 'sender', header);
+    return header;
+  }
+
+  #now(): Now {
+    return { wallMs: this.#nowMs(), monoMs: this.#monoMs() };
+  }
+
+  #bootOf(peer: string): string {
+    return this.#heardBoots.get(peer) ?? this.#fast.bootOf(peer) ?? '';
+  }
+
+  async #pack({ json, bytes }: Content): Promise<Uint8Array> {
+    const text = JSON.stringify(json);
+    if (bytes !== undefined) return packBeside(text, bytes);
+    if (text.length <= INLINE_BYTES) return packPlain(text);
+    return (await this.#thread.run(['pack', text])) as Uint8Array;
+  }
+
+  async #unpack(packed: Uint8Array): Promise<Content> {
+    if (isBeside(packed)) return unpackBeside(packed);
+    if (unpackedBytes(packed) <= INLINE_BYTES) {
+      return { json: unpack(packed, this.#limits.inflatedBytes) };
+    }
+    return { json: parseContent((await this.#thread.run(['unpack', packed])) as string) };
+  }
+
+  #takeDue(asked: FastAsked): Pending {
+    const due = this.#dueFast.get(asked);
+    if (due === undefined) throw new Error('this call was answered already, or is not ours');
+    this.#dueFast.delete(asked);
+    return due;
+  }
+
+  #sealed(body: Uint8Array, maxBytes: number): Uint8Array {
+    requireSize(body, maxBytes);
+    this.#counts.sealed += 1;
+    this.#counts.bytesOut += body.length;
+    return body;
+  }
+
+  #opened(body: Uint8Array): void {
+    this.#counts.opened += 1;
+    this.#counts.bytesIn += body.length;
+  }
+
+  async #counted<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      if (error instanceof ChannelRefusal) this.#refused[error.refusal] += 1;
+      throw error;
+    }
+  }
+
+  #countedNow<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      if (error instanceof ChannelRefusal) this.#refused[error.refusal] += 1;
+      throw error;
+    }
+  }
+}
+
+function requireSize({ length }: Uint8Array, maxBytes: number): void {
+  if (length > maxBytes) refuse('size', `${length} bytes`);
+}

@@ -1,0 +1,96 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createLog } from '../log.ts';
+import { createMetrics } from '../metrics.ts';
+import { ClockSkew } from './clock-skew.ts';
+import { Notices } from './peer-log.ts';
+
+const NOW_MS = Date.UTC(2026, 0, 1, 12, 0, 0, 400);
+
+function observed(dates: readonly (string | undefined)[]): { secs: unknown; lines: string[] } {
+  const lines: string[] = [];
+  const log = createLog({
+    level: 'debug',
+    format: 'text',
+    timestamps: false,
+    now: () => 0,
+    write: (line) => lines.push(line.trimEnd()),
+  });
+  const skew = new ClockSkew(createMetrics(), new Notices(log), () => ({
+    wallMs: NOW_MS,
+    monoMs: 0,
+  }));
+  for (const date of dates) skew.observe('n', 'http://n:1', date);
+  return { secs: skew.secs.get('n'), lines };
+}
+
+test('what is no date tells nothing', () => {
+  assert.equal(observed([undefined, '', 'yesterday']), { secs: undefined, lines: [] });
+});
+
+test('a clock that agrees is not worth a line', () => {
+  assert.equal(observed(['Thu, 01 Jan 2026 12:00:00 GMT']), { secs: 0, lines: [] });
+  assert.equal(observed(['Thu, 01 Jan 2026 12:00:09 GMT']), { secs: 9, lines: [] });
+});
+
+test('a clock that is off by ten seconds is, in both directions', () => {
+  const line = 'WARN gossip: clock skew detected between this node and a peer peer="http://n:1"';
+  assert.equal(observed(['Thu, 01 Jan 2026 12:00:10 GMT']), {
+    secs: 10,
+    lines: [`${line} peer_is_ahead_secs=10`],
+  });
+  assert.equal(observed(['Thu, 01 Jan 2026 11:59:00 GMT']), {
+    secs: -60,
+    lines: [`${line} peer_is_ahead_secs=-60`],
+  });
+});
+
+/** A node whose peers show these times, in minutes from noon, and whose clock `now` gives. */
+function among(minutes: readonly number[], now: () => number): ClockSkew {
+  const log = createLog({
+    ...{ level: 'error', format: 'text', timestamps: false },
+    ...{ now: () => 0, write: () => {} },
+  });
+  const skew = new ClockSkew(createMetrics(), new Notices(log), () => ({
+    wallMs: now(),
+    monoMs: 0,
+  }));
+  for (const [index, minute] of minutes.entries()) {
+    skew.observe(`n${index}`, 'http://n:1', new Date(NOW_MS + minute * 60_000).toUTCString());
+  }
+  return skew;
+}
+
+test('a node whose clock disagrees with all others is told what to do, until it is set', () => {
+  let nowMs = NOW_MS;
+  const skew = among([0, 1], () => nowMs);
+  assert.is(skew.fault, undefined);
+  nowMs = NOW_MS + 26 * 3_600_000;
+  assert.match(skew.fault!, /15\d\d minutes ahead of all other nodes; correct it/);
+  nowMs = NOW_MS - 3_600_000;
+  assert.match(skew.fault!, /60 minutes behind all other nodes/);
+  nowMs = NOW_MS;
+  assert.is(skew.fault, undefined);
+});
+
+test('where the others disagree among themselves, or are one, nobody is accused', () => {
+  for (const others of [[], [600], [600, 0], [600, 300], [600, -600]]) {
+    assert.is(among(others, () => NOW_MS).fault, undefined, others.join());
+  }
+});
+
+test('a rebuilt node and its former self have one vote between them', () => {
+  const faultWith = (url: string): string | undefined => {
+    const skew = among([], () => NOW_MS);
+    skew.keep([
+      { node: 'former', url: 'http://n:1' },
+      { node: 'new', url },
+    ]);
+    for (const node of ['former', 'new']) skew.requested(node, NOW_MS + 3_600_000, false);
+    return skew.fault;
+  };
+  assert.match(faultWith('http://other:1')!, "this node's clock is wrong");
+  assert.is(faultWith('http://n:1'), undefined);
+});
+
+test.run();

@@ -1,0 +1,68 @@
+// Passes what syncs show about peers' clocks to core/host/peer-clocks.ts, and reports clock skew in
+// the log and as a metric. For a response this is the Date header, which is unauthenticated and has
+// whole seconds only, but which every release sends even when it rejects our request.
+
+import type { ClockCutoff } from '../../core/host/clock-cutoff.ts';
+import { PeerClocks } from '../../core/host/peer-clocks.ts';
+import type { Now } from '../../core/lib/time.ts';
+import { hostNow } from '../host.ts';
+import type { Metrics } from '../metrics.ts';
+import type { Notices } from './peer-log.ts';
+
+const WARN_SECS = 10;
+
+export class ClockSkew {
+  readonly #metrics: Metrics;
+  readonly #notices: Notices;
+  readonly #now: () => Now;
+  readonly #clocks = new PeerClocks();
+  /** The advertised URLs, by node ID. */
+  #urls: ReadonlyMap<string, string> = new Map();
+
+  constructor(metrics: Metrics, notices: Notices, now: () => Now = hostNow) {
+    this.#metrics = metrics;
+    this.#notices = notices;
+    this.#now = now;
+  }
+
+  get secs(): ReadonlyMap<string, number> {
+    return this.#clocks.skewSecs(this.#now());
+  }
+
+  get fault(): string | undefined {
+    return this.#clocks.fault(this.#now());
+  }
+
+  get cutoff(): ClockCutoff {
+    return this.#clocks.cutoff;
+  }
+
+  keep(members: readonly { readonly node: string; readonly url: string }[]): void {
+    this.#urls = new Map(members.map(({ node, url }) => [node, url]));
+    this.#clocks.keep(new Set(this.#urls.keys()));
+  }
+
+  /** A peer has just responded with this Date header (RFC 9110 §6.6.1). */
+  observe(peer: string, url: string, date: string | undefined): void {
+    const theirMs = Date.parse(date ?? '');
+    if (Number.isNaN(theirMs)) return;
+    // The header is rounded down, by half a second on average.
+    const secs = this.#measure(peer, theirMs + 500);
+    if (Math.abs(secs) < WARN_SECS) return;
+    const fields = { peer_is_ahead_secs: secs };
+    this.#notices.say('warn', 'clock skew detected between this node and a peer', url, fields);
+  }
+
+  /** A peer's authentic request has just arrived. A passive node has no other measurement. */
+  requested(peer: string, issueMs: number, isAccepted: boolean): void {
+    this.#measure(peer, issueMs);
+    this.cutoff.checked(peer, 'incoming', isAccepted);
+  }
+
+  #measure(peer: string, theirMs: number): number {
+    this.#clocks.observe(peer, theirMs, this.#now(), this.#urls.get(peer));
+    const secs = this.secs.get(peer)!;
+    this.#metrics.set('akamu_gossip_peer_clock_skew_seconds', secs, { peer });
+    return secs;
+  }
+}

@@ -1,0 +1,59 @@
+// When the log says that a member is away, and when not.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createProcessLog } from '../log.ts';
+import { OTHER_NODE } from './contact-errors.ts';
+import { Outages } from './outages.ts';
+import { Notices } from './peer-log.ts';
+
+function observed(run: (absences: Outages) => void): readonly string[] {
+  const lines: string[] = [];
+  const write = (line: string): void => void lines.push(line.trimEnd().replace(/^\S+ /, ''));
+  const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
+  run(new Outages(new Notices(log)));
+  return lines;
+}
+
+test('a member that goes and comes back is worth two lines, however often it is called', () => {
+  const lines = observed((absences) => {
+    for (let call = 0; call < 9; call++) absences.failed('n', 'http://n:1', 'refused');
+    for (let call = 0; call < 9; call++) absences.answered('n', 'http://n:1');
+  });
+  assert.equal(lines, [
+    'WARN gossip: peer is unreachable peer="http://n:1" reason="refused"',
+    'INFO gossip: peer is reachable again peer="http://n:1"',
+  ]);
+});
+
+test('a member that is only started anew is worth none', () => {
+  const lines = observed((absences) => {
+    for (let call = 0; call < 4; call++) absences.failed('n', 'http://n:1', 'refused');
+    absences.answered('n', 'http://n:1');
+  });
+  assert.equal(lines, []);
+});
+
+test('another reason is said, since the old one would mislead', () => {
+  const lines = observed((absences) => {
+    for (const reason of ['refused', 'timeout']) {
+      for (let call = 0; call < 5; call++) absences.failed('n', 'http://n:1', reason);
+    }
+  });
+  assert.equal(lines.length, 2);
+  assert.match(lines[1]!, 'timeout');
+});
+
+test('another node at the URL of a member is worth a warning only if that member is running', () => {
+  const warnings = [false, true].map((isRunning) => {
+    return observed((absences) => {
+      for (let call = 0; call < 9; call++) {
+        absences.failed('n', 'http://n:1', OTHER_NODE);
+        if (isRunning) absences.called('n');
+      }
+    }).length;
+  });
+  assert.equal(warnings, [0, 1]);
+});
+
+test.run();

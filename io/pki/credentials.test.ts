@@ -1,0 +1,188 @@
+// Files with certificates and keys as people have them. Each command that a refusal names is run,
+// and what it makes is taken.
+
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { FileError } from '../files/operator-file.ts';
+import { readCertificates, readPrivateKey } from './credentials.ts';
+import { knownDer, valuesIn } from './der-kind.ts';
+
+const directory = mkdtempSync(join(tmpdir(), "akamu's files-"));
+const at = (name: string): string => join(directory, name);
+const openssl = (line: string): Buffer => {
+  return execFileSync('openssl', line.split(' '), { cwd: directory, stdio: 'pipe' });
+};
+
+openssl(
+  'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=One -keyout key.pem -out one.pem',
+);
+openssl('req -x509 -key key.pem -subj /CN=Two -out two.pem');
+const [key, one, two] = ['key.pem', 'one.pem', 'two.pem'].map((name) => {
+  return readFileSync(at(name), 'latin1');
+}) as [string, string, string];
+
+function put(name: string, content: string | Uint8Array): string {
+  writeFileSync(at(name), content);
+  return at(name);
+}
+
+const WAYS: readonly (readonly [what: string, of: (pem: string) => string | Uint8Array])[] = [
+  ['with the line ends of Windows', (pem) => pem.replaceAll('\n', '\r\n')],
+  ['with a blank at each line end', (pem) => pem.replaceAll('\n', ' \n')],
+  ['indented, as in YAML', (pem) => pem.replace(/^/gm, '    ')],
+  ['with line ends in letters, as in JSON', (pem) => pem.replaceAll('\n', '\\n')],
+  ['with dashes of a word processor', (pem) => pem.replaceAll('-----', '\u2014\u2014-')],
+  ['without a newline at its end', (pem) => pem.trimEnd()],
+  ['with a byte order mark', (pem) => `\ufeff${pem}`],
+  ['in UTF-16, as PowerShell writes it', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
+  ['in UTF-16 without a mark', (pem) => Buffer.from(pem, 'utf16le')],
+  ['in UTF-16, big end first', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le').swap16()],
+  ['with notes in Latin-1', (pem) => Buffer.from(`von Jürgen:\n${pem}Grüße\n`, 'latin1')],
+  ['in DER', (pem) => Buffer.from(pem.split('\n').slice(1, -2).join(''), 'base64')],
+];
+
+for (const [what, of] of WAYS) {
+  test(`a certificate and a key ${what} are taken`, () => {
+    assert.is(readCertificates(put('way.pem', of(one))), one);
+    assert.is(readPrivateKey(put('way.pem', of(key))), key);
+  });
+}
+
+test('certificates that were joined without a newline, or stand there twice, are each taken once', () => {
+  const joined = put('joined.pem', one.trimEnd() + two.trimEnd() + one);
+  assert.is(readCertificates(joined), one + two);
+});
+
+test('key and certificates in one file are both found, in either order', () => {
+  for (const text of [key + one + two, one + two + key]) {
+    const file = put('both.pem', text);
+    assert.equal([readPrivateKey(file), readCertificates(file)], [key, one + two]);
+  }
+});
+
+test("what OpenSSL calls a trusted certificate is taken without OpenSSL's settings", () => {
+  openssl('x509 -in one.pem -addtrust serverAuth -trustout -out trusted.pem');
+  assert.is(readCertificates(at('trusted.pem')), one);
+});
+
+test('keys are taken in every form that OpenSSL writes', () => {
+  openssl('genrsa -out rsa.pem 2048');
+  for (const [form, source] of [
+    ['sec1', 'key.pem'],
+    ['pkcs1', 'rsa.pem'],
+  ] as const) {
+    openssl(`pkey -in ${source} -traditional -out ${form}.pem`);
+    openssl(`pkey -in ${source} -traditional -outform DER -out ${form}.der`);
+    assert.match(readPrivateKey(at(`${form}.pem`)), / (?:EC|RSA) PRIVATE KEY/);
+    assert.is(readPrivateKey(at(`${form}.der`)), readPrivateKey(at(`${form}.pem`)));
+  }
+});
+
+const SECRET = '-passin pass:secret';
+
+/** What is made, as what it is known, and what people type at the command that is told them. */
+const CONVERTED: readonly (readonly [name: string, made: string, known: string, typed: string])[] =
+  [
+    ['ca.pfx', 'pkcs12 -export -inkey key.pem -in one.pem -passout pass:secret', '#12', SECRET],
+    ['ca.p7b', 'crl2pkcs7 -nocrl -certfile one.pem -outform DER', '#7', ''],
+    ['ca.p7c', 'crl2pkcs7 -nocrl -certfile one.pem', '#7', ''],
+    ['locked.key', 'pkey -in key.pem -aes256 -passout pass:secret', 'encrypted', SECRET],
+    ['old.key', 'ec -in key.pem -aes256 -passout pass:secret', 'encrypted', SECRET],
+    [
+      'locked.der',
+      'pkcs8 -topk8 -in key.pem -outform DER -passout pass:secret',
+      'encrypted',
+      SECRET,
+    ],
+  ];
+
+for (const [name, made, known, typed] of CONVERTED) {
+  test(`openssl ${made}: that is named, with a command that makes of it what is taken`, () => {
+    openssl(`${made} -out ${name}`);
+    const isKey = known === 'encrypted';
+    const read = isKey ? readPrivateKey : readCertificates;
+    const { complaint, fix } = refusalOf(() => read(at(name)));
+    assert.match(complaint, known);
+    const command = fix.replace(/^.*? with: /, '');
+    execFileSync('sh', ['-c', `${command} ${typed}`], { stdio: 'pipe' });
+    const converted = at(name).replace(/\.\w+$/, '-converted.pem');
+    assert.is(read(converted), isKey ? key : one);
+  });
+}
+
+const REFUSED: readonly (readonly [what: string, content: string, pattern: RegExp])[] = [
+  ['an empty file', '\n', /is empty; put the certificate in it/],
+  ['a key in place of a certificate', key, /has a private key, but no certificate; use the file/],
+  [
+    'a file that was cut off',
+    one + two.slice(0, 200),
+    /PEM block "CERTIFICATE" is truncated; copy/,
+  ],
+  [
+    'a block with a character too few',
+    one.replace('\nMII', '\nMI'),
+    /"CERTIFICATE" is corrupted; copy/,
+  ],
+  ['PEM in base64', Buffer.from(one).toString('base64'), /decode it with: base64 -d/],
+  ['a page of a web server', '<!DOCTYPE html>', /contains no certificate; use PEM/],
+];
+
+for (const [what, content, pattern] of REFUSED) {
+  test(`${what} is refused with what to do`, () => {
+    const { message } = refusalOf(() => readCertificates(put('refused.pem', content)));
+    assert.match(message, pattern);
+    assert.ok(message.startsWith(`${at('refused.pem')}: `));
+  });
+}
+
+test('a request, a keystore of Java, a key of OpenSSH and a folder are refused by what they are', () => {
+  openssl('req -new -key key.pem -subj /CN=x -out request.pem');
+  assert.match(refusalOf(() => readCertificates(at('request.pem'))).message, /contains a CSR; use/);
+  const keystore = put('store.jks', Buffer.from('feedfeed00000002', 'hex'));
+  assert.match(
+    refusalOf(() => readPrivateKey(keystore)).message,
+    /Java keystore; convert it to PKCS#12/,
+  );
+  const label = 'OPENSSH PRIVATE KEY';
+  const content = Buffer.from('openssh-key-v1\0none').toString('base64');
+  const ssh = put('id', `-----BEGIN ${label}-----\n${content}\n-----END ${label}-----\n`);
+  assert.match(refusalOf(() => readPrivateKey(ssh)).message, /in OpenSSH format; convert a copy/);
+  mkdirSync(at('folder'));
+  assert.match(
+    refusalOf(() => readPrivateKey(at('folder'))).message,
+    /is a directory; specify a file/,
+  );
+});
+
+test('whatever bytes there are, their kind is found or not, and nothing is thrown', () => {
+  const nested = fc
+    .uint8Array({ maxLength: 40 })
+    .map((tail) => Uint8Array.of(0x30, tail.length, ...tail));
+  fc.assert(
+    fc.property(fc.oneof(nested, fc.uint8Array()), (bytes) => {
+      knownDer(bytes);
+      const all = Buffer.concat(valuesIn(bytes));
+      assert.ok(all.equals(bytes));
+    }),
+    { numRuns: 2000 },
+  );
+});
+
+function refusalOf(read: () => unknown): FileError {
+  try {
+    read();
+  } catch (error) {
+    assert.instance(error, FileError);
+    return error as FileError;
+  }
+  throw new Error('it was taken');
+}
+
+test.after(() => rmSync(directory, { recursive: true }));
+
+test.run();

@@ -1,0 +1,81 @@
+// Identifies a DER structure by its shape, because file names and PEM labels are often wrong.
+// Invariant: nothing is rejected here; an unknown shape simply has no kind.
+
+import { toHex } from '../../core/lib/bytes.ts';
+import { childrenOf, DerError, DerReader, type DerValue } from './der-reader.ts';
+
+export type DerKind =
+  | 'certificate'
+  | 'CRL'
+  | 'private key'
+  | 'encrypted key'
+  | 'public key'
+  | 'request'
+  | 'PKCS#12'
+  | 'PKCS#7'
+  | 'OpenSSH key'
+  | 'Java keystore';
+
+export interface Known {
+  readonly kind: DerKind;
+  /** The label for its PEM block. */
+  readonly label: string;
+}
+
+/** An outline lists the members' tags, then in parentheses the tags inside the first member. */
+const OUTLINES: readonly (readonly [outline: RegExp, kind: DerKind, label: string])[] = [
+  [/^30 30 03 \((?:a0 )?02 30 30 30 30 30/, 'certificate', 'CERTIFICATE'],
+  [/^30 30 03 \((?:02 )?30 30 1[78]/, 'CRL', 'X509 CRL'],
+  [/^30 30 03 \(02 30 30/, 'request', 'CERTIFICATE REQUEST'],
+  [/^02 30 04/, 'private key', 'PRIVATE KEY'],
+  [/^02 04/, 'private key', 'EC PRIVATE KEY'],
+  [/^02( 02){8}/, 'private key', 'RSA PRIVATE KEY'],
+  [/^30 04/, 'encrypted key', 'ENCRYPTED PRIVATE KEY'],
+  [/^30 03/, 'public key', 'PUBLIC KEY'],
+];
+/** Formats that may not be valid DER, recognized by their first bytes in hex. */
+const BEGINNINGS: readonly (readonly [beginning: RegExp, kind: DerKind])[] = [
+  [/^30(?:8[1-4](?:..){1,4}|..)020103/, 'PKCS#12'],
+  [/^30(?:8[1-4](?:..){1,4}|..)06092a864886f70d0107/, 'PKCS#7'],
+  [/^6f70656e7373682d6b65792d7631/, 'OpenSSH key'],
+  [/^feedfeed/, 'Java keystore'],
+];
+
+/** Identifies the first value in `bytes`; undefined if it is not recognized. */
+export function knownDer(bytes: Uint8Array): Known | undefined {
+  const beginning = toHex(bytes.subarray(0, 24));
+  const found = BEGINNINGS.find(([pattern]) => pattern.test(beginning));
+  if (found !== undefined) return { kind: found[1], label: '' };
+  const outline = outlineOf(bytes);
+  const [, kind, label] = OUTLINES.find(([pattern]) => pattern.test(outline)) ?? [];
+  return kind && label ? { kind, label } : undefined;
+}
+
+/** Splits concatenated DER values. Input that is not DER is returned whole. */
+export function valuesIn(bytes: Uint8Array): readonly Uint8Array[] {
+  try {
+    const reader = new DerReader(bytes, 'it');
+    const values: Uint8Array[] = [];
+    while (!reader.done) values.push(reader.any('it').bytes);
+    return values;
+  } catch (error) {
+    if (error instanceof DerError) return [bytes];
+    throw error;
+  }
+}
+
+function outlineOf(bytes: Uint8Array): string {
+  try {
+    const members = childrenOf(new DerReader(bytes, 'it').any('it'), 'it');
+    const [first] = members;
+    const isConstructed = first !== undefined && (first.tag & 0x20) !== 0;
+    return `${tagsOf(members)} (${isConstructed ? tagsOf(childrenOf(first, 'it')) : ''}`;
+  } catch (error) {
+    if (error instanceof DerError) return '';
+    throw error;
+  }
+}
+
+function tagsOf(values: readonly DerValue[]): string {
+  return values.map(({ tag }) => toHex(Uint8Array.of(tag))).join(' ');
+}

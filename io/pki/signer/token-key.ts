@@ -1,0 +1,132 @@
+// A signer whose key is in a PKCS#11 token. The key's seed (x509/signer.ts) cannot be computed from
+// a key that never leaves the token, so it is stored next to it as a private data object.
+// Invariant: every signature is verified before it is used. After a failure, signing fails at once
+// until `probe` succeeds, so that requests never queue up behind a dead token.
+
+import { createPrivateKey, createPublicKey, randomBytes } from 'node:crypto';
+import { toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
+import { OperatorError } from '../../operator-error.ts';
+import { type CaKey, type CaKeyType, publicHalfOf } from '../x509/keys.ts';
+import { attempt } from '../x509/refusal.ts';
+import { type Signer, SignerUnavailable, type Verifier } from '../x509/signer.ts';
+import { keyName } from './about.ts';
+import { Token } from './token.ts';
+import { parseTokenUri } from './token-uri.ts';
+
+export interface TokenKey extends Signer {
+  /** Why the last signature failed; undefined if it succeeded. */
+  fault(): string | undefined;
+  /** Tries a signature, which sets or clears the fault. Never rejects. */
+  probe(): Promise<void>;
+  /** Stores the seed, unless the token has one for this key. Returns the one that is stored. */
+  keepSeed(seed: Uint8Array): Uint8Array;
+}
+
+const PROBE = toUtf8('akamu token probe');
+
+/** By URI, so that reloading a CA neither blocks nor needs the token. */
+const opened = new Map<string, TokenKey>();
+
+export function isInToken(key: Signer): key is TokenKey {
+  return 'probe' in key;
+}
+
+/** Throws an OperatorError if the URI is invalid. */
+export function tokenAt(location: string): Token {
+  const uri = parseTokenUri(location);
+  if ('message' in uri) throw new OperatorError(`${uri.message}; ${uri.fix}`);
+  return new Token(uri);
+}
+
+/** Undefined if the token has no such key. Throws an OperatorError. */
+export function openTokenKey(
+  location: string,
+  token: Token = tokenAt(location),
+): TokenKey | undefined {
+  if (opened.has(location)) return opened.get(location);
+  const spki = token.callSync('publicKey');
+  if (spki === null) return undefined;
+  const key = createPublicKey({ key: Buffer.from(spki, 'base64url'), format: 'der', type: 'spki' });
+  const reading = attempt('the key', () => publicHalfOf(key));
+  if (!reading.ok) throw new OperatorError(reading.reason);
+  opened.set(location, tokenKey(token, reading.value, keyName(location)));
+  return opened.get(location);
+}
+
+export function generateTokenKey(location: string, type: CaKeyType): TokenKey {
+  tokenAt(location).callSync('generate', type);
+  const key = openTokenKey(location)!;
+  key.keepSeed(randomBytes(32));
+  return key;
+}
+
+/** Copies a key into the token. Its seed is a separate step, because the key may be there already. */
+export function importTokenKey(location: string, key: CaKey): TokenKey {
+  if (key.type.startsWith('ml-dsa'))
+    throw new OperatorError('ML-DSA keys cannot be kept in a token');
+  tokenAt(location).callSync(
+    'import',
+    key.type,
+    createPrivateKey(key.toPem()).export({ format: 'jwk' }),
+  );
+  return openTokenKey(location)!;
+}
+
+function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
+  const label = `akamu seed ${verifier.publicKey.spkiHash.slice(0, 20)}`;
+  let fault: string | undefined;
+  let seed: string | null = null;
+  const verified = (message: Uint8Array, reply: string | null): Uint8Array => {
+    const signature = Buffer.from(reply ?? '', 'base64url');
+    if (verifier.verify(message, signature)) return signature;
+    throw new SignerUnavailable(
+      'the token returned an invalid signature; check that its key was not replaced',
+    );
+  };
+  const signAsync = async (message: Uint8Array): Promise<Uint8Array> => {
+    try {
+      const signature = verified(
+        message,
+        await token.call('sign', verifier.type, toBase64Url(message)),
+      );
+      fault = undefined;
+      return signature;
+    } catch (error) {
+      fault = `${name}: ${(error as Error).message}`;
+      throw new SignerUnavailable(fault);
+    }
+  };
+  const requireAvailable = (): void => {
+    if (fault !== undefined) throw new SignerUnavailable(fault);
+    if (token.isBusy) throw new SignerUnavailable(`${name}: too many signatures are waiting`);
+  };
+  return {
+    ...verifier,
+    fault: () => fault,
+    probe: () =>
+      signAsync(PROBE).then(
+        () => {},
+        () => {},
+      ),
+    signAsync: async (message) => {
+      requireAvailable();
+      return signAsync(message);
+    },
+    sign: (message) => {
+      requireAvailable();
+      return verified(message, token.callSync('sign', verifier.type, toBase64Url(message)));
+    },
+    seed: () => {
+      seed ??= token.callSync('readSecret', label);
+      if (seed !== null) return Buffer.from(seed, 'base64url');
+      throw new OperatorError(
+        `${name} has not been prepared for Akamu; run "akamu ca token --import FILE" if this key ` +
+          'was ever used as a key file, or else "akamu ca token --adopt"',
+      );
+    },
+    keepSeed: (value) => {
+      seed = token.callSync('keepSecret', label, toBase64Url(value));
+      return Buffer.from(seed!, 'base64url');
+    },
+  };
+}

@@ -1,0 +1,88 @@
+// Distinguished names (RFC 5280 §4.1.2.4): encodes those of our certificates, and reads the common
+// names of CSRs.
+// Invariant: a name from a certificate is copied as bytes, never decoded and re-encoded.
+
+import { SUBJECT_PARTS, type SubjectPart } from '../../../core/features/acme/contract/issuance.ts';
+import { equalBytes, toHex } from '../../../core/lib/bytes.ts';
+import { characterString, sequence, setOf, TAG } from '../der.ts';
+import { childrenOf, objectIdentifierOf, readDer, readSequence, textOf } from '../der-reader.ts';
+import { encodedOid, OID } from './oids.ts';
+import { refuse } from './refusal.ts';
+
+/** The maximum length of a common name or organization, in characters (RFC 5280 appendix A.1). */
+export const MAX_NAME_PART = 64;
+
+/** DER of a name with the parts that are given, the common name last. */
+export function encodeName(
+  parts: {
+    readonly [part in SubjectPart | 'commonName']?: string;
+  },
+): Uint8Array {
+  const attributes = ([...SUBJECT_PARTS, 'commonName'] as const)
+    .filter((type) => parts[type] !== undefined)
+    .map((type) => {
+      // Appendix A.1 requires a PrintableString for the two-letter country code.
+      const tag = type === 'country' ? TAG.printableString : TAG.utf8String;
+      const value = characterString(tag, parts[type]!);
+      return setOf(sequence(encodedOid(type), value));
+    });
+  return sequence(...attributes);
+}
+
+/** A DER name with its last common name replaced, or with one added. Throws Refusal or DerError. */
+export function withCommonName(name: Uint8Array, commonName: string): Uint8Array {
+  const partsOf = (der: Uint8Array): Uint8Array[] =>
+    childrenOf(readDer(der, TAG.sequence, 'the name'), 'the name').map(({ bytes }) => bytes);
+  const parts = partsOf(name);
+  const at = parts.findLastIndex((part) => commonNamesOf(sequence(part), 'the name').length > 0);
+  parts.splice(at < 0 ? parts.length : at, 1, ...partsOf(encodeName({ commonName })));
+  return sequence(...parts);
+}
+
+/** Whether a DER name has no parts. */
+export function isEmptyName(name: Uint8Array): boolean {
+  return name.length === 2;
+}
+
+/**
+ * Whether two DER names are equal, regardless of their string types (RFC 5280 §7.1). Throws Refusal
+ * or DerError.
+ */
+export function isSameName(left: Uint8Array, right: Uint8Array): boolean {
+  return equalBytes(left, right) || comparable(left) === comparable(right);
+}
+
+function comparable(name: Uint8Array): string {
+  const what = 'the name';
+  const attributes = childrenOf(readDer(name, TAG.sequence, what), what).map((relative) => {
+    const each = childrenOf(relative, what).map(({ bytes }) => {
+      const fields = readSequence(bytes, what);
+      const type = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'a type'), what);
+      const value = fields.any('a value');
+      const text = textOf(value)?.normalize('NFKC').toLowerCase().trim().replace(/\s+/g, ' ');
+      return `${type}=${text ?? toHex(value.bytes)}`;
+    });
+    return each.sort();
+  });
+  return JSON.stringify(attributes);
+}
+
+/** All common names in a DER name, in order. Throws Refusal or DerError. */
+export function commonNamesOf(name: Uint8Array, what: string): string[] {
+  const relativeNames = childrenOf(readDer(name, TAG.sequence, what), what);
+  return relativeNames.flatMap((relative) => {
+    if (relative.tag !== TAG.set)
+      refuse(`${what} contains a value that is not a set of attributes`);
+    return childrenOf(relative, what).flatMap((attribute) => commonNameOf(attribute.bytes, what));
+  });
+}
+
+function commonNameOf(attribute: Uint8Array, what: string): string[] {
+  const fields = readSequence(attribute, what);
+  const type = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'an attribute type'), what);
+  const value = fields.any('an attribute value');
+  fields.end();
+  if (type !== OID.commonName) return [];
+  const text = textOf(value);
+  return [text ?? refuse(`the common name in ${what} is not readable text; use UTF8String`)];
+}

@@ -1,0 +1,160 @@
+// Parses SubjectPublicKeyInfo (RFC 5280 §4.1.2.7) and decides which keys are allowed for
+// certificates and accounts (CA/Browser Forum BR 6.1.1.3, 6.1.5, 6.1.6).
+// Invariant: a PublicKey is strict DER, of a supported kind, usable for verification, on its curve,
+// and neither weak nor published.
+
+import { createPublicKey, hash, type KeyObject } from 'node:crypto';
+import { toHex } from '../../../core/lib/bytes.ts';
+import type { Reading } from '../../../core/lib/json.ts';
+import { isSoundEd25519 } from '../../crypto/jwk.ts';
+import { nullValue, sequence, TAG } from '../der.ts';
+import { readSequence, unsignedOf, wholeBitsOf } from '../der-reader.ts';
+import { publishedIn } from './known-keys.ts';
+import { encodedOid, type OidName } from './oids.ts';
+import { attempt, refuse } from './refusal.ts';
+import { rsaWeakness } from './rsa-strength.ts';
+
+export type KeyKind =
+  | 'rsa'
+  | 'ec:P-256'
+  | 'ec:P-384'
+  | 'ec:P-521'
+  | 'ed25519'
+  | 'ml-dsa-44'
+  | 'ml-dsa-65'
+  | 'ml-dsa-87';
+
+export interface PublicKey {
+  readonly kind: KeyKind;
+  /** The DER it was read from. */
+  readonly spki: Uint8Array;
+  /** SHA-256 of `spki`, as unpadded base64url. */
+  readonly spkiHash: string;
+  /** Content of the subjectPublicKey BIT STRING. */
+  readonly bits: Uint8Array;
+  /** For node:crypto; undefined for ML-DSA, which io/crypto/ml-dsa.ts verifies. */
+  readonly keyObject: KeyObject | undefined;
+}
+
+interface KindRow {
+  readonly kind: KeyKind;
+  /** The exact DER AlgorithmIdentifier of this kind. */
+  readonly algorithm: Uint8Array;
+  /** The length of `bits` in bytes, which varies for RSA. */
+  readonly length: number;
+}
+
+const KINDS: readonly KindRow[] = [
+  { kind: 'ec:P-256', algorithm: algorithm('ecPublicKey', encodedOid('p256')), length: 65 },
+  { kind: 'ec:P-384', algorithm: algorithm('ecPublicKey', encodedOid('p384')), length: 97 },
+  { kind: 'ec:P-521', algorithm: algorithm('ecPublicKey', encodedOid('p521')), length: 133 },
+  { kind: 'rsa', algorithm: algorithm('rsaEncryption', nullValue()), length: 0 },
+  { kind: 'ed25519', algorithm: algorithm('ed25519'), length: 32 },
+  { kind: 'ml-dsa-44', algorithm: algorithm('mlDsa44'), length: 1312 },
+  { kind: 'ml-dsa-65', algorithm: algorithm('mlDsa65'), length: 1952 },
+  { kind: 'ml-dsa-87', algorithm: algorithm('mlDsa87'), length: 2592 },
+];
+const KIND_BY_ALGORITHM: ReadonlyMap<string, KindRow> = new Map(
+  KINDS.map((row) => [toHex(row.algorithm), row]),
+);
+
+const SUPPORTED =
+  'use EC P-256, P-384 or P-521, RSA (2048 to 8192 bits), Ed25519, or ML-DSA-44, -65 or -87';
+
+/** Parses and validates a DER SubjectPublicKeyInfo. Error reasons are whole sentences. */
+export function readPublicKey(spki: Uint8Array): Reading<PublicKey> {
+  return attempt('the public key', () => parsePublicKey(spki));
+}
+
+/** A key's type as written in the configuration, with the size for RSA: `rsa:2048`. */
+export function keyTypeOf({ kind, keyObject }: Pick<PublicKey, 'kind' | 'keyObject'>): string {
+  return kind === 'rsa' ? `rsa:${keyObject?.asymmetricKeyDetails?.modulusLength}` : kind;
+}
+
+/** The kind of key an AlgorithmIdentifier belongs to, if any. */
+export function kindOfAlgorithm(algorithmDer: Uint8Array): KeyKind | undefined {
+  return KIND_BY_ALGORITHM.get(toHex(algorithmDer))?.kind;
+}
+
+/** AlgorithmIdentifier of a kind of key. */
+export function keyAlgorithm(kind: KeyKind): Uint8Array {
+  return KINDS.find((row) => row.kind === kind)!.algorithm;
+}
+
+function parsePublicKey(spki: Uint8Array): PublicKey {
+  const fields = readSequence(spki, 'it');
+  const algorithmDer = fields.next(TAG.sequence, 'its algorithm').bytes;
+  const bits = wholeBitsOf(fields.next(TAG.bitString, 'its key bits'), 'the key');
+  fields.end();
+  const row = KIND_BY_ALGORITHM.get(toHex(algorithmDer));
+  if (row === undefined) refuse(`the key's algorithm is not supported; ${SUPPORTED}`);
+  const spkiHash = hash('sha256', spki, 'base64url');
+  const source = publishedIn(spkiHash);
+  if (source !== undefined) {
+    refuse(`this key's private key is published in ${source}; generate a new key`);
+  }
+  return { kind: row.kind, spki, spkiHash, bits, keyObject: checkedKey(row, spki, bits) };
+}
+
+function checkedKey(row: KindRow, spki: Uint8Array, bits: Uint8Array): KeyObject | undefined {
+  if (row.kind === 'rsa') return checkedRsaKey(spki, bits);
+  if (row.kind.startsWith('ec:')) return checkedEcKey(row, bits);
+  if (bits.length !== row.length) {
+    refuse(`the ${row.kind} key is ${bits.length} bytes, expected ${row.length}`);
+  }
+  if (row.kind !== 'ed25519') return undefined;
+  if (!isSoundEd25519(bits)) {
+    refuse(
+      'the Ed25519 key is not a usable point (off the curve, ' +
+        'not canonical, or of small order); generate a new key',
+    );
+  }
+  return importSpki(spki);
+}
+
+/** Importing as a JWK checks that the point is on the curve, and costs less than as DER. */
+function checkedEcKey(row: KindRow, bits: Uint8Array): KeyObject {
+  if (bits[0] !== 4 || bits.length !== row.length) {
+    refuse(`the ${row.kind} key is not an uncompressed point of ${row.length} bytes`);
+  }
+  const middle = (row.length + 1) / 2;
+  const coordinate = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
+  const x = coordinate(bits.subarray(1, middle));
+  const y = coordinate(bits.subarray(middle));
+  try {
+    return createPublicKey({ key: { kty: 'EC', crv: row.kind.slice(3), x, y }, format: 'jwk' });
+  } catch {
+    return refuse(`the ${row.kind} key is not a point on the curve; generate a new key`);
+  }
+}
+
+function checkedRsaKey(spki: Uint8Array, bits: Uint8Array): KeyObject {
+  const fields = readSequence(bits, 'the RSA key');
+  const modulus = unsignedOf(fields.next(TAG.integer, 'the modulus'), 'the modulus');
+  const exponent = unsignedOf(fields.next(TAG.integer, 'the exponent'), 'the exponent');
+  fields.end();
+  const size = modulus.length * 8 - Math.clz32(modulus[0]!) + 24;
+  if (size < 2048 || size > 8192 || size % 8 !== 0) {
+    refuse(`the RSA key has ${size} bits; use 2048 to 8192, a multiple of 8`);
+  }
+  const value = BigInt(`0x${toHex(exponent)}`);
+  if (value < 65_537n || value % 2n === 0n || exponent.length > 32) {
+    refuse('the RSA exponent is not an odd number from 65537 to 2^256; use 65537');
+  }
+  const weakness = rsaWeakness(BigInt(`0x${toHex(modulus)}`));
+  if (weakness !== undefined) refuse(`the RSA key is weak: it ${weakness}; generate a new key`);
+  return importSpki(spki);
+}
+
+/** The key is already validated, but an OpenSSL error still must not crash the node. */
+function importSpki(spki: Uint8Array): KeyObject {
+  try {
+    return createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
+  } catch {
+    return refuse('the key cannot be used; generate a new key');
+  }
+}
+
+function algorithm(name: OidName, ...parameters: readonly Uint8Array[]): Uint8Array {
+  return sequence(encodedOid(name), ...parameters);
+}

@@ -1,0 +1,35 @@
+// Error handling for parsers of untrusted X.509 data: they throw a Refusal with a one-sentence
+// reason, and the public entry point converts it into a Reading.
+// Invariant: an entry point returns a Reading for any input; only our own bugs escape as
+// exceptions.
+
+import type { Reading } from '../../../core/lib/json.ts';
+import { DerError } from '../der-reader.ts';
+
+/** Bytes that parse but that we do not accept. The message is the sentence a client sees. */
+export class Refusal extends Error {
+  override readonly name = 'Refusal';
+}
+
+/** Throws a Refusal. The reason should name the error and the fix. */
+export function refuse(reason: string): never {
+  throw new Refusal(reason);
+}
+
+/** Unwraps a Reading, or throws a Refusal with its reason. */
+export function demand<T>(reading: Reading<T>): T {
+  return reading.ok ? reading.value : refuse(reading.reason);
+}
+
+/** Runs a parser. `what` names the input in errors about malformed DER, such as "the CSR". */
+export function attempt<T>(what: string, read: () => T): Reading<T> {
+  try {
+    return { ok: true, value: read() };
+  } catch (error) {
+    if (error instanceof Refusal) return { ok: false, reason: error.message };
+    if (error instanceof DerError) {
+      return { ok: false, reason: `${what} is not valid DER: ${error.message}` };
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,130 @@
+// What operators want to know about a certificate: names, key type, fingerprint and usages.
+// Invariant: bytes that are not a certificate give null, never an exception.
+
+import { hash } from 'node:crypto';
+import { toHex } from '../../../core/lib/bytes.ts';
+import { TAG } from '../der.ts';
+import {
+  childrenOf,
+  DerReader,
+  objectIdentifierOf,
+  readDer,
+  readSequence,
+  textOf,
+  unsignedOf,
+  wholeBitsOf,
+} from '../der-reader.ts';
+import { parseCertificate } from './certificate.ts';
+import { findExtension, readAltNames, readKeyUsage } from './extension-reader.ts';
+import { KEY_USAGE } from './extensions.ts';
+import { OID, type OidName } from './oids.ts';
+import { kindOfAlgorithm } from './public-key.ts';
+import { attempt } from './refusal.ts';
+
+export interface CertificateSummary {
+  /** Distinguished names, such as `O=Example, CN=Example CA`. The subject can be empty. */
+  readonly subject: string;
+  readonly issuer: string;
+  readonly serial: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  /** Such as `ECDSA P-256` or `RSA 2048`. */
+  readonly keyType: string;
+  /** SHA-256, as `openssl x509 -fingerprint -sha256` prints it. */
+  readonly fingerprint: string;
+  readonly sans: readonly { readonly type: string; readonly value: string }[];
+  readonly keyUsages: readonly string[];
+  /** Names from RFC 5280, or the OID where it has none. */
+  readonly extendedKeyUsages: readonly string[];
+}
+
+const ATTRIBUTES: ReadonlyMap<string, string> = new Map([
+  [OID.commonName, 'CN'],
+  [OID.country, 'C'],
+  [OID.locality, 'L'],
+  [OID.state, 'ST'],
+  [OID.organization, 'O'],
+  [OID.organizationalUnit, 'OU'],
+]);
+
+const PURPOSES: ReadonlyMap<string, string> = new Map([
+  [OID.serverAuth, 'serverAuth'],
+  [OID.clientAuth, 'clientAuth'],
+  ['1.3.6.1.5.5.7.3.3', 'codeSigning'],
+  ['1.3.6.1.5.5.7.3.4', 'emailProtection'],
+  ['1.3.6.1.5.5.7.3.8', 'timeStamping'],
+  [OID.ocspSigning, 'OCSPSigning'],
+  [OID.anyExtendedKeyUsage, 'anyExtendedKeyUsage'],
+]);
+
+export function summarize(der: Uint8Array): CertificateSummary | null {
+  const reading = attempt('the certificate', (): CertificateSummary => {
+    const { subject, issuer, serial, notBeforeMs, notAfterMs, spki, extensions } =
+      parseCertificate(der);
+    // A CA certificate from elsewhere can hold names of types that Akamu does not read.
+    const listIn = <T>(name: OidName, read: (value: Uint8Array) => readonly T[]): readonly T[] => {
+      const extension = findExtension(extensions, name);
+      const list = extension && attempt(name, () => read(extension.value));
+      return list?.ok ? list.value : [];
+    };
+    const sans = listIn('subjectAltName', (value) => readAltNames(value, 'the certificate'));
+    return {
+      subject: nameText(subject),
+      issuer: nameText(issuer),
+      serial,
+      notBeforeMs,
+      notAfterMs,
+      keyType: keyTypeText(spki),
+      fingerprint: hash('sha256', der, 'hex')
+        .toUpperCase()
+        .replace(/..(?=.)/g, '$&:'),
+      sans: sans.map(({ type, value }) => ({ type, value })),
+      keyUsages: listIn('keyUsage', keyUsagesIn),
+      extendedKeyUsages: listIn('extKeyUsage', purposesIn),
+    };
+  });
+  return reading.ok ? reading.value : null;
+}
+
+function nameText(name: Uint8Array): string {
+  const what = 'a name';
+  const sets = childrenOf(readDer(name, TAG.sequence, what), what);
+  const parts = sets
+    .flatMap((set) => childrenOf(set, what))
+    .map((attribute) => {
+      const fields = new DerReader(attribute.content, what);
+      const oid = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'a type'), what);
+      const value = fields.any('a value');
+      return `${ATTRIBUTES.get(oid) ?? oid}=${textOf(value) ?? `#${toHex(value.bytes)}`}`;
+    });
+  return parts.join(', ');
+}
+
+function keyTypeText(spki: Uint8Array): string {
+  const what = 'the public key';
+  const fields = readSequence(spki, what);
+  const kind = kindOfAlgorithm(fields.next(TAG.sequence, 'the algorithm').bytes);
+  if (kind === undefined) return 'unknown';
+  if (kind === 'ed25519') return 'Ed25519';
+  if (kind !== 'rsa') return kind.replace('ec:', 'ECDSA ').toUpperCase();
+  const key = wholeBitsOf(fields.next(TAG.bitString, 'the key'), what);
+  const numbers = readSequence(key, what);
+  const modulus = unsignedOf(numbers.next(TAG.integer, 'the modulus'), what);
+  const leadingZeroBits = Math.clz32(modulus[0] ?? 0) - 24;
+  return `RSA ${modulus.length * 8 - leadingZeroBits}`;
+}
+
+function keyUsagesIn(value: Uint8Array): readonly string[] {
+  const names = Object.entries(KEY_USAGE);
+  return readKeyUsage(value).map((bit) => {
+    return names.find(([, each]) => each === bit)?.[0] ?? `bit ${bit}`;
+  });
+}
+
+function purposesIn(value: Uint8Array): readonly string[] {
+  const what = 'extKeyUsage';
+  return childrenOf(readDer(value, TAG.sequence, what), what).map((each) => {
+    const oid = objectIdentifierOf(each, what);
+    return PURPOSES.get(oid) ?? oid;
+  });
+}

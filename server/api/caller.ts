@@ -1,0 +1,101 @@
+// Determines where a request to the admin listener comes from: this host or another, a program or a
+// web page, and which site. Invariant: a remote connection never counts as local, and a cross-site
+// request counts as forged, whatever cookies it carries.
+
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import type { OperatorProof } from '../../core/features/operators/contract.ts';
+
+type Proof = Extract<OperatorProof, { readonly kind: 'certificate' }>;
+
+/**
+ * Whether the client disconnected before its address could be read. A Unix socket has no remote
+ * address either, but it also has no local port.
+ */
+export function isGone({ socket }: IncomingMessage): boolean {
+  const { remoteAddress, localPort, destroyed } = socket;
+  return remoteAddress === undefined && (destroyed || localPort !== undefined);
+}
+
+/** Cached while the connection is open: a closed one has no addresses, like a Unix socket. */
+const HERE = new WeakMap<Socket, boolean>();
+
+/** Whether the connection is local: over loopback, one of our addresses, or a Unix socket. */
+export function isFromHere({ socket }: IncomingMessage): boolean {
+  const isHere = HERE.get(socket) ?? (!socket.destroyed && beginsHere(socket));
+  HERE.set(socket, isHere);
+  return isHere;
+}
+
+function beginsHere({ remoteAddress, localAddress, localPort }: Socket): boolean {
+  // A Unix socket has no addresses; its file mode controls access.
+  if (remoteAddress === undefined) return localPort === undefined;
+  // A host that connects to one of its own addresses uses it as the source address too.
+  return isLoopback(remoteAddress) || remoteAddress === localAddress;
+}
+
+/** Whether both ends are loopback addresses, as on a listener that is bound to loopback. */
+export function isOverLoopback({
+  remoteAddress,
+  localAddress,
+}: Pick<Socket, 'remoteAddress' | 'localAddress'>): boolean {
+  return isLoopback(remoteAddress ?? '') && isLoopback(localAddress ?? '');
+}
+
+export function isEncrypted({ socket }: IncomingMessage): boolean {
+  return (socket as Partial<TLSSocket>).encrypted === true;
+}
+
+/** Browsers add these headers to requests that a page makes. */
+export function isFromPage({ headers }: IncomingMessage): boolean {
+  return headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
+}
+
+/** Whether this is a cross-site request. A URL typed into the address bar is not. */
+export function isForged({ method, headers }: IncomingMessage): boolean {
+  const { origin, host, 'sec-fetch-site': site } = headers;
+  if (site !== undefined) return site !== 'same-origin' && !(site === 'none' && method === 'GET');
+  return origin !== undefined && hostOf(origin) !== host;
+}
+
+/**
+ * Guards against DNS rebinding, where a foreign name points here and the browser treats that site's
+ * page as ours: the Host header must be one that no outside DNS server controls. Requests without
+ * Accept-Language come from programs, since a page can change that header but not remove it.
+ */
+export function isOwnAddress({ headers }: IncomingMessage, names: readonly string[]): boolean {
+  if (headers['accept-language'] === undefined) return true;
+  const name = (headers.host ?? '').replace(/:\d+$/, '').toLowerCase();
+  const isAddress = name.startsWith('[') || /^[\d.]*$/.test(name);
+  return isAddress || !name.includes('.') || names.includes(name);
+}
+
+/** The client certificate from the TLS handshake, unless it has expired. */
+export function certificateIn({ socket }: IncomingMessage, nowMs: number): Proof | undefined {
+  const found = (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
+  // A date that cannot be parsed fails the comparison.
+  if (found === undefined || !(nowMs < Date.parse(found.validTo))) return undefined;
+  const certificate = Buffer.from(found.fingerprint256.replaceAll(':', ''), 'hex');
+  const serial = found.serialNumber.toLowerCase();
+  return { kind: 'certificate', certificate: certificate.toString('base64url'), serial };
+}
+
+/** For the log. */
+export function addressOf({ socket }: IncomingMessage): string {
+  return socket.remoteAddress ?? 'a Unix socket';
+}
+
+function hostOf(origin: string): string | undefined {
+  return URL.canParse(origin) ? new URL(origin).host : undefined;
+}
+
+function isLoopback(remoteAddress: string): boolean {
+  const plain = remoteAddress.startsWith('::ffff:') ? remoteAddress.slice(7) : remoteAddress;
+  return plain === '::1' || /^127\.\d+\.\d+\.\d+$/.test(plain);
+}
+
+/** The query string. Avoids URL parsing, because programs may send targets such as `//`. */
+export function searchOf({ url = '' }: IncomingMessage): string {
+  return url.split('?').slice(1).join('?');
+}

@@ -1,0 +1,183 @@
+// Shared by all searches: cursor pagination, patterns, and loading the records that a search found.
+// Invariant: every value is a bound parameter, because readers cache each prepared statement.
+
+import type { Record } from '../../core/crdt/record.ts';
+import { foldTerm } from '../../core/features/acme/records/search-terms.ts';
+import type { Reader, Rows } from '../../io/store/reader.ts';
+import { type Cell, recordOf } from '../../io/store/row.ts';
+
+/** A page can be shorter than requested even if more follow; check `next`. */
+export interface Page<T> {
+  readonly items: readonly T[];
+  /** The cursor for the next page; null on the last page. */
+  readonly next: string | null;
+}
+
+/** A position in the sort order: the time, then the ID. */
+export interface Place {
+  readonly atMs: number;
+  readonly id: string;
+}
+
+/** A condition with its values. */
+export interface Sql {
+  readonly sql: string;
+  readonly values: readonly Cell[];
+}
+
+export const PAGE_ITEMS = 50;
+export const MAX_ITEMS = 200;
+
+/** Lists of ids are padded to one of two lengths, so that there are few different statements. */
+const SHORT_LIST = 50;
+const LONG_LIST = 500;
+
+/** Empty pages that one request skips; after that the caller has to follow `next`. */
+const MAX_EMPTY_PAGES = 20;
+
+/** The first page that has items, for searches that filter a page after reading it. */
+export async function skipEmptyPages<T>(
+  after: Place | undefined,
+  read: (after: Place | undefined) => Promise<Page<T>>,
+): Promise<Page<T>> {
+  let page = await read(after);
+  for (let left = MAX_EMPTY_PAGES; left > 0 && page.items.length === 0 && page.next; left--) {
+    page = await read(readPlace(page.next));
+  }
+  return page;
+}
+
+export function placeText({ atMs, id }: Place): string {
+  return `${atMs}.${id}`;
+}
+
+/** Parses a page's `next` cursor; undefined if it is malformed. */
+export function readPlace(text: string): Place | undefined {
+  const [, atMs, id] = /^(\d{1,16})\.([\x21-\x7e]{1,512})$/.exec(text) ?? [];
+  return id === undefined ? undefined : { atMs: Number(atMs), id };
+}
+
+/**
+ * Converts a search string to a LIKE pattern: a substring match, or a whole match if it contains
+ * the wildcard `*`. `*.example.com` finds the wildcard name and all subdomains.
+ */
+export function patternOf(field: string, text: string): string {
+  const escaped = foldTerm(field, text).replace(/[!%_]/g, (sign) => `!${sign}`);
+  return text.includes('*') ? escaped.replaceAll('*', '%') : `%${escaped}%`;
+}
+
+/** Whether `termsLike(field, text)` finds this term. */
+export function isLike(term: string, field: string, text: string): boolean {
+  const folded = foldTerm(field, text);
+  const [first = '', ...middle] = (text.includes('*') ? folded : `*${folded}*`).split('*');
+  const last = middle.pop()!;
+  if (!term.startsWith(field + first)) return false;
+  let at = field.length + first.length;
+  for (const part of middle) {
+    at = term.indexOf(part, at);
+    if (at < 0) return false;
+    at += part.length;
+  }
+  return term.slice(at).endsWith(last);
+}
+
+/** Matches a field's terms against a search string. A fixed prefix narrows the index range. */
+export function termsLike(field: string, text: string): Sql {
+  const pattern = `${field}${patternOf(field, text)}`;
+  const start = text.includes('*') ? foldTerm(field, text).split('*', 1)[0]! : '';
+  return {
+    sql: `t.term >= ? AND t.term < ? AND t.term LIKE ? ESCAPE '!'`,
+    values: [field + start, beyondText(field + start), pattern],
+  };
+}
+
+/** The smallest string that sorts after all strings with this prefix, in UTF-8 order. */
+function beyondText(start: string): string {
+  const characters = [...start];
+  const last = characters.pop()!.codePointAt(0)!;
+  // Skip the surrogate range, which no term contains.
+  const next = last >= 0xd7ff && last < 0xe000 ? 0xe000 : last + 1;
+  return next > 0x10ffff ? `${start}\u{10ffff}` : characters.join('') + String.fromCodePoint(next);
+}
+
+/** The condition for rows past a cursor, in the order of `direction`. */
+export function beyond(place: Place | undefined, direction: 'ASC' | 'DESC'): Sql {
+  if (place === undefined) return { sql: 'TRUE', values: [] };
+  const sign = direction === 'ASC' ? '>' : '<';
+  const { atMs, id } = place;
+  return {
+    sql: `t.at_ms ${sign}= ? AND (t.at_ms ${sign} ? OR t.id ${sign} ?)`,
+    values: [atMs, atMs, id],
+  };
+}
+
+export function all(conditions: readonly Sql[]): Sql {
+  return {
+    sql: conditions.map(({ sql }) => `(${sql})`).join(' AND '),
+    values: conditions.flatMap(({ values }) => values),
+  };
+}
+
+/** The places in rows of time and id. */
+export function placesIn(rows: Rows): readonly Place[] {
+  return rows.map(([atMs, id]) => ({ atMs: Number(atMs), id: String(id) }));
+}
+
+/** The first `limit` places as a page. `isMore`: the search goes on after them. */
+export function pageOf<T>(
+  places: readonly Place[],
+  limit: number,
+  isMore: boolean,
+  show: (place: Place) => T | undefined,
+): Page<T> {
+  const shown = places.slice(0, limit);
+  const last = shown.at(-1);
+  return {
+    items: shown.map(show).filter((item) => item !== undefined),
+    next: isMore && last !== undefined ? placeText(last) : null,
+  };
+}
+
+/** Loads records of one kind by ID. Missing ones are left out. */
+export async function recordsOf(
+  reader: Reader,
+  kind: string,
+  ids: readonly string[],
+): Promise<ReadonlyMap<string, Record>> {
+  const found = new Map<string, Record>();
+  for (const part of partsOf([...new Set(ids)])) {
+    const sql = `SELECT kind, id, origin, seq, fields FROM records
+      WHERE kind = ? AND id IN (${marks(part)})`;
+    for (const [, id, origin, seq, fields] of await reader.rows(sql, [kind, ...part])) {
+      const record = recordOf(kind, String(id), String(origin), Number(seq), String(fields));
+      found.set(record.id, record);
+    }
+  }
+  return found;
+}
+
+export function groupBy<T>(values: Iterable<T>, keyOf: (value: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const value of values) {
+    const key = keyOf(value);
+    if (groups.has(key)) groups.get(key)!.push(value);
+    else groups.set(key, [value]);
+  }
+  return groups;
+}
+
+/** Splits a list into chunks of equal length, padded with empty strings, which match nothing. */
+export function partsOf(texts: readonly string[]): readonly (readonly string[])[] {
+  const parts: string[][] = [];
+  const size = texts.length > MAX_ITEMS ? LONG_LIST : SHORT_LIST;
+  for (let at = 0; at < texts.length; at += size) {
+    const part = texts.slice(at, at + size);
+    parts.push([...part, ...Array<string>(size - part.length).fill('')]);
+  }
+  return parts;
+}
+
+/** `?, ?, ?` for the values of one part. */
+export function marks(part: readonly string[]): string {
+  return part.map(() => '?').join(', ');
+}

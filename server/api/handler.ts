@@ -1,0 +1,234 @@
+// Handles admin API requests: authenticates the caller, checks the role, validates the input, and
+// runs the route's handler (server/api/routes.ts). Invariant: no handler runs for a caller whose
+// role does not allow it, and every error says what to do.
+
+import type { IncomingMessage } from 'node:http';
+import { statusOf } from '../../core/contract/admin-response.ts';
+import { assert } from '../../core/lib/assert.ts';
+import { notReady, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
+import { Intake } from '../../io/peer/intake.ts';
+import type { Authentication, Identified } from '../features/operators/authentication.ts';
+import { withCookie } from '../features/operators/session-cookie.ts';
+import type { OperatorSide, OperatorView } from '../node/engine.ts';
+import type { Answer } from './answer.ts';
+import { addressOf, isEncrypted, isForged, isFromHere, searchOf } from './caller.ts';
+import { ALLOWED, TRIAL } from './dry-run.ts';
+import type { Refusals } from './refusals.ts';
+import { type Asked, Beyond, type Caller, NOBODY, refuseRole, type ServerSide } from './route.ts';
+import { type Found, routesAt } from './routes.ts';
+import { Mistake, readBody, readQuery } from './shape.ts';
+
+const MAX_BYTES = 64 * 1024;
+const FORGED = refusal(
+  'cross_site_request',
+  'cross-site requests are not allowed',
+  'open the web console directly',
+);
+export const IN_CLEAR: Refusal = refusal(
+  'https_required',
+  'requests from other hosts must use HTTPS',
+  "use https:// with the same address, or run akamu on the node's host",
+);
+
+const NOTHING = new Uint8Array();
+
+export type Answers =
+  | { readonly refused: Refusal }
+  | {
+      readonly who: Caller;
+      /** A new session cookie for the browser. */
+      readonly cookie?: string;
+      readonly results: readonly Result[];
+    };
+
+/** Thrown when a handler uses the node while it is stopped. */
+class Stopped extends Error {}
+
+export class OperatorRoutes {
+  readonly #view: () => OperatorView;
+  readonly #server: ServerSide;
+  readonly #authentication: Authentication;
+  readonly #refusals: Refusals;
+  readonly #intake = new Intake();
+
+  constructor(
+    view: () => OperatorView,
+    server: ServerSide,
+    authentication: Authentication,
+    refusals: Refusals,
+  ) {
+    this.#view = view;
+    this.#server = server;
+    this.#authentication = authentication;
+    this.#refusals = refusals;
+  }
+
+  /** The methods that a path supports. Empty if it is not an API path. */
+  methods(path: string): readonly string[] {
+    return routesAt(path).map(({ route }) => route.method);
+  }
+
+  /** Handles an API request. Resolves to undefined if the client has disconnected. */
+  async answer(path: string, message: IncomingMessage): Promise<Answer | undefined> {
+    const refused = refuseWay(message);
+    if (refused !== undefined) return refused;
+    const found = routesAt(path).find(({ route }) => route.method === message.method)!;
+    if (message.method !== 'GET' && !/^application\/json\b/.test(typeOf(message))) {
+      const fix = 'send Content-Type: application/json, even without a body';
+      return refusal('unsupported_media_type', 'the content type must be application/json', fix);
+    }
+    const { maxBytes = MAX_BYTES } = found.route;
+    const answer = await this.#intake.take(message, maxBytes, async (bytes) => {
+      const identified = await this.#identify(found, message, bytes);
+      if (identified === undefined) return this.#notReady();
+      if ('refused' in identified) return identified.refused;
+      const { who, cookie } = identified;
+      if (searchOf(message) === TRIAL) return ALLOWED;
+      const response = await this.#run(found, who, message, bytes);
+      if (message.method !== 'GET') await this.#server.audit.settled();
+      return cookie === undefined ? response : withCookie(response, cookie);
+    });
+    if (typeof answer !== 'string') return answer;
+    if (answer === 'gone') return undefined;
+    if (answer === 'busy')
+      return refusal('unavailable', 'too many requests in progress', 'retry in a moment');
+    return refusal('too_large', 'the request body is too large', `send at most ${maxBytes} bytes`);
+  }
+
+  /**
+   * Runs the GET requests that make up a web console page, or returns why the caller is rejected.
+   * Each target is a path with its query.
+   */
+  async answers(
+    message: IncomingMessage,
+    targetsFor: (who: Caller) => readonly string[],
+  ): Promise<Answers> {
+    const refused = refuseWay(message);
+    if (refused !== undefined) return { refused };
+    const identified = await this.#authentication.identify(message, NOTHING);
+    if (identified === undefined) return { refused: this.#notReady() };
+    if ('refused' in identified) return identified;
+    const { who } = identified;
+    const answer = async (target: string): Promise<Result> => {
+      const [path = '', ...search] = target.split('?');
+      const found = routesAt(path).find(({ route }) => route.method === 'GET')!;
+      const result =
+        (await this.#refuse(who, found, message)) ??
+        (await this.#run(found, who, message, NOTHING, search.join('?')));
+      assert('ok' in result, 'a page is built from results, not from files');
+      return result;
+    };
+    return { ...identified, results: await Promise.all(targetsFor(who).map(answer)) };
+  }
+
+  /** The response when the node cannot run a request. It may have recovered since. */
+  #notReady(): Refusal {
+    return notReady(this.#server.fault() ?? 'recovering');
+  }
+
+  /** Authenticates and authorizes the caller. */
+  async #identify(
+    found: Found,
+    message: IncomingMessage,
+    bytes: Uint8Array,
+  ): Promise<Identified | undefined> {
+    if (found.route.least === 'nobody') return { who: NOBODY };
+    const identified = await this.#authentication.identify(message, bytes);
+    if (identified === undefined || 'refused' in identified) return identified;
+    const refused = await this.#refuse(identified.who, found, message);
+    return refused === undefined ? identified : { refused };
+  }
+
+  /** Undefined if the caller is allowed. A denial is audited before the response is sent. */
+  async #refuse(who: Caller, found: Found, message: IncomingMessage): Promise<Refusal | undefined> {
+    const refused = refuseRole(who, found.route);
+    return refused && statusOf(refused) === 403
+      ? this.#noted(refused, who, found, message)
+      : refused;
+  }
+
+  async #noted(
+    refused: Refusal,
+    who: Caller,
+    found: Found,
+    message: IncomingMessage,
+  ): Promise<Refusal> {
+    const isNew = this.#refusals.add({ who, route: found.route, from: addressOf(message) });
+    if (isNew) await this.#server.audit.settled();
+    return refused;
+  }
+
+  async #run(
+    found: Found,
+    who: Caller,
+    message: IncomingMessage,
+    bytes: Uint8Array,
+    search: string = searchOf(message),
+  ): Promise<Answer> {
+    try {
+      return (
+        (await found.route.run(this.#ask(found, who, message, bytes, search))) ?? this.#notReady()
+      );
+    } catch (error) {
+      if (error instanceof Stopped) return this.#notReady();
+      if (error instanceof Beyond) return this.#noted(error.answer, who, found, message);
+      if (!(error instanceof Mistake)) throw error;
+      return refusal('invalid_request', error.message, error.fix);
+    }
+  }
+
+  #ask(
+    { route, params }: Found,
+    who: Caller,
+    message: IncomingMessage,
+    bytes: Uint8Array,
+    search: string,
+  ): Asked {
+    const nodeOf = (): OperatorSide => {
+      const view = this.#view();
+      if (view === 'stopped') throw new Stopped();
+      return { ...view, command: (command) => view.command(command, who.name) };
+    };
+    return {
+      who,
+      params: Object.fromEntries([...params].map(([name, text]) => [name, decode(text)])),
+      query: readQuery(route.query, new URLSearchParams(search)),
+      body: readBody(route.body, bytes.length === 0 ? undefined : parse(bytes)),
+      server: this.#server,
+      session: {
+        begin: (token) => this.#authentication.begin(message, token),
+        beginFirst: (secret) => this.#authentication.beginFirst(message, secret),
+        end: () => this.#authentication.end(message, who),
+      },
+      get node() {
+        return nodeOf();
+      },
+    };
+  }
+}
+
+/** Rejects cross-site and remote plaintext requests, whatever their credentials. */
+function refuseWay(message: IncomingMessage): Refusal | undefined {
+  if (isForged(message)) return FORGED;
+  return isFromHere(message) || isEncrypted(message) ? undefined : IN_CLEAR;
+}
+
+function typeOf(message: IncomingMessage): string {
+  return (message.headers['content-type'] ?? '').toLowerCase();
+}
+
+function decode(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    throw new Mistake('invalid percent-encoding in the path', 'encode a literal % as %25');
+  }
+}
+
+function parse(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(bytes).toString('utf8'));
+  } catch {
+    throw new Mistake('the request body is not valid JSON', 'send a JSON object');
+  }
+}

@@ -1,0 +1,127 @@
+// What an auditor reads of acts that a role does not allow, and how little of it there is.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { describe } from '../../core/contract/event.ts';
+import type { Role } from '../../core/features/operators/role.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
+import type { LogFields } from '../../io/log.ts';
+import { UI } from '../console/paths.ts';
+import type { Report } from '../features/audit/audit-log.ts';
+import { newToken } from '../features/operators/token.ts';
+import type { Member } from '../testing/member.ts';
+import { withMembers } from '../testing/members.ts';
+import { Refusals } from './refusals.ts';
+import type { Caller } from './route.ts';
+
+const MINUTE_MS = 60_000;
+const JANE: Caller = { id: 'j', name: 'jane', role: 'auditor' };
+const REVOKE = { method: 'POST', path: '/admin/revoke' } as const;
+
+/** Refusals on a clock that a test sets, and what they have written. */
+function open(): { refusals: Refusals; lines: LogFields[]; clock: { nowMs: number } } {
+  const lines: LogFields[] = [];
+  const clock = { nowMs: 0 };
+  const report: Report = (event) => {
+    const { name, fields } = describe(event);
+    assert.is(name, 'operator: act refused');
+    lines.push(fields);
+  };
+  return { refusals: new Refusals(report, () => clock.nowMs), lines, clock };
+}
+
+test('the first is written at once, the others are counted, and none is lost', () => {
+  const { refusals, lines, clock } = open();
+  const add = (who = JANE): boolean => refusals.add({ who, route: REVOKE, from: '::1' });
+  assert.equal([add(), add(), add()], [true, false, false]);
+  assert.ok(add({ id: 'k', name: 'kim', role: 'auditor' }), 'somebody else has a line of his own');
+  refusals.tell();
+  assert.is(lines.length, 2);
+  clock.nowMs = MINUTE_MS;
+  refusals.tell();
+  add();
+  refusals.close();
+  const [first, , second, last] = lines;
+  assert.equal(
+    [first?.['by'], first?.['act'], first?.['role'], first?.['times']],
+    ['jane', 'POST /admin/revoke', 'auditor', undefined],
+  );
+  assert.equal([second?.['by'], second?.['times'], last?.['times']], ['jane', 2, undefined]);
+});
+
+test('whoever goes on for a day writes some thirty lines, also if he is patient', () => {
+  for (const everyMs of [1_000, MINUTE_MS + 1, 10 * MINUTE_MS]) {
+    const { refusals, lines, clock } = open();
+    let count = 0;
+    for (; clock.nowMs < DAY_MS; clock.nowMs += everyMs) {
+      refusals.add({ who: JANE, route: REVOKE, from: '::1' });
+      refusals.tell();
+      count++;
+    }
+    refusals.close();
+    assert.ok(lines.length < 35, `${lines.length} lines, one each ${everyMs} ms`);
+    const told = lines.reduce((sum, { times = 1 }) => sum + Number(times), 0);
+    assert.is(told, count);
+  }
+});
+
+test('however many there are, it remembers a bounded number', () => {
+  const { refusals, lines } = open();
+  for (let i = 0; i < 12_000; i++) {
+    refusals.add({ who: { ...JANE, id: String(i) }, route: REVOKE, from: '::1' });
+  }
+  assert.is(lines.length, 10_001);
+  refusals.close();
+  assert.is(lines.at(-1)?.['times'], 1_999);
+});
+
+async function headersOf(
+  member: Member,
+  name: string,
+  role: Role,
+  ...cas: string[]
+): Promise<Readonly<Record<string, string>>> {
+  const view = member.engine.operator();
+  if (view === 'stopped') throw new Error(view);
+  const { text, operator, credential } = newToken();
+  await view.command({ kind: 'create-operator', operator, name, role, cas, credential });
+  return { Authorization: `Bearer ${text}`, 'Content-Type': 'application/json' };
+}
+
+test('it is in the audit log before he hears it, by a program as by the web page', () => {
+  return withMembers(async (start) => {
+    const member = await start('a', {});
+    await member.ready();
+    const boss = await headersOf(member, 'boss', 'administrator');
+    const jane = await headersOf(member, 'jane', 'auditor');
+    const lab = await headersOf(member, 'lab', 'ca_ra', 'default');
+    const refused = async (): Promise<readonly unknown[]> => {
+      const reply = await fetch(`${member.url}/admin/audit?text=refused`, { headers: boss });
+      const { items } = (await reply.json()) as { items: { event: LogFields }[] };
+      return items.map(({ event: { event, by, act, role, cas } }) => [event, by, act, role, cas]);
+    };
+    const get = async (headers: typeof boss, path: string): Promise<number> => {
+      return (await fetch(member.url + path, { headers, redirect: 'manual' })).status;
+    };
+    // Where a page only leads elsewhere nobody has tried anything.
+    assert.equal([await get(lab, `${UI}/`), await get(jane, `${UI}/`)], [303, 200]);
+    assert.equal(await refused(), []);
+
+    const body = JSON.stringify({ serial: 'ab' });
+    const revoke = (): Promise<Response> => {
+      return fetch(`${member.url}/admin/revoke`, { method: 'POST', headers: jane, body });
+    };
+    for (let i = 0; i < 20; i++) assert.is((await revoke()).status, 403);
+    const one = ['operator: act refused', 'jane', 'POST /admin/revoke', 'auditor', undefined];
+    assert.equal(await refused(), [one]);
+    assert.is(await get(jane, `${UI}/operators`), 403);
+    assert.is(await get(lab, `${UI}/accounts`), 403);
+    assert.equal(await refused(), [
+      ['operator: act refused', 'lab', 'GET /admin/accounts', 'ca_ra', 'default'],
+      ['operator: act refused', 'jane', 'GET /admin/operators', 'auditor', undefined],
+      one,
+    ]);
+  });
+});
+
+test.run();

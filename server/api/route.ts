@@ -1,0 +1,185 @@
+// The definition of an admin route (see routes.ts) and the arguments of its handler. Invariant: a
+// handler runs only for a caller whose role allows it, and only with validated input.
+
+import { mayAct, type Role } from '../../core/features/operators/role.ts';
+import type { Tokenless } from '../../core/features/operators/tokenless.ts';
+import { type Refusal, refusal } from '../../core/runtime/result.ts';
+import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
+import type { Reader } from '../../io/store/reader.ts';
+import type { SqliteInfo } from '../../io/store/store.ts';
+import type { Config } from '../config/setting/config.ts';
+import type { Authorities } from '../features/acme/policy.ts';
+import type { StatisticsService } from '../features/acme/queries/statistics.ts';
+import type { AnswerReading } from '../features/acme/validate/mail-answer.ts';
+import type { AuditLog } from '../features/audit/audit-log.ts';
+import type { CosignerStatus } from '../features/issuance-log/cosigners.ts';
+import type { Channel } from '../features/notifications/channels.ts';
+import type { OperatorSide } from '../node/engine.ts';
+import type { Reloaded } from '../node/live-config.ts';
+import type { Answer } from './answer.ts';
+import type { Returns } from './schema.ts';
+import type { Shape, Values } from './shape.ts';
+
+export const METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
+export type Method = (typeof METHODS)[number];
+
+/** The caller, as named in the log and the audit log. */
+export interface Caller {
+  /** An operator's name, or `local operator` for the CLI on this host. */
+  readonly name: string;
+  readonly role: Role;
+  /** If set, the caller may only view, issue and revoke certificates from these CAs. */
+  readonly cas?: readonly string[];
+  /** The operator ID. */
+  readonly id?: string;
+  /** Set for a program on this host that sent no credentials to a node without operators. */
+  readonly tokenless?: Exclude<Tokenless, 'denied'>;
+}
+
+/** An unauthenticated caller. */
+export const NOBODY: Caller = { name: 'nobody', role: 'auditor' };
+
+/** The arguments of a handler. */
+export interface Asked<
+  Params extends string = string,
+  Query extends Shape = Shape,
+  Body extends Shape = Shape,
+> {
+  readonly who: Caller;
+  /** The decoded value of each `{name}` in the path. */
+  readonly params: { readonly [name in Params]: string };
+  readonly query: Values<Query>;
+  readonly body: Values<Body>;
+  /** The running node, acting in the caller's name. Using it while stopped yields a 503. */
+  readonly node: OperatorSide;
+  /** Services that are available even while the node is stopped. */
+  readonly server: ServerSide;
+  readonly session: SessionSide;
+}
+
+export interface ServerSide {
+  /** Reloads the config file at an operator's request. */
+  readonly reload: (by: string) => Reloaded;
+  readonly audit: Pick<AuditLog, 'report' | 'settled'>;
+  /** Why the node is not ready, as /readyz tells any caller. */
+  readonly fault: () => string | undefined;
+  /** The active configuration. */
+  readonly config: () => Config;
+  /** Reads the node's database directly, bypassing the core. */
+  readonly reader: Reader;
+  readonly statistics: StatisticsService;
+  readonly authorities: Authorities;
+  readonly secret: () => ClusterSecret;
+  /** The Akamu version. */
+  readonly version: string;
+  /** Absent unless the node's database is SQLite. */
+  readonly sqlite?: SqliteInfo;
+  /** The cosigners of the issuance log. */
+  readonly cosigners: () => readonly CosignerStatus[];
+  /** The configured notification channels, and syslog. */
+  readonly channels: () => readonly Channel[];
+  /** Parses and verifies a reply to a challenge email. */
+  readonly readMailAnswer: (mail: Uint8Array) => Promise<AnswerReading>;
+}
+
+/** Starts and ends browser sessions. */
+export interface SessionSide {
+  /** Logs in with an operator token. */
+  readonly begin: (token: string) => Promise<Answer | undefined>;
+  /** Logs in with the secret from the one-time link that a new server prints. */
+  readonly beginFirst: (secret: string) => Promise<Answer | undefined>;
+  readonly end: () => Promise<Answer | undefined>;
+}
+
+export interface Route {
+  readonly method: Method;
+  /** `{name}` matches one path segment. */
+  readonly path: `/admin/${string}`;
+  /** The minimum role. `nobody` means that no authentication is required. */
+  readonly least: Role | 'nobody';
+  /** Also open to operators restricted to some CAs. The handler must hide the other CAs. */
+  readonly isByCa?: true;
+  /**
+   * Before the first operator exists, programs on this host need no credentials once the node is ready.
+   * `never`: the route grants lasting access or permanently changes a CA, and behind a local
+   * proxy everyone seems to be on this host.
+   */
+  readonly tokenless?: 'never' | 'also while joining';
+  /** What it does, in one sentence. */
+  readonly does: string;
+  /** The body of a 200 response, from schemas/. */
+  readonly returns: Returns;
+  readonly query: Shape;
+  readonly body: Shape;
+  /** Overrides the default limit on the body size. */
+  readonly maxBytes?: number;
+  /** Resolves to undefined if the node stopped before it finished. */
+  readonly run: (asked: Asked) => Promise<Answer | undefined>;
+}
+
+/**
+ * Thrown by a handler when an operator who is restricted to some CAs requests something from
+ * another CA. It is audited as denied, and answered as not found.
+ */
+export class Beyond extends Error {
+  readonly answer: Refusal;
+
+  constructor(answer: Refusal) {
+    super('of another CA');
+    this.answer = answer;
+  }
+}
+
+const USE_CLI = 'run akamu on this host as a user who can read cluster-secret.pem';
+export const NEEDS_CREDENTIALS = refusal(
+  'credentials_required',
+  'this request always requires authentication',
+  `send an administrator's token, or ${USE_CLI}`,
+);
+const JOINING = refusal(
+  'unavailable',
+  'this node is not ready, so it cannot tell whether the cluster has operators',
+  `wait until /readyz returns 200, or ${USE_CLI}`,
+);
+
+/** Why the caller may not use this route; undefined if access is allowed. */
+export function refuseRole(
+  { name, role, cas, tokenless }: Caller,
+  { least, isByCa, tokenless: open }: Route,
+): Refusal | undefined {
+  if (least === 'nobody') return undefined;
+  if (tokenless !== undefined && open === 'never') return NEEDS_CREDENTIALS;
+  if (tokenless === 'unknown' && open !== 'also while joining') return JOINING;
+  if (cas !== undefined && isByCa !== true) {
+    const error = `${name} is restricted to certificates from these CAs: ${cas.join(', ')}`;
+    return refusal('permission_denied', error, 'ask an administrator for access');
+  }
+  if (mayAct(role, least)) return undefined;
+  const error = `this requires the ${least} role, but ${name} has the ${role} role`;
+  return refusal('permission_denied', error, 'ask an administrator for access');
+}
+
+type ParamsOf<Path extends string> = Path extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | ParamsOf<Rest>
+  : never;
+
+/** Defines a route, type-checking its handler against its path, query and body. */
+export function route<
+  const Path extends `/admin/${string}`,
+  const Query extends Shape = Record<never, never>,
+  const Body extends Shape = Record<never, never>,
+>(row: {
+  readonly method: Method;
+  readonly path: Path;
+  readonly least: Role | 'nobody';
+  readonly isByCa?: true;
+  readonly tokenless?: NonNullable<Route['tokenless']>;
+  readonly does: string;
+  readonly returns: Returns;
+  readonly query?: Query;
+  readonly body?: Body;
+  readonly maxBytes?: number;
+  readonly run: (asked: Asked<ParamsOf<Path>, Query, Body>) => Promise<Answer | undefined>;
+}): Route {
+  return { query: {}, body: {}, ...row } as unknown as Route;
+}

@@ -1,0 +1,75 @@
+// Shared by all admin searches: pagination, date parameters, and the responses for missing items
+// and database errors. Invariant: an empty parameter, as HTML forms send, counts as absent.
+
+import { done, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
+import { StoreError } from '../../io/store/store.ts';
+import { MAX_ITEMS, PAGE_ITEMS, type Place, readPlace } from './find.ts';
+import { type Member, Mistake } from './shape.ts';
+
+/** The query parameters for pagination. */
+export const PAGING: {
+  readonly after: Member & { readonly type: 'text'; readonly optional: true };
+  readonly limit: Member & { readonly type: 'integer'; readonly optional: true };
+} = {
+  after: {
+    type: 'text',
+    optional: true,
+    example: '1790000000000.0a1b',
+    doc: 'Pagination cursor: the `next` value of the previous page.',
+  },
+  limit: {
+    type: 'integer',
+    optional: true,
+    min: 1,
+    max: MAX_ITEMS,
+    example: PAGE_ITEMS,
+    doc: `Maximum number of items per page (default: ${PAGE_ITEMS}).`,
+  },
+};
+
+export function pagingIn(query: { readonly after?: string; readonly limit?: number }): {
+  readonly after: Place | undefined;
+  readonly limit: number;
+} {
+  const { after, limit = PAGE_ITEMS } = query;
+  const place = after === undefined ? undefined : readPlace(after);
+  if (after !== undefined && place === undefined) {
+    throw new Mistake(
+      '"after" is not a valid cursor',
+      'send the "next" value of the previous page',
+    );
+  }
+  return { after: place, limit };
+}
+
+/** Parses a UTC date or time. A date alone means midnight. */
+export function timeIn(name: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const isTime = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?Z)?$/.test(text);
+  const ms = isTime ? Date.parse(text) : Number.NaN;
+  if (ms >= 0) return ms;
+  throw new Mistake(
+    `"${name}" is not a valid date`,
+    'use UTC, as in 2027-01-31 or 2027-01-31T12:00Z',
+  );
+}
+
+export function notFound(error: string): Refusal {
+  const fix = 'check for typos; if it was just created on another node, retry in a moment';
+  return refusal('not_found', error, fix);
+}
+
+/** Turns a lookup into a result. `missing` is the error message if nothing was found. */
+export async function found(
+  look: Promise<object | undefined>,
+  missing: string = 'not found',
+): Promise<Result> {
+  try {
+    const thing = await look;
+    return thing === undefined ? notFound(missing) : done(thing);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    const fix = error.fault === 'overloaded' ? 'retry in a moment' : "check the node's log";
+    return refusal('unavailable', `database query failed: ${error.message}`, fix);
+  }
+}

@@ -1,0 +1,150 @@
+// `akamu cert`, `account`, `order`, `eab create` and `stats` against a running server.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { AcmeClient } from '../testing/acme-client.ts';
+import { Member } from '../testing/member.ts';
+import type { Context } from './command.ts';
+import { listedSerial } from './search-results.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
+
+let directory = '';
+let member: Member;
+let config = '';
+let account = '';
+
+test.before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-found-'));
+  member = await Member.start({ directory, name: 'a' });
+  await member.ready();
+  config = join(directory, 'akamu.toml');
+  writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  const client = new AcmeClient();
+  await client.register(member, { contact: ['mailto:\u202e&ops;@a.example'] });
+  account = client.kid.split('/').at(-1)!;
+  for (const name of ['a', 'b', `${'long-'.repeat(12)}c`]) {
+    await client.certificate([member], `${name}.example.com`);
+  }
+});
+test.after(async () => {
+  await member.close();
+  rmSync(directory, { recursive: true });
+});
+
+const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
+const akamuAsked = (ask: Context['ask'], ...args: string[]): Promise<CommandRun> => {
+  return runCommand([...args, '--config', config], { ask });
+};
+
+test('what makes no sense is a wrong command line, and says what would', async () => {
+  const wrong: [args: string[], said: RegExp][] = [
+    [['cert', 'list', '--limit', '0'], /--limit must be a number from 1 to 10000/],
+    [['cert', 'list', '--within', 'soon'], /--within must be a number of days/],
+    [['cert', 'list', '--state', 'good'], /--state must be one of valid, expired, revoked/],
+    [
+      ['account', 'list', '--state', 'expired'],
+      /--state must be one of valid, deactivated, revoked/,
+    ],
+    [['cert', 'show', 'xyz'], /SERIAL must be a hex/],
+    [['cert', 'revoke'], /select certificates with a filter, such as --name/],
+    [['cert', 'revoke', '--name', 'a', '--reason', 'none'], /not an RFC 5280 revocation reason/],
+  ];
+  for (const [args, said] of wrong) {
+    const { code, err, out } = await akamu(...args);
+    assert.equal([code, out], [2, ''], args.join(' '));
+    assert.match(err, said);
+  }
+});
+
+test('certificates are listed within 80 columns, shown by the beginning of a serial', async () => {
+  const { out } = await akamu('cert', 'list');
+  const [titles, ...rows] = out.trimEnd().split('\n');
+  assert.match(titles!, /^SERIAL +EXPIRES +STATE +NAMES$/);
+  assert.is(rows.length, 3);
+  assert.ok(rows.every((row) => [...row].length <= 80));
+  const found = await akamu('cert', 'list', '--name', 'a.ex*', '--limit', '1');
+  const [serial = ''] = found.out.split('\n')[1]!.split(' ');
+  const shown = await akamu('cert', 'show', serial.toUpperCase());
+  assert.match(shown.out, /^names +a\.example\.com$/m);
+  assert.match(shown.out, /-----BEGIN CERTIFICATE-----\n[\w+/=\n]+-----END CERTIFICATE-----\n$/);
+  const { items, next } = JSON.parse((await akamu('cert', 'list', '--limit', '2', '--json')).out);
+  assert.equal([items.length, typeof next], [2, 'string']);
+  assert.match(
+    (await akamu('cert', 'list', '--limit', '2')).err,
+    /showing the first 2 results; use --limit/,
+  );
+  assert.is((await akamu('cert', 'list', '--name', 'nobody')).err, 'no results\n');
+});
+
+test('what a client sent stays text in accounts and orders', async () => {
+  const accounts = await akamu('account', 'list', '--contact', '&OPS');
+  assert.match(accounts.out, new RegExp(`^${account} +\\S+ +valid +\uFFFD&ops;@a\\.example$`, 'm'));
+  const page = await akamu('account', 'show', account);
+  const command = `akamu cert list --account ${account}`;
+  assert.match(page.out, new RegExp(`^certificates {2}3 valid\nlist them {5}${command}$`, 'm'));
+  const orders = await akamu('order', 'list', '--name', 'b.example');
+  const [id = ''] = orders.out.split('\n')[1]!.split(' ');
+  const shown = await akamu('order', 'show', id);
+  assert.match(shown.out, /^validation {3}b\.example\.com is valid/m, shown.out + shown.err);
+});
+
+test('many are revoked only after a look at them, and once', async () => {
+  const which = ['cert', 'revoke', '--name', 'example.com', '--reason', 'superseded'];
+  const silent = await akamu(...which);
+  assert.equal([silent.code, silent.out], [1, '']);
+  assert.match(silent.err, /no terminal to confirm on; pass --yes/);
+  const questions: string[] = [];
+  const refuse = async (question: string): Promise<string> => {
+    questions.push(question);
+    return 'y';
+  };
+  assert.match(
+    (await akamuAsked(refuse, ...which)).err,
+    /nothing was revoked: .* word "yes" to confirm\n$/,
+  );
+  assert.equal(questions, ['Permanently revoke 3 certificates? Type yes to confirm: ']);
+  assert.is((await akamu('cert', 'list', '--state', 'revoked')).out, '');
+  const done = await akamuAsked(async () => 'yes', ...which, '--json');
+  assert.equal([done.code, JSON.parse(done.out).revoked.length], [0, 3], done.err);
+  assert.match(done.err, /\n3 certificates revoked\n$/);
+  assert.match(
+    (await akamu(...which, '--yes')).err,
+    /no valid certificates match; nothing to revoke/,
+  );
+  assert.match((await akamu('stats')).out, /^0 valid certificates, 1 account\n/);
+});
+
+test('a key for new accounts is made, shown once, and listed without its secret', async () => {
+  const made = await akamu('eab', 'create', '--kid', 'fleet', '--shared');
+  assert.match(made.out, /^key ID {4}fleet\nHMAC key {2}[\w-]{43}\n$/);
+  assert.match(made.err, /any number of accounts, on any node/);
+  const [, secret = ''] = /^HMAC key {2}(.*)$/m.exec(made.out)!;
+  const { out } = await akamu('eab', 'list');
+  assert.match(out, /^fleet +\S+ +shared$/m);
+  assert.not.match(out + member.lines.join(), secret);
+  assert.match((await akamu('eab', 'create', '--kid', 'fleet')).err, /exists; choose another/);
+});
+
+test('a long identifier takes nothing away from the other lines, nor from its own', async () => {
+  const kid = `fleet-${'x'.repeat(100)}`;
+  for (const each of ['short', kid]) await akamu('eab', 'create', '--kid', each);
+  const { out } = await akamu('eab', 'list');
+  assert.match(out, new RegExp(`^${kid}  \\S+  free$`, 'm'));
+  assert.match(out, /^short +\S+ +free$/m);
+  const long = out.split('\n').filter((line) => line.length > 80);
+  assert.is(long.length, 1, out);
+});
+
+test('the configuration in force is TOML that can be read again', async () => {
+  assert.match((await akamu('config', 'show')).out, /^base_url = "https:\/\/acme\.test"$/m);
+});
+
+test('serial numbers that the log gives can be told apart in a list', () => {
+  assert.is(listedSerial('01000000000009'), '01000000000009');
+  assert.is(listedSerial('0123456789abcdef'.repeat(2)), '0123456789ab');
+});
+
+test.run();

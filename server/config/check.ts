@@ -1,0 +1,165 @@
+// Checks one value of akamu.toml against its setting: type, bounds, format and allowed values.
+// Invariant: a value that passes has exactly the type of its field in the configuration. Errors
+// never quote a secret.
+// Never here: positions in the file, constraints between settings (relations.ts).
+
+import { isJsonObject } from '../../core/lib/json.ts';
+import { nearest } from '../../core/lib/suggest.ts';
+import { quote } from '../../io/printable.ts';
+import { isSecret } from './secrets.ts';
+import { checkFormat } from './setting/format.ts';
+import type { Leaf } from './setting/setting.ts';
+
+export interface ValueFault {
+  /** The index or map key of the invalid element; empty for the value itself. */
+  readonly within: readonly (string | number)[];
+  /** Set when the key is invalid, not its value. */
+  readonly at?: 'key';
+  readonly message: string;
+  readonly fix: string;
+}
+
+/** All errors in `value`; empty if it is valid. `name` is the key, for messages. */
+export function checkValue(name: string, setting: Leaf, value: unknown): readonly ValueFault[] {
+  switch (setting.type) {
+    case 'text':
+      return checkText(name, setting.format, value, []);
+    case 'integer':
+      return checkInteger(name, setting, value);
+    case 'flag':
+      return typeof value === 'boolean' ? [] : [wrongType(name, 'true or false', value)];
+    case 'choice':
+      return checkChoice(name, setting.values, value, []);
+    case 'texts':
+      if (setting.orSingle && typeof value === 'string') {
+        return checkText(name, setting.format, value, []);
+      }
+      return checkList(name, setting, value, (element, at) =>
+        checkText(name, setting.format, element, at),
+      );
+    case 'choices':
+      return checkList(name, setting, value, (element, at) =>
+        checkChoice(name, setting.values, element, at),
+      );
+    case 'text-map':
+      return checkTextMap(name, setting, value);
+  }
+}
+
+export function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
+  return isJsonObject(value) && !(value instanceof Date);
+}
+
+/** A value's type, in TOML's terms. */
+export function kindOf(value: unknown): string {
+  if (Array.isArray(value)) return 'an array';
+  if (value instanceof Date) return 'a date';
+  if (isTable(value)) return 'a table';
+  if (typeof value === 'string') return 'a string';
+  if (typeof value === 'boolean') return String(value);
+  return 'a number';
+}
+
+function wrongType(
+  name: string,
+  wanted: string,
+  value: unknown,
+  within: readonly (string | number)[] = [],
+): ValueFault {
+  const message = `${quoteName(name)} must be ${wanted}, not ${kindOf(value)}`;
+  return { within, message, fix: `use ${wanted}` };
+}
+
+function checkText(
+  name: string,
+  format: Extract<Leaf, { type: 'text' }>['format'],
+  value: unknown,
+  within: readonly (string | number)[],
+): readonly ValueFault[] {
+  if (typeof value !== 'string') return [wrongType(name, 'a quoted string', value, within)];
+  const complaint = checkFormat(format, value);
+  if (complaint === undefined) return [];
+  return [{ within, message: `${quoteName(name)} ${complaint.message}`, fix: complaint.fix }];
+}
+
+function checkInteger(
+  name: string,
+  setting: Extract<Leaf, { type: 'integer' }>,
+  value: unknown,
+): readonly ValueFault[] {
+  const { min, max, unit } = setting;
+  const whole = Number.isSafeInteger(value);
+  if (whole && Number(value) >= min && Number(value) <= max) return [];
+  const counted = unit === 'count' || unit === 'port' ? '' : ` of ${unit}`;
+  const kind = typeof value === 'number' ? 'a fraction' : kindOf(value);
+  const label = quoteName(name);
+  const message = whole
+    ? `${label} is out of range`
+    : `${label} must be a whole number, not ${kind}`;
+  return [{ within: [], message, fix: `use a whole number${counted} from ${min} to ${max}` }];
+}
+
+function checkChoice(
+  name: string,
+  values: readonly string[],
+  value: unknown,
+  within: readonly (string | number)[],
+): readonly ValueFault[] {
+  if (typeof value !== 'string') return [wrongType(name, 'a quoted string', value, within)];
+  if (values.includes(value)) return [];
+  const close = nearest(value, values);
+  const all = values.map((choice) => `"${choice}"`).join(', ');
+  const fix = close === undefined ? `use one of ${all}` : `did you mean "${close}"? (${all})`;
+  return [{ within, message: `${quoteName(name)} cannot be ${quote(value)}`, fix }];
+}
+
+function checkList(
+  name: string,
+  setting: { readonly min: number; readonly max?: number; readonly values?: readonly string[] },
+  value: unknown,
+  checkElement: (element: unknown, at: readonly (string | number)[]) => readonly ValueFault[],
+): readonly ValueFault[] {
+  if (!Array.isArray(value)) {
+    const fault = wrongType(name, 'an array of strings', value);
+    const isPlain = typeof value === 'string' && /^[^"\\]{1,80}$/.test(value);
+    const isElement = isPlain && checkElement(value, []).length === 0;
+    return [isElement ? { ...fault, fix: `use [${quote(value)}]` } : fault];
+  }
+  const max = setting.max ?? setting.values?.length ?? 0;
+  const faults = value.flatMap((element: unknown, index) => checkElement(element, [index]));
+  if (value.length < setting.min || value.length > max) {
+    const message = `${quoteName(name)} has ${value.length} elements`;
+    return [...faults, { within: [], message, fix: `list ${setting.min} to ${max} elements` }];
+  }
+  const repeated = value.findIndex((element, index) => value.indexOf(element) < index);
+  if (repeated < 0) return faults;
+  const message = `${quoteName(name)} has a duplicate element`;
+  return [...faults, { within: [repeated], message, fix: 'remove the duplicate' }];
+}
+
+function checkTextMap(
+  name: string,
+  setting: Extract<Leaf, { type: 'text-map' }>,
+  value: unknown,
+): readonly ValueFault[] {
+  if (!isTable(value)) return [wrongType(name, 'a table of name = "text"', value)];
+  const entries = Object.entries(value);
+  if (entries.length > setting.max) {
+    const message = `${quoteName(name)} has ${entries.length} entries`;
+    return [{ within: [], message, fix: `list at most ${setting.max}` }];
+  }
+  return entries.flatMap(([key, text]) => {
+    const complaint = checkFormat(setting.nameFormat, key);
+    if (complaint !== undefined) {
+      const message = `${quote(key)} ${complaint.message}`;
+      return [{ within: [key], at: 'key', message, fix: complaint.fix }];
+    }
+    // A table names the source of a secret, which the reader checks.
+    if (isTable(text) && isSecret(setting)) return [];
+    return checkText(key, setting.format, text, [key]);
+  });
+}
+
+function quoteName(name: string): string {
+  return quote(name).slice(1, -1);
+}

@@ -1,0 +1,54 @@
+// Lists the files that a configuration refers to, for commands that move a node or copy it to
+// another host. Invariant: the list follows the schema, so a new path setting is included.
+
+import { parseDatabaseUrl } from '../../io/address.ts';
+import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
+import type { Path } from './locate.ts';
+import type { Config } from './setting/config.ts';
+import { SCHEMA } from './setting/schema.ts';
+import { fieldName, isSection, type SettingTable } from './setting/setting.ts';
+
+export interface FileSetting {
+  readonly path: Path;
+  /** As configured, so possibly relative to the working directory. */
+  readonly file: string;
+  /** The server creates and owns `state`, only reads `input`, and only writes `output`. */
+  readonly use: 'state' | 'input' | 'output';
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const STATE =
+  /^(?:ca\.\d+\.(?:root_)?(?:key|cert)_file|mtc\.signing_key\.|admin\.bootstrap_|server\.cluster_secret_)/;
+const OUTPUT = /^(?:server\.audit_log_file|debug\.record_dir)$/;
+
+/** Includes defaults, secret files, and the SQLite database, whose setting is a URL. */
+export function fileSettings(config: Config): readonly FileSetting[] {
+  const database = parseDatabaseUrl(config.database.url);
+  const secrets = config.externalSecrets.flatMap(({ path, source }): FileSetting[] => {
+    return 'file' in source ? [{ path: [...path, 'file'], file: source.file, use: 'input' }] : [];
+  });
+  const found = [...inSection(SCHEMA, config as unknown as Fields, []), ...secrets];
+  if (database?.kind !== 'sqlite') return found;
+  return [{ path: ['database', 'url'], file: database.path, use: 'state' }, ...found];
+}
+
+function inSection(keys: SettingTable, fields: Fields, above: Path): readonly FileSetting[] {
+  return Object.entries(keys).flatMap(([key, setting]) => {
+    const isPath = 'format' in setting && ['path', 'key-location'].includes(setting.format);
+    if (!isPath && !isSection(setting)) return [];
+    return entriesOf(fields[fieldName(key)], [...above, key]).flatMap(([path, value]) => {
+      if (isSection(setting)) return inSection(setting.keys, value as Fields, path);
+      if (isTokenUri(value as string)) return [];
+      const name = path.join('.');
+      const use = STATE.test(name) ? 'state' : OUTPUT.test(name) ? 'output' : 'input';
+      return [{ path, file: value as string, use }];
+    });
+  });
+}
+
+function entriesOf(value: unknown, path: Path): readonly (readonly [Path, unknown])[] {
+  if (value === undefined) return [];
+  if (!(value instanceof Map) && !Array.isArray(value)) return [[path, value]];
+  return [...value.entries()].map(([key, each]) => [[...path, key], each]);
+}

@@ -1,0 +1,114 @@
+// Builds the short configuration that `akamu cluster join` writes: an existing node's shared
+// settings, combined with this machine's addresses and file paths.
+// Invariant: the other node cannot choose paths on this machine, except those of external secrets.
+
+import { stringify } from 'smol-toml';
+import { ATTESTATION_FORMATS } from '../../core/features/acme/contract/attestation.ts';
+import type { JsonObject } from '../../core/lib/json.ts';
+import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../io/address.ts';
+import { SECRET_FILE_NAME } from './secret-file.ts';
+import type { CaPlaces, SharedSettings } from './shared.ts';
+
+export interface Told extends SharedSettings {
+  /** The nodes' gossip URLs: the responding node first, then all others. */
+  readonly urls: readonly string[];
+}
+
+/** The route to the cluster, as observed by the join request. */
+export interface Way {
+  /** The URL of the node that was contacted. */
+  readonly url: string;
+  /** This machine's local address on that connection. */
+  readonly ownAddress: string;
+}
+
+/** The paths of a file on this machine and on the queried node. */
+export interface Place {
+  readonly here: string;
+  readonly there: string;
+}
+
+const CA_FOLDER = 'data/ca';
+/** Sections of [mtc] that name files, which this machine keeps elsewhere or does not have. */
+const OF_A_HOST = { signing_key: undefined, cosigners: undefined } as const;
+
+/** Used when the node sends no settings. The operator must fill in `base_url`. */
+export const UNKNOWN: Told = {
+  settings: { base_url: '' },
+  cas: [{ id: 'default', isDefault: true, key: '', cert: '', root: null }],
+  hasOwnTls: false,
+  urls: [],
+};
+
+/** The issuance log key's path on this machine. It is the default, so it needs no setting. */
+export const LOG_KEY_HERE: string = `${CA_FOLDER}/log-key.pem`;
+
+/** The cluster secret's path on this machine. It is the default too. */
+export const SECRET_HERE: string = `${CA_FOLDER}/${SECRET_FILE_NAME}`;
+
+/** The paths of a CA's files on this machine. */
+export function placesHere({ id, isDefault }: Pick<CaPlaces, 'id' | 'isDefault'>): {
+  readonly [file in 'key' | 'cert' | 'root']: string;
+} {
+  const folder = isDefault ? CA_FOLDER : `${CA_FOLDER}/${id}`;
+  return { key: `${folder}/key.pem`, cert: `${folder}/cert.pem`, root: `${folder}/root.pem` };
+}
+
+/** The files of each `[attestation]` setting that lists any roots. */
+export function rootPlaces({
+  attestationRoots = {},
+}: SharedSettings): readonly (readonly [setting: string, places: readonly Place[]])[] {
+  return ATTESTATION_FORMATS.flatMap((format) => {
+    const places = (attestationRoots[format] ?? []).map((there, index) => {
+      return { here: `data/attestation/${format}-${index + 1}.pem`, there };
+    });
+    return places.length === 0 ? [] : [[`${format}_roots`, places] as const];
+  });
+}
+
+export function joinedConfig(shared: Told, way: Way): string {
+  const { settings, cas, urls } = shared;
+  const roots = rootPlaces(shared).map(([key, places]) => [key, places.map(({ here }) => here)]);
+  const [self, ...others] = urls;
+  const peers = [...new Set([way.url, ...others])];
+  const { listen_addr, ca_listen_addr, ca, gossip, mtc, ...rest } = settings;
+  const listeners = Object.entries({ listen_addr, ca_listen_addr }).flatMap(([key, told]) => {
+    return typeof told === 'string' ? [[key, onThisHost(told, way.ownAddress)] as const] : [];
+  });
+  const table = {
+    ...Object.fromEntries(listeners),
+    ...rest,
+    ...(mtc !== undefined && { mtc: { ...(mtc as JsonObject), ...OF_A_HOST } }),
+    ...(roots.length > 0 && {
+      attestation: { ...(rest['attestation'] as JsonObject), ...Object.fromEntries(roots) },
+    }),
+    gossip: { peers, listen_addr: peerListener(way, self), ...(gossip as JsonObject | undefined) },
+    ca: casHere(ca, cas),
+  };
+  return `# Created by: akamu cluster join ${way.url}
+# Settings not listed here use their defaults. To see all of them, run:
+# akamu init --full --config full.toml
+
+${stringify(table)}`;
+}
+
+/** The gossip listen address: our address facing the cluster, with the port that peers use. */
+function peerListener({ url, ownAddress }: Way, self: string = url): string {
+  const { port, protocol } = new URL(self);
+  return listenText(ownAddress, port || (protocol === 'https:' ? '443' : '80'));
+}
+
+/** Replaces an address that is specific to the other host with this machine's. */
+function onThisHost(told: string, ownAddress: string): string {
+  const address = parseListenAddress(told);
+  if (address?.kind !== 'tcp' || isWildcard(address.host) || isLoopback(address.host)) return told;
+  return listenText(ownAddress, String(address.port));
+}
+
+function casHere(told: unknown, cas: readonly CaPlaces[]): readonly object[] {
+  const settings = (told ?? []) as readonly JsonObject[];
+  return cas.map((ca, index) => {
+    const { key, cert } = placesHere(ca);
+    return { ...settings[index], key_file: key, cert_file: cert };
+  });
+}

@@ -1,0 +1,56 @@
+// Finds the configuration file, reads it and passes it to the parser.
+// Invariant: one read of a bounded, regular file. Every failure is returned as an error that names
+// the file and the fix. Never here: what a key means, writing a file (server/cli/init.ts).
+
+import { FileError, readTextFile } from '../../io/files/operator-file.ts';
+import type { ConfigError, Fault } from './error.ts';
+import { readConfig } from './read.ts';
+import type { WantedSecrets } from './secret-source.ts';
+import type { Config } from './setting/config.ts';
+import { TRIAL_PORTS } from './starter.ts';
+
+/** Read from the working directory if it exists. */
+export const DEFAULT_CONFIG_FILE = 'akamu.toml';
+/**
+ * The configuration used when there is no file. The default listeners accept only local clients, so
+ * validating against loopback is safe. The validation ports do not need root.
+ */
+const WITHOUT_FILE = `[server]
+${TRIAL_PORTS}validation_networks = ["127.0.0.0/8", "::1"]
+`;
+
+export interface LoadedConfig {
+  readonly ok: true;
+  readonly config: Config;
+  /** Warnings about keys that have no effect. */
+  readonly ignored: readonly Fault[];
+  /** Undefined for the built-in defaults. */
+  readonly file: string | undefined;
+  /** The source text. It may contain secrets. */
+  readonly text: string;
+}
+export type LoadResult =
+  | LoadedConfig
+  | { readonly ok: false; readonly errors: readonly ConfigError[] };
+
+/** Without a path: akamu.toml of the working directory if there is one, else built-in defaults. */
+export function loadConfig(path?: string, secrets: WantedSecrets = 'all'): LoadResult {
+  const file = path ?? DEFAULT_CONFIG_FILE;
+  let text: string;
+  try {
+    text = readTextFile(file);
+  } catch (error) {
+    if (!(error instanceof FileError)) throw error;
+    if (error.code !== 'ENOENT') return { ok: false, errors: [fileError(error)] };
+    const fix = 'create it with: akamu init --config FILE';
+    if (path !== undefined) return { ok: false, errors: [{ ...fileError(error), fix }] };
+    const defaults = readConfig(WITHOUT_FILE, 'the built-in defaults');
+    return defaults.ok ? { ...defaults, file: undefined, text: WITHOUT_FILE } : defaults;
+  }
+  const result = readConfig(text, file, secrets);
+  return result.ok ? { ...result, file, text } : result;
+}
+
+function fileError({ file, complaint, fix }: FileError): ConfigError {
+  return { file, line: 0, column: 0, message: complaint, fix, excerpt: [] };
+}

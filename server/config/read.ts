@@ -1,0 +1,254 @@
+// Parses the text of akamu.toml into either a complete configuration or a list of all its errors.
+// Invariant: a configuration is returned only if every value is valid and every constraint holds.
+// Each error has a position in the text.
+// Never here: files (load.ts, secret-source.ts), individual settings (setting/schema.ts).
+
+import { parse, TomlError } from 'smol-toml';
+import { quote } from '../../io/printable.ts';
+import { checkValue, isTable, kindOf } from './check.ts';
+import { completeConfig, type Draft } from './derived.ts';
+import type { ConfigError, Fault } from './error.ts';
+import { MAX_DEPTH, type Path } from './locate.ts';
+import { Places } from './places.ts';
+import { violations } from './relations.ts';
+import { rustFaults } from './rust-settings.ts';
+import { describeSource, parseSource, readSecret, type WantedSecrets } from './secret-source.ts';
+import { isSecret } from './secrets.ts';
+import type { Config, ExternalSecret } from './setting/config.ts';
+import { checkFormat, type FormatName } from './setting/format.ts';
+import { SCHEMA } from './setting/schema.ts';
+import {
+  fieldName,
+  isSection,
+  type Leaf,
+  type Section,
+  type SettingTable,
+} from './setting/setting.ts';
+import { syntaxFix } from './syntax-fix.ts';
+import { describeUnknownKey } from './unknown-key.ts';
+import type { Violation } from './violation.ts';
+
+/** How many characters after a syntax error are examined to choose a fix. */
+const SHOWN_TO_FIX = 200;
+
+export type ConfigResult =
+  /** `ignored`: warnings about keys that have no effect. */
+  | { readonly ok: true; readonly config: Config; readonly ignored: readonly Fault[] }
+  | { readonly ok: false; readonly errors: readonly ConfigError[] };
+
+export function readConfig(
+  text: string,
+  fileName: string,
+  secrets: WantedSecrets = 'all',
+): ConfigResult {
+  const places = new Places(text, fileName);
+  const parsed = parseToml(text);
+  if (!parsed.ok) {
+    const { start, message } = parsed;
+    const fix = syntaxFix(message, text.slice(start, start + SHOWN_TO_FIX).split('\n', 1)[0]!);
+    return { ok: false, errors: [places.errorAt({ start, end: start + 1 }, { message, fix })] };
+  }
+  const reader = new SectionReader(secrets);
+  // The walk yields a value of the right type for every key of the schema, whatever it found.
+  const fields = reader.section(SCHEMA, parsed.table, [], '');
+  const { externalSecrets, unread } = reader;
+  const config = completeConfig({ ...fields, externalSecrets } as unknown as Draft);
+  const rust = rustFaults(parsed.table, config);
+  // To the reader, these were unknown keys.
+  const explained = new Set([...rust.errors, ...rust.warnings].map(({ path }) => path.join('\n')));
+  const invalid = reader.faults.filter(({ path }) => !explained.has(path.join('\n')));
+  const unusable = [...invalid.map(({ path }) => path), ...unread];
+  const wrong = violations(config).filter((each) => !touches(each, unusable));
+  const faults = [...invalid, ...rust.errors, ...wrong.map((each) => places.faultOf(each))];
+  return faults.length === 0
+    ? { ok: true, config, ignored: rust.warnings }
+    : { ok: false, errors: places.errorsOf(faults) };
+}
+
+type Parsed =
+  | { readonly ok: true; readonly table: Readonly<Record<string, unknown>> }
+  | { readonly ok: false; readonly start: number; readonly message: string };
+
+function parseToml(text: string): Parsed {
+  try {
+    return { ok: true, table: parse(text, { maxDepth: MAX_DEPTH }) };
+  } catch (error) {
+    if (!(error instanceof TomlError)) throw error;
+    const message = error.message.split('\n')[0] ?? '';
+    let start = 0;
+    for (let line = 1; line < error.line; line++) start = text.indexOf('\n', start) + 1;
+    start += error.column - 1;
+    return { ok: false, start, message: message.replace(/^Invalid TOML document: /, '') };
+  }
+}
+
+/** Walks the parsed text along the schema. */
+class SectionReader {
+  readonly faults: Fault[] = [];
+  readonly externalSecrets: ExternalSecret[] = [];
+  /** External secrets that the caller did not request. */
+  readonly unread: Path[] = [];
+  readonly #wanted: WantedSecrets;
+
+  constructor(wanted: WantedSecrets) {
+    this.#wanted = wanted;
+  }
+
+  /** `label` is the section's name in messages: `[server]`, or empty at the top level. */
+  section(
+    keys: SettingTable,
+    table: Readonly<Record<string, unknown>>,
+    path: Path,
+    label: string,
+  ): Readonly<Record<string, unknown>> {
+    for (const key of Object.keys(table)) {
+      if (Object.hasOwn(keys, key)) continue;
+      this.#fault([...path, key], 'key', describeUnknownKey(key, keys, label));
+    }
+    const fields: Record<string, unknown> = {};
+    for (const [key, setting] of Object.entries(keys)) {
+      const value = Object.hasOwn(table, key) ? table[key] : undefined;
+      const at = [...path, key];
+      fields[fieldName(key)] = isSection(setting)
+        ? this.#subsection(key, setting, value, at)
+        : this.#leaf(key, setting, value, at, label);
+    }
+    return fields;
+  }
+
+  #leaf(key: string, setting: Leaf, value: unknown, path: Path, label: string): unknown {
+    if (value === undefined) {
+      if (setting.required === true) {
+        const message = `${label} is missing ${key}`;
+        const fix = `add ${key} = ${JSON.stringify(setting.example)}`;
+        this.#fault(path.slice(0, -1), 'key', { message, fix });
+      }
+      return internal(setting, setting.default ?? (setting.required ? setting.example : undefined));
+    }
+    const takesSource = isSecret(setting) && isTable(value);
+    if (takesSource && setting.type === 'text')
+      return this.#secret(key, setting.format, value, path);
+    const faults = checkValue(key, setting, value);
+    for (const { within, at, message, fix } of faults) {
+      this.#fault([...path, ...within], at ?? 'value', { message, fix });
+    }
+    if (faults.length > 0) return internal(setting, setting.default ?? setting.example);
+    if (!takesSource || setting.type !== 'text-map') return internal(setting, value);
+    return new Map(
+      Object.entries(value).map(([name, each]) => {
+        if (!isTable(each)) return [name, each];
+        return [name, this.#secret(quote(name), setting.format, each, [...path, name])];
+      }),
+    );
+  }
+
+  /** The value that a file or an environment variable holds; empty if it is unwanted or invalid. */
+  #secret(
+    name: string,
+    format: FormatName,
+    table: Readonly<Record<string, unknown>>,
+    path: Path,
+  ): string {
+    const refuse = (message: string, fix: string): string => {
+      this.#fault(path, 'value', { message: `${name} ${message}`, fix });
+      return '';
+    };
+    const source = parseSource(table);
+    if ('fix' in source) return refuse(source.message, source.fix);
+    this.externalSecrets.push({ path, source });
+    if (this.#wanted !== 'all' && this.#wanted !== path[0]) {
+      this.unread.push(path);
+      return '';
+    }
+    const secret = readSecret(source);
+    if (typeof secret !== 'string') return refuse(secret.message, secret.fix);
+    const complaint = checkFormat(format, secret);
+    if (complaint === undefined) return secret;
+    return refuse(`from ${describeSource(source)} ${complaint.message}`, complaint.fix);
+  }
+
+  #subsection(key: string, setting: Section, value: unknown, path: Path): unknown {
+    const label = `[${path.filter((part) => typeof part === 'string').join('.')}]`;
+    if (setting.type === 'sections') return this.#sections(key, setting, value, path, label);
+    if (value !== undefined && !isTable(value)) {
+      const message = `${key} must be a section, not ${kindOf(value)}`;
+      this.#fault(path, 'value', { message, fix: `put ${label} on its own line` });
+    }
+    const table = isTable(value) ? value : undefined;
+    if (setting.type === 'section-map') return this.#sectionMap(setting, table ?? {}, path);
+    if (table === undefined && setting.optional === true) return undefined;
+    return this.section(setting.keys, table ?? {}, path, label);
+  }
+
+  /** A single table counts as an array of one, so `[ca]` works like `[[ca]]`. */
+  #sections(
+    key: string,
+    setting: Extract<Section, { type: 'sections' }>,
+    value: unknown,
+    path: Path,
+    label: string,
+  ): readonly unknown[] {
+    if (isTable(value)) return [this.section(setting.keys, value, path, label)];
+    const tables: readonly unknown[] = Array.isArray(value) ? value : [];
+    const count = tables.length;
+    const absent = value === undefined;
+    if ((!absent && !Array.isArray(value)) || tables.some((table) => !isTable(table))) {
+      const message = `${key} must be an array of tables, not ${kindOf(value)}`;
+      this.#fault(path, 'value', { message, fix: `put [${label}] on its own line` });
+    } else if (!absent && (count < setting.min || count > setting.max)) {
+      const message = `there are ${count} [${label}] sections`;
+      this.#fault(path, 'value', { message, fix: `define ${setting.min} to ${setting.max}` });
+    }
+    const found = tables.filter(isTable).slice(0, setting.max);
+    if (found.length === 0 && setting.min > 0) {
+      return [this.section(setting.keys, {}, path, `[${label}]`)];
+    }
+    return found.map((table, index) =>
+      this.section(setting.keys, table, [...path, index], `[${label}]`),
+    );
+  }
+
+  #sectionMap(
+    setting: Extract<Section, { type: 'section-map' }>,
+    table: Readonly<Record<string, unknown>>,
+    path: Path,
+  ): ReadonlyMap<string, unknown> {
+    const sections = new Map<string, unknown>();
+    for (const [name, value] of Object.entries(table)) {
+      const at = [...path, name];
+      const complaint = checkFormat(setting.nameFormat, name);
+      if (complaint !== undefined) {
+        this.#fault(at, 'key', { ...complaint, message: `${quote(name)} ${complaint.message}` });
+      } else if (sections.size >= setting.max) {
+        const message = `there are too many [${path.join('.')}] sections`;
+        this.#fault(at, 'key', { message, fix: `define at most ${setting.max}` });
+      } else if (!isTable(value)) {
+        const message = `${quote(name)} must be a section, not ${kindOf(value)}`;
+        this.#fault(at, 'value', { message, fix: `put [${at.join('.')}] on its own line` });
+      } else {
+        sections.set(name, this.section(setting.keys, value, at, `[${at.join('.')}]`));
+      }
+    }
+    return sections;
+  }
+
+  #fault(path: Path, at: 'key' | 'value', { message, fix }: Omit<Fault, 'path' | 'at'>): void {
+    this.faults.push({ path, at, message, fix });
+  }
+}
+
+/** A leaf's internal value. Tables become Maps, so that no key name is special. */
+function internal(setting: Leaf, value: unknown): unknown {
+  if (setting.type === 'texts' && typeof value === 'string') return [value];
+  return setting.type === 'text-map' && isTable(value) ? new Map(Object.entries(value)) : value;
+}
+
+/** A relation cannot be checked when one of its settings is invalid or was not read. */
+function touches({ paths }: Violation, unusable: readonly Path[]): boolean {
+  return unusable.some((outer) => paths.some((path) => isWithin(path, outer)));
+}
+
+function isWithin(path: Path, outer: Path): boolean {
+  const names = (parts: Path): Path => parts.filter((part) => typeof part === 'string');
+  return names(outer).every((part, index) => part === names(path)[index]);
+}

@@ -1,0 +1,132 @@
+// The settings that all nodes of a cluster share, as sent to a joining node: those that differ from
+// the defaults, under their TOML names.
+// Invariant: host-specific settings (files, peers, the gossip listener) are excluded. The result
+// may contain secrets, so only holders of the cluster secret may receive it.
+
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { ATTESTATION_FORMATS } from '../../core/features/acme/contract/attestation.ts';
+import type { Json, JsonObject } from '../../core/lib/json.ts';
+import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
+import { logKeyFile } from './log-settings.ts';
+import { readConfig } from './read.ts';
+import type { Config, ExternalSecret } from './setting/config.ts';
+import type { FormatName } from './setting/format.ts';
+import { SCHEMA } from './setting/schema.ts';
+import { SHARED_SETTINGS } from './setting/scope.ts';
+import {
+  asWritten,
+  fieldName,
+  isSection,
+  type Leaf,
+  type SettingTable,
+} from './setting/setting.ts';
+
+/** The paths of one CA's files on the responding host. */
+export type CaPlaces = {
+  readonly id: string;
+  readonly isDefault: boolean;
+  readonly key: string;
+  readonly cert: string;
+  /** Null if the CA has no separate root. */
+  readonly root: string | null;
+};
+
+export type SharedSettings = {
+  readonly settings: JsonObject;
+  readonly cas: readonly CaPlaces[];
+  /** The path of the issuance log's key. Absent if there is none, and from legacy peers. */
+  readonly logKey?: string;
+  /** The paths of the attestation roots, by format. Absent from legacy peers. */
+  readonly attestationRoots?: { readonly [format: string]: readonly string[] };
+  /** Whether its listener uses an operator-supplied TLS certificate. */
+  readonly hasOwnTls: boolean;
+};
+
+/** The top-level keys and sections that have a shared setting. */
+const SHARED: readonly string[] = SHARED_SETTINGS.map((name) => name.split('.', 1)[0]!);
+/** Settings with these formats are host-specific, except for the client listeners. */
+const OF_A_HOST: ReadonlySet<FormatName> = new Set([
+  'path',
+  'key-location',
+  'peer-url',
+  'listen-address',
+]);
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export function sharedSettings(config: Config): SharedSettings {
+  const defaults = readConfig('[gossip]', 'defaults');
+  const usual = (defaults.ok ? defaults.config : {}) as unknown as Fields;
+  const shared = Object.entries(SCHEMA as SettingTable).filter(([key]) => SHARED.includes(key));
+  const fields = config as unknown as Fields;
+  const listeners = { listen_addr: config.listenAddr, ca_listen_addr: config.caListenAddr };
+  let settings = {
+    ...Object.fromEntries(Object.entries(listeners).filter(([, value]) => value !== undefined)),
+    // Always sent: clients must see the same URL on every node, even if the default changes.
+    base_url: config.baseUrl,
+    ...section(Object.fromEntries(shared), fields, usual),
+  } as JsonObject;
+  for (const secret of config.externalSecrets) {
+    if (SHARED.includes(String(secret.path[0]))) settings = withSource(settings, secret);
+  }
+  const cas = config.ca.map(({ id, isDefault, keyFile, certFile, rootCertFile }) => {
+    const root = existsSync(rootCertFile) ? resolve(rootCertFile) : null;
+    const key = isTokenUri(keyFile) ? keyFile : resolve(keyFile);
+    return { id, isDefault, key, cert: resolve(certFile), root };
+  });
+  const hasOwnTls = config.tls.certFile !== undefined;
+  const attestationRoots = Object.fromEntries(
+    ATTESTATION_FORMATS.map((format) => [
+      format,
+      config.attestation[`${format}Roots`].map((file) => resolve(file)),
+    ]),
+  );
+  const logKey = config.mtc.enabled && { logKey: logKeyFile(config) };
+  return { settings, cas, hasOwnTls, attestationRoots, ...logKey };
+}
+
+function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject {
+  const shown: { [key: string]: Json } = {};
+  for (const [key, setting] of Object.entries(keys)) {
+    const [value, ordinary] = [fields[fieldName(key)], usual[fieldName(key)]];
+    if (value === undefined || isDeepStrictEqual(value, ordinary)) continue;
+    if (!isSection(setting)) {
+      if (!isOfAHost(setting)) shown[key] = plain(asWritten(setting, value));
+      continue;
+    }
+    const inside = (each: unknown, like: unknown): JsonObject => {
+      return section(setting.keys, each as Fields, (like ?? {}) as Fields);
+    };
+    if (value instanceof Map) {
+      shown[key] = Object.fromEntries([...value].map(([name, each]) => [name, inside(each, {})]));
+    } else if (Array.isArray(value)) {
+      // With several entries, always send `id` and `is_default`, even if they are the defaults.
+      const [first] = ordinary as readonly object[];
+      const like = value.length === 1 ? first : { ...first, id: undefined, isDefault: undefined };
+      shown[key] = value.map((each) => inside(each, like));
+    } else shown[key] = inside(value, ordinary);
+    if (JSON.stringify(shown[key]).replace(/[[\]{}]/g, '') === '') delete shown[key];
+  }
+  return shown;
+}
+
+/** A secret that is kept outside the file is not sent: the new node gets the name of its source. */
+function withSource(table: JsonObject, { path, source }: ExternalSecret): JsonObject {
+  const [key, ...rest] = path;
+  const entries = Object.entries(table).map(([name, value]) => {
+    if (name !== key) return [name, value];
+    if (rest.length === 0) return [name, source];
+    return [name, withSource(value as JsonObject, { path: rest, source })];
+  });
+  return Object.fromEntries(entries);
+}
+
+function isOfAHost(setting: Leaf): boolean {
+  return 'format' in setting && OF_A_HOST.has(setting.format);
+}
+
+function plain(value: unknown): Json {
+  return (value instanceof Map ? Object.fromEntries(value) : value) as Json;
+}

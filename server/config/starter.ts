@@ -1,0 +1,113 @@
+// Builds the short configuration that `akamu init` writes from a few answers: the settings that
+// differ from the defaults, plus a few commonly needed ones, commented out.
+// Invariant: the file loads without warnings, and still loads with every setting uncommented.
+// Settings are commented out as `#key`, and prose is written as `# text`.
+
+import { listenText } from '../../io/address.ts';
+import { isLoopbackHost } from '../features/acme/validate/own-addresses.ts';
+
+export interface Answers {
+  /** A DNS name or an IP address by which clients reach the server. */
+  readonly host: string;
+  readonly caName: string;
+  readonly organization: string;
+  /** The only domains and networks that the CA can certify; any if absent or empty. */
+  readonly nameConstraints?: readonly string[];
+  /** The CA keys are not encrypted if this is absent or empty. */
+  readonly keyPasswordFile?: string;
+  /** In CIDR notation. */
+  readonly networks: readonly string[];
+  /** The wildcard address: `0.0.0.0` or `::`. */
+  readonly everywhere: string;
+  /** For the first node of a cluster: the IP address at which other nodes reach it. */
+  readonly nodeAddress?: string;
+}
+
+/** Unprivileged ports. Port 80 stays free so that local clients can answer http-01 on it. */
+const ACME_PORT = 8443;
+const PLAIN_PORT = 8080;
+const TRIAL_BALANCER_PORT = 9443;
+const ADMIN_PORT = 8081;
+export const GOSSIP_PORT = 8082;
+/** Unprivileged validation ports, for trying Akamu on a single machine. */
+export const TRIAL_PORTS = 'http_validation_port = 5002\ntls_alpn_validation_port = 5001\n';
+
+export function starterConfig(answers: Answers): string {
+  const { host, caName, organization, networks, nodeAddress } = answers;
+  const isTrial = isLoopbackHost(host);
+  const name = host.includes(':') ? `[${host}]` : host;
+  const address = isTrial ? (nodeAddress ?? '127.0.0.1') : answers.everywhere;
+  // A load balancer serves the standard ports.
+  const balanced = [isTrial ? `:${TRIAL_BALANCER_PORT}` : '', ''];
+  const [acmePort, plainPort] = nodeAddress ? balanced : [`:${ACME_PORT}`, `:${PLAIN_PORT}`];
+  const listener = address.includes(':') ? `[${address}]` : address;
+  return `# Settings not listed here use their defaults. To see all of them, run:
+# akamu init --full --config full.toml
+
+listen_addr = ${toml(`${listener}:${ACME_PORT}`)}
+base_url = ${toml(`https://${name}${acmePort}`)}
+${isTrial ? '' : plainListener(listener)}
+[[ca]]
+# The CA is created on the first start. Its name cannot be changed afterwards.
+common_name = ${toml(caName)}
+organization = ${toml(organization)}
+${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/default/crl`)}\n`}
+# Certificate lifetime. ACME clients renew automatically.
+#validity_days = 90
+
+[server]
+# Private networks that the CA may connect to when it validates a host.
+# Public addresses are always allowed.
+validation_networks = [${networks.map(toml).join(', ')}]
+${isTrial ? trialPort() : ''}
+# Require an EAB key to register. Create keys with: akamu eab create
+#external_account_required = true
+${nodeAddress === undefined ? '' : clusterSections(nodeAddress)}
+# Use PostgreSQL or MariaDB instead of SQLite. Each node needs its own database.
+#[database]
+#url = "postgres://akamu:PASSWORD@db.example.com/akamu?sslmode=verify-full"
+`;
+}
+
+function constraintLines({ nameConstraints = [] }: Answers): string {
+  if (nameConstraints.length === 0) return '';
+  return `# Clients reject certificates for other names. Adding one later takes a new root.
+name_constraints = [${nameConstraints.map(toml).join(', ')}]
+`;
+}
+
+function passwordLines({ keyPasswordFile }: Answers): string {
+  if (!keyPasswordFile) return '';
+  return `# The CA keys are encrypted with the password in this file.
+key_password_file = ${toml(keyPasswordFile)}
+require_encrypted_key = true
+`;
+}
+
+function plainListener(listener: string): string {
+  return `
+# Plain HTTP listener for CRLs, OCSP and CA certificates.
+ca_listen_addr = ${toml(`${listener}:${PLAIN_PORT}`)}
+`;
+}
+
+function clusterSections(address: string): string {
+  // The nodes of a trial share a machine, so each needs its own address for every listener.
+  const admin = `\n[admin]\nlisten_addr = ${toml(listenText(address, ADMIN_PORT))}\n`;
+  return `${isLoopbackHost(address) ? admin : ''}
+[gossip]
+# Other nodes connect to this address. To add one, run: akamu cluster invite
+listen_addr = ${toml(listenText(address, GOSSIP_PORT))}
+discovery = true
+`;
+}
+
+function trialPort(): string {
+  return `
+# Unprivileged ports, for testing without root. Remove these in production.
+${TRIAL_PORTS}`;
+}
+
+function toml(value: string): string {
+  return JSON.stringify(value);
+}

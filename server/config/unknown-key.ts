@@ -1,0 +1,49 @@
+// Explains an unknown key in akamu.toml: the key that was probably meant, or the section where it
+// belongs. Invariant: it never suggests removing the key, which may be meant to restrict access.
+
+import { nearest } from '../../core/lib/suggest.ts';
+import { quote } from '../../io/printable.ts';
+import { SCHEMA } from './setting/schema.ts';
+import { isSection, type SettingTable } from './setting/setting.ts';
+
+const MAX_LISTED = 8;
+
+export function describeUnknownKey(
+  key: string,
+  siblings: SettingTable,
+  label: string,
+): { readonly message: string; readonly fix: string } {
+  const where = label === '' ? '' : ` in ${label}`;
+  const message = `unknown ${label === '' ? 'key or section' : 'key'} ${quote(key)}${where}`;
+  const close = nearest(key, Object.keys(siblings));
+  const homes = sectionsWith(key, SCHEMA, '').filter((home) => home !== label);
+  if (homes.length > 0) {
+    const homeNames = homes.slice(0, MAX_LISTED).map((home) => home || 'the top of the file');
+    return { message, fix: `move it to ${homeNames.join(' or ')}` };
+  }
+  if (close !== undefined) return { message, fix: `did you mean ${quote(close)}?` };
+  return {
+    message,
+    fix: `use one of the keys that are valid here: ${list(Object.keys(siblings))}`,
+  };
+}
+
+/** The labels of all sections that have `key`. */
+function sectionsWith(key: string, table: SettingTable, label: string): readonly string[] {
+  const here = Object.hasOwn(table, key) ? [label] : [];
+  const below = Object.entries(table).flatMap(([name, setting]) => {
+    if (!isSection(setting)) return [];
+    const inner = label === '' ? name : `${label.replace(/^\[\[?|\]\]?$/g, '')}.${name}`;
+    if (setting.type === 'section-map') {
+      return sectionsWith(key, setting.keys, `[${inner}.${setting.exampleName}]`);
+    }
+    const brackets = setting.type === 'sections' ? [`[[${inner}]]`] : [`[${inner}]`];
+    return brackets.flatMap((next) => sectionsWith(key, setting.keys, next));
+  });
+  return [...here, ...below];
+}
+
+function list(names: readonly string[]): string {
+  const shown = names.slice(0, MAX_LISTED).join(', ');
+  return names.length > MAX_LISTED ? `${shown}, … (akamu init --full lists them all)` : shown;
+}

@@ -1,0 +1,100 @@
+// The answer to a certificate search: a page of JSON, optionally with a total, or a CSV file.
+// Invariant: the caller's CAs are part of the search, so they apply to every form of the answer.
+
+import type { Reader } from '../../../../io/store/reader.ts';
+import type { Answer } from '../../../api/answer.ts';
+import type { Page } from '../../../api/find.ts';
+import { found } from '../../../api/search.ts';
+import { type Export, exportCertificates, MAX_EXPORTED } from '../queries/certificate-export.ts';
+import { countCertificates, type Total } from '../queries/certificate-total.ts';
+import {
+  type CertificateItem,
+  type CertificateSearch,
+  findCertificates,
+} from '../queries/certificates.ts';
+import { type WithRequester, withRequesters } from '../queries/requesters.ts';
+import { CERTIFICATE_SOURCES } from '../queries/states.ts';
+
+export interface CertificateList extends Page<WithRequester<CertificateItem>> {
+  /** Only if the query asked for it. */
+  readonly total?: Total;
+}
+
+type Choice<Choices> = {
+  readonly type: 'text';
+  readonly optional: true;
+  readonly choices: Choices;
+  readonly example: string;
+  readonly doc: string;
+};
+
+/** Members of the query of `GET /admin/certs`. */
+export const LIST_OPTIONS: {
+  readonly source: Choice<typeof CERTIFICATE_SOURCES>;
+  readonly format: Choice<readonly ['json', 'csv']>;
+  readonly total: {
+    readonly type: 'flag';
+    readonly optional: true;
+    readonly example: boolean;
+    readonly doc: string;
+  };
+} = {
+  source: {
+    type: 'text',
+    optional: true,
+    choices: CERTIFICATE_SOURCES,
+    example: 'acme',
+    doc: 'Ordered by ACME clients (acme), issued by operators (manual), either (users), issued by Akamu to itself (server), or any (all, the default).',
+  },
+  format: {
+    type: 'text',
+    optional: true,
+    choices: ['json', 'csv'],
+    example: 'json',
+    doc: `With csv, the response is a file of up to ${MAX_EXPORTED} certificates; limit and total are ignored.`,
+  },
+  total: {
+    type: 'flag',
+    optional: true,
+    example: true,
+    doc: 'Also count the matches on all pages, up to a cap.',
+  },
+};
+
+type Request = CertificateSearch & { readonly format?: 'json' | 'csv'; readonly total?: boolean };
+
+export function listCertificates(reader: Reader, request: Request): Promise<Answer> {
+  const { format, total = false, ...search } = request;
+  if (format === 'csv') return download(exportCertificates(reader, search, Date.now()));
+  return found(list(reader, search, total, Date.now()));
+}
+
+async function list(
+  reader: Reader,
+  search: CertificateSearch,
+  wantsTotal: boolean,
+  nowMs: number,
+): Promise<CertificateList> {
+  const { items, next } = await findCertificates(reader, search, nowMs);
+  const page = { items: await withRequesters(reader, items, search.cas), next };
+  if (!wantsTotal) return page;
+  // A search with few matches may have read the whole index, and should not do so twice.
+  const isComplete = search.after === undefined && next === null;
+  if (isComplete) return { ...page, total: { count: items.length, isCapped: false } };
+  return { ...page, total: await countCertificates(reader, search, nowMs) };
+}
+
+async function download(exporting: Promise<Export>): Promise<Answer> {
+  const file = await exporting.catch(() => undefined);
+  // Reports the failure as any other search does.
+  if (file === undefined) return found(exporting);
+  const name = file.isTruncated ? 'certificates-truncated.csv' : 'certificates.csv';
+  const headers = [
+    ['Content-Type', 'text/csv; charset=utf-8'],
+    ['Content-Disposition', `attachment; filename="${name}"`],
+    ['X-Content-Type-Options', 'nosniff'],
+    ['Cache-Control', 'no-store'],
+    ['Akamu-Truncated', String(file.isTruncated)],
+  ] as const;
+  return { status: 200, headers, body: file.csv, route: 'admin' };
+}

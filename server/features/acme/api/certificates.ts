@@ -1,0 +1,174 @@
+// Admin routes to search and revoke certificates. Invariant: the core validates each command.
+
+import { isWithin } from '../../../../core/features/operators/role.ts';
+import type { Refusal } from '../../../../core/runtime/result.ts';
+import { Beyond, type Route, route } from '../../../api/route.ts';
+import { found, notFound, PAGING, pagingIn, timeIn } from '../../../api/search.ts';
+import { Mistake } from '../../../api/shape.ts';
+import { showCertificate } from '../queries/certificates.ts';
+import { withRequester } from '../queries/requesters.ts';
+import { CERTIFICATE_STATES } from '../queries/states.ts';
+import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
+import {
+  CERTIFICATE_DETAILS,
+  CERTIFICATE_LIST,
+  REVOKED_CERTIFICATE,
+} from './schemas/certificates.ts';
+
+const UNKNOWN = 'certificate not found';
+const SERIAL = /^[0-9a-f]{1,40}$/;
+
+export const CERTIFICATE_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/certs',
+    least: 'auditor',
+    isByCa: true,
+    does: 'Search certificates, latest expiry first.',
+    returns: CERTIFICATE_LIST,
+    query: {
+      name: {
+        type: 'text',
+        optional: true,
+        example: '*.example.com',
+        doc: 'Filter by SAN. Matches a substring, or the whole value if it contains the wildcard `*`.',
+      },
+      serial: {
+        type: 'text',
+        optional: true,
+        example: '0a1b',
+        doc: 'Filter by serial number prefix, in lowercase hex.',
+      },
+      account: { type: 'text', optional: true, example: 'ID', doc: 'Filter by account ID.' },
+      key: {
+        type: 'text',
+        optional: true,
+        example: 'hash',
+        doc: 'Filter by the SHA-256 hash of the public key (SPKI), in base64url.',
+      },
+      state: {
+        type: 'text',
+        optional: true,
+        choices: CERTIFICATE_STATES,
+        example: 'valid',
+        doc: 'Filter by state.',
+      },
+      endsAfter: {
+        type: 'text',
+        optional: true,
+        example: '2027-01-01',
+        doc: 'Only certificates expiring at or after this UTC date or time.',
+      },
+      endsBefore: {
+        type: 'text',
+        optional: true,
+        example: '2027-02-01',
+        doc: 'Only certificates expiring before this UTC date or time.',
+      },
+      ca: {
+        type: 'text',
+        optional: true,
+        example: 'default',
+        doc: 'Filter by the ID of the issuing CA. Includes its earlier keys.',
+      },
+      issuedAfter: {
+        type: 'text',
+        optional: true,
+        example: '2027-01-01',
+        doc: 'Only certificates issued at or after this UTC date or time.',
+      },
+      issuedBefore: {
+        type: 'text',
+        optional: true,
+        example: '2027-02-01',
+        doc: 'Only certificates issued before this UTC date or time.',
+      },
+      notRenewed: {
+        type: 'flag',
+        optional: true,
+        example: true,
+        doc: 'Only unrevoked certificates with a SAN that no later certificate of the same account covers.',
+      },
+      soonest: {
+        type: 'flag',
+        optional: true,
+        example: true,
+        doc: 'Sort by earliest expiry first.',
+      },
+      ...PAGING,
+      ...LIST_OPTIONS,
+    },
+    run: async ({ who: { cas }, query, server }) => {
+      const { endsAfter, endsBefore, issuedAfter, issuedBefore, serial, ...rest } = query;
+      if (serial !== undefined && !SERIAL.test(serial)) {
+        throw new Mistake(
+          '"serial" is not a valid serial number',
+          'use lowercase hex without colons',
+        );
+      }
+      const span = {
+        endsAfterMs: timeIn('endsAfter', endsAfter),
+        endsBeforeMs: timeIn('endsBefore', endsBefore),
+        issuedAfterMs: timeIn('issuedAfter', issuedAfter),
+        issuedBeforeMs: timeIn('issuedBefore', issuedBefore),
+      };
+      const search = { ...rest, serial, ...span, cas, ...pagingIn(query) };
+      return listCertificates(server.reader, search);
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/certs/{serial}',
+    least: 'auditor',
+    isByCa: true,
+    does: 'Get a certificate.',
+    returns: CERTIFICATE_DETAILS,
+    run: async ({ who: { cas }, params, server }) => {
+      const missing = notFound(UNKNOWN);
+      const look = showCertificate(server.reader, params.serial, Date.now(), cas);
+      return found(
+        look.then((shown) => withRequester(server.reader, within(cas, shown, missing), cas)),
+        UNKNOWN,
+      );
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/revoke',
+    least: 'ca_ra',
+    isByCa: true,
+    does: 'Revoke a certificate.',
+    returns: REVOKED_CERTIFICATE,
+    body: {
+      serial: {
+        type: 'text',
+        example: '0a1b',
+        doc: 'The full serial number, in lowercase hex.',
+      },
+      reason: {
+        type: 'integer',
+        optional: true,
+        example: 1,
+        doc: 'Revocation reason code from RFC 5280 §5.3.1 (default: 0, unspecified).',
+      },
+    },
+    run: async ({ who: { cas }, node, server, body }) => {
+      const answer = await node.command({ kind: 'revoke', ...body, ...(cas && { cas }) });
+      if (cas !== undefined && answer?.ok === false && answer.code === 'not_found') {
+        const look = showCertificate(server.reader, body.serial, Date.now(), cas);
+        within(cas, await look.catch(() => undefined), answer);
+      }
+      return answer;
+    },
+  }),
+];
+
+/** Throws `answer` if the certificate's CA is not one of the caller's `cas`. */
+function within<T extends { readonly ca: string }>(
+  cas: readonly string[] | undefined,
+  shown: T | undefined,
+  answer: Refusal,
+): T | undefined {
+  if (shown !== undefined && !isWithin(cas, shown.ca)) throw new Beyond(answer);
+  return shown;
+}

@@ -1,0 +1,40 @@
+// The route to which mail servers submit replies to challenge emails (RFC 8823). Invariant: nothing
+// in an email is trusted unverified. Never here: verification (server/features/acme/validate/mail-answer.ts).
+
+import { done, refusal } from '../../../../core/runtime/result.ts';
+import { type Route, route } from '../../../api/route.ts';
+import { Mistake } from '../../../api/shape.ts';
+import { MAIL_REPLY_RESULT } from './schemas/orders.ts';
+
+/** Maximum email size. Many emails have an image in their signature. */
+const MAX_MAIL = 1024 * 1024;
+const MAX_BASE64 = 4 * Math.ceil(MAX_MAIL / 3);
+
+export const MAIL_ROUTES: readonly Route[] = [
+  route({
+    method: 'POST',
+    path: '/admin/mail-replies',
+    least: 'ca_ra',
+    does: 'Submit the reply to an email-reply-00 challenge email.',
+    returns: MAIL_REPLY_RESULT,
+    maxBytes: MAX_BASE64 + 1024,
+    body: {
+      mail: {
+        type: 'text',
+        maxLength: MAX_BASE64,
+        example: 'RnJvbTogYWxpY2VAZXhhbXBsZS5jb20NCg==',
+        doc: 'The raw email, including its headers, in base64.',
+      },
+    },
+    run: async ({ node, server, body }) => {
+      const bytes = Buffer.from(body.mail, 'base64');
+      if (bytes.length === 0)
+        throw new Mistake('"mail" is empty or not base64', 'send the raw email in base64');
+      const answer = await server.readMailAnswer(bytes);
+      if (answer.ok) return node.command({ kind: 'mail-reply', ...answer.value });
+      if (answer.mayPass)
+        return refusal('unavailable', answer.reason, 'submit the email again later');
+      return done({ proven: false, detail: answer.reason });
+    },
+  }),
+];

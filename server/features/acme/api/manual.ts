@@ -1,0 +1,190 @@
+// Admin routes for manual issuance: sign a CSR, preview that, or generate the key too.
+// Invariant: the core decides whether a certificate is issued. It never sees a private key, so none
+// reaches the database, the logs or a recording.
+
+import { LIMITS } from '../../../../core/contract/limits.ts';
+import type { ManualCommand } from '../../../../core/features/acme/manual.ts';
+import { toBase64, toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
+import type { Reading } from '../../../../core/lib/json.ts';
+import type { ValueOf } from '../../../../core/modules.ts';
+import { done, notReady } from '../../../../core/runtime/result.ts';
+import { newPassphrase } from '../../../../io/crypto/random-passphrase.ts';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
+import { findCsr, readManualCsr, readName } from '../../../../io/pki/x509/manual-csr.ts';
+import { type Asked, type Route, route } from '../../../api/route.ts';
+import { Mistake, type Values } from '../../../api/shape.ts';
+import { newKey, passwordFault, toPkcs12 } from '../../ca/authority/key-bundle.ts';
+import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../ca/authority/key-formats.ts';
+import {
+  CREATED_CERTIFICATE,
+  PREVIEWED_CERTIFICATE,
+  SIGNED_CERTIFICATE,
+} from './schemas/manual.ts';
+
+export type Previewed = ValueOf<'preview-manually'> & { readonly ignored: readonly string[] };
+export type Signed = Previewed & ValueOf<'issue-manually'> & { readonly pem: string };
+
+/** Behind a local proxy everyone seems to be on this host, so these always need credentials. */
+const ACCESS = { method: 'POST', least: 'ca_ra', isByCa: true, tokenless: 'never' } as const;
+
+const NAMES = {
+  type: 'texts',
+  max: LIMITS.orderIdentifiers,
+  example: ['nas.example.com'],
+} as const;
+
+const TERMS = {
+  profile: {
+    type: 'text',
+    optional: true,
+    example: 'appliance',
+    doc: "Certificate profile (default: the CA's own settings).",
+  },
+  ca: {
+    type: 'text',
+    optional: true,
+    example: 'default',
+    doc: "ID of the issuing CA (default: the profile's CA, or else the default CA).",
+  },
+  days: {
+    type: 'integer',
+    optional: true,
+    min: 1,
+    example: 30,
+    doc: 'Validity in days (default and maximum: that of the profile or the CA).',
+  },
+} as const;
+
+const SIGNING = {
+  csr: {
+    type: 'text',
+    maxLength: 60_000,
+    example: '-----BEGIN CERTIFICATE REQUEST-----\n…',
+    doc: 'The CSR, as PEM or as base64 of its file.',
+  },
+  names: {
+    ...NAMES,
+    optional: true,
+    doc: 'DNS names, IP addresses or email addresses to add to those in the CSR.',
+  },
+  replaceNames: {
+    type: 'flag',
+    optional: true,
+    example: true,
+    doc: 'Certify only `names`, and leave out the names in the CSR.',
+  },
+  ...TERMS,
+} as const;
+
+export const MANUAL_ROUTES: readonly Route[] = [
+  route({
+    ...ACCESS,
+    path: '/admin/certs/sign',
+    does: 'Issue a certificate for a CSR, without a challenge.',
+    returns: SIGNED_CERTIFICATE,
+    body: SIGNING,
+    run: (asked) => sign(asked, asked.body),
+  }),
+  route({
+    ...ACCESS,
+    path: '/admin/certs/preview',
+    does: 'Show what signing a CSR would issue. Checks everything except CAA.',
+    returns: PREVIEWED_CERTIFICATE,
+    body: SIGNING,
+    run: async ({ who, node, body }) => {
+      const { command, ignored } = commandFor(body, who.cas);
+      const answer = await node.command({ kind: 'preview-manually', ...command });
+      return answer?.ok ? done({ ...answer.value, ignored } satisfies Previewed) : answer;
+    },
+  }),
+  route({
+    ...ACCESS,
+    path: '/admin/certs/create',
+    does: 'Generate a key and issue a certificate for it. The key is returned once and not stored.',
+    returns: CREATED_CERTIFICATE,
+    body: {
+      names: { ...NAMES, doc: 'DNS names, IP addresses or email addresses.' },
+      ...TERMS,
+      keyType: {
+        type: 'text',
+        optional: true,
+        choices: KEY_TYPES,
+        example: 'ec:P-256',
+        doc: `Type of the new key (default: ${DEFAULT_KEY_TYPE}).`,
+      },
+      format: {
+        type: 'text',
+        optional: true,
+        choices: KEY_FORMATS,
+        example: 'pkcs12',
+        doc: 'How the key is returned (default: pem). pkcs12-legacy uses 3DES, for old devices.',
+      },
+      password: {
+        type: 'text',
+        optional: true,
+        example: 'correct horse',
+        doc: 'Password of the PKCS#12 file (default: a random one, which is returned).',
+      },
+    },
+    run: async (asked) => {
+      const { keyType, format = 'pem', password: given, ...rest } = asked.body;
+      if (given !== undefined && format === 'pem') {
+        throw new Mistake(
+          'only PKCS#12 has a password',
+          'choose that format, or omit the password',
+        );
+      }
+      const password = given ?? newPassphrase();
+      const fault = passwordFault(password);
+      if (fault !== undefined) throw new Mistake(fault, 'omit it to get a random one');
+      const key = await newKey(keyType);
+      const answer = await sign(asked, { ...rest, csr: key.csrPem });
+      if (!answer?.ok) return answer;
+      if (format === 'pem') return done({ ...answer.value, keyPem: key.keyPem });
+      const pkcs12 = toBase64(toPkcs12(key, answer.value, format, password));
+      return done({ ...answer.value, pkcs12, ...(given === undefined && { password }) });
+    },
+  }),
+];
+
+async function sign({ who, node }: Pick<Asked, 'who' | 'node'>, body: Values<typeof SIGNING>) {
+  const { command, ignored } = commandFor(body, who.cas);
+  // A node whose clock is wrong serves no ACME clients either.
+  const fault = node.cluster?.calls.fault;
+  if (fault !== undefined) return notReady(fault);
+  const answer = await node.command({ kind: 'issue-manually', ...command });
+  if (!answer?.ok) return answer;
+  const pem = toPem('CERTIFICATE', fromPem(answer.value.chainPem)[0]!.der);
+  return done({ ...answer.value, ignored, pem } satisfies Signed);
+}
+
+/** Reads the CSR and the names. Throws a Mistake. */
+function commandFor(
+  { csr: text, names = [], replaceNames, profile, ca, days }: Values<typeof SIGNING>,
+  cas: readonly string[] | undefined,
+): { readonly command: ManualCommand; readonly ignored: readonly string[] } {
+  const der = valid(findCsr(toUtf8(text)), 'use the whole CSR, exactly as the device wrote it');
+  const csr = valid(readManualCsr(der), 'create a new CSR on the device');
+  const added = names.map((name) => {
+    const fix = /[:/]/.test(name)
+      ? 'give only the host, without a scheme, port or path'
+      : 'correct the name';
+    return valid(readName(name), fix);
+  });
+  const identifiers = replaceNames ? added : [...csr.names, ...added];
+  const ignored = replaceNames ? [] : csr.ignored;
+  if (identifiers.length === 0) {
+    const unusable = ignored.length === 0 ? '' : ` (cannot use ${ignored.join(', ')})`;
+    const fix = 'add the host name or IP address that clients connect to (CLI: --name)';
+    throw new Mistake(`the certificate would have no names${unusable}`, fix);
+  }
+  const { spkiHash, thumbprint, keyType } = csr;
+  const key = { spkiHash, thumbprint, keyType };
+  return { command: { csr: toBase64Url(der), key, identifiers, profile, ca, days, cas }, ignored };
+}
+
+function valid<T>(reading: Reading<T>, fix: string): T {
+  if (reading.ok) return reading.value;
+  throw new Mistake(reading.reason, fix);
+}

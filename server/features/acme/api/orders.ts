@@ -1,0 +1,57 @@
+// Admin routes for recent orders and the reasons why they failed. Invariant: they are read-only.
+
+import { type Route, route } from '../../../api/route.ts';
+import { found, PAGING, pagingIn } from '../../../api/search.ts';
+import { findOrders, showOrder } from '../queries/orders.ts';
+import { withRequester, withRequesters } from '../queries/requesters.ts';
+import { ORDER_STATES } from '../queries/states.ts';
+import { ORDER_DETAILS, ORDER_PAGE } from './schemas/orders.ts';
+
+export const ORDER_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/orders',
+    least: 'auditor',
+    does: 'Search recent orders, newest first.',
+    returns: ORDER_PAGE,
+    query: {
+      name: {
+        type: 'text',
+        optional: true,
+        example: 'www.example.com',
+        doc: 'Filter by identifier. Matches a substring, or the whole value if it contains the wildcard `*`.',
+      },
+      account: { type: 'text', optional: true, example: 'ID', doc: 'Filter by account ID.' },
+      state: {
+        type: 'text',
+        optional: true,
+        choices: ORDER_STATES,
+        example: 'invalid',
+        doc: 'Filter by state. Failed orders are `invalid`.',
+      },
+      ...PAGING,
+    },
+    run: async ({ query, server }) => {
+      const search = { ...query, ...pagingIn(query) };
+      const look = findOrders(server.reader, search, Date.now()).then(async ({ items, next }) => {
+        return { items: await withRequesters(server.reader, items), next };
+      });
+      return found(look);
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/orders/{order}',
+    least: 'auditor',
+    does: 'Get an order and its authorizations.',
+    returns: ORDER_DETAILS,
+    run: async ({ params, server }) => {
+      const missing = 'order not found (orders are deleted a day after they expire)';
+      const look = showOrder(server.reader, params.order, Date.now());
+      return found(
+        look.then((order) => withRequester(server.reader, order)),
+        missing,
+      );
+    },
+  }),
+];

@@ -1,0 +1,44 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { toBase64 } from '../../../core/lib/bytes.ts';
+import { FileError } from '../../../io/files/operator-file.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import { attestationPolicy, attestationRoots } from './attestation.ts';
+import { root } from './validate/testing/device.ts';
+
+const NONE = { devices: [], appleRoots: [], stepRoots: [], tpmRoots: [] };
+const home = mkdtempSync(join(tmpdir(), 'akamu-attestation-'));
+test.after(() => rmSync(home, { recursive: true }));
+
+function keep(name: string, content: string | Uint8Array): string {
+  const file = join(home, name);
+  writeFileSync(file, content);
+  return file;
+}
+
+test('a format is trusted as far as files name its roots', () => {
+  const [one, two, three] = [root({ name: 'One' }), root({ name: 'Two' }), root({ name: 'Three' })];
+  const both = toPem('CERTIFICATE', one.der) + toPem('CERTIFICATE', two.der);
+  const stepRoots = [keep('both.pem', both), keep('three.der', three.der)];
+  const roots = attestationRoots({ ...NONE, stepRoots });
+  assert.equal(roots, { step: [one, two, three].map(({ der }) => toBase64(der)) });
+  assert.is(attestationRoots(NONE), undefined);
+});
+
+test('a file that is missing or no certificate ends the start', () => {
+  const named = (file: string) => () => attestationRoots({ ...NONE, appleRoots: [file] });
+  const isTold = (error: unknown): boolean => error instanceof FileError;
+  assert.throws(named(join(home, 'missing.pem')), isTold);
+  assert.throws(named(keep('text.pem', 'no certificate')), isTold);
+});
+
+test('without a list all devices may be ordered', () => {
+  assert.equal(attestationPolicy({}, NONE), { roots: {} });
+  const { devices } = attestationPolicy({}, { ...NONE, devices: ['a'] });
+  assert.equal([...devices!], ['a']);
+});
+
+test.run();

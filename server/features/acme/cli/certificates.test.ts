@@ -1,0 +1,16 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Context } from '../../../cli/command.ts';
+import type { CertificateItem } from '../queries/certificates.ts';
+import { preview } from './certificates.ts';
+
+test('names that a node answers steer no terminal before somebody agrees', () => {
+  let told = '';
+  const tell = (text: string): void => void (told += text);
+  const item = { serial: '0a1b', notAfterMs: 0, state: 'valid', names: ['a\x1b[2Jb\n'] };
+  preview({ tell } as unknown as Context, [item as unknown as CertificateItem]);
+  assert.match(told, 'a\uFFFD[2Jb\uFFFD');
+  assert.not.match(told, '\x1b');
+});
+
+test.run();

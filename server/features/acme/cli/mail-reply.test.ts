@@ -1,0 +1,73 @@
+// `akamu mail-reply` as mail servers run it: a mail on standard input, and an exit code.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { Member } from '../../../testing/member.ts';
+
+const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
+const MAIL = 'From: alice@example.com\nSubject: Re: ACME: x\n\nhello\n';
+let directory = '';
+let member: Member;
+let config = '';
+let mailFile = '';
+
+test.before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-mail-reply-'));
+  member = await Member.start({ directory, name: 'a' });
+  await member.ready();
+  config = join(directory, 'akamu.toml');
+  mailFile = join(directory, 'answer.eml');
+  writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  writeFileSync(mailFile, MAIL);
+});
+test.after(async () => {
+  await member.close();
+  rmSync(directory, { recursive: true });
+});
+
+const handOver = (...args: string[]): Promise<CommandRun> => {
+  return runCommand(['mail-reply', ...args, '--config', config]);
+};
+
+/** As a process of its own, whose standard input nobody can open again: it is a socket. */
+async function piped(mail: string | Buffer): Promise<{ code: number; said: string }> {
+  const args = [PROGRAM, 'mail-reply', '--config', config, '-'];
+  const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'pipe'] });
+  child.stdin.on('error', () => {});
+  child.stdin.end(mail);
+  const said = Promise.all([text(child.stdout), text(child.stderr)]);
+  const [code] = await once(child, 'exit');
+  return { code, said: (await said).join('') };
+}
+
+test('whatever comes of an answer, the mail server has done its part', async () => {
+  const { code, out } = await handOver(mailFile);
+  assert.is(code, 0);
+  assert.is(out, 'rejected: this node reads no mails\n');
+  const answer = JSON.parse((await handOver(mailFile, '--json')).out);
+  assert.equal(answer, { proven: false, detail: 'this node reads no mails' });
+  assert.equal(await piped(MAIL), { code: 0, said: out });
+});
+
+test('a mail that is larger than any answer is not tried again', async () => {
+  const { code, said } = await piped(Buffer.alloc(1 << 21, 'a'));
+  assert.is(code, 0);
+  assert.match(said, /the email is larger than 1048576 bytes/);
+});
+
+test('while nobody can look at it the mail server keeps the mail: EX_TEMPFAIL', async () => {
+  writeFileSync(`${config}.off`, '[admin]\nlisten_addr = "unix:/nowhere/admin.sock"\n');
+  const { code, err } = await runCommand(['mail-reply', mailFile, '--config', `${config}.off`]);
+  assert.is(code, 75);
+  assert.match(err, /no server is listening/);
+});
+
+test.run();

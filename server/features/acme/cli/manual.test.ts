@@ -1,0 +1,137 @@
+// `cert sign` and `cert create` against real nodes, and what becomes of their certificates.
+
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import { knownDer } from '../../../../io/pki/der-kind.ts';
+import { fromPem } from '../../../../io/pki/pem.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { ApiClient, Coverage, type Loose } from '../../../api/testing/api-client.ts';
+import { runCommand } from '../../../cli/testing/command.ts';
+import { type Member, until } from '../../../testing/member.ts';
+import { withMembers } from '../../../testing/members.ts';
+
+/** Creates the first administrator, and returns a way to get a token for another role. */
+async function operatorsOf(node: Member) {
+  const anonymous = new ApiClient(node.url, new Coverage());
+  const first = node.first.open(Date.now());
+  const { token } = await anonymous.ok('POST', '/admin/session', { first });
+  const create = async (name: string, role: string): Promise<string> => {
+    return (await anonymous.as(token).ok('POST', '/admin/operators', { name, role }))['token'];
+  };
+  return { token: token as string, create };
+}
+
+function akamu(node: Member, token: string, ...args: readonly string[]) {
+  return runCommand(args, { env: { AKAMU_SERVER: node.url, AKAMU_TOKEN: token } });
+}
+
+test('a signed CSR is replicated, audited, logged, watched for expiry and revocable', () =>
+  withMembers(async (start, _, directory) => {
+    const a = await start('a', { gossip: {} });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    await Promise.all([a.ready(), b.ready()]);
+    for (const node of [a, b]) {
+      const folder = join(directory, `log-${node.node}`);
+      mkdirSync(folder);
+      node.keepLog({ id: 'log', founder: a.node, intervalMs: 100 }, folder);
+    }
+    const key = generateCaKey('ec:P-256', () => new Uint8Array());
+    const der = makeCsr({ key, names: [], commonName: 'ilo.example.com' });
+    const file = join(directory, 'ilo.req');
+    writeFileSync(file, der);
+    const body = { csr: Buffer.from(der).toString('base64') };
+    const anonymous = new ApiClient(a.url, new Coverage());
+    await anonymous.fails('credentials_required', 'POST', '/admin/certs/sign', body);
+
+    const { token, create } = await operatorsOf(a);
+    const [jane, auditor] = [await create('jane', 'ca_ra'), await create('joe', 'auditor')];
+    assert.match((await akamu(a, auditor, 'cert', 'sign', file)).err, /requires the ca_ra role/);
+    const args = ['cert', 'sign', file, '--name', 'ilo', '--name', '192.0.2.7', '--days', '10'];
+    assert.match((await akamu(a, jane, ...args, '-o', `${file}.pfx`)).err, /the output is PEM/);
+    const preview = await akamu(a, jane, ...args, '--dry-run');
+    assert.match(preview.out, /names +ilo, ilo\.example\.com, 192\.0\.2\.7\n/);
+    const { out, err, code } = await akamu(a, jane, ...args);
+    assert.is(code, 0, err);
+    const certificate = new X509Certificate(out);
+    assert.is(certificate.subject, 'CN=ilo.example.com');
+    assert.is(certificate.subjectAltName, 'DNS:ilo, DNS:ilo.example.com, IP Address:192.0.2.7');
+    assert.ok(certificate.verify(new X509Certificate(fromPem(out)[1]!.der).publicKey));
+
+    const serial = certificate.serialNumber.toLowerCase();
+    const api = new ApiClient(b.url, new Coverage()).as(token);
+    const eventually = (target: string, holds: (answer: Loose) => boolean) => {
+      return until(
+        async () => holds(await api.ok('GET', target)),
+        () => `${target} lacks it`,
+      );
+    };
+    const soon = new Date(Date.now() + 14 * DAY_MS).toISOString();
+    await eventually(
+      `/admin/certs?source=manual&notRenewed=true&endsBefore=${soon}`,
+      ({ items }) => {
+        return items.length === 1 && items[0].serial === serial && items[0].operator === 'jane';
+      },
+    );
+    assert.equal((await api.ok('GET', '/admin/certs?source=acme'))['items'], []);
+    await eventually(`/admin/audit?text=${serial}`, ({ items }) => items[0]?.event.by === 'jane');
+    await eventually('/admin/log/entries/0', ({ entries }) => {
+      return entries.some((entry: Loose) => entry['der'] === certificate.raw.toString('base64'));
+    });
+    assert.is((await akamu(b, jane, 'revoke', serial, '--reason', 'keyCompromise')).code, 0);
+    assert.match(
+      (await akamu(b, jane, 'cert', 'sign', file)).err,
+      /compromised; generate a new key\n$/,
+    );
+  }));
+
+test('a created key goes to private files only, and no file is overwritten by accident', () =>
+  withMembers(async (start, _, directory) => {
+    const node = await start('a');
+    await node.ready();
+    const { token } = await operatorsOf(node);
+    const api = new ApiClient(node.url, new Coverage()).as(token);
+    const out = join(directory, 'out');
+    mkdirSync(out);
+    const create = (file: string, ...args: readonly string[]) => {
+      const options = ['--key-type', 'ec:P-256', '-o', join(out, file), ...args];
+      return akamu(node, token, 'cert', 'create', 'nas.example.com', '192.0.2.8', ...options);
+    };
+    assert.is((await create('nas.crt')).code, 0);
+    const keyPem = readFileSync(join(out, 'nas.key'), 'utf8');
+    const certificate = new X509Certificate(readFileSync(join(out, 'nas.crt')));
+    assert.ok(certificate.checkPrivateKey(createPrivateKey(keyPem)));
+    assert.is(statSync(join(out, 'nas.key')).mode & 0o077, 0);
+
+    assert.match((await create('nas.pem')).err, /nas\.key: already exists/);
+    assert.match((await create('none/nas.crt')).err, /directory is missing/);
+    assert.match((await create('x.crt', 'not a name')).err, /not a valid DNS name/);
+    assert.match((await create('x.crt', 'https://nas/')).err, /without a scheme, port or path/);
+    assert.match((await create('x.der')).err, /x\.der: the output is PEM/);
+    assert.match((await create('x.p12', '--format', 'pem')).err, /x\.p12: the output is PEM/);
+    assert.is((await create('x.crt', '--format', 'jks')).code, 2);
+    assert.not.ok(existsSync(join(out, 'x.key')));
+    assert.is((await api.ok('GET', '/admin/certs'))['items'].length, 1);
+
+    assert.match((await create('nas.pfx')).out, /^[\w-]{29}\n$/);
+    assert.is(knownDer(readFileSync(join(out, 'nas.pfx')))?.kind, 'PKCS#12');
+    assert.is((await create('nas.crt', '--force')).code, 0);
+    assert.is.not(readFileSync(join(out, 'nas.key'), 'utf8'), keyPem);
+
+    // The API generates the key on the node, which must keep it in no form.
+    const body = { names: ['ups.example.com'], keyType: 'ec:P-256' };
+    const generated: string = (await api.ok('POST', '/admin/certs/create', body))['keyPem'];
+    const files = readdirSync(directory, { withFileTypes: true }).filter((one) => one.isFile());
+    const stored = files.map(({ name }) => readFileSync(join(directory, name), 'latin1'));
+    const kept = [...stored, ...node.lines].join('\n');
+    assert.ok(kept.includes('ups.example.com'));
+    const secret = createPrivateKey(generated).export({ format: 'jwk' }).d!;
+    const raw = Buffer.from(secret, 'base64url').toString('latin1');
+    for (const form of [secret, raw, generated.split('\n')[1]!]) assert.not.ok(kept.includes(form));
+  }));
+
+test.run();

@@ -1,0 +1,144 @@
+// `akamu revoke`, `akamu account deactivate` and `akamu eab revoke` against a running server.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import { Member } from '../../../testing/member.ts';
+
+let directory = '';
+let member: Member;
+
+test.before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-ca-commands-'));
+  member = await Member.start({ directory, name: 'a' });
+  await member.ready();
+});
+test.after(async () => {
+  await member.close();
+  rmSync(directory, { recursive: true });
+});
+
+async function akamuAt(port: number, args: readonly string[]): Promise<CommandRun> {
+  const file = join(directory, `${port}.toml`);
+  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
+  return runCommand([...args, '--config', file]);
+}
+
+const akamu = (...args: string[]): Promise<CommandRun> => akamuAt(member.port, args);
+
+test('words that make no sense are a wrong command line, and the right ones are named', async () => {
+  const wrong: [args: string[], said: RegExp][] = [
+    [['revoke'], /"revoke" needs SERIAL: Serial number in hex/],
+    [['revoke', 'xyz'], /SERIAL must be a hex number of at most 20 bytes; .* openssl x509 -serial/],
+    [['revoke', 'ab'.repeat(21)], /SERIAL must be a hex/],
+    [['revoke', 'ab', '--reason', 'keycompromized'], /did you mean keyCompromise\?/],
+    [
+      ['revoke', 'ab', '--reason', '8'],
+      /not an RFC 5280 revocation reason\nReasons: 0 unspecified, 1 key/,
+    ],
+    [['revoke', 'ab', '--reason', '-1'], /not an RFC 5280 revocation reason/],
+    [['account', 'deactivate'], /needs ID: Account ID \(the last part of the account URL\)/],
+    [['account', 'deactivated', 'x'], /did you mean "deactivate"\?/],
+    [['eab'], /"eab" needs a subcommand/],
+    [['eab', 'revoke'], /needs KID/],
+  ];
+  for (const [args, said] of wrong) {
+    const { code, err, out } = await akamu(...args);
+    assert.equal([code, out], [2, ''], args.join(' '));
+    assert.match(err, said);
+  }
+});
+
+test('what the server refuses is said with the fix, and the exit code is 1', async () => {
+  const refused: [args: string[], said: RegExp][] = [
+    [['revoke', 'ab'], /^akamu revoke: certificate not found; .* akamu cert list/],
+    [['account', 'deactivate', 'no/body'], /^akamu account deactivate: .*; use the last part/],
+    [
+      ['account', 'deactivate', 'nobody'],
+      /account not found; check the ID with: akamu account list/,
+    ],
+    [['eab', 'revoke', '100%'], /EAB key not found; check the key ID with: akamu eab list/],
+  ];
+  for (const [args, said] of refused) {
+    const { code, err, out } = await akamu(...args);
+    assert.equal([code, out], [1, ''], args.join(' '));
+    assert.match(err, said);
+  }
+  const { code, err } = await akamuAt(await freeStablePort(), ['revoke', 'ab']);
+  assert.is(code, 1);
+  assert.match(err, /start it with akamu serve/);
+});
+
+test('a serial number is taken as any tool writes it, a reason by name or number', async () => {
+  const client = new AcmeClient();
+  await client.register(member);
+  const { url } = await client.certificate([member], 'a.example.com');
+  const serial = url.split(/[/?]/)[5]!;
+  const colons = serial.toUpperCase().replace(/..(?=.)/g, '$&:');
+  const first = await akamu('revoke', colons, '--reason', 'KEYCOMPROMISE');
+  assert.is(first.code, 0, first.err);
+  const since = /^\S+ \(a\.example\.com\) is revoked as of \S+Z, reason keyCompromise\n$/;
+  assert.match(first.err, since);
+  assert.ok(first.err.startsWith(serial));
+  const blanks = colons.replaceAll(':', ' ');
+  for (const text of [`serial=${serial}`, `00${serial}`, serial.replace(/^0/, ''), blanks]) {
+    const again = await akamu('revoke', text, '--reason=4', '--json');
+    assert.equal([again.code, again.err], [0, '']);
+    const { reason, changed } = JSON.parse(again.out);
+    assert.equal([reason, changed], [1, false]);
+  }
+  const told = await akamu('revoke', serial);
+  assert.match(told.err, /keyCompromise \(no change\)\n$/);
+});
+
+test('as much of a serial number as lists show will do, and less will not', async () => {
+  const client = new AcmeClient();
+  await client.register(member);
+  const { url } = await client.certificate([member], 'b.example.com');
+  const serial = url.split(/[/?]/)[5]!;
+  const short = await akamu('revoke', serial.slice(0, 11));
+  assert.is(short.code, 1);
+  assert.match(short.err, /certificate not found.*at least its first 12 digits/);
+  const wrong = serial.slice(0, 12).replace(/.$/, (digit) => (digit === '0' ? '1' : '0'));
+  assert.match((await akamu('revoke', wrong)).err, /certificate not found/);
+  for (const length of [12, 13]) {
+    const { code, err } = await akamu('revoke', serial.slice(0, length).toUpperCase());
+    assert.is(code, 0, err);
+    assert.ok(err.startsWith(`${serial} (b.example.com) is revoked`), err);
+  }
+});
+
+test('an account is deactivated once', async () => {
+  const client = new AcmeClient();
+  await client.register(member);
+  const account = client.kid.split('/').at(-1)!;
+  const first = await akamu('account', 'deactivate', account);
+  assert.equal(first, { code: 0, out: '', err: `account ${account} is deactivated\n` });
+  const again = await akamu('account', 'deactivate', account, '--json');
+  assert.equal(JSON.parse(again.out), { account, status: 'deactivated', changed: false });
+});
+
+test('an external account key is withdrawn, whatever its identifier', async () => {
+  const kid = 'a/b+c=%?#';
+  const port = await freeStablePort();
+  const keys = { [kid]: new Uint8Array(32) };
+  const alone = await Member.start({ directory, name: 'eab', port, eabKeys: keys });
+  try {
+    await alone.ready();
+    const first = await akamuAt(port, ['eab', 'revoke', kid]);
+    const said = `EAB key ${kid} is revoked\naccounts registered with it stay active, without any grants; to find them, run: akamu audit list --text ${kid}\n`;
+    assert.equal(first, { code: 0, out: '', err: said });
+    const again = await akamuAt(port, ['eab', 'revoke', kid, '--json']);
+    const stands = { kid, status: 'revoked', usedBy: null, changed: false };
+    assert.equal(JSON.parse(again.out), stands);
+  } finally {
+    await alone.close();
+  }
+});
+
+test.run();

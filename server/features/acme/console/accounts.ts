@@ -1,0 +1,84 @@
+// The ACME account list and detail pages. Invariant: client-supplied contacts are escaped.
+
+import type { Page } from '../../../api/find.ts';
+import {
+  type Choice,
+  copyable,
+  dialogOf,
+  filterForm,
+  searchField,
+  selectOf,
+} from '../../../console/controls.ts';
+import { badge, capitalized, dateTime, day, mono, number } from '../../../console/format.ts';
+import { heading, may, type Viewer } from '../../../console/frame.ts';
+import { type Html, html } from '../../../console/html.ts';
+import { UI } from '../../../console/paths.ts';
+import { type Column, factsOf, resultsOf } from '../../../console/tables.ts';
+import type { AccountDetails, AccountItem } from '../queries/accounts.ts';
+import { contactText } from '../queries/requesters.ts';
+import { ACCOUNT_STATES } from '../queries/states.ts';
+
+const COLUMNS: readonly Column[] = [
+  ['Contact', 'wide'],
+  'Status',
+  ['EAB key', 'cut'],
+  'Account ID',
+  'Created',
+];
+const STATES: readonly Choice[] = [
+  ['', 'Any'],
+  ...ACCOUNT_STATES.map((state) => [state, capitalized(state)] as const),
+];
+
+export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
+  const { query } = viewer;
+  const results = resultsOf(found, viewer, 'accounts', COLUMNS, (item) => [
+    html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${contactText(item.contact) || 'No contact'}</a>`,
+    badge(item.state),
+    item.binding ?? '',
+    mono(item.id),
+    day(item.createdMs),
+  ]);
+  return html`${heading('Accounts', { lead: 'Each ACME client creates an account before it orders certificates.' })}
+${filterForm(
+  searchField(query, 'contact', 'Contact', 'ops@example.com'),
+  html`<label>Status ${selectOf('state', STATES, query.get('state'))}</label>`,
+)}
+${results}`;
+}
+
+export function accountPage(account: AccountDetails, viewer: Viewer): Html {
+  const { id, state, contact, createdMs, binding, thumbprint, certificates } = account;
+  const own = encodeURIComponent(id);
+  const canDeactivate =
+    state === 'valid' && may(viewer, 'POST /admin/accounts/{account}/deactivate');
+  const actions = canDeactivate ? deactivation(own) : undefined;
+  return html`${heading(contactText(contact) || `Account ${id}`, { parent: ['/accounts', 'Accounts'], actions })}
+${factsOf([
+  ['Status', badge(state)],
+  ['Contact', contactText(contact)],
+  ['Account ID', copyable(id, 'account ID')],
+  ['Created', dateTime(createdMs)],
+  [
+    'EAB key',
+    binding && html`<a href="${UI}/keys?kid=${encodeURIComponent(binding)}">${binding}</a>`,
+  ],
+  ['Key thumbprint', copyable(thumbprint, 'key thumbprint')],
+  [
+    'Certificates',
+    html`<a href="${UI}/certificates?account=${own}&amp;state=valid">${number(certificates)} valid</a> · <a href="${UI}/certificates?account=${own}">View all</a>`,
+  ],
+  ['Orders', html`<a href="${UI}/orders?account=${own}">View recent orders</a>`],
+])}`;
+}
+
+function deactivation(encodedId: string): Html {
+  return dialogOf({
+    id: 'deactivate',
+    kind: 'destructive',
+    button: 'Deactivate',
+    title: 'Deactivate this account?',
+    text: 'The account can no longer order or renew certificates. Its existing certificates stay valid. You cannot undo this.',
+    call: `POST /admin/accounts/${encodedId}/deactivate`,
+  });
+}

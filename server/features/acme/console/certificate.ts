@@ -1,0 +1,111 @@
+// The page of one certificate: what it contains, who ordered it, and the dialog that revokes it.
+// Invariant: names in a certificate stay text, whatever they hold.
+
+import { MANUAL, SERVER } from '../../../../core/features/acme/records/records.ts';
+import { REVOCATION_REASONS } from '../../../../core/features/acme/records/revocation-reason.ts';
+import {
+  type Choice,
+  certificateButtons,
+  copyable,
+  dialogOf,
+  selectOf,
+} from '../../../console/controls.ts';
+import { dateTime, mono, namesText, pemText, relative } from '../../../console/format.ts';
+import { heading, may, type Viewer } from '../../../console/frame.ts';
+import { type Html, html } from '../../../console/html.ts';
+import { UI } from '../../../console/paths.ts';
+import { type Fact, factsOf } from '../../../console/tables.ts';
+import type { CertificateDetails } from '../queries/certificates.ts';
+import type { WithRequester } from '../queries/requesters.ts';
+import { statusOf } from './certificates.ts';
+import { requesterOf } from './requester.ts';
+
+const REASONS: readonly Choice[] = (
+  [
+    ['unspecified', 'Unspecified'],
+    ['keyCompromise', 'Key compromise: the private key may have leaked'],
+    ['superseded', 'Superseded: a newer certificate replaces it'],
+    ['cessationOfOperation', 'Cessation of operation: the host is retired'],
+    ['affiliationChanged', 'Affiliation changed: the names have a new owner'],
+    ['privilegeWithdrawn', 'Privilege withdrawn: no longer authorized'],
+  ] as const
+).map(([name, text]) => [String(REVOCATION_REASONS[name]), text]);
+
+const SAN_TYPES: ReadonlyMap<string, string> = new Map([
+  ['dns', 'DNS'],
+  ['ip', 'IP'],
+]);
+
+export function certificatePage(
+  certificate: WithRequester<CertificateDetails>,
+  viewer: Viewer,
+): Html {
+  const { serial, names, state, pem, revokedMs, reason } = certificate;
+  const canRevoke = state === 'valid' && may(viewer, 'POST /admin/revoke');
+  const actions = html`${certificateButtons(pem, serial)}
+${canRevoke ? revocation(certificate) : undefined}`;
+  return html`${heading(namesText(names, 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
+${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.</p>`}
+${factsOf(contentsOf(certificate, viewer))}
+<h2>Issuance</h2>
+${factsOf(issuanceOf(certificate, viewer))}
+<h2>PEM</h2>
+<pre tabindex="0">${pemText(pem)}</pre>`;
+}
+
+function contentsOf(certificate: CertificateDetails, { nowMs }: Viewer): readonly Fact[] {
+  const { serial, names, notBeforeMs, notAfterMs, key, x509 } = certificate;
+  const sans = x509?.sans.map(({ type, value }) => {
+    return html`<li><span class="note">${SAN_TYPES.get(type) ?? type}</span> ${value}</li>`;
+  });
+  const sameKey = `${UI}/certificates?key=${encodeURIComponent(key)}`;
+  return [
+    ['Status', statusOf(certificate)],
+    sans?.length ? ['SANs', html`<ul class="plain">${sans}</ul>`] : ['Names', names.join(', ')],
+    ['Subject', x509?.subject],
+    ['Issuer', x509?.issuer],
+    ['Valid from', dateTime(notBeforeMs)],
+    ['Expires', html`${dateTime(notAfterMs)} ${relative(notAfterMs, nowMs)}`],
+    ['Serial number', copyable(serial, 'serial number')],
+    ['SHA-256 fingerprint', x509 && copyable(x509.fingerprint, 'fingerprint')],
+    ['Key type', x509?.keyType],
+    [
+      'Public key hash',
+      html`${copyable(key, 'public key hash')} <a href="${sameKey}">Certificates with this key</a>`,
+    ],
+    ['Key usage', x509?.keyUsages.join(', ')],
+    ['Extended key usage', x509?.extendedKeyUsages.join(', ')],
+  ];
+}
+
+function issuanceOf(certificate: WithRequester<CertificateDetails>, viewer: Viewer): Fact[] {
+  const { account, order, ca, profile, issuedMs, renewed, requester } = certificate;
+  const orderLink = may(viewer, 'GET /admin/orders/{order}')
+    ? html`<a class="mono" href="${UI}/orders/${encodeURIComponent(order)}">${order}</a>`
+    : mono(order);
+  // After a key change, a dot and the key's tag follow the ID of the CA.
+  const caId = ca.split('.', 1)[0]!;
+  return [
+    ['Issued', dateTime(issuedMs)],
+    ['Requested by', requesterOf(certificate, viewer)],
+    ['EAB key', requester?.binding],
+    ['Order', account === SERVER || account === MANUAL ? null : orderLink],
+    ['CA', html`<a href="${UI}/cas/${encodeURIComponent(caId)}">${ca}</a>`],
+    ['Profile', profile],
+    ['Renewed', renewed ? 'Yes, its account has newer certificates for all of its names' : 'No'],
+  ];
+}
+
+function revocation({ serial, names, renewed }: CertificateDetails): Html {
+  const warning = renewed ? '' : ' It has not been renewed, so it may still be in use.';
+  return dialogOf({
+    id: 'revoke',
+    kind: 'destructive',
+    button: 'Revoke',
+    title: `Revoke the certificate for ${namesText(names)}?`,
+    text: `Clients that check the CRL or OCSP will reject it.${warning} You cannot undo this.`,
+    call: 'POST /admin/revoke',
+    fields: html`<input type="hidden" name="serial" value="${serial}">
+<label>Reason ${selectOf('reason:integer', REASONS, '0')}</label>`,
+  });
+}

@@ -1,0 +1,131 @@
+// The list of certificates, with its filters, total and CSV export.
+// Invariant: the rows, the total and the export come from the same search.
+
+import {
+  activeFields,
+  type Choice,
+  dateField,
+  filterForm,
+  searchField,
+  selectOf,
+} from '../../../console/controls.ts';
+import {
+  badge,
+  capitalized,
+  counted,
+  day,
+  mono,
+  namesText,
+  number,
+  relative,
+  shortSerial,
+} from '../../../console/format.ts';
+import { heading, type Viewer } from '../../../console/frame.ts';
+import { type Html, html } from '../../../console/html.ts';
+import { UI } from '../../../console/paths.ts';
+import { type Column, resultsOf } from '../../../console/tables.ts';
+import type { CaDetails } from '../../ca/queries.ts';
+import type { CertificateList } from '../api/certificate-list.ts';
+import { MAX_EXPORTED } from '../queries/certificate-export.ts';
+import type { CertificateItem } from '../queries/certificates.ts';
+import { CERTIFICATE_STATES } from '../queries/states.ts';
+import { manualDialogs } from './manual.ts';
+import { requesterOf } from './requester.ts';
+
+const COLUMNS: readonly Column[] = [
+  ['Names', 'wide'],
+  'Status',
+  'Serial',
+  'Issued',
+  'Expires',
+  ['Requested by', 'cut'],
+];
+const STATES: readonly Choice[] = [
+  ['', 'Any'],
+  ...CERTIFICATE_STATES.map((state) => [state, capitalized(state)] as const),
+];
+const SOURCES: readonly Choice[] = [
+  ['users', 'Clients and operators'],
+  ['acme', 'ACME clients'],
+  ['manual', 'Operators'],
+  ['server', 'Akamu itself'],
+  ['all', 'Anyone'],
+];
+const ORDERS: readonly Choice[] = [
+  ['', 'Expiring last'],
+  ['true', 'Expiring first'],
+];
+
+/** The API query. It excludes Akamu's own certificates unless the search could be for one. */
+export function certificateQuery(query: URLSearchParams): URLSearchParams {
+  const asked = new URLSearchParams(query);
+  const isExact = ['serial', 'key', 'account'].some((name) => query.get(name));
+  if (!query.get('source')) asked.set('source', isExact ? 'all' : 'users');
+  asked.delete('format');
+  asked.set('total', 'true');
+  return asked;
+}
+
+export function certificatesPage(
+  found: CertificateList,
+  cas: readonly CaDetails[],
+  viewer: Viewer,
+): Html {
+  const query = certificateQuery(viewer.query);
+  const results = resultsOf(found, viewer, 'certificates', COLUMNS, (item) => {
+    const { serial, names, issuedMs, notAfterMs } = item;
+    return [
+      html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
+      statusOf(item),
+      mono(shortSerial(serial)),
+      day(issuedMs),
+      html`${day(notAfterMs)} ${relative(notAfterMs, viewer.nowMs)}`,
+      requesterOf(item, viewer),
+    ];
+  });
+  const actions = html`${exportLink(query)} ${manualDialogs(cas, viewer)}`;
+  return html`${heading('Certificates', { actions })}
+${filters(query)}
+${totalOf(found)}
+${results}`;
+}
+
+export function statusOf({ state, renewed }: CertificateItem): Html {
+  return html`${badge(state)}${state === 'valid' && renewed ? html` <span class="note">renewed</span>` : undefined}`;
+}
+
+function totalOf({ items, total }: CertificateList): Html | undefined {
+  if (total === undefined || (total.count === 0 && !total.isCapped)) return undefined;
+  const all = `${total.isCapped ? 'At least ' : ''}${counted(total.count, 'certificate')}`;
+  const shown = items.length < total.count ? ` · ${number(items.length)} on this page` : '';
+  const cap = ` · Counting stopped early. An export holds at most ${number(MAX_EXPORTED)}.`;
+  return html`<p class="total"><b>${all}</b>${shown}${total.isCapped ? cap : undefined}</p>`;
+}
+
+function exportLink(query: URLSearchParams): Html {
+  const paging = ['after', 'limit', 'total'];
+  const kept = [...query].filter(([name, value]) => value !== '' && !paging.includes(name));
+  const search = new URLSearchParams([...kept, ['format', 'csv']]);
+  return html`<a class="button" href="/admin/certs?${search.toString()}">Export CSV</a>`;
+}
+
+function filters(query: URLSearchParams): Html {
+  const isChecked = query.get('notRenewed') === 'true';
+  return filterForm(
+    searchField(query, 'name', 'Name', '*.example.com'),
+    ...activeFields(query, [
+      ['serial', 'Serial'],
+      ['account', 'Account ID'],
+      ['key', 'Public key hash'],
+      ['ca', 'CA'],
+      ['issuedAfter', 'Issued from'],
+      ['issuedBefore', 'Issued before'],
+    ]),
+    html`<label>Status ${selectOf('state', STATES, query.get('state'))}</label>`,
+    html`<label>Requested by ${selectOf('source', SOURCES, query.get('source'))}</label>`,
+    dateField(query, 'endsAfter', 'Expires from'),
+    dateField(query, 'endsBefore', 'Expires before'),
+    html`<label>Sort ${selectOf('soonest', ORDERS, query.get('soonest'))}</label>`,
+    html`<label class="check"><input type="checkbox" name="notRenewed" value="true"${isChecked ? html` checked` : undefined}> Not renewed</label>`,
+  );
+}

@@ -1,0 +1,121 @@
+// The list of recent orders, and the page of one.
+// Invariant: the reason for a failure comes first. It can quote the validated host, and stays text.
+
+import type { Page } from '../../../api/find.ts';
+import { activeFields, copyable, filterForm, searchField } from '../../../console/controls.ts';
+import { badge, capitalized, dateTime, namesText } from '../../../console/format.ts';
+import { heading, type Viewer } from '../../../console/frame.ts';
+import { type Html, html } from '../../../console/html.ts';
+import { UI } from '../../../console/paths.ts';
+import {
+  type Cell,
+  type Column,
+  factsOf,
+  hrefWith,
+  resultsOf,
+  tableOf,
+} from '../../../console/tables.ts';
+import type { AuthorizationItem, OrderDetails, OrderItem } from '../queries/orders.ts';
+import type { Failure } from '../queries/problems.ts';
+import type { WithRequester } from '../queries/requesters.ts';
+import { ORDER_STATES } from '../queries/states.ts';
+import { requesterOf } from './requester.ts';
+
+type Reason = Pick<Failure, 'words' | 'detail'>;
+
+const ALL: readonly Column[] = [['Names', 'wide'], 'Status', ['Requested by', 'cut'], 'Created'];
+const FAILED: readonly Column[] = [
+  ['Reason', 'wrap'],
+  ['Names', 'cut'],
+  ['Requested by', 'cut'],
+  'Created',
+];
+
+/** The list has two lines for a detail, and this URL would fill them before the cause begins. */
+const CHALLENGE_URL = /^http:\/\/[^\s/]+\/\.well-known\/acme-challenge\/[\w-]+:? /;
+
+export function ordersPage(found: Page<WithRequester<OrderItem>>, viewer: Viewer): Html {
+  const { query, nowMs } = viewer;
+  const state = query.get('state') ?? '';
+  const isFailed = state === 'invalid';
+  const results = resultsOf(found, viewer, 'orders', isFailed ? FAILED : ALL, (order): Cell[] => {
+    const href = `${UI}/orders/${encodeURIComponent(order.id)}`;
+    const names = html`<a href="${href}" title="${order.names.join(', ')}">${namesText(order.names)}</a>`;
+    const reason = reasonOf(order, nowMs);
+    const rest = [requesterOf(order, viewer), dateTime(order.createdMs)];
+    if (isFailed)
+      return [
+        reason && reasonText(reason, reason.detail.replace(CHALLENGE_URL, '')),
+        names,
+        ...rest,
+      ];
+    const why = reason && html` <span title="${reason.detail}">${capitalized(reason.words)}</span>`;
+    return [names, html`${badge(order.state)}${why}`, ...rest];
+  });
+  return html`${heading('Orders', { lead: 'Recent certificate requests. An order is deleted one day after it expires.' })}
+${tabs(viewer, state)}
+${filterForm(
+  html`<input type="hidden" name="state" value="${state}">`,
+  searchField(query, 'name', 'Name', 'www.example.com'),
+  ...activeFields(query, [['account', 'Account ID']]),
+)}
+${results}`;
+}
+
+export function orderPage(order: WithRequester<OrderDetails>, viewer: Viewer): Html {
+  const { id, names, state, createdMs, expiresMs, certificate, profile } = order;
+  const reason = reasonOf(order, viewer.nowMs);
+  return html`${heading(`Order for ${namesText(names, 1)}`, { parent: ['/orders', 'Orders'] })}
+${reason && html`<p class="notice">${reasonText(reason)}</p>`}
+${factsOf([
+  ['Status', badge(state)],
+  ['Error type', order.failure?.type],
+  ['Names', names.join(', ')],
+  ['Requested by', requesterOf(order, viewer)],
+  ['Created', dateTime(createdMs)],
+  ['Order expires', dateTime(expiresMs)],
+  [
+    'Certificate',
+    certificate &&
+      html`<a class="mono" href="${UI}/certificates/${encodeURIComponent(certificate)}">${certificate}</a>`,
+  ],
+  ['Profile', profile],
+  ['Order ID', copyable(id, 'order ID')],
+])}
+<h2>Authorizations</h2>
+${tableOf([['Name', 'cut'], 'Status', 'Challenge', ['Error', 'wrap']], order.authorizations.map(authorizationRow))}`;
+}
+
+function tabs(viewer: Viewer, current: string): Html {
+  const others = ORDER_STATES.filter((state) => state !== 'invalid');
+  const links = ['', 'invalid', ...others].map((state) => {
+    const text = state === 'invalid' ? 'Failed (invalid)' : capitalized(state || 'all');
+    const href = hrefWith(viewer, { state: state || null });
+    return html`<a href="${href}"${state === current ? html` aria-current="true"` : undefined}>${text}</a>`;
+  });
+  return html`<div class="tabs" role="group" aria-label="Status">${links}</div>`;
+}
+
+/** An order can also become invalid without an error being recorded. */
+function reasonOf({ state, failure, expiresMs }: OrderItem, nowMs: number): Reason | undefined {
+  if (state !== 'invalid') return undefined;
+  if (failure !== null) return failure;
+  return expiresMs <= nowMs
+    ? { words: 'order expired', detail: 'The client did not complete the order in time.' }
+    : { words: 'authorization not valid', detail: 'An authorization expired or was deactivated.' };
+}
+
+function reasonText({ words, detail }: Reason, shown: string = detail): Html {
+  return html`<b>${capitalized(words)}</b> <span class="detail" title="${detail}">${shown}</span>`;
+}
+
+function authorizationRow({ name, state, challenges, failure }: AuthorizationItem): Cell[] {
+  const tried = Object.entries(challenges).filter(([, each]) => each !== 'pending');
+  const text = tried.map(([type, each]) => (each === state ? type : `${type} (${each})`));
+  return [
+    name,
+    badge(state),
+    text.join(', ') || 'None attempted',
+    failure ? reasonText(failure) : '',
+  ];
+}

@@ -1,0 +1,73 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import {
+  authorityName,
+  FIRST_SERIAL,
+  logAuthorityCertificate,
+} from '../../issuance-log/authority-certificate.ts';
+import { certificateOfEntry, planLogEntry } from '../../issuance-log/entry.ts';
+import { chainAsAsked } from './chain-format.ts';
+
+const PLAIN = 'application/pem-certificate-chain';
+const WITH_PROPERTIES = 'application/pem-certificate-chain-with-properties';
+
+const zeros = (length: number): Uint8Array => new Uint8Array(length);
+const { spki } = generateCaKey('ec:P-256', zeros).publicKey;
+const name = authorityName('32473.1');
+const plan = {
+  issuer: name,
+  subject: name,
+  notBeforeMs: 0,
+  notAfterMs: 1e12,
+  spki,
+  extensions: [],
+};
+const der = certificateOfEntry(planLogEntry(plan), spki, FIRST_SERIAL + 7n, new Uint8Array(9));
+const chain: WebResponse = {
+  status: 200,
+  route: 'cert',
+  headers: [
+    ['Replay-Nonce', 'n'],
+    ['Content-Type', PLAIN],
+  ],
+  body: toPem('CERTIFICATE', der),
+};
+
+test('trust-anchor-ids, Media Type: the first element has the id of the CA, then comes the chain', () => {
+  const { headers, body } = chainAsAsked(`${PLAIN};q=0.5, ${WITH_PROPERTIES}`, chain);
+  assert.equal(headers, [chain.headers[0], ['Content-Type', WITH_PROPERTIES]]);
+  const [properties, leaf] = fromPem(String(body));
+  assert.is(properties!.label, 'CERTIFICATE PROPERTIES');
+  // As in the draft's example: type 0, and the contents of 32473.1 behind their length.
+  assert.equal([...properties!.der], [0, 8, 0, 0, 0, 4, 0x81, 0xfd, 0x59, 0x01]);
+  assert.equal(leaf, { label: 'CERTIFICATE', der: new Uint8Array(der), encrypted: false });
+});
+
+test('who does not ask for properties gets none', () => {
+  for (const accept of [
+    undefined,
+    '*/*',
+    PLAIN,
+    `${WITH_PROPERTIES};q=0.0`,
+    `${WITH_PROPERTIES}x`,
+  ]) {
+    assert.is(chainAsAsked(accept, chain), chain, accept);
+  }
+});
+
+test('answers that are no chain out of the log stay as they are', () => {
+  const { publicKey } = generateCaKey('ml-dsa-44', zeros);
+  const anchor = logAuthorityCertificate('32473.1', publicKey, 'http://ca');
+  const ordinary = { ...chain, body: toPem('CERTIFICATE', anchor) };
+  assert.is(chainAsAsked(WITH_PROPERTIES, ordinary), ordinary);
+  const problem: WebResponse = {
+    ...chain,
+    headers: [['Content-Type', 'application/problem+json']],
+  };
+  assert.is(chainAsAsked(WITH_PROPERTIES, problem), problem);
+});
+
+test.run();

@@ -1,0 +1,170 @@
+// [tls.client_auth] on real connections: who is let in, with which certificate.
+
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { get, type Server } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { drain, listen } from '../../../../io/http/listen.ts';
+import { createLog } from '../../../../io/log.ts';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { readConfig } from '../../../config/index.ts';
+import { type OpenedCa, openCa } from '../../ca/authority/ca.ts';
+import type { TlsIdentity } from '../../ca/own-certificate.ts';
+import { issueToOperator } from '../../operators/operator-certificate.ts';
+import { admitClients, clientTrust } from './client-certificates.ts';
+import { createServer } from './listener.ts';
+import { identitySource, ListenerTls } from './tls.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-clients-'));
+test.after(() => rmSync(directory, { recursive: true }));
+const NOW_MS = Date.now();
+const [own, others] = [caNamed('own'), caNamed('others')];
+const ofOwn = issueToOperator('client', own, NOW_MS);
+const ofOthers = issueToOperator('client', others, NOW_MS);
+
+function caNamed(name: string): OpenedCa {
+  // Each has a root in its folder.
+  const folder = join(directory, name);
+  const files = { keyFile: join(folder, 'key.pem'), certFile: join(folder, 'cert.pem') };
+  const periods = { validityDays: 90, caValidityYears: 10 };
+  const ca = {
+    id: 'default',
+    keyType: 'ec:P-256',
+    commonName: name,
+    ...files,
+    ...periods,
+  } as const;
+  return openCa(ca, { nowMs: NOW_MS, random: (length) => new Uint8Array(randomBytes(length)) });
+}
+
+/** A certificate for TLS servers alone, as a profile may have it. */
+function ofServer(): TlsIdentity {
+  const names = [{ type: 'dns', value: 'a.test' }] as const;
+  const key = generateCaKey('ec:P-256', (length) => new Uint8Array(randomBytes(length)));
+  const result = own.issueOwn({
+    ...{ ca: 'default', order: 'o', identifiers: names, notBeforeMs: NOW_MS },
+    csr: Buffer.from(makeCsr({ key, names })).toString('base64url'),
+    terms: {
+      ...{ ca: 'default', validityMs: 86_400_000, keyUsages: ['digitalSignature'] },
+      ...{ purposes: ['1.3.6.1.5.5.7.3.1'], subject: {}, hasCommonName: false, isRevocable: true },
+    },
+  });
+  if (!result.ok) throw new Error(result.detail);
+  const der = Buffer.from(result.certificate.der, 'base64');
+  return { cert: toPem('CERTIFICATE', der) + own.chainPem, key: key.toPem() };
+}
+
+type Try = (identity?: TlsIdentity) => Promise<number | 'refused'>;
+
+async function withListener(
+  keys: string,
+  run: (attempt: Try, tls: ListenerTls, lines: readonly string[]) => Promise<void>,
+  ours: OpenedCa = own,
+): Promise<void> {
+  const text = `base_url = "https://localhost"\n[tls.client_auth]\n${keys}`;
+  const read = readConfig(text, 'test');
+  assert.ok(read.ok, JSON.stringify(read));
+  const lines: string[] = [];
+  const write = (line: string): unknown => lines.push(line);
+  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const trust = clientTrust(read.config, () => [ours]);
+  const tls = new ListenerTls(
+    read.config,
+    identitySource(read.config, () => own),
+    log,
+    trust,
+  );
+  const server = createServer((_, reply) => void reply.end('hello'), log, tls.options);
+  admitClients(server, read.config, () => [ours], log);
+  tls.keep(server as Server);
+  const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
+  const attempt: Try = (identity) => {
+    const { cert, key } = identity ?? {};
+    const options = {
+      port,
+      host: '127.0.0.1',
+      servername: 'localhost',
+      ca: own.rootPem,
+      cert,
+      key,
+    };
+    return new Promise((resolve) => {
+      get({ ...options, agent: false }, (reply) => resolve(reply.resume().statusCode!)).on(
+        'error',
+        () => resolve('refused'),
+      );
+    });
+  };
+  try {
+    await run(attempt, tls, lines);
+  } finally {
+    tls.close();
+    await drain(server, 1_000);
+  }
+}
+
+test('where none is required, clients come without, but not with one that nobody vouches for', () => {
+  return withListener('', async (attempt, _, lines) => {
+    assert.equal([await attempt(), await attempt(ofOwn)], [200, 200]);
+    assert.is(await attempt(ofOthers), 'refused');
+    assert.match(
+      lines.join(''),
+      /WARN tls: client certificate rejected from="?127\.0\.0\.1"? reason=/,
+    );
+  });
+});
+
+test('where one is required, nobody comes without', () => {
+  return withListener('required = true', async (attempt, _, lines) => {
+    assert.equal([await attempt(), await attempt(ofOwn)], ['refused', 200]);
+    assert.is(await attempt(ofServer()), 'refused');
+    assert.match(lines.join(''), /reason="?INVALID_PURPOSE/);
+    assert.match(
+      lines.join(''),
+      /the client sent no certificate, but \[tls\.client_auth\] requires one/,
+    );
+  });
+});
+
+test('another CA under our root is not trusted, but both keys of a re-keyed CA are', async () => {
+  const sibling = { ...own, issuer: others.issuer };
+  await withListener('', async (attempt) => assert.is(await attempt(ofOwn), 'refused'), sibling);
+  const rekeyed = { ...own, heirs: [{ ...others, sinceMs: NOW_MS }] };
+  const both = async (attempt: Try): Promise<void> => {
+    assert.equal([await attempt(ofOwn), await attempt(ofOthers)], [200, 200]);
+  };
+  await withListener('', both, rekeyed);
+});
+
+test('if our CA is a root, the other CAs that it has signed are not trusted', () => {
+  const certificate = parseCertificate(fromPem(own.rootPem!)[0]!.der);
+  const root = { ...own, issuer: { ...own.issuer, certificate } };
+  const refused = async (attempt: Try, _: ListenerTls, lines: readonly string[]): Promise<void> => {
+    assert.is(await attempt({ ...ofOwn, cert: ofOwn.cert + own.chainPem }), 'refused');
+    assert.match(lines.join(''), 'from a subordinate CA');
+  };
+  return withListener('', refused, root);
+});
+
+test('the CAs in files count, also once the files have changed', () => {
+  const file = join(directory, 'clients.pem');
+  writeFileSync(file, others.rootPem!);
+  return withListener(`ca_files = ["${file}"]`, async (attempt, tls, lines) => {
+    assert.equal([await attempt(ofOthers), await attempt(ofOwn)], [200, 'refused']);
+    writeFileSync(file, own.rootPem!);
+    tls.refresh();
+    assert.equal([await attempt(ofOthers), await attempt(ofOwn)], ['refused', 200]);
+    writeFileSync(file, 'nothing');
+    tls.refresh();
+    assert.is(await attempt(ofOwn), 200, 'what was read last stays in force');
+    assert.match(lines.join(''), /cannot read the client CA certificates/);
+  });
+});
+
+test.run();

@@ -1,0 +1,77 @@
+// Client certificates on the ACME listener ([tls.client_auth]): the trusted CAs, and which clients
+// are admitted. Invariant: a rejected connection never reaches the HTTP server, and an untrusted
+// certificate is rejected even if client certificates are optional.
+
+import { X509Certificate } from 'node:crypto';
+import type { Server } from 'node:http';
+import type { ServerOptions } from 'node:https';
+import type { TLSSocket } from 'node:tls';
+import type { Log } from '../../../../io/log.ts';
+import { Notices } from '../../../../io/peer/peer-log.ts';
+import { readTrustAnchors, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import type { OpenedCa } from '../../ca/authority/ca.ts';
+
+/** TLS options for client authentication. `own`: our CAs. Throws if a CA file is unusable. */
+export function clientTrust(
+  { tls: { clientAuth } }: Pick<Config, 'tls'>,
+  own: () => Iterable<OpenedCa>,
+): () => ServerOptions {
+  if (clientAuth === undefined) return () => ({});
+  const { caFiles } = clientAuth;
+  return () => {
+    const anchors =
+      caFiles.length === 0 ? [...own()].flatMap(issuersOf) : caFiles.flatMap(readTrustAnchors);
+    // `admitClients` does the rejecting.
+    return { requestCert: true, rejectUnauthorized: false, ca: tlsTrust(anchors) };
+  };
+}
+
+/** Closes connections from clients that the configuration does not admit. `own`: our CAs. */
+export function admitClients(
+  server: Server,
+  { tls }: Pick<Config, 'tls'>,
+  own: () => Iterable<OpenedCa>,
+  log: Log,
+): void {
+  const { clientAuth } = tls;
+  if (clientAuth === undefined) return;
+  const notices = new Notices(log, undefined, 'tls');
+  const [serve] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[];
+  server.removeAllListeners('secureConnection');
+  server.on('secureConnection', (socket: TLSSocket) => {
+    const reason = refusalOf(socket, clientAuth, own);
+    if (reason === undefined) {
+      serve!.call(server, socket);
+      return;
+    }
+    const from = socket.remoteAddress;
+    notices.say('warn', 'client certificate rejected', undefined, { from, reason });
+    socket.destroy();
+  });
+}
+
+/** The certificates that sign for a CA, before and after re-keying. Its root may have other CAs. */
+function issuersOf(ca: OpenedCa): readonly X509Certificate[] {
+  return [ca, ...ca.heirs].map(({ issuer }) => new X509Certificate(issuer.certificate.der));
+}
+
+function refusalOf(
+  socket: TLSSocket,
+  { required, caFiles }: NonNullable<Config['tls']['clientAuth']>,
+  own: () => Iterable<OpenedCa>,
+): string | undefined {
+  const certificate = socket.getPeerX509Certificate();
+  if (certificate === undefined) {
+    return required
+      ? 'the client sent no certificate, but [tls.client_auth] requires one'
+      : undefined;
+  }
+  if (!socket.authorized) return String(socket.authorizationError);
+  if (caFiles.length > 0) return undefined;
+  // An imported CA, such as a company's root, may also have signed other CAs.
+  const isOurs = [...own()]
+    .flatMap(issuersOf)
+    .some(({ publicKey }) => certificate.verify(publicKey));
+  return isOurs ? undefined : 'the certificate is from a subordinate CA; list that CA in ca_files';
+}

@@ -1,0 +1,262 @@
+// The HTTP edge: parses requests into WebRequests and writes WebResponses. It limits bodies as they
+// arrive, closes slow and idle connections, and abandons requests whose client has disconnected.
+// Invariant: no body bytes beyond the limit are kept.
+
+import {
+  createServer as createPlainServer,
+  IncomingMessage,
+  type RequestListener,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
+import { createServer as createTlsServer, type ServerOptions } from 'node:https';
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { BodyFault, WebRequest } from '../../../../core/contract/input.ts';
+import type { Log } from '../../../../io/log.ts';
+import { Notices } from '../../../../io/peer/peer-log.ts';
+import { isGone } from '../../../api/caller.ts';
+import type { ClientAddress } from '../../../http/client-address.ts';
+import type { Answerer } from '../../../node/engine.ts';
+import { chainAsAsked } from './chain-format.ts';
+
+/** A listener's timeouts and size limits, in milliseconds and bytes. */
+export const HTTP_LIMITS = {
+  headersTimeoutMs: 10_000,
+  requestTimeoutMs: 30_000,
+  keepAliveTimeoutMs: 75_000,
+  /** The idle timeout before a first request. Longer than any response takes. */
+  silenceMs: 30_000,
+  handshakeMs: 10_000,
+  /** Limits on discarding the rest of a rejected body: its size, and the idle time. */
+  restBytes: 67_108_864,
+  restSilenceMs: 1_000,
+  /** How often these timeouts are checked. */
+  checkMs: 5_000,
+  headerBytes: 16_384,
+  targetLength: 2_048,
+  connections: 10_000,
+} as const;
+
+export interface EdgeOptions {
+  readonly maxBodyBytes: number;
+  readonly client?: ClientAddress;
+}
+
+/** Called for every answered request. */
+export type Observer = (
+  request: { readonly method: string; readonly target: string },
+  response: WebResponse,
+  seconds: number,
+) => void;
+
+/** Creates a server for `handler`, with TLS if `tls` is given. Exceptions go to `log`. */
+export function createServer(
+  handler: RequestListener,
+  log?: Log,
+  tls?: ServerOptions,
+  messageClass: typeof IncomingMessage = IncomingMessage,
+): Server {
+  const listener = guarded(handler, log);
+  const options = {
+    maxHeaderSize: HTTP_LIMITS.headerBytes,
+    headersTimeout: HTTP_LIMITS.headersTimeoutMs,
+    requestTimeout: HTTP_LIMITS.requestTimeoutMs,
+    keepAliveTimeout: HTTP_LIMITS.keepAliveTimeoutMs,
+    connectionsCheckingInterval: HTTP_LIMITS.checkMs,
+    noDelay: true,
+    IncomingMessage: messageClass,
+  };
+  const server =
+    tls === undefined
+      ? createPlainServer(options, listener)
+      : createTlsServer(
+          { ...options, handshakeTimeout: HTTP_LIMITS.handshakeMs, ...tls },
+          listener,
+        );
+  server.maxConnections = HTTP_LIMITS.connections;
+  // headersTimeout starts at the first byte, so a client that sends none would stay forever.
+  server.setTimeout(HTTP_LIMITS.silenceMs);
+  return server;
+}
+
+/** An exception in one request must not crash the process and take all others with it. */
+function guarded(listener: RequestListener, log: Log | undefined): RequestListener {
+  const notices = log && new Notices(log, () => performance.now(), 'node');
+  return (message, reply) => {
+    try {
+      listener(message, reply);
+    } catch (error) {
+      const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      const path = message.url?.split('?', 1)[0];
+      notices?.say('error', 'request failed with an internal error', undefined, { path, reason });
+      if (reply.headersSent) reply.destroy();
+      else send(message, reply, FAILED);
+    }
+  };
+}
+
+/** A request listener in front of the core. */
+export function edge(options: EdgeOptions, answerer: Answerer, observe: Observer): RequestListener {
+  return (message, reply) => {
+    const startedMs = performance.now();
+    readBody(message, options.maxBodyBytes, (body) => {
+      if (reply.destroyed || isGone(message)) return;
+      const web = toWebRequest(message, body, options.client?.(message));
+      let isOpen = true;
+      const abandon = answerer(web, (answer = STOPPED) => {
+        isOpen = false;
+        observe(web, answer, (performance.now() - startedMs) / 1000);
+        send(message, reply, chainAsAsked(message.headers.accept, answer));
+      });
+      if (isOpen) reply.once('close', abandon);
+    });
+  };
+}
+
+/** Writes a response. For HEAD, it omits the body but keeps its Content-Length. */
+export function send(message: IncomingMessage, reply: ServerResponse, response: WebResponse): void {
+  if (reply.destroyed) return;
+  const { body } = response;
+  const headers: string[] = [];
+  // getssl searches all headers for "location", which the CORS headers contain.
+  const isCrossOrigin = message.headers.origin !== undefined;
+  for (const [name, value] of response.headers) {
+    if (isCrossOrigin || !name.startsWith('Access-Control-')) headers.push(name, value);
+  }
+  if (isKnown(message, response)) {
+    reply.writeHead(304, headers).end();
+    return;
+  }
+  const bytes = Buffer.byteLength(body);
+  if (response.status !== 204) headers.push('Content-Length', String(bytes));
+  const isRefusedEarly = !message.complete && hasBody(message);
+  if (isRefusedEarly) headers.push('Connection', 'close');
+  reply.writeHead(response.status, headers);
+  // Nearly every response is ASCII, which needs no UTF-8 encoding.
+  const encoding = bytes === body.length ? 'latin1' : 'utf8';
+  const content = message.method === 'HEAD' ? '' : body;
+  if (!isRefusedEarly) {
+    reply.end(content, encoding);
+    return;
+  }
+  reply.write(content, encoding);
+  passOver(message, () => {
+    reply.once('finish', () => message.destroy());
+    reply.end();
+  });
+}
+
+/**
+ * Reads and discards the rest of a rejected body. Many clients read the response only after they
+ * have sent everything, and would lose it if the connection closed earlier.
+ */
+function passOver(message: IncomingMessage, done: () => void): void {
+  let length = 0;
+  const timer = setTimeout(end, HTTP_LIMITS.restSilenceMs);
+  function end(): void {
+    clearTimeout(timer);
+    message.off('data', count).off('end', end).off('close', end);
+    done();
+  }
+  function count(chunk: Buffer): void {
+    length += chunk.length;
+    if (length > HTTP_LIMITS.restBytes) end();
+    else timer.refresh();
+  }
+  message.on('data', count).once('end', end).once('close', end).resume();
+}
+
+/** A request that is answered immediately is not `complete` yet, even if it has no body. */
+function hasBody({ headers }: IncomingMessage): boolean {
+  return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
+}
+
+/** Whether If-None-Match shows that the client already has this body (RFC 9110 §13.1.2). */
+function isKnown({ method, headers }: IncomingMessage, response: WebResponse): boolean {
+  const known = headers['if-none-match'];
+  if (known === undefined || response.status !== 200 || method === 'POST') return false;
+  const tag = response.headers.find(([name]) => name === 'ETag')?.[1];
+  const tags = known.split(',').map((each) => each.trim().replace(/^W\//, ''));
+  return tag !== undefined && tags.includes(tag);
+}
+
+const FAILED: WebResponse = {
+  status: 500,
+  headers: [['Content-Type', 'application/problem+json']],
+  body: JSON.stringify({
+    type: 'urn:ietf:params:acme:error:serverInternal',
+    detail: 'internal error; see the server log for details',
+    status: 500,
+  }),
+  route: 'none',
+  problem: 'serverInternal',
+};
+
+/** The answer of a node that is stopping or has stopped. */
+export const STOPPED: WebResponse = {
+  status: 503,
+  headers: [
+    ['Content-Type', 'application/problem+json'],
+    ['Retry-After', '1'],
+  ],
+  body: JSON.stringify({
+    type: 'urn:ietf:params:acme:error:serverInternal',
+    detail: 'this node is temporarily unavailable; try again',
+    status: 503,
+  }),
+  route: 'none',
+  problem: 'serverInternal',
+};
+
+function toWebRequest(
+  message: IncomingMessage,
+  body: string | BodyFault,
+  client: string | undefined,
+): WebRequest {
+  const target = message.url ?? '/';
+  const contentType = message.headers['content-type'] ?? '';
+  return {
+    method: message.method ?? 'GET',
+    target: target.length > HTTP_LIMITS.targetLength ? '/' : target,
+    contentType: contentType.split(';', 1)[0]!.trim().toLowerCase(),
+    body,
+    ...(client !== undefined && { client }),
+  };
+}
+
+/** Reads a body and calls back once, even if it is rejected, but not if the client leaves. */
+function readBody(
+  message: IncomingMessage,
+  maxBytes: number,
+  done: (body: string | BodyFault) => void,
+): void {
+  if (Number(message.headers['content-length'] ?? 0) > maxBytes) {
+    done({ fault: 'too large' });
+    return;
+  }
+  const chunks: Buffer[] = [];
+  let length = 0;
+  message.on('data', (chunk: Buffer) => {
+    length += chunk.length;
+    if (length <= maxBytes) chunks.push(chunk);
+    else if (length - chunk.length <= maxBytes) {
+      message.pause();
+      done({ fault: 'too large' });
+    }
+  });
+  message.on('end', () => {
+    if (length <= maxBytes) done(decode(chunks));
+  });
+  message.on('error', () => {});
+}
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+function decode(chunks: readonly Buffer[]): string | BodyFault {
+  if (chunks.length === 0) return '';
+  try {
+    return UTF8.decode(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
+  } catch {
+    return { fault: 'not UTF-8' };
+  }
+}

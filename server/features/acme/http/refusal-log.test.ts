@@ -1,0 +1,40 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import { createLog } from '../../../../io/log.ts';
+import { tellRefusal } from './refusal-log.ts';
+
+function told(level: 'info' | 'debug', status: number, body: WebResponse['body']): string {
+  let text = '';
+  const write = (line: string): void => {
+    text += line;
+  };
+  const log = createLog({ level, format: 'text', timestamps: false, now: Date.now, write });
+  tellRefusal(log, '/acme/new-order', { status, body, headers: [], route: 'new-order' });
+  return text;
+}
+
+const REFUSAL = JSON.stringify({
+  type: 'urn:ietf:params:acme:error:rateLimited',
+  detail: 'this account has reached its rate limit of 6 orders\nFAKE',
+  status: 429,
+});
+
+test('why a client was refused is one line, for whoever asks for it', () => {
+  const line = told('debug', 429, REFUSAL);
+  assert.match(
+    line,
+    /^DEBUG acme: request rejected path="\/acme\/new-order" problem="rateLimited" /,
+  );
+  assert.match(line, /detail="this account has reached its rate limit of 6 orders.*FAKE"\n$/);
+  assert.is(told('info', 429, REFUSAL), '');
+});
+
+test('an answer that is no refusal, or says nothing, is no line', () => {
+  assert.is(told('debug', 200, REFUSAL), '');
+  for (const body of ['', 'not ready', '[]', 'null', '{"type":1}', new Uint8Array(2)]) {
+    assert.is(told('debug', 503, body), '');
+  }
+});
+
+test.run();

@@ -1,0 +1,239 @@
+// The certificate of the listener while the server runs, on real sockets and files.
+
+import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { connect, createSecureContext, type SecureVersion } from 'node:tls';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import { drain, listen } from '../../../../io/http/listen.ts';
+import { createLog } from '../../../../io/log.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
+import { readConfig } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { AdminTls } from '../../../http/admin-tls.ts';
+import { type CertificateAuthority, openCa } from '../../ca/authority/ca.ts';
+import { issueToServer, type TlsIdentity } from '../../ca/own-certificate.ts';
+import { HTTP_LIMITS } from './listener.ts';
+import { identitySource, ListenerTls } from './tls.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-tls-'));
+const [certFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')];
+const NOW_MS = Date.now();
+const authority = authorityOf('ec:P-256');
+
+function authorityOf(keyType: CaKeyType): CertificateAuthority {
+  const folder = join(directory, keyType);
+  const files = { keyFile: join(folder, 'key.pem'), certFile: join(folder, 'cert.pem') };
+  const periods = { validityDays: 90, caValidityYears: 10 };
+  return openCa(
+    { id: 'default', keyType, commonName: 'Test CA', ...files, ...periods },
+    { nowMs: NOW_MS - 400 * DAY_MS, random: (length) => new Uint8Array(randomBytes(length)) },
+  );
+}
+
+function identity(days = 0, baseUrl = 'https://localhost'): TlsIdentity {
+  return issueToServer([baseUrl], authority, 30, NOW_MS + days * DAY_MS);
+}
+
+function configOf(tls: string): Config {
+  const read = readConfig(`base_url = "https://localhost"\n[tls]\n${tls}`, 'test');
+  assert.ok(read.ok);
+  return read.config;
+}
+
+const WITH_FILES = configOf(`cert_file = "${certFile}"\nkey_file = "${keyFile}"\n`);
+
+function put({ cert, key }: TlsIdentity): void {
+  writeFileSync(certFile, cert);
+  writeFileSync(keyFile, key);
+}
+
+/** What is kept for `config`, and the lines it logs. */
+function kept(config: Config): { readonly tls: ListenerTls; readonly lines: string[] } {
+  const lines: string[] = [];
+  const write = (line: string): unknown => lines.push(line.trimEnd());
+  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  return {
+    tls: new ListenerTls(
+      config,
+      identitySource(config, () => authority),
+      log,
+    ),
+    lines,
+  };
+}
+
+async function withServer(tls: ListenerTls, run: (port: number) => Promise<void>): Promise<void> {
+  const server: Server = createServer(tls.options);
+  const address = await listen(server, '127.0.0.1:0', 'listen_addr');
+  tls.keep(server);
+  try {
+    await run(Number(address.split(':')[1]));
+  } finally {
+    tls.close();
+    await drain(server, 1_000);
+  }
+}
+
+/** The serial number that a client of this version is shown, or why it is shown none. */
+function shown(port: number, maxVersion: SecureVersion = 'TLSv1.3'): Promise<string> {
+  return new Promise((resolve) => {
+    const options = { port, host: '127.0.0.1', rejectUnauthorized: false, maxVersion };
+    const socket = connect(options, () => {
+      resolve(socket.getPeerCertificate().serialNumber);
+      socket.destroy();
+    });
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code ?? 'failed'));
+  });
+}
+
+const serialOf = ({ cert }: TlsIdentity): string => new X509Certificate(cert).serialNumber;
+
+test("an operator's files that are no certificate and key are refused by their names", () => {
+  const refusal = (cert: string, key: string): string => {
+    put({ cert, key });
+    try {
+      kept(WITH_FILES);
+    } catch (error) {
+      assert.instance(error, OperatorError);
+      return (error as Error).message;
+    }
+    return 'taken';
+  };
+  const { cert, key } = identity();
+  assert.match(refusal('nothing', key), `${certFile}: contains no certificate; use PEM`);
+  const protection = { cipher: 'aes-256-cbc', passphrase: 'secret' } as const;
+  const locked = createPrivateKey(key).export({ type: 'pkcs8', format: 'pem', ...protection });
+  const decrypting = `decrypt it with: openssl pkey -in ${keyFile} -out`;
+  assert.match(
+    refusal(cert, String(locked)),
+    `${keyFile}: has an encrypted private key; ${decrypting}`,
+  );
+  const other = refusal(cert, identity().key);
+  assert.match(other, `[tls] cert_file ${certFile} and key_file ${keyFile} cannot be used (`);
+  assert.match(other, /; use a certificate and its matching key$/);
+});
+
+test('a listener takes key and certificates from one file, in whatever order', () => {
+  const { cert, key } = identity();
+  const [own, ...above] = cert.split(/(?=-----BEGIN)/);
+  writeFileSync(certFile, [key, ...above, own].join(''));
+  const { tls } = kept(configOf(`cert_file = "${certFile}"\nkey_file = "${certFile}"\n`));
+  assert.is(serialOf({ cert: String(tls.options.cert), key }), serialOf({ cert, key }));
+});
+
+test('a CA whose signatures TLS does not take is a matter of settings, not a crash later', () => {
+  const source = identitySource(configOf(''), () => authorityOf('ml-dsa-44'));
+  // It depends on the OpenSSL of Node.js.
+  try {
+    createSecureContext(source(NOW_MS)!);
+  } catch (error) {
+    assert.match(String(error), /^OperatorError: .*signed by ml-dsa-44 cannot be used .*\[tls\]/);
+  }
+});
+
+test('files that were renewed are served, and half of a renewal is waited for', async () => {
+  const [first, second] = [identity(-1), identity()];
+  put(first);
+  const { tls, lines } = kept(WITH_FILES);
+  await withServer(tls, async (port) => {
+    writeFileSync(certFile, second.cert);
+    for (let times = 0; times < 2; times++) tls.refresh();
+    assert.is(await shown(port), serialOf(first));
+    assert.is(lines.length, 1, 'it is said once');
+    assert.match(lines[0]!, /ERROR tls: cannot renew the server certificate .* cannot be used/);
+    put(second);
+    tls.refresh();
+    assert.is(await shown(port), serialOf(second));
+    assert.match(lines[1]!, /INFO tls: renewed the server certificate/);
+  });
+});
+
+test('[tls] protocols hold after a renewal too', async () => {
+  put(identity(-1));
+  const config = { ...WITH_FILES, tls: { ...WITH_FILES.tls, protocols: ['TLSv1.3'] as const } };
+  const { tls } = kept(config);
+  await withServer(tls, async (port) => {
+    const before = await shown(port, 'TLSv1.2');
+    put(identity());
+    tls.refresh();
+    assert.match(before, /ALERT|PROTOCOL|VERSION/);
+    assert.is(await shown(port, 'TLSv1.2'), before);
+  });
+});
+
+test('what clients will refuse is said at the start, with the file', () => {
+  put(identity(-60, 'https://other.test'));
+  const { tls, lines } = kept(WITH_FILES);
+  assert.is(lines.length, 2);
+  assert.match(lines[0]!, 'WARN tls: the server certificate does not match the host in base_url');
+  assert.match(lines[0]!, `file="${certFile}" host="localhost" names="DNS:other.test"`);
+  assert.match(lines[1]!, 'WARN tls: the server certificate has expired');
+  tls.refresh();
+  assert.is(lines.length, 2, 'and not every minute');
+  put(identity(3));
+  assert.match(kept(WITH_FILES).lines.join(), 'the server certificate is not valid yet');
+});
+
+test('our own certificate is made anew in time, and after the clock was put right', () => {
+  const source = identitySource(configOf(''), () => authority);
+  const validAt = (days: number): boolean => {
+    const nowMs = NOW_MS + days * DAY_MS;
+    const next = source(nowMs);
+    if (next === undefined) return false;
+    const { validFrom, validTo } = new X509Certificate(next.cert);
+    assert.ok(Date.parse(validFrom) <= nowMs && nowMs < Date.parse(validTo));
+    return true;
+  };
+  const made = [300, 301, 319, 321, 0, 0.5, 100].map(validAt);
+  assert.equal(made, [true, false, false, true, true, false, true]);
+});
+
+test('a certificate of ours that was revoked or recalled is exchanged, and only that one', async () => {
+  const withdrawn = new Set<string>();
+  const log = createLog({
+    ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },
+    write: () => {},
+  });
+  const config = configOf('');
+  const source = identitySource(config, () => authority);
+  const tls = new ListenerTls(config, source, log, undefined, async (serial) => {
+    return withdrawn.has(serial);
+  });
+  await withServer(tls, async (port) => {
+    const first = await shown(port);
+    await tls.look();
+    assert.is(await shown(port), first);
+    withdrawn.add(first.toLowerCase());
+    await tls.look();
+    const second = await shown(port);
+    assert.is.not(second, first);
+    await tls.look();
+    assert.is(await shown(port), second);
+  });
+});
+
+test.after(() => rmSync(directory, { recursive: true }));
+
+test('whoever connects to the admin listener and says nothing is let go as soon as elsewhere', () => {
+  const log = createLog({
+    ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },
+    write: () => {},
+  });
+  const own = { config: configOf(''), hosts: ['localhost'], log };
+  const tls = new AdminTls({ ...own, issuing: () => authority, issued: () => {} });
+  const server = tls.server()!;
+  // Node.js shows it nowhere else, and to wait for it would take its time.
+  const symbol = Object.getOwnPropertySymbols(server).find(
+    ({ description }) => description === 'handshake-timeout',
+  );
+  assert.is(Reflect.get(server, symbol!), HTTP_LIMITS.handshakeMs);
+  tls.close();
+});
+
+test.run();

@@ -1,0 +1,35 @@
+// Derives from [email_challenge] how challenge emails are sent and how replies are verified.
+// Invariant: the settings are read again for each email, because they can be reloaded.
+
+import type { ClientTls } from '../../../io/files/client-tls.ts';
+import type { Log } from '../../../io/log.ts';
+import type { Config } from '../../config/setting/config.ts';
+import type { MailWay } from './validate/email-reply-00.ts';
+import { type AnswerReading, type Judge, readAnswer } from './validate/mail-answer.ts';
+
+/** Undefined if email challenges are not configured. */
+export function mailWayOf(
+  { emailChallenge, notices }: Config,
+  tls: ClientTls,
+  log: Log,
+): MailWay | undefined {
+  const { domains, fromAddress: from, replyTo, smtpUrl = notices.smtpUrl } = emailChallenge;
+  if (domains.length === 0 || from === undefined || smtpUrl === undefined) return undefined;
+  const report = (reason: string) => log.error('acme', 'cannot send a challenge email', { reason });
+  return { server: { url: smtpUrl, tls }, report, from, ...(replyTo !== undefined && { replyTo }) };
+}
+
+/** Reads replies to challenge emails. Logs rejected ones, since no one else would see them. */
+export function answerReader(
+  config: () => Config,
+  resolver: Judge['resolver'],
+  log: Log,
+): (mail: Uint8Array) => Promise<AnswerReading> {
+  return async (mail) => {
+    const { authservId: trusted, fromAddress: from = '' } = config().emailChallenge;
+    const judge = { resolver, from, nowMs: Date.now(), ...(trusted !== undefined && { trusted }) };
+    const answer = await readAnswer(mail, judge);
+    if (!answer.ok) log.info('acme', 'ignored an incoming email', { detail: answer.reason });
+    return answer;
+  };
+}

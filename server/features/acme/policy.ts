@@ -1,0 +1,163 @@
+// Derives the core's policy from the configuration and the opened CAs. Invariant: it is pure, so a
+// reload gives the same policy as a restart. Never here: defaults (server/config), files.
+
+import type { CaPolicy, Policy } from '../../../core/contract/policy.ts';
+import { MAIL_PURPOSE } from '../../../core/features/acme/contract/issuance.ts';
+import { MTC_PROFILE, type Profile } from '../../../core/features/acme/contract/profile.ts';
+import { CHALLENGE_TYPES } from '../../../core/features/acme/contract/validation.ts';
+import { issuingFirst, issuingOf } from '../../../core/features/ca/rollover.ts';
+import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
+import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { OID } from '../../../io/pki/x509/oids.ts';
+import { defaultFirst } from '../../config/derived.ts';
+import { issuesWithoutProfile } from '../../config/index.ts';
+import type { CaConfig, Config } from '../../config/setting/config.ts';
+import type { CertificateAuthority, OpenedCa } from '../ca/authority/ca.ts';
+import { profilesOf } from './profiles.ts';
+import { rulesOf } from './rules.ts';
+
+/** The opened CAs by id. */
+export type Authorities = ReadonlyMap<string, OpenedCa>;
+
+/** Looks up a configured CA, or one of its successors, by ID. */
+export function authorityOf(
+  authorities: Authorities,
+  id: string,
+): CertificateAuthority | undefined {
+  const opened = authorities.get(id.split('.')[0]!);
+  return opened?.id === id ? opened : opened?.heirs.find((heir) => heir.id === id);
+}
+
+/** Looks up the issuing CA by a configured ID; undefined if that CA is not open yet. */
+export function issuingFrom(
+  authorities: Authorities,
+  nowMs: number,
+): (id: string) => CertificateAuthority | undefined {
+  return (id) => {
+    const opened = authorities.get(id);
+    return opened && issuingOf(opened, nowMs);
+  };
+}
+
+/** The policy at time `nowMs`. The issuing CA comes first. */
+export function policyOf(
+  config: Config,
+  authorities: Authorities,
+  nowMs: number,
+  log?: LogPolicy,
+): Policy {
+  const { server } = config;
+  const rules = rulesOf(config);
+  return {
+    baseUrl: config.baseUrl,
+    formerBaseUrls: config.formerBaseUrls,
+    cas: caPolicies(config, authorities, nowMs),
+    challengeTypes: CHALLENGE_TYPES.filter((type) => server.challengeTypes.includes(type)),
+    allowsSubdomains: server.allowSubdomainAuth,
+    ...(server.starMaxDurationSecs !== undefined && {
+      autoRenewal: {
+        minLifetimeMs: server.starMinLifetimeSecs * 1000,
+        maxDurationMs: server.starMaxDurationSecs * 1000,
+      },
+    }),
+    orderExpiryMs: server.orderExpirySecs * 1000,
+    authorizationExpiryMs: server.authzExpirySecs * 1000,
+    validationRetryMs: server.validationRetrySecs * 1000,
+    externalAccountRequired: server.externalAccountRequired,
+    eabKeys: new Map(
+      [...server.eabKeys].map(([kid, secret]) => [kid, Buffer.from(secret, 'base64url')]),
+    ),
+    sharedEabKeys: new Set(server.sharedEabKeys),
+    profiles: withLogProfile(config, profilesOf(config, issuingFrom(authorities, nowMs)), log),
+    renewalRetryAfterSecs: server.ariRetryAfterSecs,
+    ...(server.ariExplanationUrl !== undefined && {
+      renewalExplanationUrl: server.ariExplanationUrl,
+    }),
+    ...(server.termsOfServiceUrl !== undefined && { termsOfServiceUrl: server.termsOfServiceUrl }),
+    ...(server.websiteUrl !== undefined && { websiteUrl: server.websiteUrl }),
+    ...(rules && { rules }),
+    ...mailPolicy(config),
+    ...(log && { log }),
+  };
+}
+
+/** Email certificates are disabled unless domains are configured. */
+function mailPolicy({ emailChallenge }: Config): Pick<Policy, 'mail'> {
+  const { domains, fromAddress, mailsPerMailbox, mailsPerAccount } = emailChallenge;
+  if (domains.length === 0 || fromAddress === undefined) return {};
+  const limits = { mailsPerMailboxHour: mailsPerMailbox, mailsPerAccountHour: mailsPerAccount };
+  return { mail: { from: fromAddress, domains, ...limits } };
+}
+
+function caPolicies(
+  config: Config,
+  authorities: Authorities,
+  nowMs: number,
+): [CaPolicy, ...CaPolicy[]] {
+  const all = defaultFirst(config.ca).flatMap((ca) => {
+    const first = authorities.get(ca.id)!;
+    const isOpen = !ca.isDefault && issuesWithoutProfile(config, ca);
+    return issuingFirst(first, nowMs).map((authority) => {
+      return { ...caPolicy(ca, authority, nowMs), ...(isOpen && { issuesWithoutProfile: true }) };
+    });
+  });
+  const logCa = authorities.get(LOG_CA);
+  const own = config.ca.find(({ isDefault }) => isDefault)!;
+  // A client that can verify these certificates has the trust anchor, so no chain is sent.
+  if (logCa !== undefined && config.mtc.enabled) {
+    all.push({ ...caPolicy({ ...own, id: LOG_CA }, logCa, nowMs), fullChainPem: '' });
+  }
+  return all as [CaPolicy, ...CaPolicy[]];
+}
+
+/** Adds the built-in profile for Merkle Tree certificates, which cannot be configured. */
+function withLogProfile(
+  { ca }: Config,
+  profiles: ReadonlyMap<string, Profile>,
+  log: LogPolicy | undefined,
+): ReadonlyMap<string, Profile> {
+  if (log === undefined) return profiles;
+  const { validityDays } = ca.find(({ isDefault }) => isDefault)!;
+  const profile: Profile = {
+    description: "Merkle Tree certificates, for clients that trust this CA's issuance log",
+    terms: {
+      ca: LOG_CA,
+      validityMs: validityDays * DAY_MS,
+      keyUsages: ['digitalSignature'],
+      purposes: [OID.serverAuth, OID.clientAuth],
+      subject: {},
+      hasCommonName: true,
+      isRevocable: true,
+    },
+    allowedIdentifiers: [],
+    allowedBindings: [],
+    allowedAccounts: [],
+  };
+  return new Map([...profiles, [MTC_PROFILE, profile]]);
+}
+
+function caPolicy(config: CaConfig, authority: CertificateAuthority, nowMs: number): CaPolicy {
+  const { id, chainPem, rootPem, alternate, rootList } = authority;
+  const isRootInChain = rootPem !== undefined && chainPem.includes(rootPem);
+  return {
+    id,
+    ...(id !== config.id && { successorOf: config.id }),
+    chainPem,
+    fullChainPem: chainPem + (rootPem === undefined || isRootInChain ? '' : rootPem),
+    rootPem: rootPem ?? chainPem,
+    ...(alternate && alternate.expiresMs > nowMs && { alternate }),
+    ...(rootList && { rootListDer: toBase64(rootList.der) }),
+    keyHashes: [...authority.spkiHashes],
+    keyId: toBase64Url(authority.issuer.keyId),
+    validityMs: config.validityDays * DAY_MS,
+    validFromMs: authority.startsMs,
+    validUntilMs: authority.expiresMs,
+    ...(authority.revocation && { isRevoked: true }),
+    crlNextUpdateMs: config.crlNextUpdateSecs * 1000,
+    caaIdentities: config.caaIdentities,
+    nameConstraints: authority.limits.names,
+    isForServers: authority.limits.allowsPurpose('serverAuth'),
+    isForMail: authority.limits.allowsPurpose(MAIL_PURPOSE),
+  };
+}

@@ -1,0 +1,102 @@
+// Converts the configured profiles into those offered to clients. Invariant: every offered profile
+// can be issued; one with an EKU that its CA certificate does not allow is left out, with a
+// warning. Never here: config syntax (server/config), who may use a profile.
+
+import type {
+  CertificateTerms,
+  DottedOid,
+  LeafKeyUsage,
+} from '../../../core/features/acme/contract/issuance.ts';
+import type { Profile } from '../../../core/features/acme/contract/profile.ts';
+import { ownValue } from '../../../core/lib/json.ts';
+import type { Log } from '../../../io/log.ts';
+import { profilesIn, validitySecsOf } from '../../config/index.ts';
+import type {
+  Config,
+  KeyUsage,
+  ProfileConfig,
+  SubjectConfig,
+} from '../../config/setting/config.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+
+const USAGES: { readonly [usage in KeyUsage]: LeafKeyUsage } = {
+  digital_signature: 'digitalSignature',
+  content_commitment: 'contentCommitment',
+  key_encipherment: 'keyEncipherment',
+  data_encipherment: 'dataEncipherment',
+  key_agreement: 'keyAgreement',
+};
+
+/** RFC 5280 §4.2.1.12. */
+const PURPOSES: { readonly [name: string]: DottedOid } = {
+  server_auth: '1.3.6.1.5.5.7.3.1',
+  client_auth: '1.3.6.1.5.5.7.3.2',
+  code_signing: '1.3.6.1.5.5.7.3.3',
+  email_protection: '1.3.6.1.5.5.7.3.4',
+  time_stamping: '1.3.6.1.5.5.7.3.8',
+};
+
+/** Looks up the issuing CA by a configured ID; undefined if that CA is not open. */
+export type Issuing = (ca: string) => CertificateAuthority | undefined;
+
+interface Reading {
+  readonly name: string;
+  /** The profile, or why it is unavailable and how to fix that. */
+  readonly result: Profile | { readonly reason: string; readonly fix: string };
+}
+
+/** Profiles by name, in the order of the file. */
+export function profilesOf(config: Config, issuing: Issuing): ReadonlyMap<string, Profile> {
+  return new Map(
+    readings(config, issuing).flatMap(({ name, result }) => {
+      return 'reason' in result ? [] : [[name, result]];
+    }),
+  );
+}
+
+/** Logs which profiles are not offered, and why. */
+export function warnOfProfiles(config: Config, issuing: Issuing, log: Log): void {
+  for (const { name: profile, result } of readings(config, issuing)) {
+    if ('reason' in result) log.warn('ca', 'profile is unavailable', { profile, ...result });
+  }
+}
+
+function readings(config: Config, issuing: Issuing): readonly Reading[] {
+  const standard = config.ca.find(({ isDefault }) => isDefault)!;
+  return profilesIn(config).map(({ name, profile }): Reading => {
+    const id = profile.ca ?? standard.id;
+    const authority = issuing(id);
+    const ca = config.ca.find((one) => one.id === id);
+    if (authority === undefined || ca === undefined) {
+      const fix = 'restart the server to load that CA';
+      return { name, result: { reason: `its CA "${id}" was added after the server started`, fix } };
+    }
+    const content = contentOf(profile);
+    const forbidden = content.purposes.find((one) => !authority.limits.allowsPurpose(one));
+    if (forbidden !== undefined) {
+      const reason = `the certificate of CA "${authority.id}" does not allow the eku ${forbidden}`;
+      return { name, result: { reason, fix: 'remove it from eku, or choose another ca' } };
+    }
+    const { description, allowedIdentifiers, allowedBindings, allowedAccounts } = profile;
+    const validityMs = validitySecsOf(profile, ca.validityDays) * 1000;
+    const terms = { ca: authority.id, validityMs, ...content };
+    const allowed = { allowedIdentifiers, allowedBindings, allowedAccounts };
+    return { name, result: { description, terms, ...allowed } };
+  });
+}
+
+function contentOf(profile: ProfileConfig): Omit<CertificateTerms, 'ca' | 'validityMs'> {
+  const { keyUsage, eku, allowedKeyTypes, subject, revocation } = profile;
+  return {
+    keyUsages: keyUsage.map((usage) => USAGES[usage]),
+    purposes: eku.map((name) => ownValue(PURPOSES, name) ?? (name as DottedOid)),
+    ...(allowedKeyTypes.length > 0 && { keyTypes: allowedKeyTypes }),
+    subject: subjectOf(subject),
+    hasCommonName: subject.commonName,
+    isRevocable: revocation,
+  };
+}
+
+function subjectOf({ commonName: _, ...parts }: SubjectConfig): CertificateTerms['subject'] {
+  return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined));
+}

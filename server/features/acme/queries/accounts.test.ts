@@ -1,0 +1,69 @@
+// Account searches follow the current contacts and key, on each database.
+
+import * as assert from 'uvu/assert';
+import type { Record } from '../../../../core/crdt/record.ts';
+import { mayDropTerms } from '../../../../core/features/acme/records/search-terms.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { type AccountSearch, findAccounts } from './accounts.ts';
+import { countAll } from './statistics.ts';
+import { certificateOf, NOW, onEachDatabase } from './testing/databases.ts';
+
+/** Version 0 is the new account. */
+function account(version: number, contact: readonly string[], key = 'K0', createdMs = 5): Record {
+  const at = `stamp ${version}`;
+  const fields = {
+    made: { at: 'stamp 0', value: { createdMs } },
+    contact: { at, value: contact },
+    key: { at: key === 'K0' ? 'stamp 0' : at, value: { thumbprint: key } },
+    status: 'valid',
+  };
+  return { kind: 'account', id: 'ann', dot: { origin: 'n.1', seq: version + 1 }, fields };
+}
+
+async function termsIn(reader: Reader): Promise<string> {
+  const rows = await reader.rows('SELECT term, at_ms FROM search_terms ORDER BY term');
+  return rows.map((row) => row.join(' ')).join(', ');
+}
+
+onEachDatabase('account search', {
+  'an update deletes the terms of the old contacts and key': async ({ reader, write }) => {
+    await write(account(0, ['a', 'b']));
+    await write(account(1, ['b', 'c']));
+    assert.is(await termsIn(reader), 'contact:b 5, contact:c 5, opened 5, thumbprint:K0 5');
+    await write(account(2, ['d']), account(3, [], 'K1'));
+    assert.is(await termsIn(reader), 'opened 5, thumbprint:K1 5');
+    // Another node had created the same account earlier.
+    await write(account(4, ['a'], 'K1', 3));
+    assert.is(await termsIn(reader), 'contact:a 3, opened 3, thumbprint:K1 3');
+  },
+
+  'a corrupt row can be overwritten': async ({ reader, write, exec }) => {
+    await write(account(0, []));
+    await exec("UPDATE records SET fields = '{'");
+    await write(account(1, ['a']));
+    assert.is(await termsIn(reader), 'contact:a 5, opened 5, thumbprint:K0 5');
+  },
+
+  'terms that an earlier release left behind produce no hits': async ({ reader, write, exec }) => {
+    await write(account(1, ['mailto:Ops@example.com'], 'K1'));
+    await exec(`INSERT INTO search_terms VALUES ('contact:mailto:jane@example.com', 5, 'ann'),
+      ('contact:mailto:ops@example.com', 9, 'ann'), ('thumbprint:K0', 5, 'ann'), ('opened', 9, 'ann')`);
+    const hits = async (search: Partial<AccountSearch>): Promise<number> => {
+      return (await findAccounts(reader, { limit: 1, ...search }, NOW)).items.length;
+    };
+    for (const contact of ['jane', 'mailto:j*', '*jane*com', '*ops*ops*', '*.com*com']) {
+      assert.is(await hits({ contact }), 0, contact);
+    }
+    for (const contact of ['OPS', 'example', '', '*', 'mailto:o*', '*ops*.com']) {
+      assert.is(await hits({ contact }), 1, contact);
+    }
+    assert.equal([await hits({ key: 'K0' }), await hits({ key: 'K1' })], [0, 1]);
+    assert.is(await hits({ limit: 9 }), 1);
+    assert.is((await countAll(reader, NOW)).accounts, 1);
+  },
+
+  'new accounts, issuance and revocation need no extra read': async () => {
+    const revoked = certificateOf(1, { names: ['a'], from: 0, to: 1, isRevoked: true });
+    assert.equal([account(0, ['a']), revoked].map(mayDropTerms), [false, false]);
+  },
+}).run();

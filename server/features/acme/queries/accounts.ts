@@ -1,0 +1,153 @@
+// Searches and shows ACME accounts for operators, from this node's database. Invariant: contacts
+// are client input, and are only ever treated as text.
+
+import { valueOf } from '../../../../core/crdt/lattice.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import {
+  accountKey,
+  accountStatus,
+  eabKeyOf,
+  registerMember,
+} from '../../../../core/features/acme/records/records.ts';
+import { searchTermsOf, TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { sha256 } from '../../../../io/crypto/primitives.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import {
+  all,
+  beyond,
+  isLike,
+  type Page,
+  type Place,
+  pageOf,
+  placesIn,
+  recordsOf,
+  type Sql,
+  skipEmptyPages,
+  termsLike,
+} from '../../../api/find.ts';
+import { lookAt } from '../../../api/record-reader.ts';
+import type { AccountState } from './states.ts';
+
+export interface AccountSearch {
+  /** A substring of a contact, or a whole contact with `*` as a wildcard. */
+  readonly contact?: string | undefined;
+  /** The thumbprint of its key (RFC 7638), base64url. */
+  readonly key?: string | undefined;
+  readonly state?: AccountState | undefined;
+  readonly after?: Place | undefined;
+  readonly limit: number;
+}
+
+export interface AccountItem {
+  readonly id: string;
+  readonly state: string;
+  readonly contact: readonly string[];
+  readonly createdMs: number;
+  /** The ID of the EAB key that it registered with. */
+  readonly binding: string | null;
+}
+
+export interface AccountDetails extends AccountItem {
+  readonly thumbprint: string;
+  /** Certificates that are valid now. */
+  readonly certificates: number;
+}
+
+/** Newest first. */
+export function findAccounts(
+  reader: Reader,
+  search: AccountSearch,
+  nowMs: number,
+): Promise<Page<AccountItem>> {
+  return skipEmptyPages(search.after, (after) => findPage(reader, { ...search, after }, nowMs));
+}
+
+async function findPage(
+  reader: Reader,
+  search: AccountSearch,
+  nowMs: number,
+): Promise<Page<AccountItem>> {
+  const { contact, key, state, limit } = search;
+  const base: Sql =
+    contact !== undefined
+      ? termsLike(TERMS.contact, contact)
+      : { sql: 't.term = ?', values: [key === undefined ? TERMS.opened : TERMS.thumbprint + key] };
+  const conditions = all([
+    base,
+    ...(contact !== undefined && key !== undefined ? [withKey(key)] : []),
+    ...(state === undefined ? [] : [inState(state)]),
+    beyond(search.after, 'DESC'),
+  ]);
+  const sql = `SELECT DISTINCT t.at_ms, t.id FROM search_terms t WHERE ${conditions.sql}
+    ORDER BY t.at_ms DESC, t.id DESC LIMIT ${limit + 1}`;
+  const rows = await reader.rows(sql, conditions.values);
+  const places = placesIn(rows);
+  const ids = places.slice(0, limit).map(({ id }) => id);
+  const items = await itemsOf(reader, ids, nowMs);
+  return pageOf(places, limit, rows.length > limit, ({ atMs, id }) => {
+    const found = items.get(id);
+    return found?.item.createdMs === atMs && matches(found.record, search) ? found.item : undefined;
+  });
+}
+
+/** Earlier releases never deleted terms, so a hit counts only if the current record confirms it. */
+function matches(record: Record, { contact, key }: AccountSearch): boolean {
+  const terms = searchTermsOf(record).map(({ term }) => term);
+  if (key !== undefined && !terms.includes(TERMS.thumbprint + key)) return false;
+  return contact === undefined || terms.some((term) => isLike(term, TERMS.contact, contact));
+}
+
+export async function showAccount(
+  reader: Reader,
+  id: string,
+  nowMs: number,
+): Promise<AccountDetails | undefined> {
+  const found = (await itemsOf(reader, [id], nowMs)).get(id);
+  if (found === undefined) return undefined;
+  const { thumbprint } = accountKey(found.record);
+  const sql = `SELECT count(*) FROM search_terms t WHERE t.term = ? AND t.at_ms > ? AND NOT EXISTS
+    (SELECT 1 FROM search_terms r WHERE r.term = ? AND r.at_ms = t.at_ms AND r.id = t.id)`;
+  const [row] = await reader.rows(sql, [TERMS.account + id, nowMs, TERMS.revoked]);
+  return { ...found.item, thumbprint, certificates: Number(row?.[0]) };
+}
+
+function withKey(key: string): Sql {
+  const sql = `EXISTS (SELECT 1 FROM search_terms k
+    WHERE k.term = ? AND k.at_ms = t.at_ms AND k.id = t.id)`;
+  return { sql, values: [TERMS.thumbprint + key] };
+}
+
+/** Filters by the stored state. Losing its EAB key to another account shows only in the result. */
+function inState(state: string): Sql {
+  const sql = `EXISTS (SELECT 1 FROM records r
+    WHERE r.kind = 'account' AND r.id = t.id AND r.state = ?)`;
+  return { sql, values: [state] };
+}
+
+async function itemsOf(
+  reader: Reader,
+  ids: readonly string[],
+  nowMs: number,
+): Promise<ReadonlyMap<string, { readonly item: AccountItem; readonly record: Record }>> {
+  const accounts = await recordsOf(reader, 'account', ids);
+  const bindings = [...accounts.values()].flatMap((account) => {
+    return eabKeyOf({ sha256 }, account)?.id ?? [];
+  });
+  const keys = await recordsOf(reader, 'eab', bindings);
+  const look = lookAt(keys.values(), nowMs);
+  const items = [...accounts.values()].flatMap((record) => {
+    const createdMs = registerMember(record, 'made', 'createdMs');
+    // Skip a partial record whose account body has not arrived yet.
+    if (typeof createdMs !== 'number') return [];
+    const contact = valueOf(record.fields['contact']);
+    const item: AccountItem = {
+      id: record.id,
+      state: accountStatus(look, record),
+      contact: (Array.isArray(contact) ? contact : []).map(String),
+      createdMs,
+      binding: (registerMember(record, 'eab', 'kid') ?? null) as string | null,
+    };
+    return [[record.id, { item, record }] as const];
+  });
+  return new Map(items);
+}

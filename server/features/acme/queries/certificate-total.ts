@@ -1,0 +1,45 @@
+// Counts the certificates that a search matches, up to a cap.
+// Invariant: with `cas`, neither the count nor whether it is capped depends on other CAs.
+
+import type { Reader } from '../../../../io/store/reader.ts';
+import { all, recordsOf } from '../../../api/find.ts';
+import { type CertificateSearch, filtersOf, findPlaces, isMeant } from './certificates.ts';
+
+export interface Total {
+  readonly count: number;
+  /** Counting stopped early, so there may be more. */
+  readonly isCapped: boolean;
+}
+
+export interface Caps {
+  /** For searches that the index answers alone. */
+  readonly indexed: number;
+  /** For searches that have to read each certificate. */
+  readonly read: number;
+}
+
+const CAPS: Caps = { indexed: 10_000, read: 1_000 };
+
+/** The search's `after` and `limit` do not affect the result. */
+export async function countCertificates(
+  reader: Reader,
+  search: CertificateSearch,
+  nowMs: number,
+  caps: Caps = CAPS,
+): Promise<Total> {
+  const { cas, notRenewed, ca, issuedAfterMs, issuedBeforeMs } = search;
+  const needsRecords = (ca ?? issuedAfterMs ?? issuedBeforeMs) !== undefined;
+  if (!needsRecords && cas === undefined && notRenewed !== true) {
+    const { sql, values } = all(filtersOf(search, nowMs));
+    const counting = `SELECT count(*) FROM
+      (SELECT DISTINCT t.at_ms, t.id FROM search_terms t WHERE ${sql} LIMIT ?) found`;
+    const count = Number((await reader.rows(counting, [...values, caps.indexed + 1]))[0]?.[0]);
+    return { count: Math.min(count, caps.indexed), isCapped: count > caps.indexed };
+  }
+  const places = await findPlaces(reader, { ...search, after: undefined, limit: caps.read }, nowMs);
+  const ids = places.slice(0, caps.read).map(({ id }) => id);
+  const isCapped = places.length > caps.read;
+  if (!needsRecords) return { count: ids.length, isCapped };
+  const records = [...(await recordsOf(reader, 'certificate', ids)).values()];
+  return { count: records.filter((record) => isMeant(record, search)).length, isCapped };
+}

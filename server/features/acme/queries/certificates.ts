@@ -1,0 +1,294 @@
+// Searches and shows certificates for operators, from this node's database. Invariant: it is
+// read-only. With `cas`, no part of a result depends on certificates of other CAs. Never here:
+// HTTP, core commands, what counts as renewed (renewals.ts).
+
+import type { Record } from '../../../../core/crdt/record.ts';
+import { revocationReason } from '../../../../core/features/acme/compromise.ts';
+import {
+  certificateSpec,
+  issuedMsOf,
+  MANUAL,
+  registerMember,
+  SERVER,
+} from '../../../../core/features/acme/records/records.ts';
+import {
+  REVOCATION_REASONS,
+  reasonName,
+} from '../../../../core/features/acme/records/revocation-reason.ts';
+import { MAX_VALUES, TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
+import { isWithin } from '../../../../core/features/operators/role.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { type CertificateSummary, summarize } from '../../../../io/pki/x509/summary.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import {
+  all,
+  beyond,
+  type Page,
+  type Place,
+  pageOf,
+  recordsOf,
+  type Sql,
+  skipEmptyPages,
+  termsLike,
+} from '../../../api/find.ts';
+import { type Hit, hitsOf, Renewals } from './renewals.ts';
+import type { CertificateSource, CertificateState } from './states.ts';
+
+export interface CertificateSearch {
+  /** A substring of a SAN, or a whole SAN with `*` as a wildcard. */
+  readonly name?: string | undefined;
+  /** A serial number prefix, in hex. */
+  readonly serial?: string | undefined;
+  readonly account?: string | undefined;
+  /** The SHA-256 of the public key (SPKI), base64url. */
+  readonly key?: string | undefined;
+  readonly state?: CertificateState | undefined;
+  readonly source?: CertificateSource | undefined;
+  /** The only CAs that the caller may know about. */
+  readonly cas?: readonly string[] | undefined;
+  /** These three filter a page after it was read, so they can make it shorter. */
+  readonly ca?: string | undefined;
+  readonly issuedAfterMs?: number | undefined;
+  readonly issuedBeforeMs?: number | undefined;
+  readonly endsAfterMs?: number | undefined;
+  readonly endsBeforeMs?: number | undefined;
+  /** Only those with a name that was not renewed. */
+  readonly notRenewed?: boolean | undefined;
+  /** Sort by earliest expiry first. The default is latest first. */
+  readonly soonest?: boolean | undefined;
+  readonly after?: Place | undefined;
+  readonly limit: number;
+}
+
+/** A search that rejects many rows reads them in growing batches, so other searches can run in between. */
+const BATCH_GROWTH = 2;
+const MAX_BATCH = 10_000;
+
+export interface CertificateItem {
+  readonly serial: string;
+  readonly names: readonly string[];
+  readonly state: CertificateState;
+  /** Later than `notBeforeMs`, which is backdated. */
+  readonly issuedMs: number;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  readonly account: string;
+  /** Present if an operator issued it manually. */
+  readonly operator?: string;
+  readonly ca: string;
+  readonly revokedMs: number | null;
+  readonly reason: string | null;
+  /** Whether later certificates of its account have all its names. */
+  readonly renewed: boolean;
+}
+
+export interface CertificateDetails extends CertificateItem {
+  readonly order: string;
+  /** Absent if the client requested no profile. */
+  readonly profile?: string;
+  readonly key: string;
+  readonly pem: string;
+  /** Null if the stored bytes cannot be parsed. */
+  readonly x509: CertificateSummary | null;
+}
+
+/** Normalizes a serial number as tools print it; undefined if the text is not one. */
+export function serialIn(text: string): string | undefined {
+  const digits = text.replace(/[:\s]/g, '').toLowerCase();
+  return /^[0-9a-f]{12,40}$/.test(digits) ? digits : undefined;
+}
+
+export function findCertificates(
+  reader: Reader,
+  search: CertificateSearch,
+  nowMs: number,
+): Promise<Page<CertificateItem>> {
+  return skipEmptyPages(search.after, (after) => findPage(reader, { ...search, after }, nowMs));
+}
+
+async function findPage(
+  reader: Reader,
+  search: CertificateSearch,
+  nowMs: number,
+): Promise<Page<CertificateItem>> {
+  const { limit } = search;
+  const places = await findPlaces(reader, search, nowMs);
+  const items = await itemsAt(reader, places.slice(0, limit), search, nowMs);
+  return pageOf(places, limit, places.length > limit, ({ id }) => items.get(id));
+}
+
+/** The certificates at these places that pass the remaining filters, by serial number. */
+export async function itemsAt(
+  reader: Reader,
+  places: readonly Place[],
+  search: CertificateSearch,
+  nowMs: number,
+): Promise<ReadonlyMap<string, CertificateItem>> {
+  const { cas, notRenewed } = search;
+  const ids = places.map(({ id }) => id);
+  const records = await recordsOf(reader, 'certificate', ids);
+  const meant = [...records.values()].filter((record) => isMeant(record, search));
+  const renewed = await renewedAmong(reader, notRenewed ? [] : meant, nowMs, cas);
+  return new Map(meant.map((each) => [each.id, itemOf(each, nowMs, renewed.has(each.id))]));
+}
+
+/**
+ * More than `limit` places, or all that are left. Pages and cursors are made from these, so `cas` must be
+ * applied here and no later.
+ */
+export async function findPlaces(
+  reader: Reader,
+  search: CertificateSearch,
+  nowMs: number,
+): Promise<readonly Place[]> {
+  const { limit, cas, notRenewed } = search;
+  const direction = search.soonest ? 'ASC' : 'DESC';
+  const filters = filtersOf(search, nowMs);
+  const places = new Map<string, Place>();
+  let { after } = search;
+  // A certificate has a row for each matching name. Every batch has room for a whole certificate.
+  let size = limit + 1 + MAX_VALUES;
+  while (places.size <= limit) {
+    const { sql, values } = all([...filters, beyond(after, direction)]);
+    const batch = `SELECT t.term, t.at_ms, t.id FROM search_terms t WHERE ${sql}
+      ORDER BY t.at_ms ${direction}, t.id ${direction} LIMIT ?`;
+    const rows = await hitsOf(reader, batch, [...values, size]);
+    // A full batch may have cut off rows of its last certificate; the next batch starts with it.
+    const cutOff = rows[size - 1]?.id;
+    let hits: readonly Hit[] = rows.filter(({ id }) => id !== cutOff);
+    after = hits.at(-1);
+    const renewals = new Renewals(reader, nowMs, cas);
+    if (notRenewed) hits = await renewals.notRenewed(hits);
+    else if (cas !== undefined) hits = await renewals.visible(hits);
+    for (const hit of hits) places.set(hit.id, hit);
+    if (cutOff === undefined || after === undefined) break;
+    size = Math.min(MAX_BATCH, size * BATCH_GROWTH);
+  }
+  return [...places.values()];
+}
+
+/** Applies the filters that the search index cannot answer. */
+export function isMeant(
+  record: Record,
+  { ca, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
+): boolean {
+  const issuedMs = issuedMsOf(record);
+  const { ca: own } = certificateSpec(record);
+  // `ca` may also name one specific key of a CA.
+  if (ca !== undefined && own !== ca && !isWithin([ca], own)) return false;
+  return issuedMs >= (issuedAfterMs ?? 0) && issuedMs < (issuedBeforeMs ?? Infinity);
+}
+
+/**
+ * All about one certificate; undefined when there is none with this serial number. Only certificates of
+ * `cas` count as its renewals. The caller checks the CA of the certificate itself.
+ */
+export async function showCertificate(
+  reader: Reader,
+  serial: string,
+  nowMs: number,
+  cas?: readonly string[],
+): Promise<CertificateDetails | undefined> {
+  const record = (await recordsOf(reader, 'certificate', [serial])).get(serial);
+  if (record === undefined || record.fields['made'] === undefined) return undefined;
+  const { order, profile, spkiHash, der } = certificateSpec(record);
+  const renewed = await renewedAmong(reader, [record], nowMs, cas);
+  const bytes = Buffer.from(der, 'base64');
+  return {
+    ...itemOf(record, nowMs, renewed.has(serial)),
+    ...(profile !== undefined && { profile }),
+    ...{ order, key: spkiHash, pem: toPem('CERTIFICATE', bytes), x509: summarize(bytes) },
+  };
+}
+
+/** The conditions on `search_terms t` for the parts of a search that the index can answer. */
+export function filtersOf(search: CertificateSearch, nowMs: number): readonly Sql[] {
+  return [...sourceOf(search), ...conditionsOf(search, nowMs)];
+}
+
+/** The conditions on index terms, starting from the most selective one. */
+function sourceOf(search: CertificateSearch): readonly Sql[] {
+  const { name, account, key, state, source, notRenewed } = search;
+  const exact = [
+    ...(source === 'server' ? [TERMS.account + SERVER] : []),
+    ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
+    ...(account === undefined ? [] : [TERMS.account + account]),
+    ...(key === undefined ? [] : [TERMS.key + key]),
+    ...(state === 'revoked' ? [TERMS.revoked] : []),
+  ];
+  const isNamed = name !== undefined || notRenewed === true;
+  const first = isNamed
+    ? termsLike(TERMS.name, name ?? '')
+    : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
+  const rest = exact.map((term) => ({ sql: `EXISTS (${sameWith('?')})`, values: [term] }));
+  return [first, ...rest];
+}
+
+function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] {
+  const { serial, state, source, endsAfterMs, endsBeforeMs, notRenewed } = search;
+  const found: Sql[] = [];
+  const add = (sql: string, ...values: Sql['values']): void => void found.push({ sql, values });
+  // `g` sorts after every hex digit, so this range is a prefix match.
+  if (serial !== undefined) add('t.id >= ? AND t.id < ?', serial, `${serial}g`);
+  if (state === 'valid') add(`t.at_ms > ? AND NOT EXISTS (${REVOKED})`, nowMs);
+  if (state === 'expired') add(`t.at_ms <= ? AND NOT EXISTS (${REVOKED})`, nowMs);
+  if (endsAfterMs !== undefined) add('t.at_ms >= ?', endsAfterMs);
+  if (endsBeforeMs !== undefined) add('t.at_ms < ?', endsBeforeMs);
+  if (notRenewed) add(`NOT EXISTS (${REVOKED})`);
+  const excluded = source === 'acme' ? [SERVER, MANUAL] : source === 'users' ? [SERVER] : [];
+  for (const account of excluded) add(`NOT EXISTS (${sameWith('?')})`, TERMS.account + account);
+  return found;
+}
+
+/** A subquery for another term of the same certificate. */
+function sameWith(term: string): string {
+  return `SELECT 1 FROM search_terms same
+    WHERE same.term = ${term} AND same.at_ms = t.at_ms AND same.id = t.id`;
+}
+
+const REVOKED = sameWith(`'${TERMS.revoked}'`);
+
+/** The serial numbers of the certificates that have names, all of which were renewed. */
+async function renewedAmong(
+  reader: Reader,
+  records: readonly Record[],
+  nowMs: number,
+  cas: readonly string[] | undefined,
+): Promise<ReadonlySet<string>> {
+  const hits = records.flatMap((record) => {
+    const place = { atMs: certificateSpec(record).notAfterMs, id: record.id };
+    return namesOf(record).map((name) => ({ term: termOf(TERMS.name, name), ...place }));
+  });
+  const renewals = new Renewals(reader, nowMs, cas);
+  const renewed = new Set((await renewals.visible(hits)).map(({ id }) => id));
+  for (const { id } of await renewals.notRenewed(hits)) renewed.delete(id);
+  return renewed;
+}
+
+function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateItem {
+  const { notBeforeMs, notAfterMs, account, operator, ca } = certificateSpec(record);
+  const isRevoked = record.fields['status'] === 'revoked';
+  return {
+    serial: record.id,
+    names: namesOf(record),
+    state: isRevoked ? 'revoked' : notAfterMs > nowMs ? 'valid' : 'expired',
+    issuedMs: issuedMsOf(record),
+    notBeforeMs,
+    notAfterMs,
+    account,
+    ...(operator !== undefined && { operator }),
+    ca,
+    revokedMs: (registerMember(record, 'revocation', 'atMs') ?? null) as number | null,
+    reason: isRevoked ? reasonOf(record) : null,
+    renewed,
+  };
+}
+
+function namesOf(record: Record): readonly string[] {
+  return certificateSpec(record).identifiers.map(({ value }) => value);
+}
+
+function reasonOf(record: Record): string {
+  const code = revocationReason(record) ?? REVOCATION_REASONS.unspecified;
+  return reasonName(code) ?? String(code);
+}

@@ -1,0 +1,78 @@
+// Lists EAB keys for operators, with the accounts that used them. Invariant: secrets are never read
+// from the records.
+
+import type { Record } from '../../../../core/crdt/record.ts';
+import {
+  agreedFingerprint,
+  entriesOf,
+  REMOVED,
+} from '../../../../core/features/acme/records/eab-listing.ts';
+import { eabPolicyOf } from '../../../../core/features/acme/records/kinds.ts';
+import { registerMember, storedStatus } from '../../../../core/features/acme/records/records.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { recordOf } from '../../../../io/store/row.ts';
+import { type Page, patternOf } from '../../../api/find.ts';
+import type { Config } from '../../../config/setting/config.ts';
+
+export const BINDING_STATES = ['free', 'used', 'shared', 'disabled', 'revoked'] as const;
+
+export interface BindingSearch {
+  /** A substring of the key ID, or a whole key ID with `*` as a wildcard. */
+  readonly kid?: string | undefined;
+  /** The last key ID of the previous page. */
+  readonly after?: string | undefined;
+  readonly limit: number;
+}
+
+export interface BindingItem {
+  readonly kid: string;
+  /** `shared`: for any number of accounts. `disabled`: the nodes' config files do not agree on it. */
+  readonly state: (typeof BINDING_STATES)[number];
+  /** The account that registered with this single-use key. */
+  readonly account: string | null;
+  /** The names that its accounts get without a challenge. */
+  readonly grants: readonly string[];
+  /** The profile that it imposes. */
+  readonly profile: string | null;
+  readonly createdMs: number | null;
+}
+
+export async function findBindings(
+  reader: Reader,
+  { kid, after, limit }: BindingSearch,
+  config?: Config,
+): Promise<Page<BindingItem>> {
+  const sql = `SELECT kind, id, origin, seq, fields FROM records
+    WHERE kind = 'eab' AND id > ? AND id LIKE ? ESCAPE '!' ORDER BY id LIMIT ${limit + 1}`;
+  const rows = await reader.rows(sql, [after ?? '', patternOf('kid:', kid ?? '')]);
+  const records = rows.slice(0, limit).map(([kind, id, origin, seq, fields]) => {
+    return recordOf(String(kind), String(id), String(origin), Number(seq), String(fields));
+  });
+  const isMore = rows.length > limit;
+  return {
+    items: records.map((record) => itemOf(record, config)),
+    next: isMore ? records.at(-1)!.id : null,
+  };
+}
+
+function itemOf(record: Record, config: Config | undefined): BindingItem {
+  const { grants = [], profile = null } = eabPolicyOf(record);
+  const account = registerMember(record, 'used', 'account') ?? null;
+  return {
+    kid: record.id,
+    state: stateOf(record, config?.server.sharedEabKeys ?? []),
+    account: account as string | null,
+    grants,
+    profile: config?.policy.bindings.get(record.id)?.profile ?? profile,
+    createdMs: (registerMember(record, 'made', 'createdMs') ?? null) as number | null,
+  };
+}
+
+function stateOf(record: Record, shared: readonly string[]): BindingItem['state'] {
+  if (storedStatus(record, 'status') === 'revoked') return 'revoked';
+  const isDisabled = agreedFingerprint(entriesOf(record)) === REMOVED;
+  if (isDisabled && record.fields['used'] === undefined) return 'disabled';
+  const isMadeSo = registerMember(record, 'made', 'isShared') === true;
+  if (isMadeSo || shared.includes(record.id)) return 'shared';
+  return record.fields['used'] === undefined ? 'free' : 'used';
+}

@@ -1,0 +1,179 @@
+// Searches and shows recent orders for operators, with the reasons why they failed. Expired orders
+// are removed a day later. Invariant: the status is the one that an ACME client would see.
+
+import { valueOf } from '../../../../core/crdt/lattice.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import {
+  authorizationSpec,
+  authorizationStatus,
+  challengeStatus,
+  orderSpec,
+  orderStatus,
+  registerMember,
+} from '../../../../core/features/acme/records/records.ts';
+import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import {
+  all,
+  beyond,
+  MAX_ITEMS,
+  type Page,
+  type Place,
+  pageOf,
+  patternOf,
+  placesIn,
+  recordsOf,
+  type Sql,
+} from '../../../api/find.ts';
+import { lookAt } from '../../../api/record-reader.ts';
+import { type Failure, failureIn } from './problems.ts';
+import type { OrderState } from './states.ts';
+
+export interface OrderSearch {
+  /** A substring of an identifier, or a whole identifier with `*` as a wildcard. */
+  readonly name?: string | undefined;
+  readonly account?: string | undefined;
+  readonly state?: OrderState | undefined;
+  readonly after?: Place | undefined;
+  readonly limit: number;
+}
+
+export interface OrderItem {
+  readonly id: string;
+  readonly names: readonly string[];
+  readonly state: string;
+  readonly account: string;
+  readonly createdMs: number;
+  readonly expiresMs: number;
+  /** Absent if the client requested no profile. */
+  readonly profile?: string;
+  /** The serial number of its certificate. */
+  readonly certificate: string | null;
+  readonly failure: Failure | null;
+}
+
+export interface OrderDetails extends OrderItem {
+  readonly authorizations: readonly AuthorizationItem[];
+}
+
+export interface AuthorizationItem {
+  readonly id: string;
+  readonly name: string;
+  readonly state: string;
+  readonly challenges: { readonly [type: string]: string };
+  readonly failure: Failure | null;
+}
+
+/**
+ * An order's state also depends on its authorizations, so a search by state has to read the candidates.
+ * After this many it returns what it has, and `next` continues it.
+ */
+const MAX_EXAMINED = 1_000;
+
+/** Newest first, by creation time: expiry depends on the authorizations that an order reuses. */
+export async function findOrders(
+  reader: Reader,
+  search: OrderSearch,
+  nowMs: number,
+): Promise<Page<OrderItem>> {
+  const { limit, state } = search;
+  const examined = state === undefined ? limit : Math.max(limit, MAX_EXAMINED);
+  const conditions = all([...conditionsOf(search, nowMs), beyond(search.after, 'DESC')]);
+  const sql = `SELECT t.at_ms, t.id FROM (SELECT created_ms AS at_ms, id, account AS owner, names AS name,
+      status, expires_ms FROM orders WHERE created_ms IS NOT NULL) t
+    WHERE ${conditions.sql} ORDER BY t.at_ms DESC, t.id DESC LIMIT ${examined + 1}`;
+  const rows = await reader.rows(sql, conditions.values);
+  const places = placesIn(rows).slice(0, examined);
+  const items = new Map<string, OrderItem>();
+  let seen = 0;
+  while (seen < places.length && items.size < limit) {
+    const ids = places.slice(seen, seen + (seen === 0 ? limit : MAX_ITEMS)).map(({ id }) => id);
+    const details = await detailsOf(reader, ids, nowMs);
+    for (const id of ids) {
+      if (items.size === limit) break;
+      seen++;
+      const order = details.get(id);
+      if (order === undefined || (state !== undefined && order.state !== state)) continue;
+      const { authorizations: _, ...item } = order;
+      items.set(id, item);
+    }
+  }
+  return pageOf(places, seen, rows.length > seen, ({ id }) => items.get(id));
+}
+
+export async function showOrder(
+  reader: Reader,
+  id: string,
+  nowMs: number,
+): Promise<OrderDetails | undefined> {
+  return (await detailsOf(reader, [id], nowMs)).get(id);
+}
+
+function conditionsOf({ name, account, state }: OrderSearch, nowMs: number): readonly Sql[] {
+  const found: Sql[] = [];
+  if (account !== undefined) found.push({ sql: 't.owner = ?', values: [account] });
+  if (name !== undefined) found.push(withName(patternOf(TERMS.name, name)));
+  if (state !== undefined) found.push(mayBe(state, nowMs));
+  return found;
+}
+
+/** Rules out the orders whose stored status shows that they are in another state. */
+function mayBe(state: OrderState, nowMs: number): Sql {
+  if (state === 'valid' || state === 'processing') return { sql: 't.status = ?', values: [state] };
+  const status = `coalesce(t.status, '')`;
+  if (state === 'invalid') return { sql: `${status} NOT IN ('valid', 'processing')`, values: [] };
+  const sql = `${status} NOT IN ('valid', 'processing', 'invalid') AND t.expires_ms > ?`;
+  return { sql, values: [nowMs] };
+}
+
+/** An order's names are stored in one column, separated by commas. */
+function withName(pattern: string): Sql {
+  const patterns = [pattern, `${pattern},%`, `%,${pattern}`, `%,${pattern},%`];
+  return { sql: patterns.map(() => `t.name LIKE ? ESCAPE '!'`).join(' OR '), values: patterns };
+}
+
+async function detailsOf(
+  reader: Reader,
+  ids: readonly string[],
+  nowMs: number,
+): Promise<ReadonlyMap<string, OrderDetails>> {
+  const orders = [...(await recordsOf(reader, 'order', ids)).values()];
+  const whole = orders.filter(({ fields }) => fields['made'] !== undefined);
+  const parts = whole.flatMap((order) => orderSpec(order).authorizations);
+  const authorizations = await recordsOf(reader, 'authorization', parts);
+  const look = lookAt(authorizations.values(), nowMs);
+  const show = (order: Record): OrderDetails => {
+    const { identifiers, account, profile, createdMs, expiresMs } = orderSpec(order);
+    const state = orderStatus(look, order);
+    const items = orderSpec(order).authorizations.flatMap((id) => {
+      const record = authorizations.get(id);
+      return record?.fields['made'] === undefined ? [] : [authorizationItem(record, nowMs)];
+    });
+    const why = failureIn(valueOf(order.fields['error'])) ?? items.find(isLost)?.failure ?? null;
+    const certificate = registerMember(order, 'certificate', 'serial') ?? null;
+    return {
+      ...{ id: order.id, names: identifiers.map(({ value }) => value), state, account },
+      ...{ createdMs, expiresMs, certificate: certificate as string | null },
+      ...(profile !== undefined && { profile }),
+      failure: state === 'invalid' ? why : null,
+      authorizations: items,
+    };
+  };
+  return new Map(whole.map((order) => [order.id, show(order)]));
+}
+
+function isLost({ failure, state }: AuthorizationItem): boolean {
+  return state === 'invalid' && failure !== null;
+}
+
+function authorizationItem(record: Record, nowMs: number): AuthorizationItem {
+  const { identifier, wildcard, challenges } = authorizationSpec(record);
+  const states = challenges.map((type) => [type, challengeStatus(record, type)]);
+  return {
+    id: record.id,
+    name: wildcard ? `*.${identifier.value}` : identifier.value,
+    state: authorizationStatus(record, nowMs),
+    challenges: Object.fromEntries(states),
+    failure: failureIn(valueOf(record.fields['error'])),
+  };
+}

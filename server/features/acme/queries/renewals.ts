@@ -1,0 +1,143 @@
+// Decides which certificates have been renewed: `Renewals` for the rows of a search, `notRenewedAt` for
+// the statistics, which cover all certificates at once.
+// Invariant: a name of a certificate counts as renewed if the same account has another certificate for
+// it that was issued later, is not revoked, and expires later or is still valid. (Clients switch between
+// long-lived and short-lived certificates.)
+// Never here: a self-join, which is quadratic when many certificates share a name.
+
+import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { isWithin } from '../../../../core/features/operators/role.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { groupBy, marks, partsOf, type Sql } from '../../../api/find.ts';
+
+/** A row of `search_terms` for a certificate; `atMs` is its expiry. */
+export interface Hit {
+  readonly term: string;
+  readonly atMs: number;
+  readonly id: string;
+}
+
+/** The fields that the search index does not have. */
+interface Summary {
+  readonly account: string;
+  readonly notBeforeMs: number;
+  readonly isRevoked: boolean;
+}
+
+/** Selects certificates of some names. Its parameters are the names' terms and the earliest expiry. */
+type Candidates = (terms: readonly string[]) => string;
+
+const allOfNames: Candidates = (terms) => `SELECT term, at_ms, id FROM search_terms
+  WHERE term IN (${marks(terms)}) AND at_ms > ?`;
+const latestOfNames: Candidates = (terms) => `SELECT t.term, t.at_ms, t.id
+  FROM (SELECT term, max(at_ms) AS at_ms FROM search_terms
+    WHERE term IN (${marks(terms)}) AND at_ms > ? GROUP BY term) latest
+  JOIN search_terms t ON t.term = latest.term AND t.at_ms = latest.at_ms`;
+
+/**
+ * Answers as if certificates of CAs outside `cas` did not exist. It reads each certificate at most once,
+ * so use an instance for one batch of hits only.
+ */
+export class Renewals {
+  readonly #reader: Reader;
+  readonly #nowMs: number;
+  readonly #cas: readonly string[] | undefined;
+  /** Undefined for a certificate that is missing or belongs to another CA. */
+  readonly #summaries = new Map<string, Summary | undefined>();
+
+  constructor(reader: Reader, nowMs: number, cas: readonly string[] | undefined) {
+    this.#reader = reader;
+    this.#nowMs = nowMs;
+    this.#cas = cas;
+  }
+
+  /** The hits whose certificate exists and belongs to one of the CAs. */
+  async visible(hits: readonly Hit[]): Promise<readonly Hit[]> {
+    const unread = [...new Set(hits.map(({ id }) => id))].filter((id) => !this.#summaries.has(id));
+    for (const id of unread) this.#summaries.set(id, undefined);
+    for (const ids of partsOf(unread)) {
+      const sql = `SELECT serial, ca, account, not_before_ms, status FROM certificates
+        WHERE serial IN (${marks(ids)})`;
+      for (const [id, ca, account, notBeforeMs, status] of await this.#reader.rows(sql, ids)) {
+        if (typeof ca !== 'string' || !isWithin(this.#cas, ca)) continue;
+        const summary = {
+          account: String(account),
+          notBeforeMs: Number(notBeforeMs),
+          isRevoked: status === 'revoked',
+        };
+        this.#summaries.set(String(id), summary);
+      }
+    }
+    return hits.filter(({ id }) => this.#summaries.get(id) !== undefined);
+  }
+
+  /** Of hits on name terms, the visible ones whose name has not been renewed, in the same order. */
+  async notRenewed(hits: readonly Hit[]): Promise<readonly Hit[]> {
+    // The certificate that expires last usually renews all others, which spares reading them.
+    const left = await this.#withoutSuccessor(await this.visible(hits), latestOfNames);
+    return this.#withoutSuccessor(left, allOfNames);
+  }
+
+  /** The hits that none of the certificates selected by `select` has renewed. */
+  async #withoutSuccessor(hits: readonly Hit[], select: Candidates): Promise<readonly Hit[]> {
+    const byName = groupBy(hits, ({ term }) => term);
+    const renewed = new Set<Hit>();
+    for (const terms of partsOf([...byName.keys()])) {
+      const asked = terms.flatMap((term) => byName.get(term) ?? []);
+      const sinceMs = asked.reduce((min, { atMs }) => Math.min(min, atMs), this.#nowMs);
+      const candidates = await hitsOf(this.#reader, select(terms), [...terms, sinceMs]);
+      const found = await this.visible(candidates);
+      for (const [term, successors] of groupBy(found, (hit) => hit.term)) {
+        for (const hit of this.#renewedBy(successors, byName.get(term)!)) renewed.add(hit);
+      }
+    }
+    return hits.filter((hit) => !renewed.has(hit));
+  }
+
+  /** Sweeps both lists of one name from the latest expiry to the earliest. */
+  #renewedBy(successors: readonly Hit[], hits: readonly Hit[]): readonly Hit[] {
+    const unseen = successors.toSorted((a, b) => a.atMs - b.atMs);
+    /** The latest notBefore so far, by account. */
+    const newest = new Map<string, number>();
+    const isRenewed = ({ atMs, id }: Hit): boolean => {
+      while (unseen.length > 0 && unseen.at(-1)!.atMs > Math.min(atMs, this.#nowMs)) {
+        const { account, notBeforeMs, isRevoked } = this.#summaries.get(unseen.pop()!.id)!;
+        if (!isRevoked) newest.set(account, Math.max(newest.get(account) ?? 0, notBeforeMs));
+      }
+      const { account, notBeforeMs } = this.#summaries.get(id)!;
+      return (newest.get(account) ?? 0) > notBeforeMs;
+    };
+    return hits.toSorted((a, b) => b.atMs - a.atMs).filter(isRenewed);
+  }
+}
+
+/** Runs a statement that selects term, time and id. */
+export async function hitsOf(reader: Reader, sql: string, values: Sql['values']): Promise<Hit[]> {
+  const rows = await reader.rows(sql, values);
+  return rows.map(([term, atMs, id]) => ({ term: `${term}`, atMs: Number(atMs), id: `${id}` }));
+}
+
+/**
+ * The valid certificates that are their account's newest for a name, each once, and whether they are due.
+ * These are the ones that findCertificates lists as not renewed, found without reading any record. The
+ * statement ends with two more parameters, for the range of expiry times.
+ */
+export function notRenewedAt(nowMs: number): Sql {
+  const began = `max(CASE WHEN term = '${TERMS.issued}' THEN at_ms END) OVER (PARTITION BY id)`;
+  const isAccount = `term >= '${TERMS.account}' AND term < 'account;'`;
+  const account = `max(CASE WHEN ${isAccount} THEN term END) OVER (PARTITION BY id)`;
+  const sql = `SELECT DISTINCT at_ms, id,
+    CASE WHEN 3 * (at_ms - ?) <= at_ms - began_ms THEN 1 ELSE 0 END AS is_due FROM (
+    SELECT at_ms, id, began_ms,
+      rank() OVER (PARTITION BY term, account ORDER BY began_ms DESC) AS place
+    FROM (SELECT term, at_ms, id, ${began} AS began_ms, ${account} AS account FROM (
+      SELECT term, at_ms, id FROM search_terms WHERE term = '${TERMS.issued}'
+      UNION ALL SELECT term, at_ms, id FROM search_terms WHERE ${isAccount} AND at_ms > ?
+      UNION ALL SELECT term, at_ms, id FROM search_terms t
+        WHERE term >= '${TERMS.name}' AND term < 'name;' AND at_ms > ?
+          AND NOT EXISTS (SELECT 1 FROM search_terms gone
+            WHERE gone.term = '${TERMS.revoked}' AND gone.at_ms = t.at_ms AND gone.id = t.id)
+    ) terms) dated WHERE term >= '${TERMS.name}'
+  ) ranked WHERE place = 1 AND at_ms >= ? AND at_ms < ?`;
+  return { sql, values: [nowMs, nowMs, nowMs] };
+}

@@ -1,0 +1,51 @@
+// Adds the contacts and the EAB key of the ordering account to certificates and orders.
+// Invariant: accounts belong to no CA, so an operator who is limited to some CAs gets none of this.
+
+import { valueOf } from '../../../../core/crdt/lattice.ts';
+import { registerMember } from '../../../../core/features/acme/records/records.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { recordsOf } from '../../../api/find.ts';
+
+export interface Requester {
+  readonly contact: readonly string[];
+  /** The ID of the EAB key that the account was created with. */
+  readonly binding: string | null;
+}
+
+/** `requester` is missing if the account is unknown here, or the caller may not see it. */
+export type WithRequester<T> = T & { readonly requester?: Requester };
+
+export async function withRequesters<T extends { readonly account: string }>(
+  reader: Reader,
+  items: readonly T[],
+  cas?: readonly string[],
+): Promise<readonly WithRequester<T>[]> {
+  if (cas !== undefined) return items;
+  const ids = items.map(({ account }) => account);
+  const accounts = await recordsOf(reader, 'account', ids);
+  return items.map((item) => {
+    const record = accounts.get(item.account);
+    if (record === undefined) return item;
+    const contact = valueOf(record.fields['contact']);
+    const kid = registerMember(record, 'eab', 'kid');
+    const requester: Requester = {
+      contact: (Array.isArray(contact) ? contact : []).map(String),
+      binding: typeof kid === 'string' ? kid : null,
+    };
+    return { ...item, requester };
+  });
+}
+
+/** The same for one certificate or order that may not exist. */
+export async function withRequester<T extends { readonly account: string }>(
+  reader: Reader,
+  item: T | undefined,
+  cas?: readonly string[],
+): Promise<WithRequester<T> | undefined> {
+  return item && (await withRequesters(reader, [item], cas))[0];
+}
+
+/** Contacts without `mailto:`. */
+export function contactText(contact: readonly string[]): string {
+  return contact.map((each) => each.replace(/^mailto:/, '')).join(', ');
+}

@@ -1,0 +1,199 @@
+// CA statistics: upcoming expiries and their renewals, issuance, and failures by reason. The
+// certificates that Akamu issues to itself are not counted. Invariant: the figures carry the time
+// they were computed, and are cached for many times as long as that took, so frequent requests
+// cannot keep the database busy.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SERVER } from '../../../../core/features/acme/records/records.ts';
+import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import type { Sql } from '../../../api/find.ts';
+import { wordsOf } from './problems.ts';
+import { notRenewedAt } from './renewals.ts';
+
+export interface Week {
+  /** The start of the week, at midnight UTC. The first week starts today. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** Unrevoked certificates that expire in this week. */
+  readonly ending: number;
+  /** Of these, those with a name that was not renewed. */
+  readonly notRenewed: number;
+  /** Of these, those in the last third of their lifetime and within `WEEKS_DUE` of expiry. */
+  readonly due: number;
+}
+
+export interface Day {
+  readonly fromMs: number;
+  readonly issued: number;
+  readonly failed: number;
+}
+
+export interface Reason {
+  readonly type: string;
+  readonly words: string;
+  readonly count: number;
+}
+
+export interface Statistics {
+  readonly countedMs: number;
+  /** Certificates that are valid now. */
+  readonly valid: number;
+  readonly accounts: number;
+  readonly weeks: readonly Week[];
+  readonly days: readonly Day[];
+  /** Why validations and orders failed in these days, the most frequent first. */
+  readonly reasons: readonly Reason[];
+}
+
+const WEEK_MS = 7 * DAY_MS;
+const WEEKS = 13;
+/** Clients renew in the last third of a certificate's lifetime, or in its last month. */
+const WEEKS_DUE = 5;
+const DAYS = 30;
+const MIN_AGE_MS = 2_000;
+/** How long a request waits for fresh figures before it gets the cached ones. */
+const TIMEOUT_MS = 300;
+/** Counting may take at most 1/SHARE of the time. */
+const SHARE = 50;
+
+/** Caches the statistics. It has its own reader, because counting can take seconds. */
+export class StatisticsService {
+  readonly #reader: Reader;
+  readonly #nowMs: () => number;
+  #latest: Statistics | undefined;
+  #counting: Promise<Statistics> | undefined;
+  #dueMs = 0;
+
+  constructor(reader: Reader, nowMs: () => number = Date.now) {
+    this.#reader = reader;
+    this.#nowMs = nowMs;
+  }
+
+  /** On a large database, returns the cached figures while new ones are being computed. */
+  async get(): Promise<Statistics> {
+    if (this.#nowMs() >= this.#dueMs) this.#counting ??= this.#count();
+    const [latest, counting] = [this.#latest, this.#counting];
+    if (latest === undefined || counting === undefined) return latest ?? (await counting!);
+    const patience = sleep(TIMEOUT_MS, latest, { ref: false });
+    return Promise.race([counting.catch(() => latest), patience]);
+  }
+
+  close(): Promise<void> {
+    return this.#reader.close();
+  }
+
+  async #count(): Promise<Statistics> {
+    const beganMs = this.#nowMs();
+    try {
+      this.#latest = await countAll(this.#reader, beganMs);
+      const doneMs = this.#nowMs();
+      this.#dueMs = doneMs + Math.max(MIN_AGE_MS, SHARE * (doneMs - beganMs));
+      return this.#latest;
+    } finally {
+      this.#counting = undefined;
+    }
+  }
+}
+
+export async function countAll(reader: Reader, nowMs: number): Promise<Statistics> {
+  const todayMs = nowMs - (nowMs % DAY_MS);
+  const firstMs = todayMs - (DAYS - 1) * DAY_MS;
+  const weekly = (rows: Sql, ...more: string[]): Promise<Counts> => {
+    const spans = { firstMs: todayMs, spanMs: WEEK_MS, spans: WEEKS };
+    return perSpan(reader, rows, spans, nowMs, ...more);
+  };
+  const daily = (rows: Sql): Promise<Counts> => {
+    return perSpan(reader, rows, { firstMs, spanMs: DAY_MS, spans: DAYS });
+  };
+  const ending = await weekly(ofTerm(TERMS.ends));
+  const revoked = await weekly(ofTerm(TERMS.revoked));
+  const notRenewed = await weekly(withoutOwn(notRenewedAt(nowMs)), 'sum(is_due)');
+  const issued = await daily(ofTerm(TERMS.issued));
+  const failed = await daily(FAILED);
+  const count = async (term: string, sinceMs: number): Promise<number> => {
+    const sql = `SELECT count(*) FROM search_terms WHERE term = ? AND at_ms > ? AND ${NOT_OWN}`;
+    return Number((await reader.rows(sql, [term, sinceMs]))[0]?.[0]);
+  };
+  // Earlier releases left two rows for an account that two nodes had created.
+  const accounts = 'SELECT count(DISTINCT id) FROM search_terms WHERE term = ?';
+  return {
+    countedMs: nowMs,
+    valid: (await count(TERMS.ends, nowMs)) - (await count(TERMS.revoked, nowMs)),
+    accounts: Number((await reader.rows(accounts, [TERMS.opened]))[0]?.[0]),
+    weeks: Array.from({ length: WEEKS }, (_, at) => ({
+      fromMs: todayMs + at * WEEK_MS,
+      untilMs: todayMs + (at + 1) * WEEK_MS,
+      ending: countOf(ending, at) - countOf(revoked, at),
+      notRenewed: countOf(notRenewed, at),
+      due: at < WEEKS_DUE ? countOf(notRenewed, at, 1) : 0,
+    })),
+    days: Array.from({ length: DAYS }, (_, at) => ({
+      fromMs: firstMs + at * DAY_MS,
+      issued: countOf(issued, at),
+      failed: countOf(failed, at),
+    })),
+    reasons: await reasonsSince(reader, firstMs),
+  };
+}
+
+/** Selects the times of failures within a range. */
+const FAILED: Sql = {
+  sql: `SELECT at_ms FROM search_terms
+    WHERE term >= '${TERMS.failed}' AND term < 'failed;' AND at_ms >= ? AND at_ms < ?`,
+  values: [],
+};
+
+/** There are few of Akamu's own certificates, so the database reads their ids once per statement. */
+const NOT_OWN = `id NOT IN
+  (SELECT own.id FROM search_terms own WHERE own.term = '${TERMS.account}${SERVER}')`;
+
+function ofTerm(term: string): Sql {
+  const sql = `SELECT at_ms FROM search_terms
+    WHERE term = ? AND at_ms >= ? AND at_ms < ? AND ${NOT_OWN}`;
+  return { sql, values: [term] };
+}
+
+function withoutOwn({ sql, values }: Sql): Sql {
+  return { sql: `SELECT * FROM (${sql}) every_one WHERE ${NOT_OWN}`, values };
+}
+
+/** By span number: the row count, followed by any other sums. */
+type Counts = ReadonlyMap<number, readonly number[]>;
+
+function countOf(counts: Counts, span: number, which = 0): number {
+  return counts.get(span)?.[which] ?? 0;
+}
+
+/** Counts the rows in each span and computes `sums`. The first span starts at `sinceMs`. */
+async function perSpan(
+  reader: Reader,
+  rows: Sql,
+  {
+    firstMs,
+    spanMs,
+    spans,
+  }: { readonly firstMs: number; readonly spanMs: number; readonly spans: number },
+  sinceMs: number = firstMs,
+  ...sums: readonly string[]
+): Promise<Counts> {
+  // Integer division differs between databases, but the remainder does not.
+  const sql = `SELECT span, ${['count(*)', ...sums].join(', ')} FROM
+    (SELECT found.*, (at_ms - ?) - (at_ms - ?) % ${spanMs} AS span FROM (${rows.sql}) found) spans
+    GROUP BY span`;
+  const values = [firstMs, firstMs, ...rows.values, sinceMs, firstMs + spans * spanMs];
+  const counts = await reader.rows(sql, values);
+  return new Map(counts.map(([span, ...found]) => [Number(span) / spanMs, found.map(Number)]));
+}
+
+async function reasonsSince(reader: Reader, firstMs: number): Promise<readonly Reason[]> {
+  const sql = `SELECT term, count(*) FROM (SELECT term FROM search_terms
+    WHERE term >= '${TERMS.failed}' AND term < 'failed;' AND at_ms >= ?) found GROUP BY term`;
+  const rows = await reader.rows(sql, [firstMs]);
+  const reasons = rows.map(([term, count]) => {
+    const type = String(term).slice(TERMS.failed.length);
+    return { type, words: wordsOf(type), count: Number(count) };
+  });
+  return reasons.sort((a, b) => b.count - a.count || (a.type < b.type ? -1 : 1));
+}

@@ -1,0 +1,151 @@
+// Runs search tests on SQLite, PostgreSQL and MariaDB, and builds the records for them.
+// Invariant: each case starts with an empty database.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Callback, suite } from 'uvu';
+import type { Record } from '../../../../../core/crdt/record.ts';
+import type { Reader } from '../../../../../io/store/reader.ts';
+import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
+import { MARIADB, POSTGRES, suiteOn } from '../../../../../io/store/testing/test-database.ts';
+import { openReader, openStore } from '../../../../node/store.ts';
+
+export interface Database {
+  readonly reader: Reader;
+  /** Commits records through the store, in one batch. */
+  write(...records: readonly Record[]): Promise<void>;
+  /** Runs a statement behind the store's back. */
+  exec(sql: string): Promise<unknown>;
+  clear(): Promise<void>;
+}
+
+export type Cases = { readonly [title: string]: (database: Database) => Promise<void> };
+
+interface Location {
+  readonly url: string;
+  sql(text: string): Promise<unknown>;
+  dispose(): Promise<void>;
+}
+
+/** A suite for each database. The caller runs them. */
+export function onEachDatabase(what: string, cases: Cases): { run(): void } {
+  const sqlite = suite(`sqlite: ${what}`);
+  sqlite.after(define(sqlite, createSqlite, cases));
+  const servers = [POSTGRES, MARIADB].map((host) => {
+    let close = async (): Promise<void> => {};
+    const tests = suiteOn(host, what, (test) => {
+      close = define(test, host.create, cases);
+    });
+    tests.after(close);
+    return tests;
+  });
+  return {
+    run: () => {
+      for (const tests of [sqlite, ...servers]) tests.run();
+    },
+  };
+}
+
+/** The cases share one database, which the first of them creates. Returns what closes it. */
+function define(
+  test: (title: string, run: Callback) => void,
+  create: () => Promise<Location>,
+  cases: Cases,
+): () => Promise<void> {
+  let opened: ReturnType<typeof open> | undefined;
+  for (const [title, run] of Object.entries(cases)) {
+    test(title, async () => {
+      opened ??= create().then(open);
+      const database = await opened;
+      await database.clear();
+      await run(database);
+    });
+  }
+  return async () => (await opened)?.close();
+}
+
+export async function open({ url, sql, dispose }: Location) {
+  const config = { url, maxConnections: 1, requireTls: false };
+  const store = await openStore(config, { mustExist: false });
+  const reader = openReader(config);
+  return {
+    reader,
+    write: (...records: readonly Record[]) =>
+      store.commit({ records, forget: [], meta: new Map() }),
+    exec: sql,
+    clear: async () => {
+      for (const table of ['records', 'search_terms']) await sql(`DELETE FROM ${table}`);
+    },
+    close: async () => {
+      await reader.close();
+      await store.close();
+      await dispose();
+    },
+  };
+}
+
+export async function createSqlite(): Promise<Location> {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-records-'));
+  const file = join(directory, 'akamu.db');
+  return {
+    url: `sqlite://${file}`,
+    sql: async (text) => {
+      const database = connectSqlite(file, 30_000);
+      try {
+        database.exec(text);
+      } finally {
+        database.close();
+      }
+    },
+    dispose: async () => rmSync(directory, { recursive: true }),
+  };
+}
+
+/** Counts the rows that pass through a reader, as a measure of work. */
+export function counting(reader: Reader): Reader & { count: number } {
+  const counted = {
+    count: 0,
+    close: () => reader.close(),
+    rows: async (...question: Parameters<Reader['rows']>) => {
+      const rows = await reader.rows(...question);
+      counted.count += rows.length;
+      return rows;
+    },
+  };
+  return counted;
+}
+
+export const HOUR = 3_600_000;
+export const NOW = Date.UTC(2027, 0, 31, 12);
+
+export interface Sample {
+  readonly names: readonly string[];
+  /** Start and end of the validity period, in hours from `NOW`. */
+  readonly from: number;
+  readonly to: number;
+  readonly ca?: string;
+  readonly account?: string;
+  readonly der?: string;
+  readonly isRevoked?: boolean;
+  /** The recall's name, and when it started, in hours from `NOW`. */
+  readonly recall?: readonly [id: string, at: number];
+}
+
+export function certificateOf(seq: number, sample: Sample): Record {
+  const { names, from, to, ca = 'default', account = 'ann', isRevoked, recall } = sample;
+  const value = {
+    ...{ ca, account, order: 'o', spkiHash: 'k', der: sample.der ?? 'MIIB' },
+    identifiers: names.map((name) => ({ type: 'dns', value: name })),
+    ...{ notBeforeMs: NOW + Math.round(from * HOUR), notAfterMs: NOW + Math.round(to * HOUR) },
+  };
+  const recalled = recall && { id: recall[0], atMs: NOW + recall[1] * HOUR, reason: 4 };
+  return {
+    ...{ kind: 'certificate', id: `${seq}`.padStart(6, '0'), dot: { origin: 'n.1', seq } },
+    fields: {
+      made: { at: 'stamp', value },
+      status: isRevoked ? 'revoked' : 'valid',
+      ...(recalled && { recall: { at: 'stamp', value: recalled } }),
+    },
+  };
+}

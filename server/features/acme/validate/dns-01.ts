@@ -1,0 +1,47 @@
+// The dns-01 challenge (RFC 8555 §8.4). Invariant: validation succeeds if any one TXT record equals
+// the digest of the key authorization. A name and its wildcard share an owner name, so it is normal
+// to find several values there.
+
+import { createHash } from 'node:crypto';
+import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';
+import type { Attempt } from './attempt.ts';
+import { failed, quoted, refused } from './failure.ts';
+import { invisibleDifference } from './invisible.ts';
+import type { Resolver } from './resolver.ts';
+
+const LISTED_VALUES = 3;
+
+/** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
+export async function probeDns01(
+  { resolver }: { readonly resolver: Resolver },
+  attempt: Attempt,
+  { identifier, keyAuthorization }: ValidationRequest,
+): Promise<void> {
+  if (identifier.type !== 'dns') {
+    // RFC 8738 §7.
+    throw refused('rejectedIdentifier', 'dns-01 cannot validate an IP address');
+  }
+  await requireDigest(resolver, attempt, `_acme-challenge.${identifier.value}`, keyAuthorization);
+}
+
+/** Rejects with a ProbeFailure unless one of the TXT records there has the digest. */
+export async function requireDigest(
+  resolver: Resolver,
+  attempt: Attempt,
+  owner: string,
+  keyAuthorization: string,
+): Promise<void> {
+  attempt.begin('dns', `looking up TXT for ${owner}`);
+  const values = await resolver.texts(owner);
+  const expected = createHash('sha256').update(keyAuthorization).digest('base64url');
+  if (values.includes(expected)) return;
+  for (const value of values) {
+    const invisible = invisibleDifference(Buffer.from(value, 'latin1'), expected);
+    if (invisible === undefined) continue;
+    throw failed('incorrectResponse', `TXT ${owner}: the expected value ${invisible}`);
+  }
+  const listed = values.slice(0, LISTED_VALUES).map((value) => quoted(value));
+  const more = values.length > LISTED_VALUES ? ` and ${values.length - LISTED_VALUES} more` : '';
+  const got = `${listed.join(', ')}${more}`;
+  throw failed('incorrectResponse', `TXT ${owner}: expected "${expected}", got ${got}`);
+}

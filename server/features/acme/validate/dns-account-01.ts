@@ -1,0 +1,52 @@
+// The dns-account-01 challenge (draft-ietf-acme-dns-account-label-03 §3). Like dns-01, but each
+// account has its own owner name, so several clients can each delegate theirs for one domain.
+// Invariant: the label is derived from exactly the account URL that the client was given.
+// Never here: the record's content (dns-01.ts).
+
+import { createHash } from 'node:crypto';
+import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';
+import type { Attempt } from './attempt.ts';
+import { requireDigest } from './dns-01.ts';
+import { ProbeFailure, refused } from './failure.ts';
+import type { Resolver } from './resolver.ts';
+
+const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
+const LABEL_BYTES = 10;
+
+/** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
+export async function probeDnsAccount01(
+  { resolver }: { readonly resolver: Resolver },
+  attempt: Attempt,
+  { identifier, keyAuthorization, accountUrl, formerAccountUrls = [] }: ValidationRequest,
+): Promise<void> {
+  if (identifier.type !== 'dns') {
+    throw refused('rejectedIdentifier', 'dns-account-01 cannot validate an IP address');
+  }
+  let failure: unknown;
+  for (const url of [accountUrl, ...formerAccountUrls]) {
+    const owner = `${accountLabel(url)}._acme-challenge.${identifier.value}`;
+    try {
+      await requireDigest(resolver, attempt, owner, keyAuthorization);
+      return;
+    } catch (error) {
+      // §3.4: tell the client which account URL the name was derived from.
+      failure ??= error instanceof ProbeFailure ? forAccount(error, url) : error;
+    }
+  }
+  throw failure;
+}
+
+function forAccount({ problem, message, final }: ProbeFailure, url: string): ProbeFailure {
+  return new ProbeFailure(
+    problem,
+    `${message} (the record name is derived from the account URL ${url})`,
+    final,
+  );
+}
+
+/** §3.2: the first ten bytes of the hash in base32, which needs no padding then. */
+export function accountLabel(accountUrl: string): string {
+  const bytes = createHash('sha256').update(accountUrl).digest().subarray(0, LABEL_BYTES);
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
+  return `_${bits.replace(/.{5}/g, (five) => BASE32[Number.parseInt(five, 2)]!)}`;
+}

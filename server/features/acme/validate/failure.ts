@@ -1,0 +1,73 @@
+// Validation failures, and helpers for quoting untrusted text in their messages.
+// Invariant: `cleaned` returns one bounded line without control characters.
+
+import type { ValidationFailure } from '../../../../core/features/acme/contract/validation.ts';
+import { errorCode, errorMessage } from '../../../../core/lib/errors.ts';
+import { ownValue } from '../../../../core/lib/json.ts';
+import { printable } from '../../../../io/printable.ts';
+
+const DETAIL_CHARACTERS = 700;
+const QUOTE_CHARACTERS = 100;
+
+/** Thrown by the probes and caught in one place, the validator. */
+export class ProbeFailure extends Error {
+  override readonly name = 'ProbeFailure';
+  readonly problem: ValidationFailure;
+  /** True if a retry cannot help, as when policy forbids the request. */
+  readonly final: boolean;
+
+  constructor(problem: ValidationFailure, detail: string, final: boolean) {
+    super(cleaned(detail, DETAIL_CHARACTERS));
+    this.problem = problem;
+    this.final = final;
+  }
+}
+
+/** A transient failure, which a retry may fix. */
+export function failed(problem: ValidationFailure, detail: string): ProbeFailure {
+  return new ProbeFailure(problem, detail, false);
+}
+
+/** A permanent failure. */
+export function refused(problem: ValidationFailure, detail: string): ProbeFailure {
+  return new ProbeFailure(problem, detail, true);
+}
+
+/** Untrusted bytes or text, sanitized, truncated and in double quotes. */
+export function quoted(
+  content: Uint8Array | string,
+  maxCharacters: number = QUOTE_CHARACTERS,
+): string {
+  const text = typeof content === 'string' ? content : utf8Prefix(content, maxCharacters);
+  return `"${cleaned(text, maxCharacters)}"`;
+}
+
+/** One line of at most `maxCharacters`, with unprintable characters replaced by `?`. */
+export function cleaned(text: string, maxCharacters: number): string {
+  const line = printable(text.slice(0, maxCharacters + 1), '?').trim();
+  return line.length > maxCharacters ? `${line.slice(0, maxCharacters - 1)}…` : line;
+}
+
+/** The message of any thrown value. Node's system error codes are spelled out. */
+export function reasonOf(error: unknown): string {
+  const code = errorCode(error);
+  const sentence = code === undefined ? undefined : ownValue(SYSTEM_ERRORS, code);
+  if (sentence !== undefined) return sentence;
+  return errorMessage(error);
+}
+
+const SYSTEM_ERRORS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset',
+  EPIPE: 'connection closed by peer',
+  ETIMEDOUT: 'connection timed out',
+  EHOSTUNREACH: 'no route to host',
+  ENETUNREACH: 'network unreachable',
+  EADDRNOTAVAIL: "address family not available on the CA's host",
+  EACCES: 'permission denied',
+  EMFILE: 'too many open files on the server',
+};
+
+function utf8Prefix(bytes: Uint8Array, maxCharacters: number): string {
+  return new TextDecoder().decode(bytes.subarray(0, 4 * maxCharacters + 4));
+}

@@ -1,0 +1,80 @@
+// All limits on validation: timeouts, retries, sizes and concurrency.
+// Invariant: every limit is finite, and inconsistent limits prevent startup.
+// Never here: ports and policy, which the operator configures.
+
+import { assert } from '../../../../core/lib/assert.ts';
+
+export interface ValidationLimits {
+  /** The timeout for one validation, including its time in the queue. */
+  readonly overallMs: number;
+  /** The timeout for one attempt: DNS, connections, redirects, the response and CAA. */
+  readonly attemptMs: number;
+  /** The timeout for connecting to one address before trying the next. */
+  readonly connectMs: number;
+  /** The initial DNS timeout, which increases on retries. */
+  readonly dnsTimeoutMs: number;
+  readonly dnsTries: number;
+  /** How long a DNS server that timed out is asked last. */
+  readonly dnsBackOffMs: number;
+  /** How long to wait for the other address family once one has resolved (RFC 8305 §3). */
+  readonly otherFamilyMs: number;
+  /** The delays between CAA retries while a client waits for its certificate. */
+  readonly retryDelaysMs: readonly number[];
+  /** The maximum number of concurrent attempts. */
+  readonly concurrent: number;
+  /** The maximum number of queued attempts; more are rejected. */
+  readonly queued: number;
+  /** The maximum number of validations waiting to retry; more are rejected. */
+  readonly paused: number;
+  /** RFC 8555 §8.3 sets no limit; the large public CAs follow ten. */
+  readonly redirects: number;
+  readonly addressesPerHost: number;
+  /** The size of a response's status line and headers, including interim responses. */
+  readonly headBytes: number;
+  /** A key authorization is about 90 bytes, so a longer body than this cannot be one. */
+  readonly bodyBytes: number;
+  readonly urlCharacters: number;
+  /** How many CNAMEs we follow when the DNS server does not. */
+  readonly cnames: number;
+  /** CAA lookups sent at the same time while climbing the tree. */
+  readonly caaLookups: number;
+  readonly hostsFileBytes: number;
+}
+
+export const VALIDATION_LIMITS: ValidationLimits = {
+  overallMs: 30_000,
+  attemptMs: 10_000,
+  connectMs: 3_000,
+  dnsTimeoutMs: 2_000,
+  dnsTries: 2,
+  dnsBackOffMs: 30_000,
+  otherFamilyMs: 50,
+  retryDelaysMs: [500, 1_000, 2_000],
+  concurrent: 256,
+  queued: 4_096,
+  paused: 16_384,
+  redirects: 10,
+  addressesPerHost: 4,
+  headBytes: 16_384,
+  bodyBytes: 4_096,
+  urlCharacters: 2_048,
+  cnames: 8,
+  caaLookups: 4,
+  hostsFileBytes: 1_048_576,
+};
+
+/** The default limits with overrides. Throws if they are inconsistent. */
+export function validationLimits(changes: Partial<ValidationLimits> = {}): ValidationLimits {
+  const limits = { ...VALIDATION_LIMITS, ...changes };
+  const { retryDelaysMs, ...single } = limits;
+  for (const [name, value] of Object.entries(single)) {
+    assert(Number.isSafeInteger(value) && value > 0, `limit ${name} is a positive integer`);
+  }
+  assert(
+    retryDelaysMs.every((delay) => Number.isSafeInteger(delay) && delay >= 0),
+    'retry delays are milliseconds',
+  );
+  assert(limits.attemptMs <= limits.overallMs, 'an attempt fits into a validation');
+  assert(limits.connectMs <= limits.attemptMs, 'a connection fits into an attempt');
+  return limits;
+}

@@ -1,0 +1,254 @@
+// DNS lookups for validation (RFC 1035): addresses, TXT and CAA, sent directly to the configured
+// servers. Invariant: nothing is cached, because a validation must see what is published now, and
+// names are always absolute, so no search list applies.
+// If no servers are configured, the system's are used (/etc/resolv.conf), and addresses are looked
+// up in the hosts file first. getaddrinfo is avoided because it applies search lists, cannot be
+// cancelled and blocks threads that the rest of the process needs.
+
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { ownValue } from '../../../../core/lib/json.ts';
+import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
+import { firstOf } from '../../../../io/printable.ts';
+import type { CaaProperty, DnsResponse } from './dns-response.ts';
+import { DnsServers } from './dns-servers.ts';
+import { cleaned, failed, ProbeFailure } from './failure.ts';
+import { FileStamp, HOSTS_FILE, HostsFile } from './hosts-file.ts';
+import type { ValidationLimits } from './limits.ts';
+import { isLoopbackHost, ownAddresses } from './own-addresses.ts';
+
+/** The server answered that no such record exists. */
+export class NoSuchRecord extends ProbeFailure {}
+
+/** All methods follow CNAMEs, and reject with a ProbeFailure of problem `dns`. */
+export interface Resolver {
+  /** IPv6 addresses, then IPv4, in RFC 5952 form; at least one. */
+  addresses(name: string): Promise<readonly string[]>;
+  /** The TXT records at `name`, the strings of each joined; at least one. */
+  texts(name: string): Promise<readonly string[]>;
+  /** The CAA record set at `name`; empty when there is none or no such name. */
+  caa(name: string): Promise<readonly CaaProperty[]>;
+  /** Fails all lookups in flight. */
+  cancel(): void;
+}
+
+export interface ResolverOptions {
+  /** `address`, `address:port` or `[address]:port`, in order of preference. Default: the system's. */
+  readonly dnsServers?: readonly string[];
+  readonly limits: ValidationLimits;
+  readonly hostsFile?: string;
+  /** This machine's externally visible addresses. Default: those of its network interfaces. */
+  readonly ownAddresses?: () => readonly string[];
+}
+
+const RESOLV_CONF = '/etc/resolv.conf';
+
+/** Messages for c-ares error codes. */
+const DNS_ERRORS: Readonly<Record<string, string>> = {
+  ENOTFOUND: 'the name does not exist (NXDOMAIN)',
+  ESERVFAIL: 'the DNS server failed (SERVFAIL)',
+  EREFUSED: 'the DNS server refused the query (REFUSED)',
+  EFORMERR: 'the DNS server could not parse the query (FORMERR)',
+  ENOTIMP: 'the DNS server does not support this query (NOTIMP)',
+  EBADRESP: 'the DNS response is malformed',
+  EBADNAME: 'the name is not valid in a DNS query',
+  ETIMEOUT: 'the DNS query timed out',
+  ECONNREFUSED: 'no DNS server could be reached',
+  ECANCELLED: 'the lookup was canceled',
+};
+
+/** Throws a RangeError when a server is not an IP address with an optional port. */
+export function createResolver(options: ResolverOptions): Resolver {
+  return new DnsResolver(options);
+}
+
+/** The records at one name, or else the response that explains their absence. */
+interface Step<T> {
+  readonly records: readonly T[];
+  readonly response?: DnsResponse | undefined;
+  /** The name does not exist. */
+  readonly isMissing?: boolean;
+}
+
+class DnsResolver implements Resolver {
+  readonly #limits: ValidationLimits;
+  readonly #configured: boolean;
+  readonly #hosts: HostsFile;
+  readonly #ownAddresses: () => readonly string[];
+  readonly #resolvConf = new FileStamp(RESOLV_CONF);
+  #servers: DnsServers;
+
+  constructor(options: ResolverOptions) {
+    const { dnsServers = [], limits, hostsFile = HOSTS_FILE } = options;
+    this.#ownAddresses =
+      options.ownAddresses ?? (() => ownAddresses().map(({ address }) => address));
+    this.#limits = limits;
+    this.#configured = dnsServers.length > 0;
+    this.#hosts = new HostsFile(hostsFile, limits.hostsFileBytes);
+    this.#resolvConf.changed();
+    this.#servers = new DnsServers(dnsServers, limits);
+  }
+
+  async addresses(name: string): Promise<readonly string[]> {
+    const fixed = this.#configured ? [] : this.#fixedAddresses(name);
+    if (fixed.length > 0) return fixed.filter(isIpv6).concat(fixed.filter((a) => !isIpv6(a)));
+    const { records, where, isMissing } = await this.#follow('A and AAAA', name, (owner) => {
+      return this.#explained(owner, 'A', this.#addressesAt(owner));
+    });
+    if (records.length > 0) return records.map((text) => canonicalIp(text) ?? text);
+    throw absence('A and AAAA', where, isMissing, `no A or AAAA record found for ${where}`);
+  }
+
+  async texts(name: string): Promise<readonly string[]> {
+    const { records, where, isMissing } = await this.#follow('TXT', name, (owner) => {
+      const lookup = this.#current().lookUp((channel) => channel.resolveTxt(owner));
+      return this.#explained(owner, 'TXT', lookup);
+    });
+    if (records.length > 0) return records.map((strings) => strings.join(''));
+    throw absence('TXT', where, isMissing, `no TXT record found at ${where}`);
+  }
+
+  /** No records means that any CA may issue, so this always needs the whole response. */
+  async caa(name: string): Promise<readonly CaaProperty[]> {
+    const { records } = await this.#follow('CAA', name, async (owner) => {
+      const response = await this.#current().query(owner, 'CAA');
+      return { records: response.caa, response };
+    });
+    return records;
+  }
+
+  cancel(): void {
+    this.#servers.cancel();
+  }
+
+  /** Follows the CNAMEs that the server did not. `where` names the last owner, for messages. */
+  async #follow<T>(
+    types: string,
+    name: string,
+    lookUp: (owner: string) => Promise<Step<T>>,
+  ): Promise<Step<T> & { readonly where: string }> {
+    let owner = name;
+    for (let followed = 0; followed <= this.#limits.cnames; followed++) {
+      const where = owner === name ? name : `${owner} (the CNAME target of ${name})`;
+      const step = await lookUp(owner).catch((error: unknown) => {
+        throw failed('dns', lookupError(types, where, errorCode(error)));
+      });
+      const { alias, referral } = step.response ?? {};
+      if (referral !== undefined) throw unfollowed(types, where, referral);
+      if (step.records.length > 0 || alias === undefined) return { ...step, where };
+      owner = alias;
+    }
+    throw failed('dns', `looking up ${types} for ${name}: more than ${this.#limits.cnames} CNAMEs`);
+  }
+
+  /** If c-ares finds no records, repeats the query to see whether it hid a CNAME or a referral. */
+  async #explained<T>(owner: string, type: 'A' | 'TXT', lookup: Promise<T[]>): Promise<Step<T>> {
+    const records = await lookup.catch(asError);
+    if (records instanceof Error && !isAbsence(records)) throw records;
+    if (Array.isArray(records) && records.length > 0) return { records };
+    const response = await this.#current()
+      .query(owner, type)
+      .catch(() => undefined);
+    return { records: [], response, isMissing: errorCode(records) === 'ENOTFOUND' };
+  }
+
+  async #addressesAt(owner: string): Promise<string[]> {
+    const servers = this.#current();
+    const lookups = (['resolve6', 'resolve4'] as const).map((method) => {
+      return servers.lookUp<string[]>((channel) => channel[method](owner)).catch(asError);
+    });
+    const [ipv6, ipv4] = await answersOf(lookups, this.#limits.otherFamilyMs);
+    const found = [ipv6, ipv4].flatMap((answer) => (Array.isArray(answer) ? answer : []));
+    const errors = [ipv4, ipv6].filter((answer) => answer instanceof Error);
+    if (found.length > 0 || errors.length === 0) return found;
+    // A server failure is more informative than a missing record.
+    throw errors.find((error) => !isAbsence(error)) ?? errors[0];
+  }
+
+  /**
+   * Looks the name up in the hosts file. Many systems map their own host name to loopback there, so
+   * in that case the machine's external addresses are added.
+   */
+  #fixedAddresses(name: string): readonly string[] {
+    const found = this.#hosts.addresses(name);
+    const isOwnName = found.some(isLoopbackHost) && !isLoopbackHost(name);
+    return isOwnName ? [...new Set([...found, ...this.#ownAddresses()])] : found;
+  }
+
+  #current(): DnsServers {
+    if (!this.#configured && this.#resolvConf.changed()) {
+      this.#servers = new DnsServers([], this.#limits);
+    }
+    return this.#servers;
+  }
+}
+
+/**
+ * Waits for all lookups, but only briefly once one has succeeded (RFC 8305 §3), because some
+ * firewalls and load balancers answer A queries and drop AAAA queries.
+ */
+function answersOf(
+  lookups: readonly Promise<readonly string[] | Error>[],
+  patienceMs: number,
+): Promise<readonly (readonly string[] | Error | undefined)[]> {
+  return new Promise((resolve) => {
+    const answers = new Array<readonly string[] | Error | undefined>(lookups.length);
+    let open = lookups.length;
+    let timer: NodeJS.Timeout | undefined;
+    const take = (index: number, answer: readonly string[] | Error): void => {
+      answers[index] = answer;
+      open--;
+      if (open === 0) {
+        clearTimeout(timer);
+        resolve(answers);
+      } else if (Array.isArray(answer) && answer.length > 0)
+        timer = setTimeout(resolve, patienceMs, answers);
+    };
+    for (const [index, lookup] of lookups.entries()) {
+      void lookup.then((answer) => take(index, answer));
+    }
+  });
+}
+
+function absence(
+  types: string,
+  where: string,
+  isMissing: boolean | undefined,
+  noData: string,
+): NoSuchRecord {
+  return new NoSuchRecord(
+    'dns',
+    isMissing ? lookupError(types, where, 'ENOTFOUND') : noData,
+    false,
+  );
+}
+
+function lookupError(types: string, where: string, code = 'unknown'): string {
+  const reason = ownValue(DNS_ERRORS, code) ?? `the lookup failed (${cleaned(code, 40)})`;
+  return `looking up ${types} for ${where}: ${reason}`;
+}
+
+function unfollowed(
+  types: string,
+  where: string,
+  { zone, servers }: NonNullable<DnsResponse['referral']>,
+): ProbeFailure {
+  const what =
+    zone === ''
+      ? "the CA's DNS server does not serve this zone"
+      : `${zone} is delegated to ${firstOf(servers, 3).join(', ')}, and the CA's DNS server does not follow delegations`;
+  const fix = "the CA's operator must set dns_resolver_addr to a recursive resolver";
+  return failed('dns', `looking up ${types} for ${where}: ${what}; ${fix}`);
+}
+
+function isAbsence(error: unknown): boolean {
+  const code = errorCode(error);
+  return code === 'ENOTFOUND' || code === 'ENODATA';
+}
+
+function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}
+
+function isIpv6(address: string): boolean {
+  return address.includes(':');
+}

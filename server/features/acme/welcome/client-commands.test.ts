@@ -1,0 +1,105 @@
+// The lines are given to a real shell, which says what it understood.
+
+import { execFileSync } from 'node:child_process';
+import * as fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { shellWord } from '../../../../io/printable.ts';
+import { readConfig } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import {
+  certbotLines,
+  commandLines,
+  lego4Lines,
+  type Reader,
+  traefikLines,
+} from './client-commands.ts';
+
+const HERE: Reader = { rootFile: '/a/root.pem', name: 'localhost', isRoot: false };
+
+function configOf(text: string): Config {
+  const read = readConfig(text, 'test');
+  assert.ok(read.ok);
+  return read.config;
+}
+
+/** The words that a shell makes of `text`. */
+function wordsOf(text: string): readonly string[] {
+  const script = `for word in ${text}; do printf '%s\\0' "$word"; done`;
+  return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);
+}
+
+test('a trial on a high port needs no root, and has certbot write into one folder', () => {
+  const reader = { ...HERE, folder: '/a/certbot' };
+  const lines = certbotLines(configOf('[server]\nhttp_validation_port = 5002\n'), reader);
+  assert.equal(lines, [
+    'REQUESTS_CA_BUNDLE=/a/root.pem certbot certonly --standalone \\',
+    '  --http-01-port 5002 -d localhost \\',
+    '  --server https://localhost:8443/acme/directory --config-dir /a/certbot \\',
+    '  --work-dir /a/certbot --logs-dir /a/certbot \\',
+    '  -n --agree-tos --register-unsafely-without-email',
+  ]);
+});
+
+test('what is to be renewed is where the timer of the system looks', () => {
+  const config = configOf('[server]\nhttp_validation_port = 5002\n');
+  const text = certbotLines(config, { name: 'localhost', isRoot: false }).join();
+  assert.match(text, /^sudo certbot certonly --standalone --http-01-port 5002/);
+  assert.not.match(text, '-dir');
+});
+
+test('on port 80 certbot runs as root, by sudo where the reader is not root', () => {
+  const config = configOf('base_url = "https://ca.test"\n');
+  const first = (reader: Reader): string | undefined => certbotLines(config, reader)[0];
+  const end = 'certbot certonly --standalone -d localhost \\';
+  assert.is(
+    first(HERE),
+    `sudo env REQUESTS_CA_BUNDLE=/a/root.pem certbot certonly --standalone \\`,
+  );
+  assert.is(first({ ...HERE, isRoot: true }), `REQUESTS_CA_BUNDLE=/a/root.pem ${end}`);
+  assert.is(first({ name: 'localhost', isRoot: false }), `sudo ${end}`);
+  assert.not.match(certbotLines(config, { ...HERE, folder: '/a' }).join(), '/a ');
+});
+
+test('the job of cron has the words of the command, whatever the URL has in it', () => {
+  const config = configOf('base_url = "https://ca.test/%7E$HOME/a&b\'c"\n');
+  const { order, renew } = lego4Lines(config, 'www.test');
+  const fakes = 'command() { echo lego; }; sudo() { cat; };';
+  const script = `${fakes} ${renew.join('\n')}`;
+  const job = execFileSync('sh', ['-c', script], { encoding: 'utf8' });
+  const [, line] = /^17 4 \* \* \* root (lego .*)\n$/.exec(job)!;
+  assert.not.match(line!, /(?<!\\)%/, 'cron takes it for the end');
+  assert.equal(
+    wordsOf(line!.replaceAll('\\%', '%')).slice(0, -1),
+    wordsOf(order.join('\n')).slice(1, -1),
+  );
+  assert.match(line!, / renew$/);
+});
+
+test('Traefik is told how long certificates last, if it would guess wrong', () => {
+  assert.match(
+    traefikLines(configOf('[ca]\nvalidity_days = 7\n')).join(),
+    'certificatesDuration: 168',
+  );
+  assert.not.match(traefikLines(configOf('')).join(), 'certificatesDuration');
+});
+
+test('whatever a path or a URL has in it is one word for the shell', () => {
+  const text = fc.string({ unit: 'binary', minLength: 1 }).filter((each) => !each.includes('\0'));
+  // One shell for all: to start one takes longer than to read a thousand words.
+  const words = fc.sample(text, { numRuns: 1000 });
+  assert.equal(wordsOf(words.map(shellWord).join(' ')), words);
+});
+
+test('broken over lines a command stays the same, within 76 columns where its parts allow it', () => {
+  const part = fc.stringMatching(/^[a-z-]{1,40}$/);
+  fc.assert(
+    fc.property(fc.array(part, { minLength: 1, maxLength: 12 }), (parts) => {
+      const lines = commandLines(parts);
+      assert.ok(lines.every((line) => line.length <= 76));
+      assert.equal(lines.join('\n').replaceAll('\\\n', '').split(/ +/), parts);
+    }),
+  );
+});
+
+test.run();

@@ -1,0 +1,100 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { loadConfig, readConfig } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import type { Machine } from '../../../host/machine.ts';
+import { greeting } from './greeting.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-'));
+const before = process.cwd();
+const root = join(directory, 'root.pem');
+const MACHINE: Machine = {
+  addresses: ['10.1.2.3', 'fd00::3'],
+  privateNetworks: ['10.1.0.0/16', 'fd00::/64'],
+  isRoot: false,
+  program: 'akamu',
+};
+
+function greetingOf(settings: string, machine: Machine = MACHINE): string {
+  const files = `[ca]\nroot_cert_file = "${root}"\n`;
+  const read = readConfig(`${settings}${files}`, 'test');
+  assert.ok(read.ok);
+  return greeting(read.config, machine);
+}
+
+/** The configuration of a start in an empty folder. */
+function withoutFile(): Config {
+  const loaded = loadConfig();
+  assert.ok(loaded.ok && loaded.file === undefined);
+  const [ca] = loaded.config.ca;
+  return { ...loaded.config, ca: [{ ...ca!, rootCertFile: root }] };
+}
+
+test('a root that is not there is not named', () => {
+  rmSync(root, { force: true });
+  const text = greetingOf('[server]\nvalidation_networks = ["127.0.0.1"]\n');
+  assert.not.match(text, 'root');
+  assert.match(text, '\n    sudo certbot certonly --standalone -d localhost \\\n');
+});
+
+test('among the objects of a log for programs stands no help', () => {
+  assert.is(greetingOf('[log]\nformat = "json"\n'), '');
+});
+
+test('a first start says all that a first certificate takes, within 80 columns', () => {
+  writeFileSync(root, '');
+  const text = greeting(withoutFile(), MACHINE);
+  assert.ok(
+    text.split('\n').every((line) => line.length <= 80),
+    text,
+  );
+  assert.equal(text.split('\n').slice(1, 4), [
+    '  ACME directory    https://localhost:8443/acme/directory',
+    `  root certificate  ${root}`,
+    '  setup guide       https://localhost:8443/',
+  ]);
+  assert.match(text, `    REQUESTS_CA_BUNDLE=${root} `);
+  assert.match(text, ' --http-01-port 5002 -d localhost \\\n');
+  assert.match(text, '\n    akamu init\n');
+});
+
+test('where no address of this machine is probed, it says what to allow instead', () => {
+  const here = greetingOf('');
+  assert.match(here, '\n    validation_networks = ["127.0.0.0/8", "::1"]\n');
+  assert.not.match(here, 'certbot');
+  const network = 'base_url = "https://ca.test"\n';
+  assert.match(greetingOf(network), '\n    validation_networks = ["10.1.0.0/16", "fd00::/64"]\n');
+  const mixed = { ...MACHINE, addresses: ['10.1.2.3', '1.1.1.1'] };
+  assert.match(greetingOf(network, mixed), 'certbot');
+});
+
+test('the name is that of the server, or left to the reader where certbot takes none', () => {
+  const allow = '[server]\nvalidation_networks = ["10.0.0.0/8"]\n';
+  const named = greetingOf(`base_url = "https://ca.test"\n${allow}`);
+  assert.match(named, ' -d ca.test \\\n');
+  assert.not.match(named, 'akamu init');
+  const bare = greetingOf(`base_url = "https://10.1.2.3:8443"\n${allow}`);
+  assert.match(bare, "\n  (replace NAME with this server's hostname)\n");
+  assert.match(bare, ' -d NAME \\\n');
+  const bound = greetingOf(`${allow.replace('10.0', '127.0')}external_account_required = true\n`);
+  assert.match(bound, '\n  (replace KEY_ID and KEY with the output of "akamu eab create")\n');
+});
+
+test('who has a configuration file is not told to write one', () => {
+  const allow = '[server]\nvalidation_networks = ["127.0.0.1"]\n';
+  assert.match(greetingOf(allow), 'akamu init');
+  writeFileSync('akamu.toml', allow);
+  assert.not.match(greetingOf(allow), 'akamu init');
+  rmSync('akamu.toml');
+});
+
+test.before(() => process.chdir(directory));
+test.after(() => {
+  process.chdir(before);
+  rmSync(directory, { recursive: true });
+});
+
+test.run();

@@ -1,0 +1,116 @@
+// What the front page says to people and to programs, without a browser.
+
+import { hash, X509Certificate } from 'node:crypto';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import { drain, listen } from '../../../../io/http/listen.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import { encodeName } from '../../../../io/pki/x509/name.ts';
+import { readConfig } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { planRoot } from '../../ca/authority/profile.ts';
+import { createServer } from '../http/listener.ts';
+import { forPeople, forPrograms, type Subject, withStartPage } from './start-page.ts';
+
+const NAME = `証明書 <script>alert("هيئة")</script> & 'Söhne'`;
+const ROOT = rootCalled(NAME);
+
+function rootCalled(commonName: string, type: 'ec:P-256' | 'ml-dsa-44' = 'ec:P-256'): Uint8Array {
+  const key = generateCaKey(type, (length) => new Uint8Array(length).fill(7));
+  const { publicKey } = key;
+  const subject = encodeName({ commonName });
+  const validity = { notBeforeMs: Date.UTC(2026, 0, 1), notAfterMs: Date.UTC(2036, 0, 1) };
+  return signCertificate(
+    planRoot({ ...validity, serial: Uint8Array.of(1), subject, publicKey }),
+    key,
+  );
+}
+
+function subject(text = ''): Subject {
+  const read = readConfig(`base_url = "https://ca.test"\n${text}`, 'test');
+  assert.ok(read.ok);
+  const root = new X509Certificate(ROOT);
+  return { config: read.config, issuer: root, root };
+}
+
+function header({ headers }: WebResponse, wanted: string): string | undefined {
+  return headers.find(([name]) => name === wanted)?.[1];
+}
+
+test('the page runs nothing, loads nothing, and has the one style sheet that its policy allows', () => {
+  const page = forPeople(subject());
+  const policy = header(page, 'Content-Security-Policy')!;
+  const [, sheet] = /<style>([\s\S]*?)<\/style>/.exec(page.body as string)!;
+  assert.match(
+    policy,
+    `default-src 'none'; style-src 'sha256-${hash('sha256', sheet!, 'base64')}'`,
+  );
+  assert.not.match(page.body as string, /<(?:script|link|img|iframe)|\s(?:src|style|on\w+)=|url\(/);
+});
+
+test('the name of a CA is shown in any script, and stays a name', () => {
+  const body = forPeople(subject()).body as string;
+  const shown = '証明書 &lt;script&gt;alert(&quot;هيئة&quot;)&lt;/script&gt; &amp; &#39;Söhne&#39;';
+  assert.match(body, `<title>${shown}</title>`);
+  assert.match(body, `<h1 dir="auto">${shown}</h1>`);
+});
+
+test('what the configuration says is escaped', () => {
+  const terms = `terms_of_service_url = "https://ca.test/?a='\\"><b>&c"`;
+  const body = forPeople(subject(`[server]\n${terms}\n`)).body as string;
+  assert.match(body, 'href="https://ca.test/?a=&#39;&quot;&gt;&lt;b&gt;&amp;c"');
+});
+
+test('clients are told to bind their accounts where that is required, and only there', () => {
+  const bound = forPeople(subject('[server]\nexternal_account_required = true\n')).body as string;
+  for (const words of ['--eab-kid KEY_ID', '--eab.kid KEY_ID', '--kid KEY_ID', 'eab KEY_ID KEY']) {
+    assert.match(bound, words);
+  }
+  assert.not.match(forPeople(subject()).body as string, /KEY_ID/);
+});
+
+test('a program is told of the directory in words, and led there', () => {
+  const answer = forPrograms(subject());
+  assert.equal(
+    [answer.status, header(answer, 'Location')],
+    [302, 'https://ca.test/acme/directory'],
+  );
+  assert.match(answer.body as string, /^ACME directory +https:\/\/ca\.test\/acme\/directory$/m);
+  assert.match(answer.body as string, new X509Certificate(ROOT).fingerprint256);
+});
+
+test('GET / is the page for browsers, and everything else is left to the core', async () => {
+  let { config }: { config: Config } = subject();
+  let pem = toPem('CERTIFICATE', rootCalled('Post-quantum', 'ml-dsa-44'));
+  const server = createServer(
+    withStartPage(
+      () => config,
+      () => ({ chainPem: pem, rootPem: pem }),
+      (_, reply) => reply.end('the core'),
+    ),
+  );
+  const origin = `http://${await listen(server, '127.0.0.1:0', 'listen_addr')}`;
+  const ask = async (path: string, accept: string, method = 'GET'): Promise<string> => {
+    const init = { method, headers: { accept }, redirect: 'manual' } as const;
+    return (await fetch(origin + path, init)).text();
+  };
+  try {
+    const browser = 'text/html,application/xhtml+xml,*/*;q=0.8';
+    assert.match(await ask('/?x=1', browser), '<h1 dir="auto">Post-quantum</h1>');
+    config = subject('[server]\nwebsite_url = "https://site.test"\n').config;
+    assert.match(await ask('/', browser), 'https://site.test');
+    assert.match(await ask('/', '*/*'), /^Post-quantum: a private ACME certificate authority/);
+    pem = toPem('CERTIFICATE', ROOT);
+    const renewed = new X509Certificate(ROOT).fingerprint256;
+    assert.match(await ask('/', '*/*'), renewed, 'the page goes on with a renewed root');
+    assert.is(await ask('/', browser, 'POST'), 'the core');
+    assert.is(await ask('/acme/directory', browser), 'the core');
+  } finally {
+    await drain(server, 1_000);
+  }
+});
+
+test.run();

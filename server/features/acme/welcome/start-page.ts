@@ -1,0 +1,206 @@
+// The page at the server's base URL: what the server is, its root certificate, how to trust it, and
+// how to get a certificate. Other clients get a short text with the directory URL.
+// Invariant: it shows only public information, and needs no script and no other host.
+// Never here: the commands to copy (client-commands.ts, trust.ts).
+
+import { X509Certificate } from 'node:crypto';
+import type { RequestListener } from 'node:http';
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { CaPolicy } from '../../../../core/contract/policy.ts';
+import { fromPem } from '../../../../io/pki/pem.ts';
+import { subjectParts } from '../../../../io/pki/subject.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { CONTENT_SECURITY_POLICY, STYLE } from '../../../console/base-style.ts';
+import { type Html, html, styleElement } from '../../../console/html.ts';
+import { LOGO } from '../../../console/logo.ts';
+import { send } from '../http/listener.ts';
+import { BLANKS, directoryUrl } from './client-commands.ts';
+import { type Advice, clients, NAME } from './clients.ts';
+import { fetchLines, languageAdvice, systemAdvice } from './trust.ts';
+
+/** The CA that the page describes. */
+export interface Subject {
+  readonly config: Config;
+  /** The issuing certificate. */
+  readonly issuer: X509Certificate;
+  /** The trust anchor, or the topmost known certificate. */
+  readonly root: X509Certificate;
+}
+
+/** Answers `GET /`, and leaves everything else to `next`. */
+export function withStartPage(
+  config: () => Config,
+  ca: () => Pick<CaPolicy, 'chainPem' | 'rootPem'>,
+  next: RequestListener,
+): RequestListener {
+  return (message, reply) => {
+    const isRead = message.method === 'GET' || message.method === 'HEAD';
+    if (!isRead || message.url?.split('?', 1)[0] !== '/') {
+      next(message, reply);
+      return;
+    }
+    // Both may have been renewed since the last request.
+    const { chainPem, rootPem } = ca();
+    const issuer = new X509Certificate(fromPem(chainPem)[0]!.der);
+    const root = new X509Certificate(fromPem(rootPem).at(-1)!.der);
+    const isBrowser = /\btext\/html\b/i.test(message.headers.accept ?? '');
+    const answerTo = isBrowser ? forPeople : forPrograms;
+    send(message, reply, answerTo({ config: config(), issuer, root }));
+  };
+}
+
+/** The HTML response for browsers. */
+export function forPeople(subject: Subject): WebResponse {
+  return answer(200, 'text/html', startPage(subject).markup, [
+    ['Content-Security-Policy', CONTENT_SECURITY_POLICY],
+    ['Referrer-Policy', 'no-referrer'],
+  ]);
+}
+
+/** The plain-text response, which points a client that was given the base URL to the directory. */
+export function forPrograms({ config, issuer, root }: Subject): WebResponse {
+  const directory = directoryUrl(config);
+  const lines = [
+    `${nameOf(issuer)}: a private ACME certificate authority (RFC 8555)`,
+    '',
+    `ACME directory    ${directory}`,
+    `root certificate  ${config.baseUrl}/ca/root`,
+    `  SHA-256         ${root.fingerprint256}`,
+    '',
+    'Open this URL in a browser for setup instructions.',
+  ];
+  return answer(302, 'text/plain', `${lines.join('\n')}\n`, [['Location', directory]]);
+}
+
+function answer(
+  status: number,
+  type: string,
+  body: string,
+  headers: WebResponse['headers'],
+): WebResponse {
+  const common = [
+    ['Content-Type', `${type}; charset=utf-8`],
+    ['Cache-Control', 'no-cache'],
+    ['Vary', 'Accept'],
+    ['X-Content-Type-Options', 'nosniff'],
+  ] as const;
+  return { status, headers: [...common, ...headers], body, route: 'start' };
+}
+
+function startPage({ config, issuer, root }: Subject): Html {
+  const name = nameOf(issuer);
+  return html`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${name}</title>
+${styleElement(STYLE)}
+</head>
+<body>
+<header>
+<div class="brand">${LOGO} Akamu</div>
+<h1 dir="auto">${name}</h1>
+<p class="lead">A private certificate authority. Use any ACME client to get certificates and renew them automatically.</p>
+</header>
+<main>
+${aboutRoot(config, root)}
+${aboutTrust(config, root)}
+${aboutClients(config)}
+</main>
+${footer(config)}
+</body>
+</html>
+`;
+}
+
+function aboutRoot(config: Config, root: X509Certificate): Html {
+  const end = new Date(root.validTo);
+  return html`<dl>
+<dt>ACME directory URL</dt>
+<dd class="value">${directoryUrl(config)}</dd>
+<dt>Root certificate fingerprint (SHA‑256)</dt>
+<dd class="value fingerprint">${breakable(root.fingerprint256)}</dd>
+<dt>Root certificate expires</dt>
+<dd><time datetime="${end.toISOString()}">${dateOf(end)}</time></dd>
+</dl>
+<p class="buttons"><a href="ca/root" download="${fileOf(config)}">Download root certificate (PEM)</a>
+<a href="ca/root.cer" download="${fileOf(config).replace(/crt$/, 'cer')}">Download as DER</a></p>
+<p class="note">Before you trust this certificate, confirm its fingerprint through another channel, such as your CA administrator.</p>`;
+}
+
+function aboutTrust(config: Config, root: X509Certificate): Html {
+  const file = fileOf(config);
+  return html`<h2>1. Trust the root certificate</h2>
+<p>These commands download the root certificate and print its fingerprint if it matches. If they print nothing, do not trust the file. Click a code block to select it.</p>
+${copyable(fetchLines(`${config.baseUrl}/ca/root`, file, root.fingerprint256))}
+<p>Then, from the same directory, add it to the system trust store:</p>
+${choices(systemAdvice(file))}
+<h3>Runtimes with their own trust store</h3>
+${choices(languageAdvice(file))}`;
+}
+
+function aboutClients(config: Config): Html {
+  const { externalAccountRequired, httpValidationPort } = config.server;
+  return html`<h2>2. Get a certificate</h2>
+<p>Once the host trusts the root certificate, any ACME client can get certificates. Scheduled renewals use the same trust store, so they need no extra environment variables.</p>
+<p>Replace <code>${NAME}</code> with your server’s hostname. The CA connects to it on port ${httpValidationPort} to verify that you control the name.</p>
+${
+  externalAccountRequired
+    ? html`<p>This CA requires external account binding (EAB). Ask your CA administrator for a key ID (<code>${BLANKS.keyId}</code>) and an HMAC key (<code>${BLANKS.key}</code>).</p>`
+    : undefined
+}
+${choices(clients(config))}`;
+}
+
+/** The texts and URLs come from the configuration, which allows only http and https URLs. */
+function footer({ server }: Config): Html {
+  const { termsOfServiceUrl, websiteUrl } = server;
+  return html`<footer>
+<a href="acme/directory">ACME directory</a>
+<a href="ca/crl">CRL</a>
+${termsOfServiceUrl && html`<a href="${termsOfServiceUrl}">Terms of service</a>`}
+${websiteUrl && html`<a href="${websiteUrl}">Website</a>`}
+</footer>`;
+}
+
+function choices(all: readonly Advice[]): Html {
+  return html`<div class="choices">
+${all.map(choice)}</div>`;
+}
+
+function choice({ title, steps }: Advice): Html {
+  return html`<details>
+<summary>${title}</summary>
+<div>
+${steps.map((step) => (typeof step === 'string' ? html`<p>${step}</p>` : copyable(step)))}
+</div>
+</details>
+`;
+}
+
+/** Long lines scroll, so the block must be focusable for keyboard users. */
+function copyable(lines: readonly string[]): Html {
+  return html`<pre tabindex="0">${lines.join('\n')}</pre>
+`;
+}
+
+/** Allows wrapping after each byte, without adding breaks to copied text. */
+function breakable(fingerprint: string): readonly Html[] {
+  return fingerprint.split(/(?<=:)/).map((byte) => html`${byte}<wbr>`);
+}
+
+/** The certificate's display name, which may be in any script. */
+function nameOf(certificate: X509Certificate): string {
+  const { CN, O } = subjectParts(certificate);
+  return [CN ?? O ?? 'Private certificate authority'].flat()[0]!;
+}
+
+/** Names the file after the host, so that one machine can trust several CAs. */
+function fileOf({ baseUrl }: Config): string {
+  return `${new URL(baseUrl).hostname.replace(/[^a-z0-9.-]/g, '')}-root.crt`;
+}
+
+function dateOf(date: Date): string {
+  return date.toLocaleDateString('en-GB', { dateStyle: 'long', timeZone: 'UTC' });
+}

@@ -1,0 +1,275 @@
+// The server's events on their way into a real core, and all lines on their way to a file or syslog.
+
+import { execFileSync } from 'node:child_process';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type AuditPage, auditPageIn } from '../../../core/features/audit/page.ts';
+import type { Command } from '../../../core/modules.ts';
+import { done, notReady, type Result } from '../../../core/runtime/result.ts';
+import { Client } from '../../../core/testing/client.ts';
+import { Rig } from '../../../core/testing/rig.ts';
+import { createLog } from '../../../io/log.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { until } from '../../testing/member.ts';
+import { AuditLog } from './audit-log.ts';
+import type { AuditSink, PlacedLine, ReadPages } from './feed.ts';
+import { AuditFile } from './file-sink.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-audit-log-'));
+const file = join(directory, 'audit.jsonl');
+test.after(() => rmSync(directory, { recursive: true }));
+
+const LOG = createLog({
+  ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },
+  write: () => {},
+});
+
+/** A core that tells one audit log at a time what it has stored. */
+class Core {
+  readonly rig = new Rig();
+  isRunning = true;
+  audit: AuditLog | undefined;
+
+  readonly command = (async (command: Command): Promise<Result | undefined> => {
+    const response = this.isRunning ? this.act((rig) => rig.administer(command)) : undefined;
+    if (response === undefined) return undefined;
+    return response.status === 200 ? done({}) : notReady(String(response.body));
+  }) as OperatorSide['command'];
+
+  act<T>(action: (rig: Rig) => T): T {
+    const result = action(this.rig);
+    for (const effect of this.rig.effects.splice(0)) {
+      if (effect.kind === 'audited') this.audit?.audited(effect);
+    }
+    return result;
+  }
+
+  pages(chain: string): readonly AuditPage[] {
+    const records = [...this.rig.database.values()].filter(({ kind, id }) => {
+      return kind === 'audit' && id.split('/')[1] === chain;
+    });
+    return records.map(auditPageIn).sort((a, b) => a.page - b.page);
+  }
+
+  events(chain = 'node-a'): readonly { readonly event: string; readonly lines?: number }[] {
+    return this.pages(chain).flatMap(({ lines }) => lines.map((line) => JSON.parse(line)));
+  }
+
+  readonly read: ReadPages = async (chain) => ({ pages: this.pages(chain), next: null });
+}
+
+function open(core: Core, ...sinks: readonly AuditSink[]): AuditLog {
+  const audit = new AuditLog({ sinks, log: LOG, now: () => 0, retrySinkMs: 3_600_000 });
+  audit.view = () => core;
+  audit.read = core.read;
+  core.audit = audit;
+  return audit;
+}
+
+const stopping = (signal: string) => ({ kind: 'node-stopping', signal }) as const;
+const FAILURE = { operator: undefined, from: '::1', reason: 'wrong', suppressed: undefined };
+
+test('failed logins cannot crowd out operators, and one line counts those that were dropped', async () => {
+  const core = new Core();
+  core.isRunning = false;
+  const audit = open(core);
+  for (let i = 0; i < 5_000; i++) audit.report({ kind: 'login-failed', ...FAILURE });
+  for (let i = 0; i < 3; i++) {
+    audit.report({ kind: 'login-failed', ...FAILURE });
+    await audit.settled();
+  }
+  audit.report(stopping('SIGTERM'));
+  core.isRunning = true;
+  await audit.close();
+  assert.equal(
+    core.events().map(({ event, lines }) => [event, lines]),
+    [
+      ['node: stopping', undefined],
+      ['audit: lines were left out', 3],
+    ],
+  );
+  assert.is(core.events('node-a-clients').length, 5_000);
+});
+
+test('lines wait while the node does not take them, and come in order', async () => {
+  const core = new Core();
+  const audit = open(core, new AuditFile(file, LOG));
+  core.isRunning = false;
+  audit.report(stopping('one'));
+  await audit.settled();
+  assert.equal(core.events(), []);
+  core.isRunning = true;
+  audit.report(stopping('two'));
+  await audit.settled();
+  assert.is(core.events().length, 2);
+  renameSync(file, `${file}.1`);
+  audit.report(stopping('three'));
+  await audit.close();
+  const rows = [`${file}.1`, file].flatMap((name) => readFileSync(name, 'utf8').trim().split('\n'));
+  assert.equal(
+    rows.map((row) => JSON.parse(row)).map(({ line, event }) => `${line} ${event.signal}`),
+    ['1 one', '2 two', '3 three'],
+  );
+});
+
+test('a line that was cut off, by a crash or a full disk, takes none after it along', async () => {
+  const cut = join(directory, 'cut.jsonl');
+  const [core, rows] = [new Core(), () => readFileSync(cut, 'utf8').split('\n')];
+  appendFileSync(cut, '{"node":"n","li');
+  for (const event of ['one', 'two']) {
+    const audit = open(core, new AuditFile(cut, LOG));
+    audit.report(stopping(event));
+    await audit.close();
+  }
+  const [torn, one = '', two = '', end] = rows();
+  assert.equal([torn, end], ['{"node":"n","li', '']);
+  assert.equal(
+    [one, two].map((row) => JSON.parse(row).event.signal),
+    ['one', 'two'],
+  );
+});
+
+test('a file that hangs holds up no operator, and later gets each line once', async () => {
+  const hung = join(directory, 'hung.jsonl');
+  const audit = open(new Core(), new AuditFile(hung, LOG, 10));
+  // Opening a pipe blocks until it has a reader.
+  rmSync(hung);
+  execFileSync('mkfifo', [hung]);
+  for (const event of ['one', 'two']) {
+    audit.report(stopping(event));
+    await audit.settled();
+  }
+  let text = await readFile(hung, 'utf8');
+  rmSync(hung);
+  writeFileSync(hung, '');
+  const hasSecond = async (): Promise<boolean> => {
+    await audit.settled();
+    return readFileSync(hung, 'utf8').includes('two');
+  };
+  await until(hasSecond, () => 'the file never caught up');
+  text += readFileSync(hung, 'utf8');
+  assert.equal(text.match(/"(one|two)"/g), ['"one"', '"two"']);
+});
+
+/** A place that has room or not, and forgets with the process what it has not passed on yet. */
+class Place implements AuditSink {
+  readonly name = 'place';
+  room = 1_000;
+  isOpen = true;
+  readonly got: string[] = [];
+  onItsWay: readonly PlacedLine[] = [];
+
+  readonly take = async (lines: readonly PlacedLine[]): Promise<boolean> => {
+    if (this.isOpen)
+      this.got.push(...lines.map(({ chain, line }) => `${chain.replace('node-a', 'n')} ${line}`));
+    return this.isOpen;
+  };
+  readonly pending = (): readonly PlacedLine[] => this.onItsWay;
+  readonly close = async (): Promise<void> => {};
+}
+
+test('what a crash has kept from a file or a syslog goes there after the next start', async () => {
+  const core = new Core();
+  const register = (): unknown => core.act((rig) => new Client(rig).register());
+  const first = open(core, new Place());
+  first.report(stopping('one'));
+  register();
+  await first.settled();
+  // The process dies when the second account is in the database, and nowhere else.
+  core.audit = undefined;
+  register();
+  const place = new Place();
+  const second = open(core, place);
+  await second.settled();
+  assert.equal(place.got, ['n-clients 2']);
+  second.report(stopping('two'));
+  register();
+  await second.close();
+  assert.equal(place.got.slice(1), ['n 2', 'n-clients 3']);
+  const last = new Place();
+  await open(core, last).settled();
+  assert.equal(last.got, [], 'nothing is repeated after a clean stop');
+});
+
+test('lines that do not fit in memory reach the sink from the database', async () => {
+  const core = new Core();
+  const place = new Place();
+  place.room = Number.POSITIVE_INFINITY;
+  const audit = open(core, place);
+  const lines = Array<string>(2_500).fill('{"at":"2027-01-31T00:00Z"}');
+  for (let i = 0; i < 5; i++)
+    core.act((rig) => rig.administer({ kind: 'audit', chain: 'operators', lines }));
+  await audit.close();
+  assert.equal(
+    place.got,
+    Array.from({ length: 12_500 }, (_, i) => `n ${i + 1}`),
+  );
+});
+
+test('what a full disk or a syslog that is away does not take follows later, and in order', async () => {
+  const core = new Core();
+  const place = new Place();
+  const audit = open(core, place);
+  const say = async (...events: readonly string[]): Promise<void> => {
+    for (const event of events) audit.report(stopping(event));
+    await audit.settled();
+  };
+  await say('one');
+  place.isOpen = false;
+  await say('two', 'three');
+  place.isOpen = true;
+  place.room = 2;
+  await say('four');
+  assert.equal(place.got, ['n 1', 'n 2', 'n 3']);
+  place.room = 0;
+  await say('five');
+  assert.is(place.got.length, 3);
+  place.room = 9;
+  await say();
+  assert.equal(place.got.slice(3), ['n 4', 'n 5']);
+});
+
+test('a line is written soon, however long a file or a syslog is away', async () => {
+  const core = new Core();
+  const place = new Place();
+  const audit = open(core, place);
+  place.isOpen = false;
+  audit.report(stopping('one'));
+  await audit.settled();
+  audit.report(stopping('two'));
+  await until(() => core.events().length === 2, String);
+  await audit.close();
+});
+
+test('what was on its way when the process died goes out again', async () => {
+  const core = new Core();
+  const place = new Place();
+  place.onItsWay = [{ chain: 'node-a', page: 0, line: 1, atMs: 0, text: '' }];
+  const audit = open(core, place);
+  for (const event of ['one', 'two', 'three']) {
+    audit.report(stopping(event));
+    await audit.settled();
+  }
+  const next = new Place();
+  await open(core, next).settled();
+  assert.equal(next.got, ['n 1', 'n 2', 'n 3']);
+});
+
+test('a file that cannot be written is a failure at the start', () => {
+  appendFileSync(join(directory, 'plain'), '');
+  const inFile = join(directory, 'plain', 'audit.jsonl');
+  assert.throws(() => new AuditFile(inFile, LOG), /cannot write .* audit_log_file = ".*"/);
+});
+
+test.run();

@@ -1,0 +1,172 @@
+// `akamu audit …` on a cluster: every node has the logs of all, and a changed line is found.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { Member, until } from '../../testing/member.ts';
+
+let directory = '';
+let a: Member;
+let b: Member;
+let file = '';
+
+test.before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-audit-'));
+  file = join(directory, 'audit.jsonl');
+  a = await Member.start({ directory, name: 'a', gossip: {}, auditFile: file });
+  b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
+  await Promise.all([a.ready(), b.ready()]);
+});
+test.after(async () => {
+  await Promise.all([a.close(), b.close()]);
+  rmSync(directory, { recursive: true });
+});
+
+function akamu(member: Member, ...args: readonly string[]): Promise<CommandRun> {
+  const config = join(directory, `${member.port}.toml`);
+  const [key, cert] = ['key', 'cert'].map((name) => join(directory, 'ca', `${name}.pem`));
+  const ca = `[[ca]]\nkey_file = "${key}"\ncert_file = "${cert}"\n`;
+  writeFileSync(config, `${ca}[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  return runCommand([...args, '--config', config]);
+}
+
+test('what was done on one node can be read on another, by who and by what', async () => {
+  const client = new AcmeClient();
+  await client.register(a);
+  const { url } = await client.certificate([a], 'a.example.com');
+  const serial = url.split(/[/?]/)[5]!;
+  const { out: token } = await akamu(a, 'operator', 'create', 'jane\u202e', '--role', 'ca_ra');
+  assert.is(token, '', 'no such name');
+  const made = await akamu(a, 'operator', 'create', 'jane', '--role', 'ca_ra');
+  const env = { AKAMU_SERVER: a.url, AKAMU_TOKEN: made.out };
+  assert.is((await runCommand(['revoke', serial], { env })).code, 0);
+
+  const find = async (...args: string[]): Promise<readonly string[]> => {
+    return (await akamu(b, 'audit', 'list', ...args)).out.split('\n').slice(0, -1);
+  };
+  const isKnown = async (): Promise<boolean> =>
+    (await find('--text', `REVOKED ${serial}`)).length > 0;
+  await until(isKnown, () => 'the other node never heard of it');
+  const [revoked, issued] = await find('--text', serial);
+  assert.match(
+    revoked!,
+    new RegExp(`ca: certificate revoked serial="${serial}" reason="unspecified" by="jane"$`),
+  );
+  assert.match(issued!, /ca: certificate issued .* names="a\.example\.com"$/);
+  assert.match((await find('--text', 'operator created'))[0]!, /operator="jane" .*role="ca_ra"/);
+  assert.equal(await find('--since', '2999-01-01'), []);
+  assert.is((await find('--limit', '2')).length, 2);
+  assert.match(
+    (await akamu(b, 'audit', 'list', '--limit', '2')).err,
+    'showing the first 2 entries',
+  );
+  assert.is((await akamu(b, 'audit', 'list', '--limit', '999')).err, '');
+  assert.is(
+    (await find('--node', a.node)).some((line) => line.includes('account created')),
+    true,
+  );
+  const shown = (await find('--node', a.node))[0]!.split(' ')[1]!;
+  assert.equal(await find('--node', shown), await find('--node', a.node));
+  const nobody = await akamu(b, 'audit', 'list', '--node', 'nobody');
+  assert.equal([nobody.code, nobody.out, nobody.err], [0, '', 'no results\n']);
+});
+
+test('people read and find the word for a reason, and programs get the code', async () => {
+  const serial = 'of-an-older-version';
+  a.audit.report({ kind: 'certificate-revoked', serial, reason: 4, by: 'jane', why: 'superseded' });
+  await a.audit.settled();
+  const line =
+    /^\S+ \S+ ca: certificate revoked serial="of-an-older-version" reason="superseded" by/;
+  assert.match((await akamu(a, 'audit', 'list', '--text', `Superseded ${serial}`)).out, line);
+  const { out } = await akamu(a, 'audit', 'list', '--text', serial, '--json');
+  assert.is(JSON.parse(out).event.reason, 4);
+  const { out: others } = await akamu(a, 'audit', 'list', '--text', 'unspecified', '--json');
+  assert.equal([JSON.parse(others).event.reason, JSON.parse(others).event.why], [0, 'unspecified']);
+});
+
+test('at a terminal no line is longer than 80 columns, and goes on below itself', async () => {
+  const { out } = await akamu(a, 'audit', 'list', '--text', 'of-an-older-version');
+  assert.match(out, /^.{81,}\n$/, 'programs get one line for one thing');
+  const config = join(directory, `${a.port}.toml`);
+  for (const [args, whole] of [
+    [['list'], out],
+    [['verify'], /^[\w-]+ {2}lines 1 to \d+ are intact; final hash [\w-]{43}$/m],
+  ] as const) {
+    const command = ['audit', ...args, '--config', config];
+    const { out: seen } = await runCommand(command, { isTerminal: true });
+    assert.match(seen.replaceAll('\n  ', ' '), whole);
+    for (const line of seen.split('\n')) assert.ok(line.length <= 80, line);
+  }
+});
+
+test('chains are whole on every node, and in the file', async () => {
+  for (const [member, ...more] of [[a], [b], [a, '--file', file]] as [Member, ...string[]][]) {
+    const { code, out } = await akamu(member, 'audit', 'verify', ...more);
+    assert.is(code, 0, out);
+    assert.match(
+      out,
+      new RegExp(`^${a.node}  lines 1 to \\d+ are intact; final hash [\\w-]{43}$`, 'm'),
+    );
+  }
+});
+
+test('after a crash the file goes on, and is whole although lines stand there twice', async () => {
+  const { port } = a;
+  // The line reaches the file, but the node dies before it has noted that.
+  a.audit.view = () => 'stopped';
+  assert.is((await akamu(a, 'operator', 'token', 'jane')).code, 0);
+  await a.kill();
+  a = await Member.start({ directory, name: 'a', gossip: {}, port, auditFile: file });
+  await a.ready();
+  const before = readFileSync(file, 'utf8').split('\n').length;
+  assert.is((await akamu(a, 'operator', 'token', 'jane')).code, 0);
+  const rows = readFileSync(file, 'utf8').split('\n').slice(0, -1);
+  assert.ok(rows.length > before && new Set(rows).size < rows.length);
+  const { code, out } = await akamu(a, 'audit', 'verify', '--file', file);
+  assert.is(code, 0, out);
+  const repeated = rows.findIndex((row, index) => rows.indexOf(row) < index);
+  const changed = rows.with(repeated, rows[repeated]!.replace('"event":"', '"event":"x'));
+  writeFileSync(join(directory, 'twice.jsonl'), changed.join('\n'));
+  const twice = await akamu(a, 'audit', 'verify', '--file', join(directory, 'twice.jsonl'));
+  assert.equal([twice.code, /line \d+ was changed/.test(twice.out)], [1, true]);
+});
+
+test('a line that was changed or taken out is found', async () => {
+  assert.is((await akamu(a, 'operator', 'disable', 'jane')).code, 0);
+  const text = readFileSync(file, 'utf8');
+  const rows = text.split('\n');
+  const trial = join(directory, 'trial.jsonl');
+  const verify = async (content: string): Promise<string> => {
+    writeFileSync(trial, content);
+    const { code, out } = await akamu(a, 'audit', 'verify', '--file', trial);
+    assert.is(code, 1);
+    return out;
+  };
+  assert.match(await verify(text.replace('"by":"jane"', '"by":"jill"')), /line \d+ was changed/);
+  const second = rows.find((row) => row.startsWith(`{"node":"${a.node}","line":2,`));
+  const without = rows.filter((row) => row !== second).join('\n');
+  assert.match(await verify(without), /line 1 is followed by line 3/);
+  assert.match(await verify(`${text}x\n`), /^line \d+ of the file is not an audit log entry$/m);
+  assert.match(await verify('a\nb\n\nc\n'), /^line 1 of .* an audit log entry \(and 2 more\)\n$/);
+  const absent = await runCommand(['audit', 'verify', '--file', join(directory, 'absent')]);
+  assert.equal([absent.code, /no such file; check/.test(absent.err)], [1, true]);
+
+  const { port } = a;
+  await a.close();
+  const database = connectSqlite(join(directory, 'a.db'));
+  const change = `UPDATE records SET fields = replace(fields, 'jane', 'jill') WHERE kind = 'audit'`;
+  database.exec(change);
+  database.close();
+  a = await Member.start({ directory, name: 'a', gossip: {}, port });
+  await a.ready();
+  const { code, out } = await akamu(a, 'audit', 'verify');
+  assert.is(code, 1, out);
+  assert.match(out, /one of lines 1 to \d+ was changed/);
+});
+
+test.run();

@@ -1,0 +1,120 @@
+// The audit sink that appends to a file. Invariant: accepted lines are on disk, and a truncated
+// line does not corrupt the next one. Never here: choosing lines, or retrying those that it cannot
+// accept (audit-feed.ts).
+
+import { closeSync, openSync } from 'node:fs';
+import { type FileHandle, open, stat } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Log } from '../../../io/log.ts';
+import { accountOf, OperatorError } from '../../../io/operator-error.ts';
+import type { AuditSink, PlacedLine } from './feed.ts';
+
+const MODE = 0o640;
+const DEADLINE_MS = 5_000;
+
+export class AuditFile implements AuditSink {
+  readonly name = 'file';
+  readonly room: number = Number.POSITIVE_INFINITY;
+  readonly #file: string;
+  readonly #log: Log;
+  readonly #deadlineMs: number;
+  /** Lines that reached the file after `take` had rejected them, and will be offered again. */
+  readonly #writtenLate = new Set<string>();
+  #isWriting = false;
+  #isBroken = false;
+  /** A crash or a full disk may have left a part of a line. */
+  #mayBeCut = true;
+
+  /** Throws when the file cannot be written. */
+  constructor(file: string, log: Log, deadlineMs: number = DEADLINE_MS) {
+    this.#deadlineMs = deadlineMs;
+    this.#file = file;
+    this.#log = log;
+    try {
+      closeSync(openSync(file, 'a', MODE));
+    } catch (error) {
+      const { message } = error as Error;
+      throw new OperatorError(`cannot write [server] audit_log_file = "${file}": ${message}`);
+    }
+  }
+
+  /** Gives up on a write that hangs, because operators' requests wait for it. */
+  async take(lines: readonly PlacedLine[]): Promise<boolean> {
+    if (this.#isWriting) return false;
+    const texts = lines.map(({ text }) => text).filter((text) => !this.#writtenLate.has(text));
+    const written = this.#write(texts);
+    const inTime = await Promise.race([
+      written,
+      sleep(this.#deadlineMs, undefined, { ref: false }),
+    ]);
+    if (inTime) {
+      this.#isBroken = false;
+      for (const { text } of lines) this.#writtenLate.delete(text);
+    }
+    if (inTime !== undefined) return inTime;
+    this.#report(`a write has not finished in ${this.#deadlineMs / 1000} s`);
+    void written.then((isWritten) => {
+      if (isWritten) for (const { text } of lines) this.#writtenLate.add(text);
+    });
+    return false;
+  }
+
+  pending(): readonly PlacedLine[] {
+    return [];
+  }
+
+  async close(): Promise<void> {}
+
+  async #write(texts: readonly string[]): Promise<boolean> {
+    this.#isWriting = true;
+    try {
+      const start = this.#mayBeCut && (await endsInLine(this.#file)) ? '\n' : '';
+      await append(this.#file, start + texts.map((text) => `${text}\n`).join(''));
+      this.#mayBeCut = false;
+      return true;
+    } catch (error) {
+      this.#report(accountOf(error));
+      this.#mayBeCut = true;
+      return false;
+    } finally {
+      this.#isWriting = false;
+    }
+  }
+
+  /** Logs once per outage. */
+  #report(reason: string): void {
+    const fix = 'make it writable and the missed events are appended; until then, see akamu audit';
+    if (!this.#isBroken)
+      this.#log.error('node', 'cannot write the audit log file', { reason, fix });
+    this.#isBroken = true;
+  }
+}
+
+/** Reopens the file each time, so that it can be rotated. */
+async function append(file: string, text: string): Promise<void> {
+  const handle = await open(file, 'a', MODE);
+  try {
+    await handle.appendFile(text);
+    // Pipes and terminals cannot be synced.
+    if ((await handle.stat()).isFile()) await handle.datasync();
+  } finally {
+    await handle.close();
+  }
+}
+
+/** Whether the file's last line lacks its newline. False if the file cannot be read. */
+async function endsInLine(file: string): Promise<boolean> {
+  let handle: FileHandle | undefined;
+  try {
+    const found = await stat(file);
+    // Opening a pipe would block until its other end is opened.
+    if (!found.isFile() || found.size === 0) return false;
+    handle = await open(file, 'r');
+    const { buffer } = await handle.read(new Uint8Array(1), 0, 1, found.size - 1);
+    return buffer[0] !== 0x0a;
+  } catch {
+    return false;
+  } finally {
+    await handle?.close();
+  }
+}

@@ -1,0 +1,82 @@
+// Admin routes for the audit log. Invariant: they are read-only. Never here: writing to the audit
+// log (server/features/audit/audit-log.ts).
+
+import { done } from '../../../core/runtime/result.ts';
+import { type Route, route } from '../../api/route.ts';
+import { found, PAGING, pagingIn, timeIn } from '../../api/search.ts';
+import { auditChain, findAudit, headsOf } from './queries.ts';
+import { AUDIT_CHAIN, AUDIT_CHAINS, AUDIT_ENTRY_PAGE } from './schemas.ts';
+
+export const AUDIT_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/audit',
+    least: 'auditor',
+    does: 'Search the audit logs of all nodes, newest first.',
+    returns: AUDIT_ENTRY_PAGE,
+    query: {
+      text: {
+        type: 'texts',
+        max: 10,
+        optional: true,
+        example: ['jane', 'revoked'],
+        doc: 'Search terms, such as a name, serial number or event. An entry must contain all of them.',
+      },
+      node: {
+        type: 'text',
+        optional: true,
+        example: 'ID',
+        doc: 'Filter by the ID of the node that wrote the entry.',
+      },
+      since: {
+        type: 'text',
+        optional: true,
+        example: '2027-01-31',
+        doc: 'Only entries at or after this UTC date or time.',
+      },
+      ...PAGING,
+    },
+    run: async ({ query: { text = [], since, node, ...rest }, server }) => {
+      const sinceMs = timeIn('since', since);
+      const search = { words: text, node, sinceMs, ...pagingIn(rest) };
+      return found(findAudit(server.reader, search));
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/audit/chains',
+    least: 'auditor',
+    does: 'List the hash chains of the audit log, with the last line number of each.',
+    returns: AUDIT_CHAINS,
+    run: async ({ server }) => {
+      const heads = await headsOf(server.reader);
+      return done({
+        chains: heads.map(({ node, page: { first, lines } }) => {
+          return { node, last: first + lines.length - 1 };
+        }),
+      });
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/audit/chains/{node}',
+    least: 'auditor',
+    does: 'Get the stored pages of an audit log chain, to verify its hashes.',
+    returns: AUDIT_CHAIN,
+    query: {
+      page: {
+        type: 'integer',
+        min: 0,
+        optional: true,
+        example: 0,
+        doc: 'First page to return: the `next` value of the previous response (default: 0).',
+      },
+    },
+    run: ({ server, params, query: { page = 0 } }) => {
+      return found(
+        auditChain(server.reader, params.node, page),
+        'no audit log found for this node',
+      );
+    },
+  }),
+];

@@ -1,0 +1,248 @@
+// Lines on their way to a syslog of the test's own, which goes away and comes back.
+
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { createSocket, type Socket } from 'node:dgram';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { type AddressInfo, createServer, type Server, type Socket as Stream } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createServer as createTlsServer } from 'node:tls';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { skip } from '../../../core/testing/skip.ts';
+import { createLog, type Log } from '../../../io/log.ts';
+import { freeStablePort } from '../../../tools/rig/ports.ts';
+import { until } from '../../testing/member.ts';
+import { openCa } from '../ca/authority/ca.ts';
+import { issueToServer, type TlsIdentity } from '../ca/own-certificate.ts';
+import type { PlacedLine } from './feed.ts';
+import { frameOf, Syslog } from './syslog.ts';
+
+const [HOST, LIMIT_MS] = ['127.0.0.1', 60_000];
+const numbered = (...numbers: readonly number[]): readonly PlacedLine[] => {
+  return numbers.map((line) => ({ chain: 'n', page: 0, line, atMs: 0, text: `{"line":${line}}` }));
+};
+
+function logTo(said: string[]): Log {
+  const write = (line: string): void => void said.push(line);
+  return createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+}
+
+/** A listener that keeps what it gets. */
+class Listener {
+  got = '';
+  readonly #connections = new Set<Stream>();
+  #server: Server | undefined;
+
+  async open(at: number | string = 0, identity?: TlsIdentity): Promise<number> {
+    const take = (socket: Stream): void => {
+      this.#connections.add(socket);
+      socket.on('error', () => {}).setEncoding('utf8');
+      socket.on('data', (text) => {
+        this.got += text;
+      });
+    };
+    const server = identity === undefined ? createServer(take) : createTlsServer(identity, take);
+    this.#server = server.on('tlsClientError', () => {});
+    const where = typeof at === 'string' ? { path: at } : { port: at, host: HOST };
+    await new Promise<void>((resolve) => server.listen(where, resolve));
+    return typeof at === 'string' ? 0 : (server.address() as AddressInfo).port;
+  }
+
+  async close(): Promise<void> {
+    const closed = new Promise((resolve) => this.#server!.close(resolve));
+    for (const socket of this.#connections) socket.destroy();
+    await closed;
+  }
+
+  /** Closes its connections, and takes others. */
+  hangUp(): void {
+    for (const socket of this.#connections) socket.destroy();
+    this.#connections.clear();
+  }
+
+  async has(text: string): Promise<void> {
+    await until(
+      () => this.got.includes(text),
+      () => `${text} did not come: ${this.got}`,
+      LIMIT_MS,
+    );
+  }
+}
+
+test('RFC 5424 §6: a message has its header, and RFC 6587 §3.4.1: over TCP its length', () => {
+  const line = { atMs: Date.UTC(2027, 0, 31), text: '{"by":"jäne"}' };
+  const address = { host: HOST, port: 1 };
+  const message = frameOf({ way: 'udp', ...address }, line);
+  assert.match(
+    message,
+    /^<109>1 2027-01-31T00:00:00\.000Z [!-~]+ akamu \d+ audit - \{"by":"jäne"\}$/,
+  );
+  const counted = frameOf({ way: 'tcp', ...address }, line);
+  assert.is(counted, `${Buffer.byteLength(message)} ${message}`);
+});
+
+test('over TCP, what was said while syslog was away comes once it is back', async () => {
+  const [listener, said] = [new Listener(), [] as string[]];
+  const port = await listener.open(await freeStablePort());
+  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo(said), undefined, () => 0);
+  try {
+    void syslog.take(numbered(1, 2));
+    await listener.has('{"line":2}');
+    assert.match(listener.got, /^\d+ <109>1 .*\{"line":1\}\d+ <109>1 .*\{"line":2\}$/);
+    assert.equal(syslog.pending(), numbered(1, 2), 'nobody says that it has arrived');
+    await listener.close();
+    void syslog.take(numbered(3));
+    await until(
+      () => said.length > 0,
+      () => 'it was not noticed',
+      LIMIT_MS,
+    );
+    assert.match(said[0]!, /WARN node: cannot send the audit log to syslog .*reason=.*fix=/);
+    void syslog.take(numbered(4));
+    await listener.open(port);
+    await listener.has('{"line":4}');
+    assert.match(listener.got, /"line":3.*"line":4/);
+    assert.is(said.length, 1);
+  } finally {
+    await syslog.close();
+    await listener.close();
+  }
+});
+
+test('a syslog that closes what is idle gets the latest lines twice, and not for ever', async () => {
+  const listener = new Listener();
+  const port = await listener.open();
+  let nowMs = 0;
+  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo([]), undefined, () => nowMs);
+  const times = (): number => listener.got.split('{"line":1}').length - 1;
+  try {
+    void syslog.take(numbered(1));
+    for (const count of [1, 2]) {
+      await until(
+        () => times() === count,
+        () => `it came ${times()} times`,
+        LIMIT_MS,
+      );
+      nowMs += 10_000;
+      listener.hangUp();
+    }
+    void syslog.take(numbered(2));
+    await listener.has('{"line":2}');
+    assert.is(times(), 2);
+  } finally {
+    await syslog.close();
+    await listener.close();
+  }
+});
+
+test('over TLS, only a syslog that this host trusts gets anything', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'akamu-syslog-'));
+  const before = process.env['SSL_CERT_FILE'];
+  // Read once by some versions of Node.js.
+  process.env['SSL_CERT_FILE'] = join(folder, 'own', 'root.pem');
+  const attempt = async (name: string): Promise<readonly [string, string]> => {
+    const files = { keyFile: join(folder, name, 'key'), certFile: join(folder, name, 'cert') };
+    const periods = { validityDays: 90, caValidityYears: 10 };
+    const ca = openCa(
+      { id: 'default', keyType: 'ec:P-256', commonName: name, ...files, ...periods },
+      { nowMs: Date.now(), random: (length) => new Uint8Array(randomBytes(length)) },
+    );
+    const [listener, said] = [new Listener(), [] as string[]];
+    const port = await listener.open(0, issueToServer([`https://${HOST}`], ca, 30, Date.now()));
+    const syslog = new Syslog(`tls://${HOST}:${port}`, logTo(said));
+    void syslog.take(numbered(1));
+    await until(
+      () => said.length > 0 || listener.got !== '',
+      () => 'nothing happened',
+      LIMIT_MS,
+    );
+    await syslog.close();
+    await listener.close();
+    return [listener.got, said.join('')];
+  };
+  try {
+    const [got, said] = await attempt('own');
+    assert.match(got, '{"line":1}', said);
+    const others = await attempt('others');
+    assert.is(others[0], '');
+    assert.match(
+      others[1],
+      /cannot send the audit log to syslog .*reason=".*(?:certificate|issuer)/,
+    );
+  } finally {
+    if (before === undefined) delete process.env['SSL_CERT_FILE'];
+    else process.env['SSL_CERT_FILE'] = before;
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test('over UDP, what nobody has taken comes once somebody listens', async () => {
+  const got: string[] = [];
+  const listen = async (port: number): Promise<Socket> => {
+    const socket = createSocket('udp4', (message) => got.push(message.toString()));
+    await new Promise<void>((resolve) => socket.bind(port, HOST, resolve));
+    return socket;
+  };
+  const port = await freeStablePort();
+  const said: string[] = [];
+  const syslog = new Syslog(`udp://${HOST}:${port}`, logTo(said));
+  void syslog.take(numbered(1, 2));
+  await until(
+    () => said.length > 0,
+    () => 'it was not noticed',
+    LIMIT_MS,
+  );
+  const socket = await listen(port);
+  try {
+    await until(
+      () => got.some((message) => message.endsWith('{"line":2}')),
+      () => `it did not come: ${got}`,
+      LIMIT_MS,
+    );
+    assert.match(got[0]!, /^<109>1 .* - \{"line":1\}$/);
+  } finally {
+    await syslog.close();
+    socket.close();
+  }
+});
+
+test('however much waits for a syslog that is not there, sending and closing take no time', async () => {
+  const port = await freeStablePort();
+  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo([]));
+  const startMs = performance.now();
+  const taken: boolean[] = [];
+  for (let i = 0; i < 100; i++) taken.push(await syslog.take(numbered(...Array(1_000).keys())));
+  assert.equal([taken.filter(Boolean).length, syslog.room], [10, 0], 'the rest can come later');
+  await syslog.close();
+  assert.ok(performance.now() - startMs < LIMIT_MS / 2);
+});
+
+const hasLogger = (() => {
+  try {
+    return /socket-errors/.test(execFileSync('logger', ['--help'], { encoding: 'utf8' }));
+  } catch {
+    return false;
+  }
+})();
+if (!hasLogger) skip(test, 'the local syslog', 'logger from util-linux is not installed');
+else {
+  test('the syslog of the host gets lines through logger', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'akamu-syslog-'));
+    const listener = new Listener();
+    await listener.open(join(folder, 'log'));
+    const syslog = new Syslog(`unix:${join(folder, 'log')}`, logTo([]));
+    try {
+      void syslog.take(numbered(1));
+      await listener.has('{"line":1}');
+      assert.match(listener.got, /^<85>.* akamu-audit: \{"line":1\}/);
+    } finally {
+      await syslog.close();
+      await listener.close();
+      rmSync(folder, { recursive: true });
+    }
+  });
+}
+
+test.run();

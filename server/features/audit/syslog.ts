@@ -1,0 +1,269 @@
+// Sends audit lines to syslog as RFC 5424 messages: over TLS (RFC 5425), TCP with the same framing
+// (RFC 6587 §3.4.1), or UDP (RFC 5426). Local syslog goes through `logger`, because Node.js has no
+// Unix datagram sockets. Invariant: it never blocks callers, and memory stays bounded. Syslog has
+// no acknowledgments, so the last minute's lines are resent after a disconnect or crash. Never
+// here: the content of lines, or retrying those that it has no room for (audit-feed.ts).
+
+import { spawn } from 'node:child_process';
+import { createSocket, type Socket } from 'node:dgram';
+import { lookup } from 'node:dns';
+import { once } from 'node:events';
+import { connect, isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { addAbortSignal, Writable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect as connectTls } from 'node:tls';
+import { CLIENT_CERTIFICATE_FIX, connectionError } from '../../../io/connection-error.ts';
+import { type ClientTls, hostTls } from '../../../io/files/client-tls.ts';
+import type { Log } from '../../../io/log.ts';
+import { parseSyslogAddress, type SyslogAddress } from '../../config/index.ts';
+import type { AuditSink, PlacedLine } from './feed.ts';
+
+/** RFC 5424 §6.2.1: facility 13, "log audit", and severity 5, "notice". */
+const PRIORITY = 13 * 8 + 5;
+const MAX_WAITING = 10_000;
+/** Lines sent within this time may not have arrived. */
+const AGAIN_MS = 60_000;
+const MAX_AGAIN = 10_000;
+/** Delays between connection attempts. The last one repeats. */
+const RETRY_MS = [1_000, 5_000, 30_000] as const;
+/** A connection counts as working after this long, since UDP errors arrive with a delay. */
+const PROVEN_MS = 2_000;
+const CLOSE_MS = 1_000;
+const KEEP_ALIVE_MS = 10_000;
+const TAG = 'akamu';
+const LOGGER = ['-t', 'akamu-audit', '-p', 'authpriv.notice', '--size', '16384'];
+
+export class Syslog implements AuditSink {
+  readonly name = 'syslog';
+  readonly #address: string;
+  readonly #target: SyslogAddress;
+  readonly #log: Log;
+  readonly #tls: ClientTls;
+  readonly #nowMs: () => number;
+  #waiting: PlacedLine[] = [];
+  #sent: { readonly line: PlacedLine; readonly monoMs: number }[] = [];
+  /** Lines already resent after the loss of a working connection. */
+  readonly #repeated = new WeakSet<PlacedLine>();
+  #stream: Writable | undefined;
+  #openedMonoMs = 0;
+  #isWriting = false;
+  #isBroken = false;
+  #tries = 0;
+  #pause: NodeJS.Timeout | undefined;
+
+  /** `address`: the validated setting. `nowMs`: a monotonic clock. */
+  constructor(
+    address: string,
+    log: Log,
+    tls: ClientTls = hostTls,
+    nowMs: () => number = () => performance.now(),
+  ) {
+    this.#address = address;
+    this.#target = parseSyslogAddress(address)!;
+    this.#log = log;
+    this.#tls = tls;
+    this.#nowMs = nowMs;
+  }
+
+  get room(): number {
+    return Math.max(0, MAX_WAITING - this.#waiting.length);
+  }
+
+  async take(lines: readonly PlacedLine[]): Promise<boolean> {
+    if (lines.length > this.room) return false;
+    this.#waiting.push(...lines);
+    this.#next();
+    return true;
+  }
+
+  pending(): readonly PlacedLine[] {
+    return [...this.#lately(), ...this.#waiting];
+  }
+
+  /** Waits briefly for queued lines to go out. */
+  async close(): Promise<void> {
+    const endMs = performance.now() + CLOSE_MS;
+    const isInProgress = (): boolean => this.#waiting.length > 0 && this.#pause === undefined;
+    while (isInProgress() && performance.now() < endMs) await sleep(10);
+    clearTimeout(this.#pause);
+    const stream = this.#stream;
+    this.#stream = undefined;
+    if (stream === undefined) return;
+    const closed = once(stream, 'close').then(
+      () => true,
+      () => false,
+    );
+    stream.end();
+    const isGood = await Promise.race([closed, sleep(CLOSE_MS, false, { ref: false })]);
+    // A clean close means that the receiver got everything.
+    if (isGood) this.#sent = [];
+    stream.destroy();
+  }
+
+  #next(): void {
+    const [line] = this.#waiting;
+    if (line === undefined || this.#isWriting || this.#pause !== undefined) return;
+    this.#stream ??= this.#open();
+    const stream = this.#stream;
+    this.#isWriting = true;
+    stream.write(frameOf(this.#target, line), (error) => {
+      // After an error the line stays queued, and a `close` event follows.
+      if (error || stream !== this.#stream) return;
+      this.#isWriting = false;
+      this.#waiting.shift();
+      this.#remember(line);
+      this.#next();
+    });
+  }
+
+  #open(): Writable {
+    const stream = openStream(this.#target, this.#tls);
+    onClose(stream, (reason) => {
+      if (stream === this.#stream) this.#lose(reason);
+    });
+    this.#openedMonoMs = this.#nowMs();
+    return stream;
+  }
+
+  #lose(reason: string): void {
+    this.#stream = undefined;
+    this.#isWriting = false;
+    const hasLasted = this.#nowMs() - this.#openedMonoMs >= PROVEN_MS;
+    // Resend only once: some receivers close idle connections, and would get endless repeats.
+    const again = this.#lately().filter((line) => !hasLasted || !this.#repeated.has(line));
+    if (hasLasted) for (const line of again) this.#repeated.add(line);
+    this.#sent = [];
+    this.#waiting.unshift(...again);
+    if (this.#waiting.length === 0) return;
+    if (!this.#isBroken) {
+      const fix = 'events are sent once syslog is reachable; they are also in the database';
+      const fields = { address: this.#address, reason, fix };
+      this.#log.warn('node', 'cannot send the audit log to syslog', fields);
+    }
+    this.#isBroken = true;
+    const pauseMs = RETRY_MS[Math.min(this.#tries++, RETRY_MS.length - 1)]!;
+    this.#pause = setTimeout(() => {
+      this.#pause = undefined;
+      this.#next();
+    }, pauseMs).unref();
+  }
+
+  #lately(): readonly PlacedLine[] {
+    const sinceMs = this.#nowMs() - AGAIN_MS;
+    return this.#sent.filter(({ monoMs }) => monoMs >= sinceMs).map(({ line }) => line);
+  }
+
+  #remember(line: PlacedLine): void {
+    const monoMs = this.#nowMs();
+    this.#sent.push({ line, monoMs });
+    if (this.#sent.length > MAX_AGAIN) this.#sent.shift();
+    if (!this.#isBroken || monoMs - this.#openedMonoMs < PROVEN_MS) return;
+    this.#isBroken = false;
+    this.#tries = 0;
+    this.#log.info('node', 'sending the audit log to syslog again', { address: this.#address });
+  }
+}
+
+/**
+ * Sends one message over a connection of its own. Syslog has no acknowledgments, so this resolves
+ * once the connection has outlived the message for a while, and otherwise rejects with the reason.
+ */
+export function sendOnce(
+  address: string,
+  tls: ClientTls,
+  text: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const target = parseSyslogAddress(address)!;
+  const stream = addAbortSignal(signal, openStream(target, tls));
+  return new Promise<void>((resolve, reject) => {
+    onClose(stream, (reason) => reject(new Error(reason)));
+    stream.write(frameOf(target, { atMs: Date.now(), text }), (error) => {
+      if (!error) setTimeout(resolve, PROVEN_MS);
+    });
+  }).then(() => void stream.end());
+}
+
+function onClose(stream: Writable, closed: (reason: string) => void): void {
+  let reason = 'the connection was closed';
+  let advice = '';
+  stream.on('error', (error) => {
+    reason = connectionError(error);
+  });
+  // rsyslog rejects a sender by closing the connection after the handshake, without an alert.
+  stream.once('secureConnect', () => {
+    advice = `; if the server requires a client certificate, ${CLIENT_CERTIFICATE_FIX}`;
+  });
+  stream.once('close', () => closed(reason.includes(';') ? reason : reason + advice));
+}
+
+/** A line as it goes over the wire. */
+export function frameOf(
+  { way }: SyslogAddress,
+  { atMs, text }: Pick<PlacedLine, 'atMs' | 'text'>,
+): string {
+  // logger adds the header that the local syslog expects.
+  if (way === 'unix') return `${text}\n`;
+  const host = hostname().replace(/[^\x21-\x7e]/g, '') || '-';
+  const header = `<${PRIORITY}>1 ${new Date(atMs).toISOString()} ${host} ${TAG} ${process.pid} audit -`;
+  const message = `${header} ${text}`;
+  return way === 'udp' ? message : `${Buffer.byteLength(message)} ${message}`;
+}
+
+function openStream(target: SyslogAddress, tls: ClientTls): Writable {
+  switch (target.way) {
+    case 'tcp':
+    case 'tls': {
+      const { way, host, port } = target;
+      const to = { host, port };
+      // RFC 6066 §3: SNI must not be an IP address.
+      const sni = isIP(host) === 0 && { servername: host };
+      const socket =
+        way === 'tcp' ? connect(to) : connectTls({ ...to, ...sni, secureContext: tls() });
+      socket.setKeepAlive(true, KEEP_ALIVE_MS);
+      // No data is expected, but a close by the other end is only noticed when reading.
+      return socket.resume().unref();
+    }
+    case 'udp':
+      return datagrams(target.host, target.port);
+    case 'unix':
+      return logger(target.path);
+  }
+}
+
+function datagrams(host: string, port: number): Writable {
+  let socket: Socket | undefined;
+  const stream = new Writable({
+    decodeStrings: false,
+    construct: (done) => {
+      lookup(host, (error, address, family) => {
+        if (error || stream.destroyed) return done(error);
+        socket = createSocket(family === 6 ? 'udp6' : 'udp4').unref();
+        socket.on('error', (refused) => stream.destroy(refused));
+        // Only a connected UDP socket reports "connection refused".
+        socket.connect(port, address, (...failed: unknown[]) => done(failed[0] as Error | null));
+      });
+    },
+    write: (message: string, _, done) => socket!.send(message, done),
+    destroy: (error, done) => {
+      if (socket === undefined) done(error);
+      else socket.close(() => done(error));
+    },
+  });
+  return stream;
+}
+
+function logger(path: string): Writable {
+  const child = spawn('logger', ['-u', path, '--socket-errors=on', ...LOGGER], {
+    stdio: ['pipe', 'ignore', 'pipe'],
+  });
+  let said = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    said = (said + text).slice(0, 200);
+  });
+  child.on('error', (error) => child.stdin.destroy(error));
+  child.on('close', () => child.stdin.destroy(new Error(said.trim() || 'logger exited')));
+  child.unref();
+  return child.stdin;
+}

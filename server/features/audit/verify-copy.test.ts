@@ -1,0 +1,77 @@
+// Copies of the audit log in the formats that syslog daemons store.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { lineHash } from '../../../core/features/audit/page.ts';
+import { readLog, SHA256, verifyCopy } from './verify-copy.ts';
+
+let hash = '';
+const ENTRIES = ['jane', 'Zoë "Z"\u2028', 'jill'].map((by, index) => {
+  const event = JSON.stringify({ event: 'logged in', by });
+  hash = lineHash(SHA256, hash, event);
+  return `{"node":"n1","line":${index + 1},"hash":"${hash}","event":${event}}`;
+});
+const INTACT = [{ node: 'n1', first: 1, last: 3, hash, faults: [] }];
+
+const FORMATS: { readonly [name: string]: (message: string) => string } = {
+  rsyslog: (text) => `2027-01-05T10:00:00.123+00:00 ca akamu[7] ${text}`,
+  traditional: (text) => `Jan  5 10:00:00 ca akamu-audit: ${text}`,
+  'RFC 5424 with a byte order mark': (text) => `<109>1 - ca akamu 7 audit - \ufeff${text}`,
+  'CRLF and an escaped newline': (text) => `Jan 05 10:00:00 ca akamu[7]: ${text}#012\r`,
+  repeated: (text) => `Jan  5 10:00:00 ca akamu[7]: message repeated 2 times: [ ${text}]`,
+  'journalctl JSON': (text) => JSON.stringify({ _PID: '7', MESSAGE: text }),
+  'rsyslog JSON': (text) => JSON.stringify({ msg: ` ${text}`, rawmsg: `<109>${text}` }),
+};
+
+function faultsIn(rows: readonly string[]): readonly string[] {
+  return verifyCopy(rows.join('\n')).verdicts.flatMap(({ faults }) => faults);
+}
+
+for (const [name, format] of Object.entries(FORMATS)) {
+  test(`${name}: entries are verified, and other messages are skipped`, () => {
+    const rows = ENTRIES.toSpliced(1, 0, 'session opened for user root').map(format);
+    assert.equal(verifyCopy(rows.join('\n')), { verdicts: INTACT, skipped: 1 });
+    const changed = rows.map((row) => row.replace('jill', 'jack'));
+    assert.equal(faultsIn(changed), ['line 3 was changed']);
+    assert.equal(faultsIn(rows.toSpliced(2, 1)), ['line 1 is followed by line 3']);
+    assert.equal(faultsIn([...rows, format(ENTRIES[0]!.slice(0, 60))]), [
+      'line 5 of the file is not an audit log entry',
+    ]);
+    assert.equal(faultsIn([rows[1]!]), ['the file has no audit log entries']);
+  });
+}
+
+test("another program's JSON is not mistaken for a damaged entry", () => {
+  const other = 'Jan  5 10:00:00 ca kubelet[9]: registered {"node":"worker-1"}';
+  assert.equal(verifyCopy([other, ...ENTRIES].join('\n')), { verdicts: INTACT, skipped: 1 });
+});
+
+test('entries may arrive late or twice, but every copy must be the same', () => {
+  const [first, second, third] = ENTRIES as [string, string, string];
+  assert.equal(verifyCopy([first, third, second, third].join('\n')).verdicts, INTACT);
+  assert.equal(faultsIn([second, third, second.replace('Zoë', 'Zoe')]), ['line 2 was changed']);
+});
+
+test('a log may be compressed, in UTF-16, or contain bytes that are not text', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-audit-copy-'));
+  const verify = (bytes: Uint8Array): unknown => {
+    writeFileSync(join(directory, 'log'), bytes);
+    return verifyCopy(readLog(join(directory, 'log'))).verdicts;
+  };
+  const text = ENTRIES.join('\r\n');
+  const latin1 = Buffer.from('Jan  5 10:00:00 ca sshd: Zo\xeb\n', 'latin1');
+  try {
+    assert.equal(verify(gzipSync(text)), INTACT);
+    assert.equal(verify(Buffer.from(`\ufeff${text}`, 'utf16le')), INTACT);
+    assert.equal(verify(Buffer.concat([latin1, Buffer.from(text)])), INTACT);
+    assert.throws(() => verify(gzipSync(text).subarray(0, 40)), /corrupted gzip/);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});
+
+test.run();

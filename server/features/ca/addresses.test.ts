@@ -1,0 +1,37 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readConfig } from '../../config/index.ts';
+import { caAddresses } from './addresses.ts';
+
+function addresses(text: string): ReturnType<typeof caAddresses> {
+  const read = readConfig(`base_url = "https://ca.test:8443"\n${text}`, 'test');
+  if (!read.ok) throw new Error(JSON.stringify(read.errors));
+  return caAddresses(read.config, read.config.ca[0]!);
+}
+
+const all = (base: string, crlUrl = `${base}/ca/default/crl`) => ({
+  crlUrl,
+  issuerUrl: `${base}/ca/default/issuer.cer`,
+  rootCrlUrl: `${base}/ca/default/root.crl`,
+  rootUrl: `${base}/ca/default/root.cer`,
+});
+
+test('RFC 5280 §4.2.1.13: certificates refer to the listener for plain HTTP, if there is one', () => {
+  assert.equal(addresses(''), {});
+  assert.equal(addresses('ca_listen_addr = "0.0.0.0:80"\n'), all('http://ca.test'));
+  assert.equal(addresses('ca_listen_addr = "[::]:8080"\n'), all('http://ca.test:8080'));
+  assert.equal(addresses('ca_listen_addr = "unix:/run/ca.sock"\n'), {});
+});
+
+test('crl_url counts first, and tells where the rest is if it has the form of ours', () => {
+  const own = 'http://pki.test/ca/crl';
+  const text = `ca_listen_addr = "0.0.0.0:80"\n[ca]\ncrl_url = "${own}"\n`;
+  assert.equal(addresses(text), all('http://pki.test', own));
+  assert.equal(addresses('[ca]\ncrl_url = "http://cdn.test/a.crl"\n'), {
+    crlUrl: 'http://cdn.test/a.crl',
+  });
+  const secure = 'https://ca.test:8443/ca/crl';
+  assert.equal(addresses(`[ca]\ncrl_url = "${secure}"\n`), { crlUrl: secure });
+});
+
+test.run();

@@ -1,0 +1,57 @@
+// The CRL and issuer URLs that go into certificates (RFC 5280 §4.2.1.13, §4.2.2.1). They use plain
+// HTTP, because a client would need them to verify our TLS. Invariant: a URL goes into a
+// certificate only if the configuration says that it is served. Never here: the resources
+// themselves (core/features/acme/contract/ca-paths.ts).
+
+import { caUrl } from '../../../core/features/acme/contract/ca-paths.ts';
+import { parseListenAddress } from '../../../io/address.ts';
+import type { CaConfig, Config } from '../../config/setting/config.ts';
+
+/** An absent URL is left out of certificates. */
+export interface CaAddresses {
+  /** The issuing CA's CRL and certificate. */
+  readonly crlUrl?: string;
+  readonly issuerUrl?: string;
+  /** The root's CRL and certificate. */
+  readonly rootCrlUrl?: string;
+  readonly rootUrl?: string;
+}
+
+/** The URLs for a CA's certificates. `crl_url` takes precedence over `ca_listen_addr`. */
+export function caAddresses(config: Config, { id, crlUrl }: CaConfig): CaAddresses {
+  const base = baseOf(crlUrl) ?? listenerOf(config);
+  if (base === undefined) return crlUrl === undefined ? {} : { crlUrl };
+  return {
+    crlUrl: crlUrl ?? caUrl(base, 'crl-of', id),
+    issuerUrl: caUrl(base, 'issuer-of', id),
+    rootCrlUrl: caUrl(base, 'root-crl-of', id),
+    rootUrl: caUrl(base, 'root-der-of', id),
+  };
+}
+
+/** The URLs for a successor of that CA (after a re-key). Only Akamu serves them. */
+export function heirAddresses(
+  config: Config,
+  { crlUrl }: CaConfig,
+  id: string,
+): Pick<CaAddresses, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> {
+  const base = baseOf(crlUrl) ?? listenerOf(config);
+  if (base === undefined) return {};
+  return {
+    crlUrl: caUrl(base, 'crl-of', id),
+    issuerUrl: caUrl(base, 'issuer-of', id),
+    rootCrlUrl: caUrl(base, 'root-crl-of', id),
+  };
+}
+
+/** A server that serves `/ca/crl` also serves the rest of `/ca/`. */
+function baseOf(crlUrl: string | undefined): string | undefined {
+  return /^(http:\/\/.+)\/ca\/(?:[^/]+\/)?crl$/.exec(crlUrl ?? '')?.[1];
+}
+
+function listenerOf({ caListenAddr, baseUrl }: Config): string | undefined {
+  const address = parseListenAddress(caListenAddr ?? '');
+  if (address?.kind !== 'tcp' || address.port === 0) return undefined;
+  const port = address.port === 80 ? '' : `:${address.port}`;
+  return `http://${new URL(baseUrl).hostname}${port}`;
+}

@@ -1,0 +1,42 @@
+// The routes that describe the CAs of this node. They need no running node and no database.
+// Invariant: to an operator who is limited to some CAs, the others look as if they did not exist.
+
+import { done, refusal } from '../../../../core/runtime/result.ts';
+import { type Caller, type Route, route, type ServerSide } from '../../../api/route.ts';
+import { type CaDetails, describeCas } from '../queries.ts';
+import { CA, CAS } from './schemas.ts';
+
+export interface CaList {
+  readonly items: readonly CaDetails[];
+}
+
+export const AUTHORITY_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/ca',
+    least: 'auditor',
+    isByCa: true,
+    does: 'List the CAs, the default CA first.',
+    returns: CAS,
+    run: async ({ server, who }) => done({ items: visibleTo(who, server) } satisfies CaList),
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/ca/{ca}',
+    least: 'auditor',
+    isByCa: true,
+    does: 'Get a CA with its chain, fingerprints, expiry, and its directory, CRL and OCSP URLs.',
+    returns: CA,
+    run: async ({ server, who, params }) => {
+      const ca = visibleTo(who, server).find(({ id }) => id === params.ca);
+      return ca
+        ? done(ca)
+        : refusal('not_found', 'CA not found', 'list the CAs with: akamu status');
+    },
+  }),
+];
+
+function visibleTo({ cas }: Caller, server: ServerSide): readonly CaDetails[] {
+  const { config, authorities, version, secret } = server;
+  return describeCas({ config: config(), authorities, version, secret: secret() }, Date.now(), cas);
+}

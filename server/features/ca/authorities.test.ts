@@ -1,0 +1,178 @@
+// What a database remembers of its CA, on every kind of database.
+
+import { X509Certificate } from 'node:crypto';
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Record } from '../../../core/crdt/record.ts';
+import { createLog, type Log } from '../../../io/log.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { readConfig } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { openStore } from '../../node/store.ts';
+import type { Authorities } from '../acme/policy.ts';
+import {
+  openAuthorities,
+  refuseByClock,
+  rememberAuthorities,
+  reopenAuthorities,
+} from './authorities.ts';
+import { firstSecret } from './authority/cluster-secret-file.ts';
+import { CaError } from './authority/config.ts';
+
+interface Scene {
+  readonly directory: string;
+  readonly config: Config;
+  readonly store: Store;
+  readonly lines: string[];
+  readonly log: Log;
+  readonly open: (ids?: readonly string[]) => Promise<Authorities>;
+}
+
+async function withScene(url: string | undefined, run: (scene: Scene) => Promise<void>) {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-authorities-'));
+  const database = url ?? `sqlite://${join(directory, 'akamu.db')}`;
+  const config = configOf(directory, database, ['default']);
+  const lines: string[] = [];
+  const write = (line: string): unknown => lines.push(line);
+  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const store = await openStore(config.database, { mustExist: false });
+  const open: Scene['open'] = async (ids = ['default']) => {
+    return (await openAuthorities(configOf(directory, database, ids), store, log)).authorities;
+  };
+  try {
+    await run({ directory, config, store, lines, log, open });
+  } finally {
+    await store.close();
+    rmSync(directory, { recursive: true });
+  }
+}
+
+function configOf(directory: string, database: string, ids: readonly string[]): Config {
+  const cas = ids.map((id, at) => {
+    const files = `key_file = "${directory}/${id}/key.pem"\ncert_file = "${directory}/${id}/cert.pem"\n`;
+    return `[[ca]]\nid = "${id}"\nis_default = ${at === 0}\n${files}`;
+  });
+  const read = readConfig(`[database]\nurl = "${database}"\n${cas.join('')}`, 'test');
+  if (!read.ok) throw new Error(JSON.stringify(read.errors));
+  return read.config;
+}
+
+function certificate(id: string, ca: string): Record {
+  const made = { stamp: '1', value: { ca, notAfterMs: 1, identifiers: [] } };
+  return { kind: 'certificate', id, fields: { made }, dot: { origin: 'n.1', seq: 1 } };
+}
+
+async function refuses(opening: Promise<unknown>, pattern: RegExp): Promise<void> {
+  const error = await opening.then(
+    () => undefined,
+    (reason: unknown) => reason,
+  );
+  assert.instance(error, CaError);
+  assert.match((error as CaError).message, pattern);
+}
+
+type Define = (title: string, run: () => Promise<void>) => void;
+
+function tests(test: Define, scene: (run: (scene: Scene) => Promise<void>) => Promise<void>): void {
+  test('a CA is made once and said to be, and not again once its files are gone', () =>
+    scene(async ({ directory, store, lines, open }) => {
+      await rememberAuthorities(store, await open());
+      assert.match(
+        lines[0]!,
+        /^WARN ca: created a new root CA and intermediate CA id="default" root_sha256="(?:[0-9A-F]{2}:){31}[0-9A-F]{2}" file="[^"]+cert\.pem"\n$/,
+      );
+      const facts = await store.meta();
+      await rememberAuthorities(store, await open());
+      assert.is(lines.filter((line) => line.includes('ca: created')).length, 1);
+      assert.equal(await store.meta(), facts);
+      rmSync(join(directory, 'default'), { recursive: true });
+      await refuses(open(), /the files of CA "default" .* are missing/);
+      assert.not.ok(readdirSync(directory).includes('default'));
+    }));
+
+  test('a running node goes on with its CA when the files are gone or those of another one', () =>
+    scene(async ({ directory, config, lines, log, open }) => {
+      const authorities = new Map(await open());
+      const before = authorities.get('default');
+      const source = { files: [], secret: firstSecret(before!.issuer.key) };
+      const files = join(directory, 'default');
+      rmSync(files, { recursive: true });
+      reopenAuthorities(config, authorities, source, log);
+      assert.match(lines.at(-1)!, /^ERROR ca: cannot reload the CA .* are missing/);
+      assert.not(existsSync(files));
+      await open(['other']);
+      renameSync(join(directory, 'other'), files);
+      reopenAuthorities(config, authorities, source, log);
+      assert.match(lines.at(-1)!, /^ERROR ca: cannot reload the CA .* is not the CA that/);
+      assert.is(authorities.get('default'), before);
+    }));
+
+  test('RFC 5280 §5: lists belong to a name, so that no two CAs get the same; those that have it are told', () =>
+    scene(async ({ lines, open }) => {
+      const subjects = async (ids: readonly string[]): Promise<readonly string[]> => {
+        return [...(await open(ids)).values()].map(({ chainPem }) => {
+          return new X509Certificate(chainPem).subject.replace('O=ACME Server\n', '');
+        });
+      };
+      assert.equal(await subjects(['default', 'lab']), [
+        'CN=ACME Server CA',
+        'CN=ACME Server CA lab',
+      ]);
+      assert.not.match(lines.join(''), /have the same name/);
+      // Versions before gave all the same.
+      await open(['old']);
+      assert.equal(await subjects(['default', 'old']), ['CN=ACME Server CA', 'CN=ACME Server CA']);
+      assert.match(
+        lines.at(-1)!,
+        /^WARN ca: two CAs have the same name, .* id="old" other="default" fix="akamu ca renew --new-key --ca old"/,
+      );
+    }));
+
+  test('a CA of which there are certificates from before is not made, another one is', () =>
+    scene(async ({ store, open }) => {
+      const others = Array.from({ length: 600 }, (_, i) => certificate(`a${i}`, 'other'));
+      const records = [...others, certificate('z', 'default')];
+      await store.commit({ records, forget: [], meta: new Map() });
+      await refuses(open(), /the files of CA "default" .* are missing/);
+      assert.ok((await open(['third'])).has('third'));
+      await refuses(open(['third', 'other']), /the files of CA "other" .* are missing/);
+    }));
+}
+
+const anywhere = suite('authorities: the clock');
+anywhere(
+  'no CA is made by a clock from before this program, and one that is there is opened',
+  async () => {
+    await withScene(undefined, async ({ config, open }) => {
+      const [ca] = config.ca;
+      const refusal =
+        /cannot create CA "default": the system clock .* 1970-01-01, but Akamu was built on 20/;
+      assert.throws(() => refuseByClock(ca!, 0), refusal);
+      refuseByClock(ca!, Date.now());
+      await open();
+      refuseByClock(ca!, 0);
+    });
+  },
+);
+
+const onSqlite = suite('sqlite: authorities');
+tests(onSqlite, (run) => withScene(undefined, run));
+
+const onServers = [POSTGRES, MARIADB].map((server) =>
+  suiteOn(server, 'authorities', (test) => {
+    tests(test, async (run) => {
+      const database = await server.create();
+      try {
+        await withScene(database.url, run);
+      } finally {
+        await database.dispose();
+      }
+    });
+  }),
+);
+
+for (const each of [anywhere, onSqlite, ...onServers]) each.run();

@@ -1,0 +1,305 @@
+// Opens the configured CAs and checks them against the database, before any key is generated.
+// Invariant: a CA is never created silently, and never opened or created with a database that was
+// used with a different one.
+
+import { hash, randomBytes } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
+import { certificateSpec } from '../../../core/features/acme/records/records.ts';
+import { type CaFile, caFileIn } from '../../../core/features/ca/files.ts';
+import { toHex } from '../../../core/lib/bytes.ts';
+import { constraintAgainst } from '../../../core/lib/names/name-constraints.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
+import type { Log } from '../../../io/log.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { readAnyPrivateKey } from '../../../io/pki/credentials.ts';
+import { fromPem } from '../../../io/pki/pem.ts';
+import { passwordFileOf } from '../../../io/pki/signer/password.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import { MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
+import { type FoundRow, recordOf } from '../../../io/store/row.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { defaultFirst } from '../../config/derived.ts';
+import { clusterSecretFile } from '../../config/secret-file.ts';
+import type { CaConfig, Config, DatabaseConfig } from '../../config/setting/config.ts';
+import { implausible } from '../../host/build-date.ts';
+import { scanRecords } from '../../node/scan-records.ts';
+import { databaseName, openReader } from '../../node/store.ts';
+import type { Authorities } from '../acme/policy.ts';
+import { caAddresses, heirAddresses } from './addresses.ts';
+import { type CertificateAuthority, type OpenedCa, openCa } from './authority/ca.ts';
+import { firstSecret, readSecretFile } from './authority/cluster-secret-file.ts';
+import { CaError, type CaConfig as PlainCaConfig } from './authority/config.ts';
+import type { CaHistory, KeyCopy } from './authority/create.ts';
+import type { Lineage } from './authority/database-match.ts';
+import { copyOf } from './authority/replaced-key.ts';
+import { localCopy, sharedCopy } from './copies.ts';
+import { hostOf } from './own-certificate.ts';
+
+/** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
+const FACT = 'ca/';
+
+export type CaFiles = readonly CaFile[];
+
+/** What the CAs are opened with, besides their own files. */
+export interface CaSource {
+  readonly files: CaFiles;
+  readonly secret: ClusterSecret;
+}
+
+/** Rejects with a CaError that names the fix. */
+export async function openAuthorities(
+  config: Config,
+  store: Store,
+  log: Log,
+): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
+  const facts = await store.meta();
+  const files = await readCaFiles(store);
+  const authorities = new Map<string, OpenedCa>();
+  let secret = readSecretFile(clusterSecretFile(config), config.ca)?.secret;
+  for (const ca of defaultFirst(config.ca)) {
+    const keyIds = keyIdsIn(facts.get(FACT + ca.id)) ?? (await forgottenKeyIds(ca, store));
+    const lineage = keyIds && { database: databaseName(config.database), keyIds };
+    const history = historyOf(ca, files, secret, localCopy(ca.id, facts));
+    const authority = openOne(config, ca, history, lineage, log);
+    if (history.first === undefined) warnOfOtherKey(authority, lineage, log);
+    secret ??= firstSecret(authority.issuer.key);
+    warnOfLimits(authority, certifiedUrl(config, ca.id), log);
+    authorities.set(ca.id, authority);
+  }
+  warnOfNames(authorities, log);
+  return { authorities, source: { files, secret: secret! } };
+}
+
+/** All certificates and root CRLs added to any CA since it was created. */
+export async function readCaFiles(store: Pick<Store, 'select'>): Promise<CaFiles> {
+  const files: CaFile[] = [];
+  for await (const record of scanRecords(store, 'ca-file')) files.push(caFileIn(record));
+  return files;
+}
+
+/** The same for a stopped node, without creating, locking or migrating its database. */
+export async function peekCaFiles(database: DatabaseConfig): Promise<CaFiles> {
+  const target = parseDatabaseUrl(database.url);
+  if (target?.kind === 'memory' || (target?.kind === 'sqlite' && !existsSync(target.path))) {
+    return [];
+  }
+  const reader = openReader(database);
+  try {
+    const sql = 'SELECT kind, id, origin, seq, fields FROM records WHERE kind = ?';
+    const rows = await reader.rows(sql, ['ca-file']);
+    return rows.map((row) => caFileIn(recordOf(...(row as FoundRow))));
+  } finally {
+    await reader.close();
+  }
+}
+
+/** Reloads the CAs of a running node. A CA that fails to load stays as it was. */
+export function reopenAuthorities(
+  config: Config,
+  authorities: Map<string, OpenedCa>,
+  { files, secret }: CaSource,
+  log: Log,
+): void {
+  const database = databaseName(config.database);
+  for (const ca of config.ca) {
+    try {
+      // Require the same keys: the files may have been deleted or replaced by now.
+      const { keyIds, issuer } = authorities.get(ca.id)!;
+      const history = historyOf(ca, files, secret, copyOf(issuer, secret));
+      const opened = open(config, ca, history, { database, keyIds });
+      authorities.set(ca.id, opened);
+      const { expiresMs, heirs } = opened;
+      const expires = new Date((heirs.at(-1) ?? { expiresMs }).expiresMs).toISOString();
+      log.info('ca', 'CA reloaded', { id: ca.id, heirs: heirs.length, expires });
+    } catch (error) {
+      log.error('ca', 'cannot reload the CA', { id: ca.id, reason: String(error) });
+    }
+  }
+}
+
+/** Records the CAs' key IDs. Call after startup, as a failed start may have had the wrong CAs. */
+export async function rememberAuthorities(store: Store, authorities: Authorities): Promise<void> {
+  const facts = await store.meta();
+  const meta = new Map<string, string>();
+  for (const [id, { keyIds }] of authorities) {
+    const fact = [...keyIds].sort().join(' ');
+    if (fact !== facts.get(FACT + id)) meta.set(FACT + id, fact);
+  }
+  if (meta.size > 0) await store.commit({ records: [], forget: [], meta });
+}
+
+function historyOf(
+  { id }: CaConfig,
+  files: CaFiles,
+  secret: ClusterSecret | undefined,
+  ownCopy: KeyCopy | undefined,
+): CaHistory {
+  const later = files.filter((file) => file.ca === id);
+  return { later, first: sharedCopy(id, files) ?? ownCopy, secret };
+}
+
+function keyIdsIn(fact: string | undefined): ReadonlySet<string> | undefined {
+  return fact === undefined ? undefined : new Set(fact.split(' '));
+}
+
+/**
+ * For a CA with no files and no metadata entry: an empty set if the database has certificates from
+ * it, perhaps from other nodes. This scan happens only once in a CA's life.
+ */
+async function forgottenKeyIds(
+  { id, keyFile, certFile }: CaConfig,
+  store: Store,
+): Promise<ReadonlySet<string> | undefined> {
+  if (existsSync(keyFile) || existsSync(certFile)) return undefined;
+  for await (const record of scanRecords(store, 'certificate')) {
+    if (certificateSpec(record).ca === id) return new Set();
+  }
+  return undefined;
+}
+
+function openOne(
+  config: Config,
+  ca: CaConfig,
+  history: CaHistory,
+  lineage: Lineage | undefined,
+  log: Log,
+): OpenedCa {
+  refuseByClock(ca, Date.now());
+  const authority = open(config, ca, history, lineage);
+  const { id, keyType, expiresMs, made, rootPem } = authority;
+  if (made !== undefined) {
+    const root_sha256 = rootPem && fingerprint(rootPem);
+    // The first node of a cluster is expected to create the CA. On any other, it may be a mistake.
+    const isFounder = config.gossip?.discovery === true && config.gossip.peers.length === 0;
+    log[isFounder ? 'info' : 'warn']('ca', `created ${made}`, {
+      id,
+      root_sha256,
+      file: ca.certFile,
+    });
+  }
+  log.info('ca', 'opened', { id, key_type: keyType, expires: new Date(expiresMs).toISOString() });
+  for (const { message, fix } of authority.doubts(Date.now())) {
+    log.warn('ca', message, { id, file: ca.certFile, fix });
+  }
+  if (!isTokenUri(ca.keyFile)) warnOfKeyFile(ca, log);
+  return authority;
+}
+
+function warnOfKeyFile(ca: CaConfig, log: Log): void {
+  if (readAnyPrivateKey(ca.keyFile).isEncrypted) return;
+  if (passwordFileOf(ca) !== undefined) {
+    const fix = `akamu ca encrypt --ca ${ca.id}`;
+    log.warn('ca', 'a password is configured, but the key file is not encrypted', {
+      file: ca.keyFile,
+      fix,
+    });
+  }
+  if ((statSync(ca.keyFile).mode & 0o077) !== 0) {
+    log.warn('ca', 'the key file is readable by other users; chmod it to 600', {
+      file: ca.keyFile,
+    });
+  }
+}
+
+/** A CA created while the clock is years behind would already have expired. */
+export function refuseByClock({ id, keyFile, certFile }: CaConfig, nowMs: number): void {
+  if (existsSync(keyFile) || existsSync(certFile)) return;
+  const reason = implausible(nowMs);
+  if (reason === undefined) return;
+  throw new CaError(`cannot create CA "${id}": ${reason}; set the clock, then start again`);
+}
+
+function open(config: Config, ca: CaConfig, history: CaHistory, lineage?: Lineage): OpenedCa {
+  return openCa(plainConfig(config, ca), {
+    nowMs: Date.now(),
+    hasPeers: config.gossip !== undefined,
+    random: (length) => new Uint8Array(randomBytes(length)),
+    ...history,
+    ...(lineage && { lineage }),
+  });
+}
+
+/** As `openssl x509 -noout -fingerprint -sha256` shows it. */
+export function fingerprint(pem: string): string {
+  const digest = hash('sha256', fromPem(pem)[0]!.der, 'hex');
+  return digest.toUpperCase().replace(/..(?=.)/g, '$&:');
+}
+
+/** `ownUrl`: our own listener's URL, if this CA issues its certificate. */
+function warnOfLimits(
+  { id, limits }: CertificateAuthority,
+  ownUrl: string | undefined,
+  log: Log,
+): void {
+  if (!limits.allowsPurpose('serverAuth')) {
+    const fix = 'reissue it without extendedKeyUsage, or with serverAuth';
+    log.warn(
+      'ca',
+      'the CA certificate does not allow TLS server certificates; all orders will be rejected',
+      {
+        id,
+        fix,
+      },
+    );
+  }
+  const reason = ownUrl && constraintAgainst(limits.names, hostOf(ownUrl));
+  if (reason === undefined || reason === '') return;
+  const fix =
+    'set [tls] cert_file and key_file to a certificate from another CA, ' +
+    'or change the host in base_url';
+  log.warn('ca', "clients will reject this server's certificate", { id, reason, fix });
+}
+
+/** Earlier releases kept no copy of the key, so files that change during the upgrade lose it. */
+function warnOfOtherKey({ id, keyIds }: OpenedCa, lineage: Lineage | undefined, log: Log): void {
+  const [own] = keyIds;
+  if (lineage === undefined || lineage.keyIds.size === 0 || lineage.keyIds.has(own!)) return;
+  const message =
+    'the CA has a new key: earlier EAB keys stop working, as do CRL and OCSP for earlier certificates';
+  const fix = 'restore the previous files and the database, start once, then replace the files';
+  log.warn('ca', message, { id, fix });
+}
+
+/** GnuTLS accepts a revoked certificate if it also has the CRL of another CA with that name. */
+function warnOfNames(authorities: Authorities, log: Log): void {
+  const ids = new Map<string, string>();
+  for (const [id, { issuer, heirs }] of authorities) {
+    const name = toHex((heirs.at(-1)?.issuer ?? issuer).certificate.subject);
+    const other = ids.get(name);
+    ids.set(name, id);
+    if (other === undefined) continue;
+    const fix = `akamu ca renew --new-key --ca ${id}`;
+    log.warn('ca', 'two CAs have the same name, so some clients will confuse their CRLs', {
+      ...{ id, other, fix },
+    });
+  }
+}
+
+/** `base_url`, if this CA issues the server's own certificate. */
+export function certifiedUrl({ tls, ca, baseUrl }: Config, id: string): string | undefined {
+  const isDefault = ca.some((each) => each.id === id && each.isDefault);
+  return isDefault && tls.enabled && tls.certFile === undefined ? baseUrl : undefined;
+}
+
+/** The settings with which a CA's files are opened. */
+export function plainConfig(config: Config, ca: CaConfig): PlainCaConfig {
+  const { crlUrl: _, ocspUrl, ...rest } = ca;
+  return {
+    ...rest,
+    commonName: ownName(config, ca),
+    ...caAddresses(config, ca),
+    ...(ocspUrl !== undefined && { ocspUrl }),
+    heirAddresses: (id) => heirAddresses(config, ca, id),
+  };
+}
+
+/** A CRL covers all certificates with its issuer name (RFC 5280 §5), so names must be unique. */
+function ownName({ ca: all }: Config, { id, commonName, organization }: CaConfig): string {
+  const alike = all.filter((one) => {
+    return one.commonName === commonName && one.organization === organization;
+  });
+  const first = alike.find(({ isDefault }) => isDefault) ?? alike[0];
+  if (first === undefined || first.id === id) return commonName;
+  const room = Math.max(0, MAX_NAME_PART - id.length - 1);
+  return `${commonName.slice(0, room)} ${id}`.trim().slice(0, MAX_NAME_PART);
+}

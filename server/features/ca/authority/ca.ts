@@ -1,0 +1,173 @@
+// An opened certificate authority: issues leaf certificates and signs CRLs.
+// Invariant: once open, it needs no file or clock, only its signer.
+
+import { hash } from 'node:crypto';
+import type {
+  IssueRequest,
+  IssueResult,
+} from '../../../../core/features/acme/contract/issuance.ts';
+import { assert } from '../../../../core/lib/assert.ts';
+import { constraintAgainst } from '../../../../core/lib/names/name-constraints.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
+import { buildCrlAsync, type CrlContent } from '../../../../io/pki/x509/crl.ts';
+import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
+import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
+import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
+import { deriveSecret } from '../../../../io/pki/x509/signer.ts';
+import { type ChainLimits, chainLimits } from './chain-limits.ts';
+import type { Doubt } from './chain-warnings.ts';
+import type { CaConfig } from './config.ts';
+import type { CaDoor, CaFiles, Replacement, Revocation } from './create.ts';
+import { keyIdsOf } from './database-match.ts';
+import { openCaFiles } from './files.ts';
+import { issueLeaf, issueLeafAsync } from './issue.ts';
+import { LEAF_PURPOSES, type LeafPolicy } from './leaf-policy.ts';
+
+export interface CertificateAuthority {
+  readonly id: string;
+  /** The type of the actual key, which may differ from the configured one. */
+  readonly keyType: CaKeyType;
+  /** Signs OCSP responses and everything else that needs the issuing key. */
+  readonly issuer: Issuer;
+  /** The PEM chain served after the leaf: the issuing certificate and other intermediates. */
+  readonly chainPem: string;
+  /** The trust anchor in PEM; undefined if this node has only the intermediates. */
+  readonly rootPem: string | undefined;
+  /** A second chain, to another root, and when its first certificate expires. */
+  readonly alternate:
+    | { readonly chainPem: string; readonly rootPem: string; readonly expiresMs: number }
+    | undefined;
+  /** The trust anchor's CRL, if any. */
+  readonly rootList: RevocationList | undefined;
+  /** SHA-256 of the SubjectPublicKeyInfo of every key of this CA, unpadded base64url. */
+  readonly spkiHashes: ReadonlySet<string>;
+  /** Identifiers of those keys and of their parent's key, used to recognize the CA later. */
+  readonly keyIds: ReadonlySet<string>;
+  /** Describes what was just created; undefined if everything already existed. */
+  readonly made: string | undefined;
+  /** Unix milliseconds at which the issuing certificate expires. */
+  readonly expiresMs: number;
+  /** The issuing certificate's notBefore, and the expiry of the top of its chain. */
+  readonly startsMs: number;
+  readonly rootExpiresMs: number;
+  /** The parent's CRL entry, if this key was revoked. */
+  readonly revocation: Revocation | undefined;
+  /** The name and purpose constraints of its chain. */
+  readonly limits: ChainLimits;
+  /** Reasons why clients may reject certificates issued at this time. */
+  doubts(nowMs: number): readonly Doubt[];
+  /** Issues a certificate for an order. Rejects only with SignerUnavailable. */
+  issue(request: IssueRequest): Promise<IssueResult>;
+  /** For our own listeners, which need a certificate even if it violates `limits`. */
+  issueOwn(request: IssueRequest): IssueResult;
+  /** A signed CRL, DER. Rejects with SignerUnavailable. */
+  crl(content: CrlContent): Promise<Uint8Array>;
+}
+
+/** The successor of a re-keyed CA. Its id is the original id, a dot and a tag. */
+export interface HeirCa extends CertificateAuthority {
+  /** When it starts to take new orders. */
+  readonly sinceMs: number;
+}
+
+export interface OpenedCa extends CertificateAuthority {
+  /** Oldest first. */
+  readonly heirs: readonly HeirCa[];
+  /** Set if the CA's files no longer hold its first key. */
+  readonly replacement?: Replacement;
+  /** The keys that were added to the CA, as the database stores them (sealed-key.ts). */
+  readonly sealedKeys?: readonly string[];
+}
+
+/** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
+export function openCa(config: CaConfig, door: CaDoor): OpenedCa {
+  const { files, heirs, replacement } = openCaFiles(config, door);
+  return {
+    ...authorityOf(config, files),
+    ...(replacement && { replacement }),
+    sealedKeys: door.later?.flatMap(({ key }) => key ?? []) ?? [],
+    heirs: heirs.map(({ tag, sinceMs, files: own }) => {
+      const id = `${config.id}.${tag}`;
+      const addresses = config.heirAddresses?.(id);
+      const { crlUrl: _, issuerUrl: __, ...same } = config;
+      return { ...authorityOf({ ...same, id, ...addresses }, own), sinceMs };
+    }),
+  };
+}
+
+/** Builds a CA from its loaded files. */
+export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthority {
+  const { issuer, above, alternate, rootList, made } = files;
+  const all = [issuer.certificate, ...above];
+  const top = all.at(-1)!;
+  const spkiHashes = new Set(
+    [...all, ...(alternate ?? [])].map(({ spki }) => hash('sha256', spki, 'base64url')),
+  );
+  const serialSecret = deriveSecret(issuer.key, 'certificate serial numbers');
+  const limits = chainLimits(all);
+  const policy = leafPolicy(config, limits);
+  const authority = { issuer, policy, serialSecret, ownKeys: spkiHashes };
+  return {
+    id: config.id,
+    keyType: issuer.key.type,
+    issuer,
+    chainPem: chainOf(all).map(certificatePem).join(''),
+    rootPem: isSelfIssued(top) ? certificatePem(top) : undefined,
+    alternate: alternate && {
+      chainPem: chainOf([issuer.certificate, ...alternate])
+        .map(certificatePem)
+        .join(''),
+      rootPem: certificatePem(alternate.at(-1)!),
+      expiresMs: Math.min(...alternate.map(({ notAfterMs }) => notAfterMs)),
+    },
+    rootList,
+    spkiHashes,
+    keyIds: keyIdsOf(all),
+    made,
+    expiresMs: issuer.certificate.notAfterMs,
+    startsMs: issuer.certificate.notBeforeMs,
+    rootExpiresMs: top.notAfterMs,
+    revocation: files.revocation,
+    limits,
+    doubts: files.doubts ?? (() => []),
+    issue: async (request) => {
+      assert(request.ca === config.id, `CA ${config.id} was asked to issue for CA ${request.ca}`);
+      const detail = beyondLimits(limits, request);
+      if (detail !== undefined) return { ok: false, problem: 'rejectedIdentifier', detail };
+      return issueLeafAsync(authority, request);
+    },
+    issueOwn: (request) => issueLeaf(authority, request),
+    crl: (content) => buildCrlAsync({ ...content, issuer }),
+  };
+}
+
+/** Orders are checked at creation, but the CA certificate may have changed since. */
+function beyondLimits({ names }: ChainLimits, request: IssueRequest): string | undefined {
+  const reasons = request.identifiers.map((name) => constraintAgainst(names, name));
+  return reasons.find((reason) => reason !== undefined);
+}
+
+export function leafPolicy(config: CaConfig, limits: ChainLimits): LeafPolicy {
+  const { validityDays, crlUrl, ocspUrl, issuerUrl } = config;
+  const purposes = LEAF_PURPOSES.filter(limits.allowsPurpose);
+  return {
+    validityDays,
+    ...(purposes.length > 0 && { purposes }),
+    needsEmptySubject: !limits.hasFreeSubject,
+    policies: limits.policies,
+    ...(crlUrl !== undefined && { crlUrl }),
+    ...(ocspUrl !== undefined && { ocspUrl }),
+    ...(issuerUrl !== undefined && { issuerUrl }),
+  };
+}
+
+/** Omits roots, which clients have, except that some clients need at least two certificates. */
+function chainOf(all: readonly Certificate[]): readonly Certificate[] {
+  const below = all.filter((certificate) => !isSelfIssued(certificate));
+  return below.length === 0 ? all.slice(0, 1) : below;
+}
+
+function certificatePem({ der }: Certificate): string {
+  return toPem('CERTIFICATE', der);
+}

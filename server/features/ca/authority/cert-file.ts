@@ -1,0 +1,48 @@
+// Saves certificates and CRLs to a CA's files.
+// Invariant: a private key in the same file is kept as it is, encrypted or not.
+
+import { existsSync } from 'node:fs';
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { scanPem } from '../../../../core/lib/pem.ts';
+import { decodeText, readFileBytes } from '../../../../io/files/operator-file.ts';
+import { knownDer, valuesIn } from '../../../../io/pki/der-kind.ts';
+import { CaError } from './config.ts';
+import { dropPending, replaceFile, settle, writePending } from './durable-files.ts';
+
+/** Replaces the certificates and CRLs in a file, or creates it. Throws CaError with `remedy`. */
+export function saveCertificates(path: string, pem: string, remedy: string): void {
+  saveFile(path, remedy, () => {
+    if (!existsSync(path)) return createFile(path, pem, 0o644);
+    const bytes = readFileBytes(path);
+    const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+    const keys = scanPem(text)
+      .sections.filter(({ label }) => label.endsWith('PRIVATE KEY'))
+      .map(({ start, end }) => text.slice(start, end));
+    if (keys.length === 0 && hasKey(path)) throw new Error('it also has a key in DER format');
+    replaceFile(path, [...keys, pem].join('\n'));
+  });
+}
+
+/** Creates a key file that only its owner can read. Throws CaError with `remedy`. */
+export function saveKey(path: string, content: string, remedy: string): void {
+  saveFile(path, remedy, () => createFile(path, content, 0o600));
+}
+
+function createFile(path: string, content: string, mode: number): void {
+  dropPending(path);
+  writePending({ path, content, mode });
+  settle(path);
+}
+
+function hasKey(path: string): boolean {
+  return valuesIn(readFileBytes(path)).some((der) => knownDer(der)?.kind.endsWith('key'));
+}
+
+function saveFile(path: string, remedy: string, write: () => void): void {
+  try {
+    write();
+  } catch (error) {
+    const reason = errorCode(error) ?? (error as Error).message;
+    throw new CaError(`cannot write ${path} (${reason}); ${remedy}`, { cause: error });
+  }
+}

@@ -1,0 +1,142 @@
+// Warns about flaws in a CA's chain that make clients reject its certificates: validity periods,
+// and the requirements of strict clients (RFC 5280 §4.2, OpenSSL's X509_V_FLAG_X509_STRICT).
+// Invariant: a CA created by Akamu causes no warning until it expires.
+// Never here: flaws that stop Akamu itself from using the CA (checks.ts).
+
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { type Certificate, subjectOf } from '../../../../io/pki/x509/certificate.ts';
+import {
+  allowsUsage,
+  findExtension,
+  readAuthorityKeyIdentifier,
+  readBasicConstraints,
+  readSubjectKeyIdentifier,
+} from '../../../../io/pki/x509/extension-reader.ts';
+import { readPublicKey } from '../../../../io/pki/x509/public-key.ts';
+import { requiredPolicies } from './chain-policies.ts';
+import { pinnedSerial } from './reissue.ts';
+
+/** A warning: Akamu can work with this, but clients may not. */
+export interface Doubt {
+  readonly message: string;
+  readonly fix: string;
+}
+
+type Check = (
+  certificate: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+) => Doubt | undefined;
+
+/** Everything that some client rejects. `chain` starts with the issuing certificate. */
+export function chainDoubts(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
+  return [...chainErrors(chain, nowMs), ...applied([extensionDoubt, keyDoubt, nameDoubt], chain)];
+}
+
+/** What fails path validation (RFC 5280 §6.1) in any client. Throws Refusal or DerError. */
+export function chainErrors(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
+  const inTime: Check = (certificate) => timeDoubt(certificate, nowMs);
+  return applied([inTime, signerDoubt, lengthDoubt, keyIdDoubt, policyDoubt], chain);
+}
+
+function applied(checks: readonly Check[], chain: readonly Certificate[]): readonly Doubt[] {
+  return chain.flatMap((certificate, below) => {
+    const found = checks.flatMap((check) => check(certificate, below, chain) ?? []);
+    const whose = `the certificate of ${subjectOf(certificate)}`;
+    return found.map((each) => ({ ...each, message: `${whose} ${each.message}` }));
+  });
+}
+
+function signerDoubt({ extensions, version }: Certificate): Doubt | undefined {
+  const constraints = findExtension(extensions, 'basicConstraints');
+  const isCa = constraints ? readBasicConstraints(constraints.value).ca : version < 3;
+  if (isCa && allowsUsage(extensions, 'keyCertSign')) return undefined;
+  const fix = 'have it issued as a CA certificate, with CA:TRUE and keyCertSign';
+  return { message: 'may not sign certificates', fix };
+}
+
+function keyIdDoubt(
+  { extensions }: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+): Doubt | undefined {
+  const upper = chain[below + 1];
+  const named = findExtension(extensions, 'authorityKeyIdentifier');
+  if (upper === undefined || named === undefined) return undefined;
+  const own = findExtension(upper.extensions, 'subjectKeyIdentifier');
+  const keyId = readAuthorityKeyIdentifier(named.value);
+  const isKey = !own || !keyId || equalBytes(keyId, readSubjectKeyIdentifier(own.value));
+  if (isKey && (pinnedSerial(named) ?? upper.serial) === upper.serial) return undefined;
+  const message = "has an authorityKeyIdentifier that does not match its issuer's certificate";
+  return { message, fix: 'use the parent certificate that it was issued under' };
+}
+
+function timeDoubt({ notBeforeMs, notAfterMs }: Certificate, nowMs: number): Doubt | undefined {
+  if (notAfterMs <= nowMs) {
+    const fix = 'renew it with the same key and replace the old certificate';
+    return { message: `expired at ${new Date(notAfterMs).toISOString()}`, fix };
+  }
+  if (notBeforeMs <= nowMs) return undefined;
+  const fix = "check this machine's clock, or wait until the certificate is valid";
+  return { message: `is not valid until ${new Date(notBeforeMs).toISOString()}`, fix };
+}
+
+function extensionDoubt({ extensions, issuer, subject }: Certificate): Doubt | undefined {
+  const isRoot = equalBytes(issuer, subject);
+  const wanted = [
+    'keyUsage',
+    'subjectKeyIdentifier',
+    ...(isRoot ? [] : ['authorityKeyIdentifier' as const]),
+  ] as const;
+  const lacks: string[] = wanted.filter((name) => findExtension(extensions, name) === undefined);
+  if (findExtension(extensions, 'basicConstraints')?.critical !== true) {
+    lacks.push('critical basicConstraints');
+  }
+  if (lacks.length === 0) return undefined;
+  const message = `is missing ${lacks.join(', ')}, so strict clients such as Python 3.13 reject it`;
+  return { message, fix: 'reissue it with the missing extensions' };
+}
+
+function lengthDoubt({ extensions }: Certificate, below: number): Doubt | undefined {
+  const constraints = findExtension(extensions, 'basicConstraints');
+  const most = constraints && readBasicConstraints(constraints.value).pathLength;
+  if (most === undefined || most >= below) return undefined;
+  const message = `allows ${most} intermediate CAs below it but has ${below}, so clients reject the chain`;
+  return { message, fix: 'reissue it with a larger pathLenConstraint' };
+}
+
+function policyDoubt(
+  _: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+): Doubt | undefined {
+  if (below > 0 || requiredPolicies(chain)?.length !== 0) return undefined;
+  const message =
+    'has no certificate policy that its chain accepts, although the chain requires one';
+  return { message, fix: 'reissue it with a policy that its parent certificates allow' };
+}
+
+function keyDoubt({ spki }: Certificate): Doubt | undefined {
+  const key = readPublicKey(spki);
+  if (key.ok) return undefined;
+  const message = `has a key that some clients reject: ${key.reason.replace(/;.*/, '')}`;
+  return {
+    message,
+    fix: 'if you have such clients, have a different CA sign the intermediate certificate',
+  };
+}
+
+function nameDoubt(
+  { issuer }: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+): Doubt | undefined {
+  const upper = chain[below + 1];
+  if (upper === undefined || equalBytes(issuer, upper.subject)) return undefined;
+  const message =
+    "encodes its issuer name differently from the issuer's subject, so GnuTLS rejects it";
+  return {
+    message,
+    fix: "reissue it with the issuer name encoded exactly as in the issuer's certificate",
+  };
+}

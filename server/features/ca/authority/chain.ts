@@ -1,0 +1,161 @@
+// Builds a CA's chain from the certificates in its files, which may be in any order, by following
+// their signatures.
+// Invariant: each certificate in a chain is signed by the next.
+// Never here: whether clients will accept the chain (chain-doubts.ts).
+
+import { createPublicKey, X509Certificate } from 'node:crypto';
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import {
+  type Certificate,
+  isSelfIssued,
+  issuerOf,
+  subjectOf,
+} from '../../../../io/pki/x509/certificate.ts';
+import { isSameName } from '../../../../io/pki/x509/name.ts';
+import { readPublicKey } from '../../../../io/pki/x509/public-key.ts';
+import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import {
+  brokenSignature,
+  readSignatureAlgorithm,
+  verifySignature,
+} from '../../../../io/pki/x509/signature-algorithm.ts';
+import { chainDoubts, type Doubt } from './chain-warnings.ts';
+import { CaError, type CaPaths, rootBeside } from './config.ts';
+
+export interface Chain {
+  /** The known parent certificates, nearest first. */
+  readonly above: readonly Certificate[];
+  /** The parents on a second path, to another root. */
+  readonly alternate: readonly Certificate[] | undefined;
+  /** Problems that clients would have with the chain at this time. */
+  readonly doubts: (nowMs: number) => readonly Doubt[];
+}
+
+/**
+ * Finds an issuing certificate's parents in its own file and in the root file. Throws CaError if
+ * its own file contains unrelated certificates.
+ */
+export function findChain(
+  issuing: Certificate,
+  inFile: readonly Certificate[],
+  besides: readonly Certificate[],
+  paths: CaPaths,
+): Chain {
+  const known = [...inFile, ...besides].filter((each) => each !== issuing);
+  const { above, alternate } = chainsAbove(issuing, known);
+  const chain = [issuing, ...above];
+  for (const each of chain) refuseBroken(each, paths.cert);
+  const top = chain.at(-1)!;
+  const strangers = strangersIn(known, [...chain, ...(alternate ?? [])]);
+  const own = strangers.find((each) => inFile.includes(each));
+  if (own !== undefined) {
+    const { message, fix } = isSignedBy(own, issuing) ? keyAbove(issuing, own) : explain(top, own);
+    throw new CaError(`${paths.cert}: ${message}; ${fix}`);
+  }
+  // A complete chain may share a folder with another CA's root that has the default file name.
+  const isMeant = !isSelfIssued(top) || paths.rootCert !== rootBeside(paths.cert);
+  const [stranger] = strangers;
+  const strange = stranger !== undefined && isMeant ? [explain(top, stranger)] : [];
+  return { above, alternate, doubts: (nowMs) => [...strange, ...chainDoubts(chain, nowMs)] };
+}
+
+/** The paths from `issuing` upwards. At a fork, the first match in `known` is the default. */
+export function chainsAbove(
+  issuing: Certificate,
+  known: readonly Certificate[],
+): Omit<Chain, 'doubts'> {
+  const above = certificatesAbove(issuing, known);
+  const top = above.at(-1) ?? issuing;
+  const others = [issuing, ...above].slice(0, -1).flatMap((lower, at) => {
+    const forks = known.filter((each) => each !== above[at] && isSignedBy(lower, each));
+    return forks.map((fork) => [...above.slice(0, at), fork, ...certificatesAbove(fork, known)]);
+  });
+  const alternate = others.find((path) => {
+    const root = path.at(-1)!;
+    return isSelfIssued(root) && !isSignedBy(top, root);
+  });
+  return { above, alternate };
+}
+
+/** The certificates of an intermediate's parent, a self-signed one first. */
+export function parentsOf({ above, alternate = [] }: Partial<Chain>): readonly Certificate[] {
+  const parents = [above?.[0], alternate[0]].filter((each) => each !== undefined);
+  return parents.sort((a, b) => Number(isSelfIssued(b)) - Number(isSelfIssued(a)));
+}
+
+/** The certificate whose CRL a CA serves as its root CRL: its parent's root, or else its own. */
+export function listSignerOf(chains: Partial<Chain>): Certificate | undefined {
+  return parentsOf(chains).find(isSelfIssued) ?? chains.above?.at(-1);
+}
+
+/** Whether `upper` signed `lower`, for any key type that OpenSSL supports. */
+export function isSignedBy(lower: Certificate, upper: Certificate): boolean {
+  if (!isSameName(lower.issuer, upper.subject)) return false;
+  const key = readPublicKey(upper.spki);
+  const algorithm = attempt('it', () => readSignatureAlgorithm(lower.signatureAlgorithm, 'it'));
+  if (key.ok && algorithm.ok) {
+    return verifySignature(algorithm.value, key.value, lower.tbs, lower.signature);
+  }
+  try {
+    const spki = { key: Buffer.from(upper.spki), format: 'der', type: 'spki' } as const;
+    return new X509Certificate(lower.der).verify(createPublicKey(spki));
+  } catch {
+    return false;
+  }
+}
+
+function certificatesAbove(
+  issuing: Certificate,
+  known: readonly Certificate[],
+): readonly Certificate[] {
+  const above: Certificate[] = [];
+  for (let top: Certificate | undefined = issuing; top && !isSelfIssued(top); top = above.at(-1)) {
+    const lower = top;
+    const next = known.find((each) => !above.includes(each) && isSignedBy(lower, each));
+    if (next === undefined) break;
+    above.push(next);
+  }
+  return above;
+}
+
+/** A self-signed root may use any algorithm, since clients do not verify its signature. */
+export function refuseBroken(certificate: Certificate, path: string): void {
+  if (isSelfIssued(certificate)) return;
+  const what = `the certificate of ${subjectOf(certificate)}`;
+  const reason = brokenSignature(certificate.signatureAlgorithm, what);
+  if (reason === undefined) return;
+  throw new CaError(`${path}: ${reason.replace(/;.*/, '')}; reissue it with SHA-256`);
+}
+
+/** Certificates that share no key with the others and signed none of them. */
+function strangersIn(
+  known: readonly Certificate[],
+  chain: readonly Certificate[],
+): readonly Certificate[] {
+  const all = [...chain, ...known];
+  return known.filter((each) => {
+    const isRelated = (other: Certificate): boolean =>
+      equalBytes(other.spki, each.spki) || isSignedBy(other, each);
+    return !all.some((other) => other !== each && isRelated(other)) && !chain.includes(each);
+  });
+}
+
+/** Warns that key_file holds a parent's key, such as the root's, not the issuing key. */
+function keyAbove(issuing: Certificate, lower: Certificate): Doubt {
+  const message = `the key in key_file belongs to ${subjectOf(issuing)}, not to ${subjectOf(lower)}`;
+  return { message, fix: "set key_file to the intermediate CA's key" };
+}
+
+function explain(top: Certificate, stranger: Certificate): Doubt {
+  if (isSelfIssued(top)) {
+    const message = `the certificate of ${subjectOf(stranger)} is not part of this CA's chain`;
+    return { message, fix: 'remove it' };
+  }
+  const which = `the certificate of ${issuerOf(top)}, the issuer of ${subjectOf(top)},`;
+  if (isSameName(stranger.subject, top.issuer)) {
+    const message = `${which} has the right name but the wrong key`;
+    return { message, fix: 'replace it with the correct certificate' };
+  }
+  const fix = 'add it, or clients that trust only the root will reject issued certificates';
+  return { message: `${which} is missing`, fix };
+}

@@ -1,0 +1,124 @@
+// Works with a parent CA that someone else runs: writes the request that they sign, and builds the
+// chain from what they return.
+// Invariant: the key of a pending request leaves this process only sealed.
+
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { type Certificate, isSelfIssued, issuerOf } from '../../../../io/pki/x509/certificate.ts';
+import {
+  basicConstraintsCa,
+  keyUsage,
+  subjectKeyIdentifier,
+} from '../../../../io/pki/x509/extensions.ts';
+import { keyIdOf } from '../../../../io/pki/x509/issuer.ts';
+import { signCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { encodeName } from '../../../../io/pki/x509/name.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import { chainsAbove, isSignedBy } from './chain.ts';
+import type { CertFile } from './checks.ts';
+import { type CaConfig, CaError } from './config.ts';
+import type { CaDoor } from './create.ts';
+import { generationsOf, latestOf, type Succession } from './issuers.ts';
+import { nameConstraints } from './name-constraints.ts';
+import { CA_KEY_USAGES } from './profile.ts';
+import { type CaState, isNewKey, type Proposal } from './proposal.ts';
+import { successorExtensions } from './reissue.ts';
+import { successorParts } from './renewal.ts';
+import { rootListIn } from './root-list.ts';
+import { predatesRotation, unsealKey } from './sealed-key.ts';
+
+export const CSR_LABEL = 'CERTIFICATE REQUEST';
+
+/** A request in PEM for a CA that has no certificate yet. */
+export function firstRequest(config: CaConfig, key: Signer): string {
+  const { commonName, organization } = config;
+  return request(key, encodeName({ ...(organization && { organization }), commonName }), [
+    basicConstraintsCa(0),
+    keyUsage(CA_KEY_USAGES),
+    subjectKeyIdentifier(keyIdOf(key.publicKey.bits)),
+    ...nameConstraints(config.nameConstraints),
+  ]);
+}
+
+/** A request in PEM for the current intermediate, or for a successor with `newKey`. */
+export function nextRequest(
+  whole: Succession,
+  config: CaConfig,
+  door: CaDoor,
+  newKey?: Signer,
+): string {
+  const { key, certificate, keyId } = latestOf(whole).issuer;
+  if (newKey === undefined) {
+    return request(key, certificate.subject, successorExtensions(certificate, keyId));
+  }
+  const { subject } = successorParts(whole, newKey, config, door);
+  return request(newKey, subject, successorExtensions(certificate, keyIdOf(newKey.publicKey.bits)));
+}
+
+/** The keys for which a certificate can be imported: pending ones, then the CA's. Throws CaError. */
+export function importableKeys(
+  { whole, later = [], secret }: CaState,
+  { certificates }: CertFile,
+): readonly Signer[] {
+  const requests = later.filter(({ pem }) => fromPem(pem)[0]?.label === CSR_LABEL);
+  const pending = requests.flatMap(({ key: sealed = '' }) => {
+    const [key] = certificates.flatMap((each) => unsealKey(secret, each, sealed) ?? []);
+    if (key === undefined || !isNewKey({ key }, whole)) return [];
+    if (!predatesRotation(secret, key, sealed)) return [key];
+    throw new CaError(
+      'this key was generated before akamu cluster rekey, so a removed node may have it; start ' +
+        'over with akamu ca csr --new-key',
+    );
+  });
+  return [
+    ...pending,
+    ...generationsOf(whole)
+      .map(({ issuer }) => issuer.key)
+      .reverse(),
+  ];
+}
+
+/**
+ * Completes the chain of the certificate for one of `keys`. `known`: the CA's chain so far, which
+ * decides the default among two chains. `others`: more certificates to build from. Throws CaError.
+ */
+export function importChain(
+  { certificates, pem }: CertFile,
+  keys: readonly Signer[],
+  known: readonly Certificate[],
+  others: readonly Certificate[] = [],
+): Proposal {
+  const ownOf = (key: Signer) =>
+    certificates.filter(({ spki }) => equalBytes(spki, key.publicKey.spki));
+  const key = keys.find((each) => ownOf(each).length > 0);
+  if (key === undefined) {
+    throw new CaError(
+      'no certificate in the file matches a key of this CA; have the parent CA sign a request ' +
+        'from akamu ca csr, or pass the key with --key FILE',
+    );
+  }
+  const byExpiry = (a: Certificate, b: Certificate): number => b.notAfterMs - a.notAfterMs;
+  const issuing = ownOf(key).sort(byExpiry)[0]!;
+  const pool = [...certificates, ...known, ...others].filter(
+    ({ spki }) => !equalBytes(spki, issuing.spki),
+  );
+  const { above, alternate = [] } = chainsAbove(issuing, pool.sort(byExpiry));
+  const top = above.at(-1) ?? issuing;
+  const trusted = known.at(-1);
+  // The root may be left out, but only if the CA has run without it so far.
+  if (!isSelfIssued(top) && (trusted === undefined || isSelfIssued(trusted))) {
+    throw new CaError(
+      `the certificate of ${issuerOf(top)} is missing; pass the chain up to the root with --chain FILE`,
+    );
+  }
+  const isAlternateTrusted =
+    trusted !== undefined &&
+    alternate.some((each) => isSelfIssued(each) && isSignedBy(each, trusted));
+  const parents = isAlternateTrusted ? [...alternate, ...above] : [...above, ...alternate];
+  const lists = parents.filter(isSelfIssued).flatMap((root) => rootListIn(pem, root)?.der ?? []);
+  return { key, certificates: [issuing, ...parents], lists };
+}
+
+function request(key: Signer, subject: Uint8Array, extensions: readonly Uint8Array[]): string {
+  return toPem(CSR_LABEL, signCsr(key, subject, extensions));
+}

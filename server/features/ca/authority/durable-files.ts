@@ -1,0 +1,99 @@
+// Creates sets of files atomically: each is written as `NAME.new` and synced, then all are renamed
+// in turn. The last rename commits the set.
+// Invariant: no file is ever seen half written, and only `replaceFile` overwrites one.
+
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+
+export interface NewFile {
+  readonly path: string;
+  /** One character for each byte. */
+  readonly content: string;
+  readonly mode: number;
+}
+
+/** The temporary path of a file until its whole set is written. */
+export function pendingPath(path: string): string {
+  return `${path}.new`;
+}
+
+/**
+ * Reads a file as one character per byte, like `NewFile`, since it may contain DER. Undefined if
+ * the file does not exist.
+ */
+export function readIfPresent(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Writes one pending file; throws EEXIST if it exists. The first pending file of a set therefore
+ * acts as a lock between processes.
+ */
+export function writePending(file: NewFile): void {
+  mkdirSync(dirname(file.path), { recursive: true });
+  const handle = openSync(pendingPath(file.path), 'wx', file.mode);
+  try {
+    writeFileSync(handle, file.content, 'latin1');
+    fsyncSync(handle);
+  } catch (error) {
+    // We created it, and a partial file left by a full disk would block the next start.
+    dropPending(file.path);
+    throw new OperatorError(`cannot write ${file.path}: ${(error as Error).message}`, {
+      cause: error,
+    });
+  } finally {
+    closeSync(handle);
+  }
+}
+
+/** Durably renames a pending file into place. Another process may have done so already. */
+export function settle(path: string): void {
+  try {
+    renameSync(pendingPath(path), path);
+  } catch (error) {
+    if (errorCode(error) !== 'ENOENT' || !existsSync(path)) throw error;
+  }
+  const directory = openSync(dirname(path), 'r');
+  try {
+    fsyncSync(directory);
+  } finally {
+    closeSync(directory);
+  }
+}
+
+/** Replaces a file's content atomically, preserving who can read it. */
+export function replaceFile(path: string, content: string): void {
+  const { mode, uid, gid } = statSync(path);
+  dropPending(path);
+  writePending({ path, content, mode: mode & 0o777 });
+  // The umask applies to a new file.
+  chmodSync(pendingPath(path), mode & 0o777);
+  // Root may be running this on behalf of the server's user.
+  if (process.getuid?.() === 0) chownSync(pendingPath(path), uid, gid);
+  settle(path);
+}
+
+/** Removes a pending file, if there is one. */
+export function dropPending(path: string): void {
+  rmSync(pendingPath(path), { force: true });
+}

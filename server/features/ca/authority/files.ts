@@ -1,0 +1,104 @@
+// Loads and checks a CA's files, or creates them on first start.
+// Invariant: files left by an interrupted start are completed, reused or rejected, never mistaken
+// for another CA's.
+
+import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import { findChain, listSignerOf } from './chain.ts';
+import {
+  belongsTogether,
+  type CertFile,
+  certificatesIn,
+  checkCa,
+  checkIssuing,
+  issuerOf,
+  openKey,
+  readCertFile,
+} from './checks.ts';
+import { type CaConfig, CaError, type CaPaths, caPaths } from './config.ts';
+import { type CaDoor, type CaFiles, createCa, lockOf } from './create.ts';
+import { requireSame } from './database-match.ts';
+import { pendingPath, readIfPresent, settle } from './durable-files.ts';
+import { latestOf, type Succession } from './issuers.ts';
+import { withHistory } from './replaced-key.ts';
+import { rootListIn } from './root-list.ts';
+
+const LOCK_WAIT_MS = 10_000;
+const LOCK_POLL_MS = 25;
+const COMPLETED = 'the remaining CA files after an interrupted start';
+
+/** Loads the CA, or creates it if neither key nor certificate file exists. Throws CaError. */
+export function openCaFiles(config: CaConfig, door: CaDoor): Succession {
+  const paths = caPaths(config);
+  const reading = attempt('a certificate', () => openOrCreate(config, paths, door));
+  if (reading.ok) return reading.value;
+  throw new CaError(`${paths.cert}: ${reading.reason}`);
+}
+
+function openOrCreate(config: CaConfig, paths: CaPaths, door: CaDoor): Succession {
+  const waitMs = door.lockWaitMs ?? LOCK_WAIT_MS;
+  for (let waitedMs = 0; waitedMs <= waitMs; waitedMs += LOCK_POLL_MS) {
+    const files = loadIfPresent(paths) ?? createCa(config, paths, door);
+    if (files !== undefined) {
+      const chain = [files.issuer.certificate, ...files.above];
+      requireSame(door.lineage, config.id, paths, chain);
+      const whole = withHistory(files, paths, door, door.nowMs);
+      const { issuer, above } = latestOf(whole);
+      // A later key is in the database, so it can be renewed only while the server runs.
+      if (door.hasPeers || whole.heirs.length > 0) checkCa(issuer.certificate, paths.cert);
+      else checkIssuing(issuer.certificate, paths.cert, door.nowMs, above);
+      return whole;
+    }
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
+  }
+  const pending = pendingPath(lockOf(paths));
+  throw new CaError(
+    `${pending} exists: another process is creating this CA or was interrupted; ` +
+      `if no other process is running, delete ${pending} and start again`,
+  );
+}
+
+/** Loads the CA; undefined if neither key nor certificate exists. */
+export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
+  const key = openKey('key_file', paths.key, paths);
+  const settled = readCertFile('cert_file', paths.cert);
+  const cert = settled ?? (key && pendingCert(paths, key));
+  if (key !== undefined && cert !== undefined) {
+    const files = loadCa(paths, key, cert);
+    return settled === undefined ? { ...files, made: COMPLETED } : files;
+  }
+  if (key !== undefined) {
+    throw new CaError(
+      `key_file ${paths.key} exists but cert_file ${paths.cert} is missing; ` +
+        'restore the certificate, install it with akamu ca import, or move the key away to create a new CA',
+    );
+  }
+  if (cert !== undefined) {
+    throw new CaError(
+      `cert_file ${paths.cert} exists but key_file ${paths.key} is missing; ` +
+        'restore the key, or move the certificate away to create a new CA',
+    );
+  }
+  return undefined;
+}
+
+/** Recovers from a start that was interrupted just before its final rename. */
+function pendingCert(paths: CaPaths, key: Signer): CertFile | undefined {
+  const pem = readIfPresent(pendingPath(paths.cert));
+  // If it is gone, the process that was creating this CA has just finished.
+  if (pem === undefined) return readCertFile('cert_file', paths.cert);
+  const reading = attempt('the certificate', () => certificatesIn(pem));
+  const [issuing] = reading.ok ? reading.value : [];
+  if (issuing === undefined || !belongsTogether(makeIssuer(key, issuing.der))) return undefined;
+  settle(paths.cert);
+  return { certificates: reading.ok ? reading.value : [], pem };
+}
+
+function loadCa(paths: CaPaths, key: Signer, { certificates, pem }: CertFile): CaFiles {
+  const issuer = issuerOf(key, certificates, paths.key, paths.cert);
+  const issuing = certificates.find(({ der }) => der === issuer.certificate.der)!;
+  const besides = readCertFile('root certificate file', paths.rootCert)?.certificates ?? [];
+  const chain = findChain(issuing, certificates, besides, paths);
+  return { issuer, ...chain, rootList: rootListIn(pem, listSignerOf(chain) ?? issuing) };
+}

@@ -1,0 +1,177 @@
+// A CA that was renewed: with the key it has and with a new one, by what its root has signed.
+
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import { readConfig } from '../../../config/index.ts';
+import { policyOf } from '../../acme/policy.ts';
+import { type OpenedCa, openCa } from './ca.ts';
+import { type CaConfig, CaError } from './config.ts';
+import type { LaterFile } from './create.ts';
+import { renewalFiles, rootListFile } from './testing/ceremony.ts';
+
+const NOW_MS = Date.UTC(2026, 8, 1);
+const YEAR_MS = 365 * 86_400_000;
+const directory = mkdtempSync(join(tmpdir(), 'akamu-succession-'));
+let seed = 1;
+const random = (length: number): Uint8Array => new Uint8Array(length).fill(seed++ % 251);
+const at = (nowMs: number) => ({ nowMs, random });
+
+test.after(() => rmSync(directory, { recursive: true }));
+
+function made(name: string): CaConfig & { readonly rootKeyFile: string } {
+  const config = {
+    ...{ id: 'default', keyFile: join(directory, name, 'key.pem') },
+    ...{ certFile: join(directory, name, 'cert.pem'), commonName: 'CA', validityDays: 90 },
+    ...({ keyType: 'ec:P-256', caValidityYears: 2 } as const),
+    rootKeyFile: join(directory, name, 'root-key.pem'),
+    heirAddresses: (id: string) => ({ crlUrl: `http://ca.test/ca/${id}/crl` }),
+  };
+  openCa(config, at(NOW_MS));
+  return config;
+}
+
+/** What an operator has signed at a moment. */
+function signed(
+  config: ReturnType<typeof made>,
+  atMs: number,
+  hasNewKey: boolean,
+  before: readonly LaterFile[] = [],
+): LaterFile {
+  return renewalFiles(config, { ...at(atMs), later: before }, hasNewKey)[0]!;
+}
+
+test('a certificate for the same key takes the place of the old one, also when that has expired', () => {
+  const config = made('same');
+  const before = openCa(config, at(NOW_MS));
+  const later = [signed(config, NOW_MS + YEAR_MS, false)];
+  const after = openCa(config, { ...at(NOW_MS + 2.5 * YEAR_MS), later });
+  assert.ok(after.expiresMs > before.expiresMs + 0.9 * YEAR_MS);
+  assert.equal(after.issuer.keyId, before.issuer.keyId);
+  assert.is(after.startsMs, before.startsMs, 'orders under way begin earlier than it was signed');
+  assert.equal(after.issuer.key.seed(), before.issuer.key.seed());
+  assert.throws(() => openCa(config, at(NOW_MS + 2.5 * YEAR_MS)), /the certificate expired/);
+});
+
+test('a CA whose later key has expired still opens, so that the key can be renewed', () => {
+  const config = made('expired');
+  const later = [signed(config, NOW_MS, true)];
+  const door = { ...at(NOW_MS + 3 * YEAR_MS), later };
+  assert.ok(openCa(config, door).heirs[0]!.expiresMs < door.nowMs);
+  const renewed = openCa(config, { ...door, later: [...later, ...renewalFiles(config, door)] });
+  assert.ok(renewed.heirs[0]!.expiresMs > door.nowMs);
+});
+
+test('a new key makes a CA of its own below the same root, and every node can open it', () => {
+  const config = made('new');
+  const later = [signed(config, NOW_MS, true)];
+  const [first, second] = [
+    openCa(config, { ...at(NOW_MS), later }),
+    openCa(config, { ...at(NOW_MS), later }),
+  ];
+  const [heir] = first.heirs;
+  assert.match(heir!.id, /^default\.[0-9a-f]{8}$/);
+  assert.is(heir!.rootPem, first.rootPem);
+  assert.not.equal(heir!.issuer.certificate.subject, first.issuer.certificate.subject);
+  assert.equal(second.heirs[0]!.issuer.key.seed(), heir!.issuer.key.seed());
+  assert.not(later[0]!.key!.includes('PRIVATE'));
+});
+
+test('RFC 5280 §5: lists speak for all certificates of a name, so no two keys have one, even of one day', () => {
+  const config = made('day');
+  const later: LaterFile[] = [];
+  for (const secs of [0, 1, 2]) later.push(signed(config, NOW_MS + secs * 1000, true, later));
+  const ca = openCa(config, { ...at(NOW_MS), later });
+  const subjects = [ca, ...ca.heirs].map(({ chainPem }) => new X509Certificate(chainPem).subject);
+  assert.equal(new Set(subjects).size, 4);
+  assert.equal(subjects.slice(1, 3), ['CN=CA 2026-09-01', 'CN=CA 2026-09-01T00:00:01.000']);
+});
+
+test('an heir issues once all nodes have heard of it; addresses without an id stay with the first', () => {
+  const config = made('heir');
+  const ca = openCa(config, { ...at(NOW_MS), later: [signed(config, NOW_MS, true)] });
+  const read = readConfig('', 'test');
+  if (!read.ok) throw new Error('the defaults are no configuration');
+  const idsAt = (nowMs: number): string[] => {
+    const { cas } = policyOf(read.config, new Map([['default', ca]]), nowMs);
+    return cas.map(
+      ({ id, successorOf }) => `${id}${successorOf === undefined ? '' : ` of ${successorOf}`}`,
+    );
+  };
+  const heir = `${ca.heirs[0]!.id} of default`;
+  assert.equal(idsAt(NOW_MS + 60_000), ['default', heir]);
+  assert.equal(idsAt(NOW_MS + 120_000), [heir, 'default']);
+});
+
+test('a root that would end first gets a new certificate for its key, and the old one goes on', () => {
+  const config = made('root');
+  const atMs = NOW_MS + 3.5 * YEAR_MS;
+  const before = openCa(config, at(NOW_MS));
+  const later = renewalFiles(config, at(atMs));
+  const after = openCa(config, { ...at(atMs), later });
+  assert.ok(after.rootExpiresMs > after.expiresMs && after.expiresMs > before.rootExpiresMs);
+  assert.equal(after.doubts(atMs), []);
+  const issuing = new X509Certificate(after.chainPem);
+  for (const { rootPem } of [before, after]) {
+    assert.ok(issuing.verify(new X509Certificate(rootPem!).publicKey));
+    assert.ok(issuing.checkIssued(new X509Certificate(rootPem!)));
+  }
+  const early = openCa(config, { ...at(NOW_MS), later: renewalFiles(config, at(NOW_MS)) });
+  assert.is(early.rootPem, before.rootPem, 'not while it lasts');
+});
+
+test('what another root has signed, or nobody, counts for nothing', () => {
+  const [own, other] = [made('own'), made('other')];
+  const foreign = [signed(other, NOW_MS, false), signed(other, NOW_MS, true)];
+  const list = rootListFile(other, at(NOW_MS + 5000));
+  const later = [...foreign, list, { atMs: NOW_MS, pem: 'nothing' }];
+  const plain = (ca: OpenedCa) => [ca.chainPem, ca.rootList?.number, ca.heirs.length];
+  assert.equal(plain(openCa(own, { ...at(NOW_MS), later })), plain(openCa(own, at(NOW_MS))));
+});
+
+test('a certificate that was revoked below a root stays on its list, once, whoever signs the next', () => {
+  const config = made('listed');
+  const entry = { serial: '0abc', atMs: NOW_MS, reason: 2 };
+  const first = rootListFile(config, at(NOW_MS + 5000), [entry]);
+  // On a host whose server does not run nobody knows of the first one.
+  const second = rootListFile(config, at(NOW_MS + 9000));
+  const listed = (later: readonly LaterFile[]) =>
+    openCa(config, { ...at(NOW_MS + 9000), later }).rootList?.revoked;
+  assert.equal(listed([first, second]), [entry]);
+  const third = rootListFile(config, { ...at(NOW_MS + 9500), later: [first, second] }, [entry]);
+  assert.equal(listed([first, second, third]), [entry]);
+});
+
+test('a file that cannot be read to its end keeps no node from starting', () => {
+  const config = made('broken');
+  const { pem } = signed(config, NOW_MS, false);
+  const der = new Uint8Array(fromPem(pem)[0]!.der);
+  // The first part of the name of its issuer says that it is longer than the name.
+  parseCertificate(der).issuer[3] = 0x7f;
+  const later = [{ atMs: NOW_MS, pem: toPem('CERTIFICATE', der) }];
+  assert.is(openCa(config, { ...at(NOW_MS), later }).heirs.length, 0);
+});
+
+test('without the key of the root nothing is signed, and the message helps', () => {
+  const config = made('safe');
+  const refuses = (file: string, pattern: RegExp): void => {
+    assert.throws(
+      () => renewalFiles({ ...config, rootKeyFile: file }, at(NOW_MS)),
+      (error: unknown) => error instanceof CaError && pattern.test(error.message),
+    );
+  };
+  refuses(join(directory, 'none.pem'), /root key was not found at .* --root-key FILE/);
+  const wrong = join(directory, 'wrong.pem');
+  writeFileSync(wrong, generateCaKey('ec:P-256', random).toPem());
+  refuses(wrong, /does not belong to the intermediate CA's issuer/);
+  writeFileSync(wrong, readFileSync(config.certFile));
+  refuses(wrong, /has a certificate, but no private key/);
+});
+
+test.run();

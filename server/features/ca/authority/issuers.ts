@@ -1,0 +1,193 @@
+// The state of a CA after renewals: its files plus everything signed for it later. A new
+// certificate for the same key, including the root's, replaces the old one. A new key creates a
+// successor ("heir"): a separate CA with its own CRLs and chain. The first key is kept, because it
+// signs the CRLs for older certificates.
+// Invariant: only what the parent signed, or a chain record names (chain-record.ts), has any effect.
+
+import { activationMs } from '../../../../core/features/ca/rollover.ts';
+import { equalBytes, toHex } from '../../../../core/lib/bytes.ts';
+import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
+import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
+import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import { chainsAbove, isSignedBy, listSignerOf } from './chain.ts';
+import { chainRecordsIn, type StoredChain } from './chain-record.ts';
+import { chainDoubts } from './chain-warnings.ts';
+import { belongsTogether, certificatesIn } from './checks.ts';
+import { firstSecret } from './cluster-secret-file.ts';
+import type { CaFiles, LaterFile, Replacement } from './create.ts';
+import { withRevocations } from './revoked-key.ts';
+import { CRL_LABEL, isNextList, rootListIn } from './root-list.ts';
+import { unsealKey } from './sealed-key.ts';
+
+export interface Heir {
+  /** Distinguishes the successors of one CA. */
+  readonly tag: string;
+  /** When it starts to issue, which leaves time for it to reach every node. */
+  readonly sinceMs: number;
+  readonly files: CaFiles;
+}
+
+export interface Succession {
+  readonly files: CaFiles;
+  /** Oldest first. */
+  readonly heirs: readonly Heir[];
+  readonly replacement?: Replacement;
+}
+
+/** Where the keys of successors come from. */
+export interface SuccessorKeys {
+  readonly secret?: ClusterSecret | undefined;
+  /** The key in `key_file`, if that is no longer the first one. */
+  readonly own?: Signer;
+}
+
+/** The files of a CA with everything that was signed for it since. */
+export function succession(
+  files: CaFiles,
+  later: readonly LaterFile[],
+  keys: SuccessorKeys = {},
+): Succession {
+  return withRevocations(withLater(files, later, keys), files, later);
+}
+
+function withLater(files: CaFiles, later: readonly LaterFile[], keys: SuccessorKeys): Succession {
+  const sorted = [...later].sort((a, b) => a.atMs - b.atMs || (a.pem < b.pem ? -1 : 1));
+  const plain = applyAll({ files, heirs: [] }, sorted, (before, each) =>
+    succeed(before, each, keys),
+  );
+  const { above } = plain.files;
+  const withRoot = plain.heirs.map((heir) => ({ ...heir, files: { ...heir.files, above } }));
+  const records = chainRecordsIn(sorted);
+  const whole = applyAll({ ...plain, heirs: withRoot }, records, (before, each) =>
+    withChain(before, each, keys),
+  );
+  // Only replaced files add a plain successor after a chain record.
+  const lastMs = activationMs(records.at(-1)?.atMs ?? 0);
+  const isLate = ({ tag }: Heir): boolean =>
+    plain.heirs.some((heir) => heir.tag === tag && heir.sinceMs > lastMs);
+  const heirs = whole.heirs.toSorted((a, b) => Number(isLate(a)) - Number(isLate(b)));
+  const pems = [
+    ...(files.rootList ? [toPem(CRL_LABEL, files.rootList.der)] : []),
+    ...sorted.map(({ pem }) => pem),
+  ];
+  return mapFiles({ ...whole, heirs }, (each) => {
+    const chain = [each.issuer.certificate, ...each.above];
+    const doubts = each === files ? files.doubts : undefined;
+    const signer = listSignerOf(each);
+    return {
+      ...each,
+      rootList: signer === undefined ? each.rootList : latestList(pems, signer),
+      doubts: doubts ?? ((nowMs) => chainDoubts(chain, nowMs)),
+    };
+  });
+}
+
+/** Every key of a CA with its certificates, oldest first. */
+export function generationsOf({ files, heirs }: Succession): readonly CaFiles[] {
+  return [files, ...heirs.map((heir) => heir.files)];
+}
+
+/** The newest key, which may not issue yet. */
+export function latestOf(whole: Succession): CaFiles {
+  return generationsOf(whole).at(-1)!;
+}
+
+export function tagOf(keyId: Uint8Array): string {
+  return toHex(keyId).slice(0, 8);
+}
+
+/** Skips whatever is malformed, since any node can add a file. */
+function applyAll<T>(
+  start: Succession,
+  items: readonly T[],
+  apply: (before: Succession, item: T) => Succession,
+): Succession {
+  return items.reduce((before, item) => {
+    const reading = attempt('it', () => apply(before, item));
+    return reading.ok ? reading.value : before;
+  }, start);
+}
+
+function mapFiles({ files, heirs }: Succession, map: (each: CaFiles) => CaFiles): Succession {
+  return { files: map(files), heirs: heirs.map((heir) => ({ ...heir, files: map(heir.files) })) };
+}
+
+function latestList(pems: readonly string[], root: Certificate): RevocationList | undefined {
+  const lists = pems.flatMap((pem) => rootListIn(pem, root) ?? []);
+  return lists.reduce((best, list) => (isNextList(list, best) ? list : best), lists[0]);
+}
+
+/** Applies a chain record. It yields to a certificate for the same key that expires later. */
+function withChain(before: Succession, record: StoredChain, keys: SuccessorKeys): Succession {
+  const [certificate, ...parents] = record.certificates;
+  const filesFor = (key: Signer): CaFiles => {
+    return { issuer: makeIssuer(key, certificate.der), ...chainsAbove(certificate, parents) };
+  };
+  const old = generationsOf(before).find(({ issuer }) =>
+    equalBytes(issuer.certificate.spki, certificate.spki),
+  );
+  if (old !== undefined) {
+    if (certificate.notAfterMs < old.issuer.certificate.notAfterMs) return before;
+    return mapFiles(before, (each) => (each === old ? filesFor(old.issuer.key) : each));
+  }
+  const key = keyFor(certificate, record, before.files.issuer.key, keys);
+  return key ? withHeir(before, filesFor(key), activationMs(record.atMs, record.delayMs)) : before;
+}
+
+function withHeir(before: Succession, files: CaFiles, sinceMs: number): Succession {
+  return {
+    ...before,
+    heirs: [...before.heirs, { tag: tagOf(files.issuer.keyId), sinceMs, files }],
+  };
+}
+
+/** Applies a plain certificate, as earlier releases do. Throws Refusal or DerError. */
+function succeed(before: Succession, later: LaterFile, keys: SuccessorKeys): Succession {
+  const { files, heirs } = before;
+  const top = files.above.at(-1);
+  const [certificate] = certificatesIn(later.pem);
+  if (top === undefined || certificate === undefined) return before;
+  if (isSelfIssued(certificate)) {
+    const isNext = isSignedBy(certificate, top) && certificate.notAfterMs > top.notAfterMs;
+    const above = [...files.above.slice(0, -1), certificate];
+    return isNext && isSelfIssued(top) ? { files: { ...files, above }, heirs } : before;
+  }
+  if (!isSignedBy(certificate, files.above[0]!)) return before;
+  const renewed = renewal(files.issuer, certificate);
+  if (renewed !== undefined) return { files: { ...files, issuer: renewed }, heirs };
+  const renewedHeirs = heirs.map((heir) => {
+    const issuer = renewal(heir.files.issuer, certificate);
+    return issuer && { ...heir, files: { ...heir.files, issuer } };
+  });
+  if (renewedHeirs.some((heir) => heir !== undefined)) {
+    return { files, heirs: heirs.map((heir, at) => renewedHeirs[at] ?? heir) };
+  }
+  const key = keyFor(certificate, later, files.issuer.key, keys);
+  if (key === undefined) return before;
+  const issuer = makeIssuer(key, certificate.der);
+  return withHeir(before, { issuer, above: files.above }, activationMs(later.atMs));
+}
+
+/** The issuer with a new certificate for the same key. The later expiry wins. */
+function renewal(issuer: Issuer, certificate: Certificate): Issuer | undefined {
+  const next = makeIssuer(issuer.key, certificate.der);
+  if (!belongsTogether(next)) return undefined;
+  return certificate.notAfterMs > issuer.certificate.notAfterMs ? next : issuer;
+}
+
+function keyFor(
+  certificate: Certificate,
+  { key: sealed }: Pick<LaterFile, 'key'>,
+  first: Signer,
+  { secret, own }: SuccessorKeys,
+): Signer | undefined {
+  if (own !== undefined && equalBytes(own.publicKey.spki, certificate.spki)) return own;
+  if (sealed === undefined) return undefined;
+  // Earlier releases sealed under the CA's own first key, even if it was not the default CA.
+  const key = secret && unsealKey(secret, certificate, sealed);
+  return key ?? unsealKey(firstSecret(first), certificate, sealed);
+}

@@ -1,0 +1,99 @@
+// What openssl makes of our certificates and lists, and we of its requests, keys and CAs.
+
+import { readFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { skip } from '../../../../core/testing/skip.ts';
+import { readCsr } from '../../../../io/pki/x509/csr.ts';
+import { openCa } from './ca.ts';
+import {
+  configure,
+  door,
+  interoperates,
+  issue,
+  leafCsr,
+  NAMES,
+  openssl,
+  path,
+  storeChain,
+  succeeds,
+} from './testing/openssl.ts';
+
+/** Options of `openssl req` that make and sign with a key of some kind. */
+const REQUESTS: readonly [what: string, options: readonly string[]][] = [
+  ['EC P-256', ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256']],
+  ['EC P-384 with SHA-384', ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-384', '-sha384']],
+  ['EC P-521 with SHA-512', ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-521', '-sha512']],
+  ['RSA 2048', ['-newkey', 'rsa:2048']],
+  ['RSA-PSS with the longest salt', ['-newkey', 'rsa:2048', '-sigopt', 'rsa_padding_mode:pss']],
+  ['Ed25519', ['-newkey', 'ed25519']],
+];
+
+function request(options: readonly string[]): Uint8Array {
+  const names = 'subjectAltName=DNS:a.test,DNS:*.wild.test,IP:2001:db8::1';
+  const out = ['-keyout', path('leaf-key.pem'), '-outform', 'DER', '-out', path('leaf.csr')];
+  succeeds('req', '-new', '-nodes', ...options, '-subj', '/CN=A.test', '-addext', names, ...out);
+  return new Uint8Array(readFileSync(path('leaf.csr')));
+}
+
+function defineTests(): void {
+  for (const type of ['ec:P-256', 'ec:P-384', 'rsa:2048', 'ed25519'] as const) {
+    test(`openssl accepts chain, leaf and CRL of a CA with an ${type} key`, () =>
+      interoperates(type));
+  }
+
+  for (const [what, options] of REQUESTS) {
+    test(`a request that openssl made with ${what} is read and issued for`, () => {
+      const csr = request(options);
+      const reading = readCsr(csr);
+      assert.ok(reading.ok, reading.ok ? '' : reading.reason);
+      assert.equal(reading.value.names, NAMES);
+      const ca = openCa(configure('requests', 'ec:P-256'), door);
+      const trust = storeChain(ca, issue(ca, csr, what));
+      succeeds('verify', '-x509_strict', ...trust, path('leaf.pem'));
+      const own = succeeds('pkey', '-in', path('leaf-key.pem'), '-pubout');
+      assert.is(succeeds('x509', '-in', path('leaf.pem'), '-noout', '-pubkey'), own);
+    });
+  }
+
+  test('a request signed with SHA-1 is refused', () => {
+    const reading = readCsr(request(['-newkey', 'rsa:2048', '-sha1']));
+    assert.match(reading.ok ? 'accepted' : reading.reason, /signed with SHA-1/);
+  });
+
+  test('a CA that openssl made is opened, and issues', () => {
+    const name = ['-subj', '/O=Old/CN=Old CA', '-days', '400'];
+    const out = ['-keyout', path('old-key.pem'), '-out', path('old.pem')];
+    succeeds('req', '-x509', '-nodes', '-newkey', 'rsa:2048', ...name, ...out);
+    const config = { ...configure('old', 'ec:P-256'), keyFile: path('old-key.pem') };
+    const ca = openCa({ ...config, certFile: path('old.pem') }, door);
+    assert.is(ca.keyType, 'rsa:2048');
+    const trust = storeChain(ca, issue(ca, leafCsr));
+    succeeds('verify', ...trust, path('leaf.pem'));
+  });
+
+  test('openssl sees the extensions we promise', () => {
+    const ca = openCa(configure('text', 'ec:P-256'), door);
+    storeChain(ca, issue(ca, leafCsr));
+    const text = succeeds('x509', '-in', path('leaf.pem'), '-noout', '-text');
+    for (const pattern of [
+      /Subject: CN = a\.test\n/,
+      /Key Usage: critical\s+Digital Signature\n/,
+      /Extended Key Usage: \s+TLS Web Server Authentication, TLS Web Client Authentication\n/,
+      /Basic Constraints: critical\s+CA:FALSE\n/,
+      /DNS:\*\.wild\.test, DNS:a\.test, IP Address:2001:DB8:0:0:0:0:0:1\n/,
+      /URI:http:\/\/ca\.test\/ca\/crl\n/,
+      /OCSP - URI:http:\/\/ca\.test\/ca\/ocsp\n/,
+    ]) {
+      assert.match(text, pattern);
+    }
+    // The policies of the CA/Browser Forum are for those who keep its rules.
+    assert.not.match(text, /Certificate Policies/);
+  });
+}
+
+const version = openssl('version');
+if (version.ok) defineTests();
+else skip(test, 'checking certificates with OpenSSL', 'openssl is not installed');
+
+test.run();

@@ -1,0 +1,165 @@
+// A change to a CA that a command has prepared: checks it as clients would, then turns it into the
+// files that replicate. Renewal, import and a new root all end here.
+// Invariant: nothing is published unless the chain verifies against the root that clients already
+// trust, or the operator has asked for another root.
+// Never here: verifying actual leaves (trial-leaves.ts).
+
+import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import {
+  type Certificate,
+  isSelfIssued,
+  issuerOf,
+  subjectOf,
+} from '../../../../io/pki/x509/certificate.ts';
+import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { isInMemory } from '../../../../io/pki/x509/keys.ts';
+import { isSameName } from '../../../../io/pki/x509/name.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import { dayOf } from '../../../../io/printable.ts';
+import { chainsAbove, isSignedBy, refuseBroken } from './chain.ts';
+import { chainRecordsIn, signChainRecord } from './chain-record.ts';
+import { chainErrors } from './chain-warnings.ts';
+import { checkIssuing } from './checks.ts';
+import { CaError } from './config.ts';
+import type { CaFiles, LaterFile } from './create.ts';
+import { generationsOf, latestOf, type Succession } from './issuers.ts';
+import { requireUnrevoked } from './revoked-key.ts';
+import { CRL_LABEL } from './root-list.ts';
+import { sealKey } from './sealed-key.ts';
+
+export interface Proposal {
+  /** The intermediate's key. */
+  readonly key: Signer;
+  /** Where a certificate has several parents, the first one continues the default chain. */
+  readonly certificates: readonly [issuing: Certificate, ...parents: Certificate[]];
+  /** CRLs of the root, DER. */
+  readonly lists: readonly Uint8Array[];
+  /** The operator has asked for a default chain that clients may not trust yet. */
+  readonly changesRoot?: boolean;
+}
+
+/** A CA as a command finds it. */
+export interface CaState {
+  readonly whole: Succession;
+  readonly secret: ClusterSecret;
+  /** What was added since its files were created; undefined if no server is running. */
+  readonly later: readonly LaterFile[] | undefined;
+}
+
+export type NewFile = Omit<LaterFile, 'atMs'>;
+
+/** Returns the proposed intermediate with its chains. `whole`: the CA so far. Throws CaError. */
+export function verify(proposal: Proposal, whole: Succession | undefined, nowMs: number): CaFiles {
+  const [issuing, ...parents] = proposal.certificates;
+  const next = { issuer: makeIssuer(proposal.key, issuing.der), ...chainsAbove(issuing, parents) };
+  const chain = [issuing, ...next.above];
+  const [error] = chainErrors(chain, nowMs);
+  if (error !== undefined) throw new CaError(`${error.message}; ${error.fix}`);
+  checkIssuing(issuing, `the certificate of ${subjectOf(issuing)}`, nowMs);
+  for (const each of chain) refuseBroken(each, 'the new chain');
+  if (whole === undefined) return next;
+  requireUnrevoked(whole, issuing.spki);
+  const current = latestOf(whole);
+  if (!isNewKey(proposal, whole)) requireSameIssuer(current, next);
+  if (!proposal.changesRoot) requireTrusted(current, chain, nowMs);
+  return next;
+}
+
+/**
+ * The files to publish, in order. Earlier releases understand a certificate under the first
+ * parent; anything else takes a chain record, which goes first so that a closed gate stops it all.
+ */
+export function filesOf(
+  proposal: Proposal,
+  { whole, later = [], secret }: CaState,
+  delayMs: number = PROPAGATION_MS,
+): readonly NewFile[] {
+  const { key, certificates, lists } = proposal;
+  const [issuing, ...parents] = certificates;
+  const sealed = isNewKey(proposal, whole) && isInMemory(key) ? { key: sealKey(secret, key) } : {};
+  const crls = lists.map((der) => ({ pem: toPem(CRL_LABEL, der) }));
+  const records = chainRecordsIn(later);
+  const changed = parents.filter(({ der }) =>
+    whole.files.above.every((old) => !equalBytes(old.der, der)),
+  );
+  const isPlain =
+    records.length === 0 && delayMs === PROPAGATION_MS && needsNoRecord(proposal, whole, changed);
+  if (isPlain) return [...changed.map(fileOf), { ...fileOf(issuing), ...sealed }, ...crls];
+  const number = (records.at(-1)?.number ?? 0) + 1;
+  const pem = signChainRecord({ number, certificates, delayMs }, key);
+  return [{ pem, ...sealed }, ...parents.map(fileOf), ...crls, fileOf(issuing)];
+}
+
+export function isNewKey({ key }: Pick<Proposal, 'key'>, whole: Succession): boolean {
+  const { spkiHash } = key.publicKey;
+  return generationsOf(whole).every(({ issuer }) => issuer.key.publicKey.spkiHash !== spkiHash);
+}
+
+/** Whether the certificates alone have the intended effect on every release. */
+function needsNoRecord(
+  proposal: Proposal,
+  whole: Succession,
+  changed: readonly Certificate[],
+): boolean {
+  const [issuing] = proposal.certificates;
+  const { issuer, above, alternate } = whole.files;
+  const top = above.at(-1);
+  if (top === undefined || alternate !== undefined || !isSignedBy(issuing, above[0]!)) return false;
+  const renewsRoot = (each: Certificate): boolean =>
+    [each, top].every(isSelfIssued) && isSignedBy(each, top) && each.notAfterMs > top.notAfterMs;
+  const renewsFirstKey =
+    whole.heirs.length === 0 && issuing.notAfterMs > issuer.certificate.notAfterMs;
+  return changed.every(renewsRoot) && (renewsFirstKey || isNewKey(proposal, whole));
+}
+
+/** Issued certificates refer to their issuer by its name, key identifier and key. */
+function requireSameIssuer({ issuer: old }: CaFiles, { issuer: next }: CaFiles): void {
+  const fix = 'or start over with akamu ca csr --new-key';
+  if (!equalBytes(old.certificate.spki, next.certificate.spki)) {
+    throw new CaError('the certificate is for a key that this CA has replaced; run akamu ca csr');
+  }
+  const parts = [
+    ['subject', old.certificate.subject, next.certificate.subject],
+    ['subjectKeyIdentifier', old.keyId, next.keyId],
+  ] as const;
+  const [changed] = parts.find(([, before, after]) => !equalBytes(before, after)) ?? [];
+  if (changed !== undefined) {
+    throw new CaError(
+      `the new certificate has the current key but another ${changed}, so certificates already ` +
+        `issued would not match it; have it reissued with the ${changed} in the request, ${fix}`,
+    );
+  }
+  if (next.certificate.notAfterMs >= old.certificate.notAfterMs) return;
+  throw new CaError(
+    `the new certificate expires before the current one (${dayOf(old.certificate.notAfterMs)}); ` +
+      `have it reissued with a later expiry, ${fix}`,
+  );
+}
+
+/** Verifies the chain against the old root certificate, even if the chain has a renewed one. */
+function requireTrusted(current: CaFiles, chain: readonly Certificate[], nowMs: number): void {
+  const trusted = current.above.at(-1) ?? current.issuer.certificate;
+  const top = chain.at(-1)!;
+  // A CA that has run without its root certificate knows only the root's name.
+  if (!isSelfIssued(trusted) && chain.some(({ issuer }) => isSameName(issuer, trusted.issuer)))
+    return;
+  const path = chain.filter((each) => !isSelfIssued(each));
+  if (!isSignedBy(path.at(-1) ?? top, trusted)) {
+    throw new CaError(
+      `the new chain leads to ${issuerOf(top)}, not to the root that clients trust, ` +
+        `${issuerOf(trusted)}; add the missing certificates with --chain FILE, or pass ` +
+        '--new-root once all clients trust the new root',
+    );
+  }
+  // An expired root has no clients left to lose.
+  const [error] = trusted.notAfterMs > nowMs ? chainErrors([...path, trusted], nowMs) : [];
+  if (error === undefined) return;
+  throw new CaError(`with the root that clients trust, ${error.message}; ${error.fix}`);
+}
+
+function fileOf({ der }: Certificate): NewFile {
+  return { pem: toPem('CERTIFICATE', der) };
+}

@@ -1,0 +1,84 @@
+// Finds out whether a CA's key was revoked: whether a CRL of a parent lists a certificate for that
+// key, or one higher in its chain.
+// Invariant: revocation sticks to the key. Neither a new certificate for it nor a later CRL without
+// the entry undoes it. The exception is a renewed certificate that was revoked as `superseded`.
+
+import { REVOCATION_REASONS } from '../../../../core/features/acme/records/revocation-reason.ts';
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
+import { readableCertificates } from './chain-record.ts';
+import { CaError } from './config.ts';
+import type { CaFiles, LaterFile, Revocation } from './create.ts';
+import { rootListIn } from './root-list.ts';
+
+/** The keys of a CA, as succession.ts lists them. */
+interface Keys {
+  readonly files: CaFiles;
+  readonly heirs: readonly { readonly files: CaFiles }[];
+}
+
+/** Sets `revocation` for each key of a CA. `first` is what its files on disk contain. */
+export function withRevocations<Whole extends Keys>(
+  whole: Whole,
+  first: CaFiles,
+  later: readonly LaterFile[],
+): Whole {
+  const all = [first, whole.files, ...whole.heirs.map(({ files }) => files)];
+  const lists = [...all.flatMap(({ rootList }) => rootList ?? []), ...listsIn(later, all)];
+  if (lists.every(({ revoked }) => revoked.length === 0)) return whole;
+  const known = [first.issuer.certificate, ...later.flatMap(readableCertificates)];
+  const mark = (files: CaFiles): CaFiles => {
+    const { certificate } = files.issuer;
+    const inUse = entriesFor([certificate, ...files.above], lists);
+    const sameKey = known.filter(({ spki }) => equalBytes(spki, certificate.spki));
+    const earlier = entriesFor(sameKey, lists).filter(({ reason }) => {
+      return reason !== REVOCATION_REASONS.superseded;
+    });
+    const revocation = inUse[0] ?? earlier[0];
+    return revocation === undefined ? files : { ...files, revocation };
+  };
+  const heirs = whole.heirs.map((heir) => ({ ...heir, files: mark(heir.files) }));
+  return { ...whole, files: mark(whole.files), heirs };
+}
+
+/** Call before a key is certified, put into a CSR or imported. Throws CaError if it was revoked. */
+export function requireUnrevoked({ files, heirs }: Keys, spki: Uint8Array): void {
+  for (const { issuer, revocation } of [files, ...heirs.map((heir) => heir.files)]) {
+    if (revocation === undefined || !equalBytes(issuer.certificate.spki, spki)) continue;
+    throw new CaError(
+      `this key cannot be certified again, because certificate ${revocation.serial} was ` +
+        'revoked; use --new-key',
+    );
+  }
+}
+
+/** That serial number, and those of all `known` certificates for its key, which a thief could use. */
+export function serialsToRevoke(
+  serial: string,
+  reason: number,
+  known: readonly Certificate[],
+): readonly string[] {
+  const named = known.find((each) => each.serial === serial);
+  if (named === undefined || reason === REVOCATION_REASONS.superseded) return [serial];
+  const sameKey = known.filter(({ spki }) => equalBytes(spki, named.spki));
+  return [...new Set(sameKey.map((each) => each.serial))];
+}
+
+function entriesFor(
+  certificates: readonly Certificate[],
+  lists: readonly RevocationList[],
+): readonly Revocation[] {
+  return certificates.flatMap((certificate) => {
+    return lists
+      .filter(({ issuer }) => equalBytes(issuer, certificate.issuer))
+      .flatMap(({ revoked }) => revoked.filter(({ serial }) => serial === certificate.serial))
+      .map((entry) => ({ ...entry, certificate }));
+  });
+}
+
+/** The CRLs that a certificate in one of these chains has signed. */
+function listsIn(later: readonly LaterFile[], all: readonly CaFiles[]): readonly RevocationList[] {
+  const parents = [...new Set(all.flatMap(({ above }) => above))];
+  return later.flatMap(({ pem }) => parents.flatMap((parent) => rootListIn(pem, parent) ?? []));
+}

@@ -1,0 +1,60 @@
+// The root's CRL. It is created with the root, the only time that the root key is sure to be
+// available, and lasts as long, because verifiers that check the whole chain reject everything once
+// it expires. It is stored in the certificate file so that it travels with the CA.
+// Invariant: each CRL has all entries of the previous one, and a higher number.
+// Never here: CRLs of leaf certificates (server/features/revocation/crl-source.ts).
+
+import { CRL_LABEL } from '../../../../core/lib/pem.ts';
+import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
+import { fromPem } from '../../../../io/pki/pem.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { buildCrl, type RevokedEntry } from '../../../../io/pki/x509/crl.ts';
+import { isListOf, parseCrl, type RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
+import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
+import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import { wholeSecond } from './profile.ts';
+
+export { CRL_LABEL };
+
+/** The root's next CRL, as DER. */
+export function signRootList(
+  root: Issuer,
+  nowMs: number,
+  before?: RevocationList,
+  revoked: readonly RevokedEntry[] = [],
+): Uint8Array {
+  const seconds = BigInt(Math.floor(nowMs / 1000));
+  const next = (before?.number ?? 0n) + 1n;
+  const listed = before?.revoked ?? [];
+  const added = revoked.filter((entry) => listed.every(({ serial }) => serial !== entry.serial));
+  return buildCrl({
+    issuer: root,
+    number: next > seconds ? next : seconds,
+    thisUpdateMs: wholeSecond(nowMs - CLOCK_GRACE_MS),
+    nextUpdateMs: root.certificate.notAfterMs,
+    revoked: [...listed, ...added],
+  });
+}
+
+/**
+ * Whether a root CRL supersedes another. Entries are never removed, so the one with fewer was
+ * signed without knowledge of the other, for example on a host whose server was down.
+ */
+export function isNextList(list: RevocationList, before: RevocationList | undefined): boolean {
+  if (before === undefined) return true;
+  const more = list.revoked.length - before.revoked.length;
+  return more > 0 || (more === 0 && list.number > before.number);
+}
+
+/** This root's newest CRL in a PEM text. Anything else in the text is ignored. */
+export function rootListIn(pem: string, root: Certificate): RevocationList | undefined {
+  const lists = fromPem(pem).flatMap(({ label, der }) => {
+    if (label !== CRL_LABEL) return [];
+    const reading = attempt('the CRL', () => {
+      const list = parseCrl(der);
+      return isListOf(list, root) ? [list] : [];
+    });
+    return reading.ok ? reading.value : [];
+  });
+  return lists.sort((a, b) => (a.number < b.number ? 1 : -1))[0];
+}

@@ -1,0 +1,132 @@
+// `akamu ca csr` and `akamu ca import`: run Akamu under a root whose key is somewhere else. Both
+// also work before the first start, when there is no certificate yet.
+// Invariant: an existing key is never overwritten.
+
+import { existsSync } from 'node:fs';
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { isInMemory } from '../../../../io/pki/x509/keys.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import {
+  type Context,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { paragraphs } from '../../../cli/layout.ts';
+import { show } from '../../../cli/server-command.ts';
+import { type CertFile, openKey, readCertFile } from '../authority/checks.ts';
+import {
+  firstRequest,
+  importableKeys,
+  importChain,
+  nextRequest,
+} from '../authority/company-root.ts';
+import { CaError, caPaths } from '../authority/config.ts';
+import { generationsOf, latestOf } from '../authority/issuers.ts';
+import { type Proposal, verify } from '../authority/proposal.ts';
+import { requireUnrevoked } from '../authority/revoked-key.ts';
+import { sealKey } from '../authority/sealed-key.ts';
+import {
+  type CaCommand,
+  type CaSession,
+  type Installed,
+  install,
+  installedText,
+  keyAt,
+  newIntermediateKey,
+  openSession,
+  publish,
+  saveChain,
+  withCa,
+} from './session.ts';
+
+/** Prints a request for the current key, a new one, or the first. */
+export function writeRequest(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withCa('akamu ca csr', values, context, async (command) => {
+    const { ca } = command;
+    const csr = existsSync(ca.certFile)
+      ? await request(await openSession(command))
+      : firstRequest(ca, keyAt(command, 'key_file', ca.keyFile));
+    if (values.has('json')) show(values, context, { ca: ca.id, csr }, () => '');
+    else context.print(csr);
+    context.tell('next: have the parent CA sign this request, then run: akamu ca import FILE\n');
+  });
+}
+
+/** Installs a certificate that the parent CA has signed. */
+export function importCa(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withCa('akamu ca import', values, context, async (command) => {
+    const file = givenFiles(values);
+    if (!existsSync(command.ca.certFile)) {
+      return show(values, context, importFirst(command, file), installedText);
+    }
+    const session = await openSession(command);
+    const { issuer, above, alternate = [] } = latestOf(session.whole);
+    const keys = [...givenKey(command), ...importableKeys(session, file)];
+    const proposal = importChain(file, keys, [issuer.certificate, ...above], alternate);
+    warnOfName(session, proposal);
+    const installed = await install(session, { ...proposal, changesRoot: values.has('new-root') });
+    show(values, context, installed, installedText);
+  });
+}
+
+async function request(session: CaSession): Promise<string> {
+  const { whole, ca, door, values, secret } = session;
+  if (!values.has('new-key')) {
+    requireUnrevoked(whole, latestOf(whole).issuer.certificate.spki);
+    return nextRequest(whole, ca, door);
+  }
+  const key = newIntermediateKey(session);
+  const pem = nextRequest(whole, ca, door, key);
+  // The signed certificate may come back weeks later, and to another node.
+  await publish(session, [{ pem, key: sealKey(secret, key) }]);
+  return pem;
+}
+
+function importFirst({ ca, door, values }: CaCommand, file: CertFile): Installed {
+  const key = openKey('key_file', ca.keyFile, ca);
+  if (key === undefined || values.has('key')) {
+    throw new CaError(
+      'the first certificate must be for key_file; put the key there, or run akamu ca csr',
+    );
+  }
+  const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
+  const proposal = importChain(file, [key], [], roots);
+  const { notAfterMs } = verify(proposal, undefined, door.nowMs).issuer.certificate;
+  const output = textOption(values, 'output') ?? ca.certFile;
+  saveChain(output, proposal);
+  return { ca: ca.id, notAfterMs, hasNewKey: false, file: output };
+}
+
+function givenFiles(values: OptionValues): CertFile {
+  const paths = ['FILE', 'chain'].flatMap((name) => textOption(values, name) ?? []);
+  const files = paths.map((path) => readCertFile('the file', path) ?? notFound(path));
+  return {
+    certificates: files.flatMap(({ certificates }) => certificates),
+    pem: files.map(({ pem }) => pem).join(''),
+  };
+}
+
+function givenKey({ ca, values }: CaCommand): readonly Signer[] {
+  const path = textOption(values, 'key');
+  if (path === undefined) return [];
+  const key = openKey('--key', path, ca) ?? notFound(path);
+  if (isInMemory(key)) return [key];
+  throw new CaError('--key must be a file; give a key in a token its own [[ca]] instead');
+}
+
+function warnOfName({ whole, context }: CaSession, { certificates: [own] }: Proposal): void {
+  const isTaken = generationsOf(whole).some(({ issuer: { certificate } }) => {
+    return equalBytes(certificate.subject, own.subject) && !equalBytes(certificate.spki, own.spki);
+  });
+  if (!isTaken) return;
+  context.tell(
+    paragraphs(
+      'warning: an earlier key has the same name, so some clients will confuse their CRLs',
+    ),
+  );
+}
+
+function notFound(path: string): never {
+  throw new CaError(`${path} does not exist; check the path`);
+}

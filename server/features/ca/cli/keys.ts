@@ -1,0 +1,189 @@
+// `akamu ca encrypt` and `akamu ca token`: protect the keys of an existing CA on this host.
+// Invariant: everything is opened before anything is changed, and a key file is never deleted.
+
+import { randomBytes } from 'node:crypto';
+import { existsSync, realpathSync } from 'node:fs';
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { FileError } from '../../../../io/files/operator-file.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { readCertificates } from '../../../../io/pki/credentials.ts';
+import { about, keyName } from '../../../../io/pki/signer/about.ts';
+import { keyFileText, loadKeyFile, WRONG_PASSWORD } from '../../../../io/pki/signer/key-file.ts';
+import {
+  type KeyAccess,
+  passwordFileOf,
+  SET_PASSWORD,
+} from '../../../../io/pki/signer/password.ts';
+import { importTokenKey, openTokenKey } from '../../../../io/pki/signer/token-key.ts';
+import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
+import type { CaKey } from '../../../../io/pki/x509/keys.ts';
+import { shellWord } from '../../../../io/printable.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { clusterSecretFile } from '../../../config/secret-file.ts';
+import { peekCaFiles } from '../authorities.ts';
+import { chainRecordsIn } from '../authority/chain-record.ts';
+import {
+  certificatesIn as certificatesInPem,
+  issuerOf,
+  readCertFile,
+} from '../authority/checks.ts';
+import { readSecretFile, writeSecretFile } from '../authority/cluster-secret-file.ts';
+import { caPaths } from '../authority/config.ts';
+import { replaceFile } from '../authority/durable-files.ts';
+import { type CaCommand, laterFiles, withCa } from './session.ts';
+
+export function encryptKeys(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withCa('akamu ca encrypt', values, context, async ({ config, ca }) => {
+    if (passwordFileOf(ca) === undefined) {
+      throw new OperatorError(`CA ${ca.id} has no password; ${SET_PASSWORD}`);
+    }
+    // The new password is tried too, so that an interrupted run can be repeated.
+    const oldFile = textOption(values, 'old-password-file');
+    const old = oldFile === undefined ? [] : [{ ...ca, keyPasswordFile: oldFile }];
+    const files = [ca.keyFile, caPaths(ca).rootKey].filter(
+      (file) => !isTokenUri(file) && existsSync(file),
+    );
+    if (files.length === 0) {
+      throw new OperatorError(
+        `CA ${ca.id} has no key file here; a new one is encrypted when it is created`,
+      );
+    }
+    const texts = files.map(
+      (file) => keyFileText(loadToEncrypt(file, ca, oldFile), ca) + certificatesIn(file),
+    );
+    const secretFile = clusterSecretFile(config);
+    const secret = readSecretFile(secretFile, [...old, ...config.ca]);
+    for (const [index, file] of files.entries()) {
+      // Replacing a symbolic link would leave the unencrypted key behind.
+      write(file, () => replaceFile(realpathSync(file), texts[index]!));
+      context.print(`encrypted ${file}\n`);
+    }
+    if (secret !== undefined) {
+      write(secretFile, () => writeSecretFile(secretFile, secret, config.ca));
+      context.print(`encrypted ${secretFile}\n`);
+    }
+    context.tell('next: restart this node, and delete older copies of these files\n');
+  });
+}
+
+export async function prepareToken(values: OptionValues, context: Context): Promise<ExitCode> {
+  const file = textOption(values, 'import');
+  if ((file === undefined) !== values.has('adopt')) {
+    context.tell('akamu ca token: use either --import FILE or --adopt\n');
+    return EXIT.usage;
+  }
+  return withCa('akamu ca token', values, context, async (command) => {
+    const { ca } = command;
+    const paths = caPaths(ca);
+    const isRoot = values.has('root');
+    const [uri, certFile] = isRoot ? [paths.rootKey, paths.rootCert] : [paths.key, paths.cert];
+    if (!isTokenUri(uri)) {
+      const setting = isRoot ? 'root_key_file' : 'key_file';
+      throw new OperatorError(`${setting} of CA ${ca.id} is a file; set it to a pkcs11: URI first`);
+    }
+    if (file === undefined) {
+      about(uri, () => adopt(uri));
+      context.print(`prepared ${keyName(uri)}\n`);
+      return;
+    }
+    const key = loadWithAny(file, [ca]);
+    const certificates = readCertFile('certificate file', certFile)?.certificates;
+    if (certificates !== undefined) issuerOf(key, certificates, file, certFile);
+    if (certificates !== undefined && !isRoot) await refuseReplaced(command, key, file);
+    about(uri, () => copyInto(uri, key));
+    context.print(`copied ${file} to ${keyName(uri)}\n`);
+    context.tell(
+      `next: ${isRoot ? '' : 'restart this node, then '}move ${shellWord(file)} off this host\n`,
+    );
+  });
+}
+
+/** A later key signs from the database, whatever `key_file` says. */
+async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Promise<void> {
+  const { config, ca } = command;
+  const later =
+    (await laterFiles(command)) ??
+    (await peekCaFiles(config.database)).filter((each) => each.ca === ca.id);
+  const plain = later.map((each) => ({ ...each, certificates: certificatesInPem(each.pem) }));
+  const newest = [...plain, ...chainRecordsIn(later)]
+    .filter((each) => each.key !== undefined)
+    .sort((a, b) => a.atMs - b.atMs)
+    .flatMap(({ certificates }) => certificates.slice(0, 1))
+    .at(-1);
+  if (newest === undefined || equalBytes(newest.spki, key.publicKey.spki)) return;
+  throw new OperatorError(
+    `CA ${ca.id} has replaced the key in ${file}, and the new key would keep signing from the ` +
+      'database, outside the token. Nothing was copied. Set key_file back to that file, add a ' +
+      'second [[ca]] with a new key in the token, make it the default, and retire this one ' +
+      'with require_profile = true',
+  );
+}
+
+function adopt(uri: string): void {
+  const key = openTokenKey(uri);
+  if (key === undefined)
+    throw new OperatorError('the token has no such key; check object= and id=');
+  key.sign(randomBytes(32));
+  key.keepSeed(randomBytes(32));
+}
+
+function copyInto(uri: string, key: CaKey): void {
+  const copy = openTokenKey(uri) ?? importTokenKey(uri, key);
+  if (!equalBytes(copy.publicKey.spki, key.publicKey.spki)) {
+    throw new OperatorError(
+      'the token has a different key with this name; change object= in the URI',
+    );
+  }
+  copy.sign(randomBytes(32));
+  if (equalBytes(copy.keepSeed(key.seed()), key.seed())) return;
+  throw new OperatorError(
+    'this key was prepared with --adopt, which does not fit its key file; delete its data ' +
+      'object "akamu seed ..." from the token, and try again',
+  );
+}
+
+/** The password file may already hold the new password, so a mismatch points to the old one. */
+function loadToEncrypt(file: string, ca: KeyAccess, oldFile: string | undefined): CaKey {
+  try {
+    return loadWithAny(file, oldFile === undefined ? [ca] : [{ keyPasswordFile: oldFile }, ca]);
+  } catch (error) {
+    if (!(error instanceof FileError && error.complaint.startsWith(WRONG_PASSWORD))) throw error;
+    const complaint = oldFile === undefined ? error.complaint : `${error.complaint} or ${oldFile}`;
+    throw new FileError(file, complaint, 'pass its current password with --old-password-file FILE');
+  }
+}
+
+/** Reads a key file, plain or encrypted, with the first password that fits. */
+function loadWithAny(file: string, [first, ...others]: readonly KeyAccess[]): CaKey {
+  try {
+    return loadKeyFile(file, { ...first, requireEncryptedKey: false });
+  } catch (error) {
+    if (others.length === 0 || !(error instanceof FileError)) throw error;
+    return loadWithAny(file, others);
+  }
+}
+
+/** A key may share its file with certificates. */
+function certificatesIn(file: string): string {
+  try {
+    return readCertificates(file);
+  } catch (error) {
+    if (error instanceof FileError && error.code === undefined) return '';
+    throw error;
+  }
+}
+
+function write(file: string, action: () => void): void {
+  try {
+    action();
+  } catch (error) {
+    const fix = 'run this as a user who may write to its directory';
+    throw new OperatorError(`cannot replace ${file} (${(error as Error).message}); ${fix}`);
+  }
+}

@@ -1,0 +1,96 @@
+// `akamu ca renew` on a host whose server does not run, and `akamu ca root-list` where it does.
+
+import { randomBytes, X509Certificate } from 'node:crypto';
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { Member } from '../../../testing/member.ts';
+import { type OpenedCa, openCa } from '../authority/ca.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-renew-'));
+const at = (name: string): string => join(directory, name);
+
+const NAMES = { id: 'default', keyType: 'ec:P-256', commonName: 'CA' } as const;
+const TIMES = { validityDays: 90, caValidityYears: 10 };
+const YEAR_MS = 365.25 * 86_400_000;
+
+/** Opens, or makes, the CA with these files, so many years ago. */
+function open(keyFile: string, certFile: string, yearsAgo: number): OpenedCa {
+  const random = (length: number): Uint8Array => new Uint8Array(randomBytes(length));
+  const nowMs = Date.now() - yearsAgo * YEAR_MS;
+  return openCa(
+    { ...NAMES, ...TIMES, keyFile: at(keyFile), certFile: at(certFile) },
+    { nowMs, random },
+  );
+}
+
+function renew(keyFile: string, certFile: string, ...more: string[]): Promise<CommandRun> {
+  const config = `[admin]\nlisten_addr = "unix:${at('none.sock')}"
+[ca]\nkey_file = "${at(keyFile)}"\ncert_file = "${at(certFile)}"\n`;
+  writeFileSync(at('akamu.toml'), config);
+  return runCommand(['ca', 'renew', '--config', at('akamu.toml'), ...more]);
+}
+
+test('a key that stands beside its certificate is still there after a renewal', async () => {
+  const made = open('key.pem', 'cert.pem', 1);
+  const both = ['key.pem', 'cert.pem'].map((name) => readFileSync(at(name), 'utf8')).join('');
+  writeFileSync(at('both.pem'), both, { mode: 0o600 });
+  const renewed = await renew('both.pem', 'both.pem');
+  assert.is(renewed.code, 0, renewed.err);
+  assert.is(statSync(at('both.pem')).mode & 0o777, 0o600);
+  const again = open('both.pem', 'both.pem', 0);
+  assert.ok(again.expiresMs > made.expiresMs);
+  assert.is(again.rootPem, made.rootPem);
+});
+
+test("a renewed root takes the place of the old one, and not of another CA's", async () => {
+  const old = open('old/key.pem', 'old/cert.pem', 19);
+  for (const name of ['key', 'cert']) cpSync(at(`old/${name}.pem`), at(`guest-${name}.pem`));
+  const host = readFileSync(at('root.pem'), 'utf8');
+  const rootKey = ['--root-key', at('old/root-key.pem')];
+  const guest = await renew('guest-key.pem', 'guest-cert.pem', ...rootKey);
+  assert.match(guest.out, 'the root certificate was renewed too');
+  assert.is(readFileSync(at('root.pem'), 'utf8'), host);
+  assert.is((await renew('old/key.pem', 'old/cert.pem')).code, 0);
+  const root = readFileSync(at('old/root.pem'), 'utf8');
+  assert.is.not(root, old.rootPem);
+  assert.is(open('old/key.pem', 'old/cert.pem', 0).rootPem, root);
+});
+
+test('an issuing certificate is revoked by its first digits, and what is none is pointed out', async () => {
+  const member = await Member.start({ directory: at('running'), name: 'a' });
+  await member.ready();
+  const files = join(at('running'), 'ca');
+  writeFileSync(
+    at('running.toml'),
+    `[admin]\nlisten_addr = "127.0.0.1:${member.port}"
+[ca]\nkey_file = "${join(files, 'key.pem')}"\ncert_file = "${join(files, 'cert.pem')}"\n`,
+  );
+  const revoke = (serial: string, isTerminal = false): Promise<CommandRun> => {
+    return runCommand(['ca', 'root-list', '--revoke', serial, '--config', at('running.toml')], {
+      isTerminal,
+    });
+  };
+  const certificate = new X509Certificate(readFileSync(join(files, 'cert.pem')));
+  const serial = certificate.serialNumber.toLowerCase();
+  const wrong = await revoke('1234');
+  assert.equal([wrong.code, wrong.out.trim().endsWith('revoked: 1234')], [0, true], wrong.err);
+  assert.is(
+    wrong.err,
+    `warning: 1234 is not an intermediate certificate of CA default, which has: ${serial}\n`,
+  );
+  const right = await revoke(serial.slice(0, 12).toUpperCase());
+  assert.match(right.out, `revoked: 1234, ${serial}\n`);
+  assert.is(right.err, '');
+  const shown = await revoke('5678', true);
+  assert.match(shown.err, 'warning: 5678');
+  assert.not.match(shown.out + shown.err, /.{81}/);
+  await member.close();
+});
+
+test.after(() => rmSync(directory, { recursive: true }));
+
+test.run();

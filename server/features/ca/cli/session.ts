@@ -1,0 +1,263 @@
+// What the commands that change a CA share: they open it as the running server sees it, and install
+// a change on all nodes, or in this host's files if no server is running.
+// Invariant: a change is verified before any of it is published or saved.
+
+import { randomBytes } from 'node:crypto';
+import { LIMITS } from '../../../../core/contract/limits.ts';
+import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
+import { lasting } from '../../../../core/lib/time.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { keyName } from '../../../../io/pki/signer/about.ts';
+import { createSigner } from '../../../../io/pki/signer/open.ts';
+import { isListOf } from '../../../../io/pki/x509/crl-reader.ts';
+import { type CaKey, generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import { dayOf } from '../../../../io/printable.ts';
+import { StoreError } from '../../../../io/store/store.ts';
+import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { hostSecret } from '../../../cli/host-key.ts';
+import { messageText, paragraphs } from '../../../cli/layout.ts';
+import { read, withConfig } from '../../../cli/server-command.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { implausible } from '../../../host/build-date.ts';
+import { requireCurrentSecret } from '../../cluster/cli/rekey.ts';
+import { certifiedUrl, peekCaFiles, plainConfig } from '../authorities.ts';
+import { saveCertificates, saveKey } from '../authority/cert-file.ts';
+import { listSignerOf } from '../authority/chain.ts';
+import { chainDoubts } from '../authority/chain-warnings.ts';
+import { openKey } from '../authority/checks.ts';
+import { firstSecret } from '../authority/cluster-secret-file.ts';
+import { type CaConfig, CaError, caPaths } from '../authority/config.ts';
+import type { CaDoor, LaterFile } from '../authority/create.ts';
+import { loadIfPresent } from '../authority/files.ts';
+import { latestOf, succession } from '../authority/issuers.ts';
+import {
+  type CaState,
+  filesOf,
+  isNewKey,
+  type NewFile,
+  type Proposal,
+  verify,
+} from '../authority/proposal.ts';
+import { withRevocations } from '../authority/revoked-key.ts';
+import { CRL_LABEL } from '../authority/root-list.ts';
+import { tryLeaves } from '../authority/trial-leaves.ts';
+import { hostOf } from '../own-certificate.ts';
+
+/** One command's view of a CA's settings. */
+export interface CaCommand {
+  readonly config: Config;
+  readonly ca: CaConfig;
+  readonly door: CaDoor;
+  readonly values: OptionValues;
+  readonly context: Context;
+}
+
+export type CaSession = CaCommand & CaState;
+
+/** The result of `install`, as the commands print it. */
+export interface Installed {
+  readonly ca: string;
+  /** Unix ms. */
+  readonly notAfterMs: number;
+  readonly hasNewKey: boolean;
+  /** For a new key: how long until it issues. */
+  readonly delayMs?: number;
+  /** The file that it was written to, if it was not published. */
+  readonly file?: string;
+}
+
+const MAX_DELAY_SECS = 30 * 86_400;
+
+export function withCa(
+  name: string,
+  values: OptionValues,
+  context: Context,
+  run: (command: CaCommand) => Promise<void>,
+): Promise<ExitCode> {
+  return withConfig(name, values, context, async (config) => {
+    const id = textOption(values, 'ca');
+    const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
+    if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);
+    const door = { nowMs: Date.now(), random: randomBytes };
+    const clock = implausible(door.nowMs);
+    if (clock !== undefined) throw new AdminFailure(`${clock}; correct the clock and try again`);
+    try {
+      await run({ config, ca: plainConfig(config, ca), door, values, context });
+    } catch (error) {
+      if (error instanceof CaError) throw new AdminFailure(error.message);
+      throw error;
+    }
+  });
+}
+
+/** Opens an existing CA, even an expired one. */
+export async function openSession(command: CaCommand): Promise<CaSession> {
+  const paths = caPaths(command.ca);
+  const files = loadIfPresent(paths);
+  if (files === undefined) {
+    throw new CaError(`no CA found in ${paths.cert}; start the server once to create it`);
+  }
+  const later = await laterFiles(command);
+  const secret = hostSecret(command.config) ?? firstSecret(files.issuer.key);
+  const whole = succession(files, later ?? [], { secret });
+  if (later === undefined) {
+    const stored = await storedFiles(command);
+    return { ...command, later, secret, whole: withRevocations(whole, files, stored) };
+  }
+  await requireCurrentSecret(command.config, secret);
+  return { ...command, later, secret, whole };
+}
+
+/** Opens the key at `location`, or generates one there. `label` names the setting or option. */
+export function keyAt({ ca, door, context }: CaCommand, label: string, location: string): Signer {
+  const found = openKey(label, location, ca);
+  if (found !== undefined) return found;
+  const { key, content } = createSigner(location, ca.keyType, ca, door.random);
+  if (content !== undefined)
+    saveKey(location, content, `set ${label} to a path that you can write`);
+  context.tell(`wrote a new key to ${keyName(location)}\n`);
+  return key;
+}
+
+/** Generates the next intermediate key, once it is clear that the cluster can use one. */
+export function newIntermediateKey(session: CaSession): CaKey {
+  requireSuccessors(session);
+  return generateCaKey(session.ca.keyType, session.door.random);
+}
+
+/** Verifies a change, then publishes it, or saves it to a file. */
+export async function install(session: CaSession, proposal: Proposal): Promise<Installed> {
+  const { config, ca, whole, later, values, context, door } = session;
+  const hasNewKey = isNewKey(proposal, whole);
+  const delayMs = delayIn(values, hasNewKey);
+  if (hasNewKey) requireSuccessors(session);
+  const next = verify(proposal, whole, door.nowMs);
+  const url = certifiedUrl(config, ca.id);
+  const ownName = url === undefined ? undefined : hostOf(url);
+  const { changesRoot = false } = proposal;
+  await tryLeaves({ current: latestOf(whole), next, changesRoot, ownName }, ca, door);
+  const { certificate } = next.issuer;
+  for (const { message, fix } of chainDoubts([certificate, ...next.above], door.nowMs)) {
+    context.tell(messageText(`warning: ${message}; ${fix}`, context.isTerminal));
+  }
+  const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
+  const output = textOption(values, 'output');
+  if (later !== undefined && output === undefined) {
+    await publish(session, filesOf(proposal, session, delayMs));
+    // A new key takes over from a revoked one at once.
+    const waitMs = latestOf(whole).revocation ? 0 : delayMs;
+    return { ...installed, ...(hasNewKey && { delayMs: waitMs }) };
+  }
+  if (later !== undefined && (hasNewKey || whole.heirs.length > 0)) {
+    throw new CaError('--output only works for the key in key_file; omit it');
+  }
+  const { rootList } = latestOf(whole);
+  const signer = listSignerOf(next);
+  const isKept = proposal.lists.length === 0 && rootList && signer && isListOf(rootList, signer);
+  const file = output ?? ca.certFile;
+  saveChain(file, isKept ? { ...proposal, lists: [rootList.der] } : proposal);
+  return { ...installed, file };
+}
+
+/** Writes a chain in the form of `cert_file`. */
+export function saveChain(file: string, { certificates, lists }: Proposal): void {
+  const blocks = [
+    ...certificates.map(({ der }) => toPem('CERTIFICATE', der)),
+    ...lists.map((der) => toPem(CRL_LABEL, der)),
+  ];
+  const remedy =
+    'run this while the server is running, which needs no writable file, or pass --output FILE ' +
+    'and use that file as cert_file';
+  saveCertificates(file, [...new Set(blocks)].join(''), remedy);
+}
+
+/** Sends files to the running server, which replicates them. */
+export async function publish({ config, ca }: CaCommand, files: readonly NewFile[]): Promise<void> {
+  if (!files.every(canReplicate)) {
+    throw new CaError(
+      `a certificate or CRL is too large to replicate (over ${LIMITS.caFileLength} characters); ` +
+        "leave the root's CRL out of an import, or start a new one with akamu ca new-root",
+    );
+  }
+  for (const file of files) read(await askAdmin(config, 'POST', filesPath(ca), file), 'file');
+}
+
+export function canReplicate({ pem, key = '' }: NewFile): boolean {
+  return pem.length + key.length <= LIMITS.caFileLength;
+}
+
+export function installedText({ ca, notAfterMs, hasNewKey, delayMs, file }: Installed): string {
+  const what = `${hasNewKey ? 'a new key and ' : ''}a new intermediate certificate`;
+  const when = delayMs ? `in ${lasting(delayMs)}` : 'shortly';
+  const next =
+    file === undefined
+      ? `all nodes will start using it ${when}`
+      : `saved to ${file}: use it as cert_file on every node, then start them`;
+  return paragraphs(`CA ${ca} has ${what}, valid until ${dayOf(notAfterMs)}`, next);
+}
+
+/** A new key replicates through the database and has its own CRL, which must be served somewhere. */
+function requireSuccessors({ ca, later, whole }: CaSession): void {
+  if (later === undefined) throw new CaError('a new key needs a running server; start it first');
+  if (!isInMemory(whole.files.issuer.key)) {
+    throw new CaError(
+      'key_file is in a token, but a new key would be stored in the database; add a second ' +
+        '[[ca]] with a new key in the token instead (see docs/rollover.md)',
+    );
+  }
+  if (ca.crlUrl === undefined || ca.heirAddresses?.('').crlUrl !== undefined) return;
+  throw new CaError(
+    'crl_url points to another server, which would need a second CRL for the new key; keep the ' +
+      'key, or serve that URL from Akamu (see docs/revocation.md)',
+  );
+}
+
+function delayIn(values: OptionValues, hasNewKey: boolean): number {
+  const text = textOption(values, 'delay');
+  if (text === undefined) return PROPAGATION_MS;
+  if (!hasNewKey) throw new CaError('--delay only applies to a new key; omit it');
+  if (/^\d+$/.test(text) && Number(text) <= MAX_DELAY_SECS) return Number(text) * 1000;
+  throw new CaError(`--delay must be a number of seconds from 0 to ${MAX_DELAY_SECS}`);
+}
+
+/** Undefined if no server is running. */
+export async function laterFiles({
+  config,
+  ca,
+}: CaCommand): Promise<readonly LaterFile[] | undefined> {
+  const files: LaterFile[] = [];
+  try {
+    for (let query = ''; ; ) {
+      const response = await askAdmin(config, 'GET', filesPath(ca) + query);
+      const page = read<{ files: LaterFile[]; next?: string | null }>(response, 'files');
+      files.push(...page.files);
+      if (!page.next) return files;
+      query = `?after=${encodeURIComponent(page.next)}`;
+    }
+  } catch (error) {
+    if (error instanceof AdminFailure && error.isDown) return undefined;
+    throw error;
+  }
+}
+
+/** Root CRLs replicate through the database, so `cert_file` may not show that a key was revoked. */
+async function storedFiles({ config, ca, context }: CaCommand): Promise<readonly LaterFile[]> {
+  try {
+    return (await peekCaFiles(config.database)).filter((file) => file.ca === ca.id);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    context.tell(paragraphs(`warning: cannot check whether the key was revoked: ${error.message}`));
+    return [];
+  }
+}
+
+function filesPath({ id }: CaConfig): string {
+  return `/admin/ca/${encodeURIComponent(id)}/files`;
+}

@@ -1,0 +1,98 @@
+// `akamu ca show`: one CA of the running server, with its chain and URLs. Invariant: it only reads.
+// Never here: collecting the data (server/features/ca/queries.ts).
+
+import { counted, DAY_MS } from '../../../../core/lib/time.ts';
+import { dayOf } from '../../../../io/printable.ts';
+import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { facts } from '../../../cli/search-results.ts';
+import { read, show, withConfig } from '../../../cli/server-command.ts';
+import { exposedKeysText } from '../../cluster/cli/exposed-keys.ts';
+import type { CaList } from '../api/authorities.ts';
+import type { CaDetails, ChainCertificate, Endpoint } from '../queries.ts';
+
+export function showCa(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu ca show', values, context, async (server) => {
+    const { items } = read<CaList>(await askAdmin(server, 'GET', '/admin/ca'), 'items');
+    const wanted = textOption(values, 'ca');
+    const ca = items.find(({ id }) => wanted === undefined || id === wanted);
+    if (ca === undefined) {
+      const ids = items.map(({ id }) => id).join(', ');
+      const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
+      throw new AdminFailure(`no such CA; ${fix}`);
+    }
+    const others = wanted === undefined ? items.slice(1).map(({ id }) => id) : [];
+    const hint =
+      others.length > 0 ? `\nOther CAs: ${others.join(', ')}. Show one with --ca ID.\n` : '';
+    show(values, context, ca, (shown) => caText(shown, Date.now()) + hint);
+  });
+}
+
+function stateText(ca: CaDetails): string | null {
+  if (ca.isRetired) return `retired${ca.isRevoked ? ' and revoked' : ''}; issues no certificates`;
+  return ca.isRevoked ? 'revoked; run: akamu ca renew --new-key' : null;
+}
+
+function caText(ca: CaDetails, nowMs: number): string {
+  const head = facts([
+    ['CA', `${ca.id}${ca.isDefault && ca.id !== 'default' ? ' (default)' : ''}`],
+    ['name', ca.name],
+    ['state', stateText(ca)],
+    ['directory', ca.directoryUrl],
+    ['profiles', ca.profiles.join(', ')],
+    ['CRL', endpointText(ca.crl)],
+    ['OCSP', endpointText(ca.ocsp)],
+    ['root', ca.rootUrl],
+    ['root CRL', ca.rootCrlUrl],
+    ['version', `akamu ${ca.version}`],
+  ]);
+  const chain = ca.chain.map((certificate, at) => {
+    const title = certificate.role === 'root' ? 'Root CA' : 'Intermediate CA';
+    return `${title}${revokedMark(at === 0 && ca.isRevoked)}\n${certificateText(certificate, nowMs)}`;
+  });
+  const others = ca.otherKeys.map(({ id, state, isRevoked, crlUrl, certificate }) => {
+    const title = `${state === 'next' ? 'Next' : 'Previous'} key (${id})${revokedMark(isRevoked)}`;
+    return `${title}\n${certificateText(certificate, nowMs, crlUrl)}`;
+  });
+  const parts = [head, ...chain, ...others, exposedKeysText(ca, nowMs)];
+  return parts.filter((part) => part !== '').join('\n');
+}
+
+function revokedMark(isRevoked: boolean): string {
+  return isRevoked ? ': revoked' : '';
+}
+
+/** Such as `2027-01-31 (in 36 days)`. */
+export function expiryText(ms: number, nowMs: number): string {
+  const days = Math.floor((ms - nowMs) / DAY_MS);
+  const long = days < 730 ? counted(days, 'day') : `${Math.round(days / 365.25)} years`;
+  const left = `in ${days === 0 ? 'less than a day' : long}`;
+  return `${dayOf(ms)} (${ms <= nowMs ? 'expired' : left})`;
+}
+
+function endpointText({ url, isInCertificates }: Endpoint): string {
+  return isInCertificates ? url : `${url} (not in certificates)`;
+}
+
+function certificateText(
+  { subject, serial, keyType, notBeforeMs, notAfterMs, fingerprint }: ChainCertificate,
+  nowMs: number,
+  crlUrl: string | null = null,
+): string {
+  const half = (fingerprint.length + 1) / 2;
+  return facts([
+    ['  subject', subject],
+    ['  serial', serial],
+    ['  key', keyType],
+    ['  issued', dayOf(notBeforeMs)],
+    ['  expires', expiryText(notAfterMs, nowMs)],
+    // Too long for one line; the space is where it wraps.
+    ['  SHA-256', `${fingerprint.slice(0, half)} ${fingerprint.slice(half)}`],
+    ['  CRL', crlUrl],
+  ]);
+}

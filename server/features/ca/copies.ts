@@ -1,0 +1,69 @@
+// Stores the copies that let a CA outlive the replacement of its files (ca/replaced-key.ts).
+// Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
+
+import type { CaFile } from '../../../core/features/ca/files.ts';
+import type { Driver } from '../../../io/driver/driver.ts';
+import type { Log } from '../../../io/log.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import type { Authorities } from '../acme/policy.ts';
+import { readableCertificates } from './authority/chain-record.ts';
+import type { KeyCopy } from './authority/create.ts';
+import { copyOf } from './authority/replaced-key.ts';
+
+/** The metadata entry `ca-key/ID` holds this node's copy, as JSON. */
+const LOCAL = 'ca-key/';
+
+/** The copy that a node has shared, if any. The database may hold other text under its name. */
+export function sharedCopy(id: string, files: readonly CaFile[]): KeyCopy | undefined {
+  return files
+    .filter(({ ca, key }) => ca === sharedName(id) && key !== undefined)
+    .sort((a, b) => a.atMs - b.atMs)
+    .find((file) => readableCertificates(file).length > 0);
+}
+
+export function localCopy(id: string, meta: ReadonlyMap<string, string>): KeyCopy | undefined {
+  const text = meta.get(LOCAL + id);
+  return text === undefined ? undefined : JSON.parse(text);
+}
+
+/** The metadata with this node's copies. The copy of a key that has moved to a token is dropped. */
+export function localCopies(
+  ids: readonly string[],
+  authorities: Authorities,
+  secret: ClusterSecret,
+): Map<string, string> {
+  const copies = ids.map((id) => [id, copyOf(authorities.get(id)!.issuer, secret)] as const);
+  return new Map(copies.map(([id, copy]) => [LOCAL + id, JSON.stringify(copy)]));
+}
+
+/**
+ * Replicates both keys of a CA whose files were replaced. Also replicates a revoked certificate, so
+ * that its key stays revoked if `cert_file` is overwritten. It is idempotent.
+ */
+export async function shareCopies(
+  authorities: Authorities,
+  { command }: Pick<Driver, 'command'>,
+  log: Log,
+): Promise<void> {
+  const share = async (ca: string, { pem, key }: KeyCopy): Promise<void> => {
+    const result = await command({ kind: 'add-ca-file', ca, pem, ...(key && { key }) });
+    if (result?.ok) return;
+    log.warn('ca', 'cannot replicate an intermediate certificate', { ca, reason: result?.error });
+  };
+  for (const { id, replacement, revocation } of authorities.values()) {
+    if (revocation) await share(id, { pem: toPem('CERTIFICATE', revocation.certificate.der) });
+    if (replacement) await share(sharedName(id), replacement.first);
+    if (!replacement?.next) continue;
+    await share(id, replacement.next);
+    const message =
+      'found a new intermediate, which takes over in two minutes; the previous one keeps ' +
+      'serving its CRL and OCSP';
+    log.info('ca', message, { id });
+  }
+}
+
+/** No CA can have this ID, so older nodes ignore the file. */
+function sharedName(id: string): string {
+  return `${id}/first`;
+}

@@ -1,0 +1,98 @@
+// The certificate that the CA issues to its own server, for the hosts of its base URLs.
+// Invariant: its key never leaves the memory of this process.
+
+import { randomBytes } from 'node:crypto';
+import { gate, type OwnApplication } from '../../../core/features/acme/gate.ts';
+import type { OwnCertificateCommand } from '../../../core/features/ca/own-certificate.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
+import {
+  type Identifier,
+  readDnsName,
+  readIpAddress,
+  sortIdentifiers,
+} from '../../../core/lib/names/identifier.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../../core/lib/time.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import { signCertificate } from '../../../io/pki/x509/certificate.ts';
+import { basicConstraintsLeaf } from '../../../io/pki/x509/extensions.ts';
+import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { encodeName } from '../../../io/pki/x509/name.ts';
+import type { CertificateAuthority } from './authority/ca.ts';
+import { positiveSerial, wholeSecond } from './authority/profile.ts';
+
+const LIFETIME_MS = 30 * DAY_MS;
+
+/** A certificate chain and its key, in PEM. */
+export interface TlsIdentity {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** The data to store about such a certificate. */
+export type OwnCertificate = Omit<OwnCertificateCommand, 'kind'>;
+
+/** Throws with a reason for the operator. */
+export function issueToServer(
+  baseUrls: readonly string[],
+  authority: CertificateAuthority,
+  validityDays: number,
+  nowMs: number,
+  issued: (own: OwnCertificate) => void = () => {},
+): TlsIdentity {
+  const names = sortIdentifiers(baseUrls.map(hostOf));
+  requireApproval('server', authority, names, nowMs);
+  const key = generateCaKey('ec:P-256', (length) => new Uint8Array(randomBytes(length)));
+  const lifetimeMs = Math.min(LIFETIME_MS, validityDays * DAY_MS);
+  const about = { ca: authority.id, order: `server/${nowMs}`, identifiers: names };
+  const result = authority.issueOwn({
+    ...about,
+    csr: toBase64Url(makeCsr({ key, names })),
+    notBeforeMs: nowMs - CLOCK_GRACE_MS,
+    notAfterMs: Math.min(nowMs + lifetimeMs, authority.expiresMs),
+  });
+  if (!result.ok)
+    throw new OperatorError(`cannot issue the server's own certificate: ${result.detail}`);
+  issued({ ...about, certificate: result.certificate });
+  const leaf = toPem('CERTIFICATE', new Uint8Array(Buffer.from(result.certificate.der, 'base64')));
+  return { cert: leaf + authority.chainPem, key: key.toPem() };
+}
+
+/**
+ * A self-signed certificate, which clients will reject. It lets a server start whose CA was revoked,
+ * so that it can publish CRLs and be given a new key.
+ */
+export function placeholderIdentity(nowMs: number): TlsIdentity {
+  const key = generateCaKey('ec:P-256', randomBytes);
+  const name = encodeName({ commonName: 'Akamu (the intermediate CA was revoked)' });
+  const plan = {
+    ...{ serial: positiveSerial(randomBytes(16)), issuer: name, subject: name },
+    ...{ notBeforeMs: wholeSecond(nowMs), notAfterMs: wholeSecond(nowMs + LIFETIME_MS) },
+    ...{ spki: key.publicKey.spki, extensions: [basicConstraintsLeaf()] },
+  };
+  return { cert: toPem('CERTIFICATE', signCertificate(plan, key)), key: key.toPem() };
+}
+
+/** Throws unless the issuance gate allows one of the CA's own certificates. */
+export function requireApproval(
+  holder: OwnApplication['for'],
+  { id, expiresMs, revocation }: CertificateAuthority,
+  identifiers: readonly Identifier[],
+  nowMs: number,
+): void {
+  const ca = { id, validUntilMs: expiresMs, isRevoked: revocation !== undefined };
+  const denial = gate({ for: holder, ca, identifiers }, nowMs);
+  if (denial === undefined) return;
+  throw new OperatorError(`cannot issue the ${holder}'s own certificate: ${denial.detail}`);
+}
+
+/** The name that a listener at this URL needs a certificate for. */
+export function hostOf(baseUrl: string): Identifier {
+  const host = new URL(baseUrl).hostname.replace(/^\[|\]$/g, '');
+  const ip = readIpAddress(host);
+  if (ip.ok) return ip.value;
+  const dns = readDnsName(host);
+  if (dns.ok) return dns.value;
+  throw new OperatorError(`the host in base_url is not a valid certificate name: ${dns.reason}`);
+}

@@ -1,0 +1,128 @@
+// The list of CAs, and the page of one: its URLs, its chain and its downloads.
+// Invariant: URLs are shown for copying and are never links, so the console leads to no other host.
+
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { certificateButtons, copyable, pemLink } from '../../console/controls.ts';
+import { badge, counted, dateTime, day, mono, relative } from '../../console/format.ts';
+import { heading, type Viewer } from '../../console/frame.ts';
+import { type Html, html } from '../../console/html.ts';
+import { UI } from '../../console/paths.ts';
+import { empty, type Fact, factsOf, tableOf } from '../../console/tables.ts';
+import type { CaList } from './api/authorities.ts';
+import type { CaDetails, ChainCertificate, Endpoint } from './queries.ts';
+
+const EXPIRING_MS = 90 * DAY_MS;
+
+export function casPage({ items }: CaList, { nowMs }: Viewer): Html {
+  const rows = items.map((ca) => [
+    html`${linkTo(ca)}${roleBadge(ca)}`,
+    mono(ca.id),
+    expiryBadge(ca.expiresMs, nowMs),
+    ca.chain[0]?.keyType,
+    html`${day(ca.expiresMs)} ${relative(ca.expiresMs, nowMs)}`,
+    ca.profiles.join(', ') || 'None',
+  ]);
+  const columns = [
+    ['Name', 'wide'],
+    'ID',
+    'Status',
+    'Key type',
+    'Expires',
+    ['Profiles', 'cut'],
+  ] as const;
+  return html`${heading('Certificate authorities', { lead: 'Open a CA for its directory URL, chain, fingerprints and downloads.' })}
+${rows.length === 0 ? empty('No CAs found.') : tableOf(columns, rows)}`;
+}
+
+/** For the overview. */
+export function caExpiries({ items }: CaList, nowMs: number): Html {
+  const rows = items.map((ca) => [
+    linkTo(ca),
+    expiryBadge(ca.expiresMs, nowMs),
+    html`${day(ca.expiresMs)} ${relative(ca.expiresMs, nowMs)}`,
+  ]);
+  return tableOf([['Name', 'wide'], 'Status', 'Expires'], rows);
+}
+
+export function caPage(ca: CaDetails, { nowMs }: Viewer): Html {
+  const { id, chain } = ca;
+  const pem = chain.map((each) => each.pem).join('');
+  const issued = `${UI}/certificates?ca=${encodeURIComponent(id)}`;
+  const actions = html`<a class="button" href="${issued}">View certificates</a>
+${pemLink('Download chain', `${id}-chain.pem`, pem)}`;
+  const links = chain.map((certificate, at) => {
+    const { role } = certificate;
+    const title = role === 'root' ? 'Root CA' : 'Intermediate CA';
+    const file = `${id}-${role}${role === 'root' || at === 0 ? '' : `-${at + 1}`}`;
+    return certificateSection(title, file, certificate, nowMs);
+  });
+  const others = ca.otherKeys.map(({ id: keyId, state, isRevoked, crlUrl, certificate }) => {
+    const title = `${state === 'next' ? 'Next' : 'Previous'} key (${keyId})${isRevoked ? ': revoked' : ''}`;
+    return certificateSection(title, keyId, certificate, nowMs, ['CRL', copyable(crlUrl, 'URL')]);
+  });
+  return html`${heading(ca.name, { parent: ['/cas', 'Certificate authorities'], actions })}
+${factsOf([
+  ['ACME directory URL', copyable(ca.directoryUrl, 'directory URL')],
+  ['CRL', endpointOf(ca.crl, 'CRL URL')],
+  ['OCSP', endpointOf(ca.ocsp, 'OCSP URL')],
+  ['Root certificate', ca.rootUrl && copyable(ca.rootUrl, 'root certificate URL')],
+  ['Root CRL', ca.rootCrlUrl && copyable(ca.rootCrlUrl, 'root CRL URL')],
+  ['ID', mono(id)],
+  ['Used for', usageOf(ca)],
+  ['Profiles', ca.profiles.join(', ')],
+  ['Default lifetime', counted(ca.validityDays, 'day')],
+  ['Version', `Akamu ${ca.version}`],
+])}
+${links}${others}`;
+}
+
+function roleBadge(ca: CaDetails): Html | undefined {
+  if (ca.isDefault) return html` ${badge('default')}`;
+  return ca.isRetired ? html` ${badge('retired')}` : undefined;
+}
+
+function usageOf(ca: CaDetails): string {
+  if (ca.isDefault) return 'All orders, unless their profile or directory selects another CA';
+  if (ca.isRetired) return 'Revocation only, because it is retired';
+  return ca.requiresProfile ? 'Orders with one of its profiles' : 'All orders in its directory';
+}
+
+function certificateSection(
+  title: string,
+  file: string,
+  certificate: ChainCertificate,
+  nowMs: number,
+  ...more: readonly Fact[]
+): Html {
+  const { role, subject, issuer, serial, keyType, notBeforeMs, notAfterMs } = certificate;
+  return html`<div class="heading section"><h2>${title} ${expiryBadge(notAfterMs, nowMs)}</h2>
+<div class="acts">${certificateButtons(certificate.pem, file)}</div></div>
+${factsOf([
+  ['Subject', subject],
+  [
+    'Issuer',
+    role === 'root'
+      ? 'Self-signed. Add this certificate to the trust store of your clients.'
+      : issuer,
+  ],
+  ['Valid from', dateTime(notBeforeMs)],
+  ['Expires', html`${dateTime(notAfterMs)} ${relative(notAfterMs, nowMs)}`],
+  ['Key type', keyType],
+  ['Serial number', copyable(serial, 'serial number')],
+  ['SHA-256 fingerprint', copyable(certificate.fingerprint, 'fingerprint')],
+  ...more,
+])}`;
+}
+
+function endpointOf({ url, isInCertificates }: Endpoint, what: string): Html {
+  return html`${copyable(url, what)}${isInCertificates ? undefined : html` <span class="note">Not included in certificates</span>`}`;
+}
+
+function linkTo({ id, name }: CaDetails): Html {
+  return html`<a href="${UI}/cas/${encodeURIComponent(id)}">${name}</a>`;
+}
+
+function expiryBadge(expiresMs: number, nowMs: number): Html {
+  if (expiresMs <= nowMs) return badge('expired', 'bad');
+  return expiresMs - nowMs < EXPIRING_MS ? badge('expiring', 'warn') : badge('valid');
+}

@@ -1,0 +1,190 @@
+// The CAs of a node as operators see them: their chains, and where clients find them.
+// Invariant: public data only. With `cas`, nothing in the result depends on the other CAs.
+
+import { caUrl } from '../../../core/features/acme/contract/ca-paths.ts';
+import { directoryPrefix, MTC_PROFILE } from '../../../core/features/acme/contract/profile.ts';
+import { issuingOf } from '../../../core/features/ca/rollover.ts';
+import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
+import { isWithin } from '../../../core/features/operators/role.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { fromPem, toPem } from '../../../io/pki/pem.ts';
+import { commonNamesOf } from '../../../io/pki/x509/name.ts';
+import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { type CertificateSummary, summarize } from '../../../io/pki/x509/summary.ts';
+import { isRetired, issuesWithoutProfile } from '../../config/index.ts';
+import type { CaConfig, Config } from '../../config/setting/config.ts';
+import { type Authorities, issuingFrom } from '../acme/policy.ts';
+import { profilesOf } from '../acme/profiles.ts';
+import { caAddresses, heirAddresses } from './addresses.ts';
+import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import { predatesRotation } from './authority/sealed-key.ts';
+
+export interface ChainCertificate extends CertificateSummary {
+  readonly role: 'intermediate' | 'root';
+  readonly pem: string;
+}
+
+export interface Endpoint {
+  readonly url: string;
+  /** Whether new certificates carry the URL. If not, clients have to be given it. */
+  readonly isInCertificates: boolean;
+}
+
+/** A key that the CA used before `akamu ca renew --new-key`, or is about to use. */
+export interface OtherKey {
+  readonly id: string;
+  readonly state: 'previous' | 'next';
+  readonly isRevoked: boolean;
+  readonly predatesRekey: boolean;
+  readonly crlUrl: string;
+  readonly certificate: ChainCertificate;
+}
+
+export interface CaDetails {
+  readonly id: string;
+  /** The common name of the certificate that signs; the id if it has none. */
+  readonly name: string;
+  readonly isDefault: boolean;
+  readonly requiresProfile: boolean;
+  /** It requires a profile, and none is configured. */
+  readonly isRetired: boolean;
+  /** The Akamu version of the node that answered. */
+  readonly version: string;
+  readonly directoryUrl: string;
+  /** The profiles that select this CA. */
+  readonly profiles: readonly string[];
+  /** The lifetime of certificates ordered without a profile. */
+  readonly validityDays: number;
+  /** The earliest expiry in the chain. */
+  readonly expiresMs: number;
+  /** The certificate that signs was revoked, so the CA issues nothing. */
+  readonly isRevoked: boolean;
+  /** The cluster secret was rotated, and the key that signs is not known to be newer. */
+  readonly predatesRekey: boolean;
+  /** The certificate that signs comes first, the root last. */
+  readonly chain: readonly ChainCertificate[];
+  readonly crl: Endpoint;
+  readonly ocsp: Endpoint;
+  /** Null where this node does not have the root certificate, or a CRL of it. */
+  readonly rootUrl: string | null;
+  readonly rootCrlUrl: string | null;
+  readonly otherKeys: readonly OtherKey[];
+}
+
+export interface CaSource {
+  readonly config: Config;
+  readonly authorities: Authorities;
+  readonly version: string;
+  readonly secret: ClusterSecret;
+}
+
+/** The default CA comes first. `cas`: the only CAs that the caller may know about. */
+export function describeCas(
+  source: CaSource,
+  nowMs: number,
+  cas?: readonly string[],
+): readonly CaDetails[] {
+  return [...source.authorities.values()]
+    .filter(({ id }) => isWithin(cas, id))
+    .map((opened) => describe(source, opened, nowMs))
+    .sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
+}
+
+function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails {
+  const { config, version } = source;
+  const { baseUrl } = config;
+  const { id } = opened;
+  const own = config.ca.find((each) => each.id === id);
+  // The CA of the issuance log has no section in the config file, and follows the default CA.
+  const settings = own ?? config.ca.find(({ isDefault }) => isDefault)!;
+  const issuing = issuingOf(opened, nowMs);
+  const chain = chainOf(issuing);
+  const names = attempt('the name', () => commonNamesOf(issuing.issuer.certificate.subject, id));
+  // A successor under another root has its own URLs for it.
+  const isSameRoot = issuing.rootPem === opened.rootPem && issuing.alternate === undefined;
+  const owner = isSameRoot ? id : issuing.id;
+  const addresses = own && caAddresses(config, { ...own, id: owner });
+  const rootUrl = addresses?.rootUrl ?? caUrl(baseUrl, 'root-der-of', owner);
+  const rootCrlUrl = addresses?.rootCrlUrl ?? caUrl(baseUrl, 'root-crl-of', owner);
+  return {
+    id,
+    name: (names.ok ? names.value[0] : undefined) ?? id,
+    isDefault: own?.isDefault ?? false,
+    requiresProfile: own === undefined || !issuesWithoutProfile(config, own),
+    isRetired: own !== undefined && isRetired(config, own),
+    version,
+    directoryUrl: `${baseUrl}${directoryPrefix(own?.isDefault ? {} : { ca: id })}/directory`,
+    profiles: profilesFor(source, id, nowMs),
+    validityDays: settings.validityDays,
+    expiresMs: Math.min(issuing.expiresMs, ...chain.map(({ notAfterMs }) => notAfterMs)),
+    isRevoked: issuing.revocation !== undefined,
+    predatesRekey: own !== undefined && predatesRekey(source, opened, issuing),
+    chain,
+    crl: crlOf(config, settings, issuing.id),
+    ocsp: endpoint(own?.ocspUrl, caUrl(baseUrl, 'ocsp', id)),
+    rootUrl: issuing.rootPem === undefined ? null : rootUrl,
+    rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
+    otherKeys: otherKeysOf(source, settings, opened, issuing),
+  };
+}
+
+function profilesFor({ config, authorities }: CaSource, id: string, nowMs: number): string[] {
+  if (id === LOG_CA) return [MTC_PROFILE];
+  const all = [...profilesOf(config, issuingFrom(authorities, nowMs))];
+  return all.filter(([, { terms }]) => isWithin([id], terms.ca)).map(([name]) => name);
+}
+
+/** The key in `key_file` has no date, so it always counts as earlier. */
+function predatesRekey(
+  { secret }: CaSource,
+  { sealedKeys = [] }: OpenedCa,
+  { issuer }: CertificateAuthority,
+): boolean {
+  if (secret.generation === 0) return false;
+  return sealedKeys.every((sealed) => predatesRotation(secret, issuer.key, sealed));
+}
+
+function otherKeysOf(
+  source: CaSource,
+  settings: CaConfig,
+  opened: OpenedCa,
+  issuing: CertificateAuthority,
+): readonly OtherKey[] {
+  const keys: readonly CertificateAuthority[] = [opened, ...opened.heirs];
+  const current = keys.indexOf(issuing);
+  return keys.flatMap((key, at): OtherKey[] => {
+    const certificate = at === current ? undefined : chainOf(key)[0];
+    if (certificate === undefined) return [];
+    const state = at < current ? 'previous' : 'next';
+    return [
+      {
+        id: key.id,
+        state,
+        isRevoked: key.revocation !== undefined,
+        predatesRekey: predatesRekey(source, opened, key),
+        crlUrl: crlOf(source.config, settings, key.id).url,
+        certificate,
+      },
+    ];
+  });
+}
+
+function crlOf(config: Config, settings: CaConfig, id: string): Endpoint {
+  const { crlUrl } =
+    id === settings.id ? caAddresses(config, settings) : heirAddresses(config, settings, id);
+  return endpoint(crlUrl, caUrl(config.baseUrl, 'crl-of', id));
+}
+
+function endpoint(inCertificates: string | undefined, served: string): Endpoint {
+  return { url: inCertificates ?? served, isInCertificates: inCertificates !== undefined };
+}
+
+function chainOf({ chainPem, rootPem = '' }: CertificateAuthority): readonly ChainCertificate[] {
+  // A root that signs leaf certificates itself is in both.
+  const whole = chainPem.includes(rootPem) ? chainPem : chainPem + rootPem;
+  return fromPem(whole).flatMap(({ der }): ChainCertificate[] => {
+    const summary = summarize(der);
+    const pem = toPem('CERTIFICATE', der);
+    return summary ? [{ role: pem === rootPem ? 'root' : 'intermediate', ...summary, pem }] : [];
+  });
+}

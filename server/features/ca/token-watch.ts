@@ -1,0 +1,72 @@
+// Probes the tokens of a node's CAs, so that an idle node notices an outage and every node notices
+// its end, and keeps a signed CRL of each such CA in memory to serve during an outage.
+// Invariant: each change is logged once. Never here: what happens to orders and CRLs during an
+// outage (core/features/acme/signer-outage.ts).
+
+import type { WebRequest } from '../../../core/contract/input.ts';
+import { caUrl } from '../../../core/features/acme/contract/ca-paths.ts';
+import type { Log } from '../../../io/log.ts';
+import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';
+import type { Authorities } from '../acme/policy.ts';
+
+/** In checks, which are two seconds apart. A token that has failed is probed at every check. */
+const PROBE_EVERY = 3;
+const CRL_EVERY = 30;
+
+export class TokenWatch {
+  readonly #authorities: Authorities;
+  readonly #request: (web: WebRequest) => void;
+  readonly #log: Log;
+  /** The last fault that was logged, by CA. */
+  readonly #logged = new Map<string, string | undefined>();
+  readonly #probing = new Set<string>();
+  #checks = 0;
+
+  constructor(authorities: Authorities, request: (web: WebRequest) => void, log: Log) {
+    this.#authorities = authorities;
+    this.#request = request;
+    this.#log = log;
+  }
+
+  /** Undefined if every token works. Only operators may see `reason`, which names the token. */
+  get outage(): { readonly fault: string; readonly reason: string } | undefined {
+    for (const [id, key] of this.#keys()) {
+      const reason = key.fault();
+      if (reason !== undefined)
+        return { fault: `the PKCS#11 token of CA "${id}" is unavailable`, reason };
+    }
+    return undefined;
+  }
+
+  check(): void {
+    const count = this.#checks++;
+    for (const [id, key] of this.#keys()) {
+      if (count % PROBE_EVERY === 0 || key.fault() !== undefined) void this.#probe(id, key);
+      if (count % CRL_EVERY !== 0) continue;
+      const target = caUrl('', 'crl-of', id);
+      this.#request({ method: 'GET', target, contentType: '', body: '' });
+    }
+  }
+
+  async #probe(id: string, key: TokenKey): Promise<void> {
+    this.#report(id, key.fault());
+    if (this.#probing.has(id)) return;
+    this.#probing.add(id);
+    await key.probe();
+    this.#probing.delete(id);
+    this.#report(id, key.fault());
+  }
+
+  #report(id: string, reason: string | undefined): void {
+    if (reason === this.#logged.get(id)) return;
+    this.#logged.set(id, reason);
+    if (reason === undefined) this.#log.info('ca', 'the token is available again', { id });
+    else this.#log.error('ca', 'the token is unavailable; this node cannot sign', { id, reason });
+  }
+
+  #keys(): readonly (readonly [id: string, key: TokenKey])[] {
+    return [...this.#authorities].flatMap(([id, { issuer }]) => {
+      return isInToken(issuer.key) ? [[id, issuer.key] as const] : [];
+    });
+  }
+}

@@ -1,0 +1,83 @@
+// What the log says of the end of a CA, at the start and each day that a node runs.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createLog } from '../../../io/log.ts';
+import { createMetrics } from '../../../io/metrics.ts';
+import { readConfig } from '../../config/index.ts';
+import { openCa } from './authority/ca.ts';
+import { firstSecret } from './authority/cluster-secret-file.ts';
+import { tellOfEnds, watchAuthorities } from './watch.ts';
+
+const NOW_MS = Date.UTC(2026, 8, 1);
+const YEAR_MS = 365.25 * 86_400_000;
+const directory = mkdtempSync(join(tmpdir(), 'akamu-ends-'));
+
+const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
+
+function fixture() {
+  const names = { id: 'default', keyType: 'ec:P-256', commonName: 'CA' } as const;
+  const files = { keyFile: join(directory, 'key.pem'), certFile: join(directory, 'cert.pem') };
+  const times = { validityDays: 90, caValidityYears: 10 };
+  const ca = openCa({ ...names, ...files, ...times }, { nowMs: NOW_MS, random });
+  const read = readConfig('', 'test');
+  assert.ok(read.ok);
+  return { ca, config: () => read.config, authorities: new Map([['default', ca]]) };
+}
+
+test('the metrics show how close the root CRL and the cluster secret are to their limits', () => {
+  const { ca, ...rest } = fixture();
+  const first = firstSecret(ca.issuer.key);
+  const secret = [1, 2, 3].reduce((before) => before.rotate(random(32)), first);
+  const metrics = createMetrics();
+  const log = createLog({
+    level: 'info',
+    format: 'text',
+    timestamps: false,
+    now: Date.now,
+    write() {},
+  });
+  const watched = {
+    ...rest,
+    files: async () => [],
+    secret: () => secret,
+    changed() {},
+    log,
+    metrics,
+  };
+  watchAuthorities(watched, { files: [], secret })();
+  assert.match(metrics.render(), 'akamu_limit_usage_ratio{limit="secret_rotations"} 0.005\n');
+  assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.0[23]/);
+});
+
+test('the end of a CA and that of its root are told months ahead', () => {
+  const { config, authorities } = fixture();
+  const saidAfter = (years: number): string => {
+    const lines: string[] = [];
+    const write = (line: string): unknown => lines.push(line);
+    const log = createLog({
+      level: 'info',
+      format: 'text',
+      timestamps: false,
+      now: Date.now,
+      write,
+    });
+    tellOfEnds({ config, authorities, log }, NOW_MS + years * YEAR_MS);
+    return lines.map((line) => line.replace(/ id=.*\n/, '')).join('; ');
+  };
+  assert.is(saidAfter(9.4), '');
+  assert.is(saidAfter(9.6), 'WARN ca: the CA certificate expires in a few months');
+  assert.match(saidAfter(9.9), /^WARN ca: the CA certificate expires soon/);
+  assert.is(saidAfter(10.1), 'ERROR ca: the CA certificate has expired; cannot issue certificates');
+  assert.match(
+    saidAfter(19.6),
+    /; WARN ca: the root certificate is expiring, which invalidates all certificates under it$/,
+  );
+});
+
+test.after(() => rmSync(directory, { recursive: true }));
+
+test.run();

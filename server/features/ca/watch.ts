@@ -1,0 +1,150 @@
+// Monitors the CAs of a running node. Picks up certificates and CRLs that an operator added on any
+// node, and warns of expiry months ahead, in the log and as a metric. Invariant: a CA that fails to
+// reload stays as it was.
+
+import { LIMITS } from '../../../core/contract/limits.ts';
+import { issuingOf } from '../../../core/features/ca/rollover.ts';
+import { CRL_LABEL } from '../../../core/lib/pem.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import type { Log } from '../../../io/log.ts';
+import type { Metrics } from '../../../io/metrics.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import { isRetired } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import type { Authorities } from '../acme/policy.ts';
+import { type CaFiles, type CaSource, reopenAuthorities } from './authorities.ts';
+import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+
+export interface Watched {
+  readonly config: () => Config;
+  readonly authorities: Map<string, OpenedCa>;
+  /** The files added to the CAs since creation; undefined while the database is unavailable. */
+  readonly files: () => Promise<CaFiles | undefined>;
+  readonly secret: () => ClusterSecret;
+  /** Recomputes and applies the policy. */
+  readonly changed: () => void;
+  readonly log: Log;
+  readonly metrics: Metrics;
+}
+
+/** Short, because a revoked intermediate issues until the next check. */
+const CHECK_MS = 1_000;
+const MONTHS_MS = 180 * DAY_MS;
+
+/** Starts watching. Returns a function that stops it. */
+export function watchAuthorities(watched: Watched, first: CaSource): () => void {
+  let known = first;
+  let told = dayOf(Date.now());
+  let issuing = issuingIds(watched.authorities, Date.now());
+  measure(watched);
+  const timer = setInterval(() => {
+    watched
+      .files()
+      .then((files = known.files) => {
+        const secret = watched.secret();
+        // A key may arrive before the secret that opens it.
+        const isRotated = secret.fingerprint !== known.secret.fingerprint && files.length > 0;
+        const isNew = !sameFiles(files, known.files) || isRotated;
+        known = { files, secret };
+        if (isNew) reopenAuthorities(watched.config(), watched.authorities, known, watched.log);
+        const now = issuingIds(watched.authorities, Date.now());
+        if (isNew || now !== issuing) watched.changed();
+        issuing = now;
+        measure(watched);
+        if (isNew || dayOf(Date.now()) !== told) tellOfEnds(watched, Date.now());
+        told = dayOf(Date.now());
+      })
+      .catch((error: unknown) => {
+        watched.log.error('ca', 'cannot check the CAs', { reason: String(error) });
+      });
+  }, CHECK_MS);
+  timer.unref();
+  return () => clearInterval(timer);
+}
+
+/** Their number is not enough: an invalid file may be set aside just as a new one arrives. */
+function sameFiles(a: CaFiles, b: CaFiles): boolean {
+  return (
+    a.length === b.length && a.every(({ ca, pem }, at) => ca === b[at]!.ca && pem === b[at]!.pem)
+  );
+}
+
+/** Warns about every CA that is revoked, has expired or expires soon, unless it is retired. */
+export function tellOfEnds(
+  { config, authorities, log }: Pick<Watched, 'config' | 'authorities' | 'log'>,
+  nowMs: number,
+): void {
+  for (const { id, validityDays } of config().ca.filter((ca) => !isRetired(config(), ca))) {
+    const authority = issuingOf(authorities.get(id)!, nowMs);
+    const { expiresMs, startsMs } = authority;
+    const leftMs = expiresMs - nowMs;
+    const days_left = Math.floor(leftMs / DAY_MS);
+    const fix = 'akamu ca renew';
+    if (authority.revocation !== undefined) {
+      log.error('ca', 'the CA certificate was revoked; cannot issue certificates', {
+        id,
+        serial: authority.revocation.serial,
+        fix: `${fix} --new-key`,
+      });
+    } else if (leftMs <= 0) {
+      log.error('ca', 'the CA certificate has expired; cannot issue certificates', { id, fix });
+    } else if (days_left < validityDays) {
+      const what =
+        'the CA certificate expires soon; new certificates are shorter than validity_days';
+      log.warn('ca', what, { id, days_left, fix });
+    } else if (leftMs < Math.min(MONTHS_MS, (expiresMs - startsMs) / 3)) {
+      log.warn('ca', 'the CA certificate expires in a few months', { id, days_left, fix });
+    }
+    if (authority.rootPem !== authority.chainPem) tellOfRoot(authority, id, nowMs, log);
+  }
+}
+
+/** Clients need time to install the next root certificate. */
+function tellOfRoot(authority: CertificateAuthority, id: string, nowMs: number, log: Log): void {
+  const days_left = Math.floor((authority.rootExpiresMs - nowMs) / DAY_MS);
+  if (days_left * DAY_MS >= MONTHS_MS) return;
+  const fix = rootAdvice(authority);
+  log.warn('ca', 'the root certificate is expiring, which invalidates all certificates under it', {
+    id,
+    days_left,
+    fix,
+  });
+}
+
+/** What to run before a CA's root expires. */
+export function rootAdvice({ rootExpiresMs, alternate }: CertificateAuthority): string {
+  return alternate !== undefined && alternate.expiresMs > rootExpiresMs
+    ? 'akamu ca switch-root, once all clients trust the new root certificate'
+    : 'akamu ca renew, then have clients trust the new root certificate';
+}
+
+function issuingIds(authorities: Authorities, nowMs: number): string {
+  return [...authorities.values()].map((ca) => issuingOf(ca, nowMs).id).join(' ');
+}
+
+function measure({ authorities, secret, metrics }: Watched): void {
+  const crlLengths = [...authorities.values()].map((ca) => {
+    const { rootList } = ca.heirs.at(-1) ?? ca;
+    return rootList === undefined ? 0 : toPem(CRL_LABEL, rootList.der).length;
+  });
+  const usages = {
+    root_crl: Math.max(...crlLengths) / LIMITS.caFileLength,
+    secret_rotations: secret().generation / LIMITS.secretRotations,
+  };
+  for (const [limit, usage] of Object.entries(usages)) {
+    metrics.set('akamu_limit_usage_ratio', usage, { limit });
+  }
+  for (const [ca, authority] of authorities) {
+    const { expiresMs, rootExpiresMs } = issuingOf(authority, Date.now());
+    const set = (certificate: 'issuing' | 'root', ms: number): void => {
+      metrics.set('akamu_ca_expiry_timestamp_seconds', ms / 1000, { ca, certificate });
+    };
+    set('issuing', expiresMs);
+    set('root', rootExpiresMs);
+  }
+}
+
+function dayOf(ms: number): number {
+  return Math.floor(ms / DAY_MS);
+}

@@ -1,0 +1,107 @@
+// `akamu cluster balancer`. The real programs run its output in .ci/setup.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { put } from '../../../cli/testing/node-directory.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-balancer-'));
+const CLUSTER = `listen_addr = "[::]:8443"
+base_url = "https://ca.test"
+ca_listen_addr = "[::]:8080"
+[[ca]]
+crl_url = "http://ca.test/ca/crl"
+`;
+test.after(() => rmSync(directory, { recursive: true }));
+
+function balancer(
+  program: string,
+  config: string,
+  nodes = 'b.test, [fd00::1]',
+): Promise<CommandRun> {
+  const file = join(directory, 'akamu.toml');
+  put({ [file]: config });
+  return runCommand([
+    'cluster',
+    'balancer',
+    program,
+    '-c',
+    file,
+    ...(nodes ? ['--nodes', nodes] : []),
+  ]);
+}
+
+test('the ports in URLs lead to the ports of the nodes, with health checks', async () => {
+  for (const [program, ...parts] of [
+    [
+      'haproxy',
+      'bind :443\n',
+      'bind :80\n',
+      'httpchk GET /readyz',
+      'node2 [fd00::1]:8443 check check-ssl',
+      'node1 b.test:8080 check',
+    ],
+    [
+      'nginx',
+      'stream {',
+      'listen 443;',
+      'listen 80;',
+      'server [fd00::1]:8443 max_fails=1',
+      'server b.test:8080 ',
+    ],
+    [
+      'caddy',
+      'https://ca.test:443 {',
+      'http://ca.test:80 {',
+      'b.test:8443 [fd00::1]:8443',
+      'health_uri /readyz',
+      'tls_server_name ca.test',
+    ],
+  ]) {
+    const { out, err } = await balancer(program!, CLUSTER);
+    for (const part of parts) assert.ok(out.includes(part), `${part} in ${out}${err}`);
+  }
+});
+
+test('for nodes without TLS, the balancer terminates it', async () => {
+  const config = `${CLUSTER}[tls]\nenabled = false\n`;
+  assert.match(
+    (await balancer('haproxy', config)).out,
+    /:443 ssl crt .*\n {2}mode http\n.*\n.*8443 check\n/,
+  );
+  assert.match(
+    (await balancer('nginx', config)).out,
+    /^(?![\s\S]*stream \{)[\s\S]*listen 443 ssl;/,
+  );
+  assert.not.match((await balancer('caddy', config)).out, 'tls_server_name');
+});
+
+test('health checks avoid a listener that requires client certificates', async () => {
+  const required = '[tls.client_auth]\nrequired = true\n';
+  assert.match((await balancer('haproxy', CLUSTER + required)).out, 'b.test:8443 check port 8080');
+  assert.match(
+    (await balancer('haproxy', `listen_addr = "[::]:1"\n${required}`)).err,
+    'set ca_listen_addr',
+  );
+  assert.match((await balancer('caddy', CLUSTER + required)).err, 'use haproxy or nginx');
+});
+
+test('what cannot be balanced prints no configuration', async () => {
+  for (const [program, config, nodes, message] of [
+    ['squid', CLUSTER, 'a', 'use haproxy, nginx or caddy'],
+    ['nginx', CLUSTER, 'a;b', 'is not a hostname'],
+    ['nginx', CLUSTER, 'a,', 'is not a hostname'],
+    ['nginx', CLUSTER, '10.0.0.1:8443', 'without a port'],
+    ['nginx', CLUSTER, '', 'single-node mode'],
+    ['nginx', '[log]', 'a', 'cannot reach 127.0.0.1:8443'],
+  ] as const) {
+    const { code, out, err } = await balancer(program, config, nodes);
+    assert.equal([code === 0, out], [false, '']);
+    assert.match(err, message);
+  }
+});
+
+test.run();

@@ -1,0 +1,138 @@
+// `akamu cluster invite`: writes an encrypted invitation, and first makes a single node a cluster
+// of one. Invariant: nothing is written until all checks have passed.
+// Never here: what an invitation carries (server/features/cluster/setup/invitation.ts).
+
+import { realpathSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
+import { newPassphrase } from '../../../../io/crypto/random-passphrase.ts';
+import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
+import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { shellWord } from '../../../../io/printable.ts';
+import { AdminFailure } from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { ConfigFile } from '../../../cli/config-file.ts';
+import { addressQuestion, requireAnswer } from '../../../cli/questions.ts';
+import { callsPeers } from '../../../config/derived.ts';
+import { type Change, withSettings } from '../../../config/edit.ts';
+import { type LoadedConfig, loadConfig, readConfig, renderErrors } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { GOSSIP_PORT } from '../../../config/starter.ts';
+import { machineName, thisMachine } from '../../../host/machine.ts';
+import { isLoopbackHost } from '../../acme/validate/own-addresses.ts';
+import { replaceFile } from '../../ca/authority/durable-files.ts';
+import { advertisedUrl } from '../options.ts';
+import { invitationContent } from '../setup/invitation.ts';
+import { sealBundle, timeOf } from '../setup/invitation-file.ts';
+import { nodeUrls } from './node-urls.ts';
+
+const UNIT_MS = new Map([
+  ['m', 60_000],
+  ['h', 3_600_000],
+  ['d', 86_400_000],
+]);
+const MAX_VALID_MS = 7 * 86_400_000;
+
+export async function invite(values: OptionValues, context: Context): Promise<ExitCode> {
+  const expiresMs = Date.now() + validityMs(textOption(values, 'valid-for') ?? '24h');
+  // An invitation holds secrets, so it is written as carefully as a config file.
+  const output = new ConfigFile(values, textOption(values, 'output') ?? 'akamu.invite');
+  const obstacle = output.obstacle();
+  if (obstacle) throw new OperatorError(obstacle);
+  const before = loadConfig(textOption(values, 'config'), 'none');
+  if (!before.ok) {
+    context.tell(renderErrors(before.errors));
+    return EXIT.failure;
+  }
+  if (before.file === undefined) {
+    throw new OperatorError(
+      "there is no akamu.toml here; run this in the server's directory, or create one with: " +
+        'akamu init --cluster',
+    );
+  }
+  const loaded = clustered(before, values);
+  const content = invitationContent(loaded);
+  const passphraseFile = textOption(values, 'passphrase-file');
+  const passphrase = passphraseFile ? readPassphrase(passphraseFile) : newPassphrase();
+  requireLength(passphrase);
+  const urls = await urlsOf(loaded.config);
+  const bundle = sealBundle({ expiresMs, urls, ...content }, passphrase);
+  if (bundle.length > MAX_FILE_BYTES) {
+    throw new OperatorError('the files that the config refers to are too large for an invitation');
+  }
+  if (loaded !== before) {
+    replaceFile(realpathSync(before.file), Buffer.from(loaded.text).toString('latin1'));
+    context.tell(
+      `updated [gossip] in ${before.file}: other nodes will connect to ${urls[0]}\n` +
+        'restart this node before they join, for example with: systemctl restart akamu\n',
+    );
+  }
+  const failure = output.write(bundle);
+  if (failure) throw new OperatorError(failure);
+  context.tell(`wrote ${output.path}, valid until ${timeOf(expiresMs)}\n`);
+  if (!passphraseFile) {
+    context.tell('its passphrase is shown only once:\n');
+    context.print(`${passphrase}\n`);
+  }
+  context.tell(
+    `${hostnameNote(loaded.config)}next: copy the file to each new host, and run there: ` +
+      `akamu cluster join ${shellWord(output.path)}\n`,
+  );
+  return EXIT.ok;
+}
+
+/** The configuration with which this node accepts new nodes and gossips with them. */
+function clustered(loaded: LoadedConfig, values: OptionValues): LoadedConfig {
+  const { gossip, listenAddr } = loaded.config;
+  if (callsPeers(gossip)) return loaded;
+  const changes: Change[] = [[['gossip', 'discovery'], true]];
+  const isReachable =
+    gossip && !isLoopbackHost(new URL(advertisedUrl(loaded.config, 'host')).hostname);
+  if (!isReachable && (gossip?.listenAddr ?? gossip?.advertiseUrl) === undefined) {
+    const listener = parseListenAddress(listenAddr);
+    const own = thisMachine().addresses;
+    const bound = own.filter((each) => listener?.kind === 'tcp' && each === listener.host);
+    const address = requireAnswer(addressQuestion([...bound, ...own]), 'address', values);
+    changes.push([['gossip', 'listen_addr'], listenText(address, GOSSIP_PORT)]);
+  }
+  const text = withSettings(loaded.text, changes);
+  const read = readConfig(text, loaded.file!, 'none');
+  if (read.ok) return { ...loaded, text, config: read.config };
+  throw new OperatorError(`cannot add a [gossip] section\n${renderErrors(read.errors)}`);
+}
+
+/** This node's URL, then the others: from the server if it runs, otherwise from the file. */
+async function urlsOf(config: Config): Promise<readonly string[]> {
+  const known = await nodeUrls(config).catch((error) => {
+    if (error instanceof AdminFailure) return config.gossip!.peers;
+    throw error;
+  });
+  return [...new Set([advertisedUrl(config, hostname()), ...known])];
+}
+
+/** A cluster is highly available only under a name that outlives each of its hosts. */
+function hostnameNote({ baseUrl, gossip }: Config): string {
+  const host = new URL(baseUrl).hostname.replace(/^\[|\]$/g, '');
+  const listener = parseListenAddress(gossip?.listenAddr ?? '');
+  if (listener?.kind === 'tcp' && isLoopback(listener.host)) return '';
+  const own = [machineName(), hostname().toLowerCase(), ...thisMachine().addresses];
+  if (!isLoopbackHost(host) && !own.includes(host)) return '';
+  return (
+    `note: base_url names this host (${host}), so clients will not reach the other nodes; move ` +
+    'the name to a load balancer, or change base_url and create a new invitation\n'
+  );
+}
+
+function validityMs(text: string): number {
+  const [, count, unit = ''] = /^(\d{1,5})([mhd])$/.exec(text) ?? [];
+  const ms = Number(count) * (UNIT_MS.get(unit) ?? 0);
+  if (ms > 0 && ms <= MAX_VALID_MS) return ms;
+  throw new OperatorError('--valid-for must be between 1m and 7d, such as 30m, 2h or 1d');
+}

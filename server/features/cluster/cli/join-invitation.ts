@@ -1,0 +1,103 @@
+// `akamu cluster join FILE`: sets up a new node from an invitation.
+// Invariant: nothing is written until all checks have passed, and the config file comes last, so
+// that a node never starts with only some of its keys.
+// Never here: joining by URL, for a host that has the CA files already (join.ts).
+
+import { existsSync } from 'node:fs';
+import { readTextFile } from '../../../../io/files/operator-file.ts';
+import { readPassphrase } from '../../../../io/files/passphrase.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { printable } from '../../../../io/printable.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { ConfigFile } from '../../../cli/config-file.ts';
+import { addressQuestion, requireAnswer } from '../../../cli/questions.ts';
+import { parseDatabaseUrl } from '../../../config/index.ts';
+import { describeSource } from '../../../config/secret-source.ts';
+import { thisMachine } from '../../../host/machine.ts';
+import { type Invitation, openBundle, readBundle } from '../setup/invitation-file.ts';
+import { missingFiles, newConfig, writeFiles } from '../setup/new-node.ts';
+import { routeTo } from '../setup/route.ts';
+import { joinCluster } from './join.ts';
+
+/** A URL, or an attempt at one such as `node1:8081`. */
+const URL_LIKE = /:\/\/|^[^/]+:\d+$/;
+
+export async function join(values: OptionValues, context: Context): Promise<ExitCode> {
+  const source = textOption(values, 'FILE')!;
+  if (URL_LIKE.test(source) && !existsSync(source)) {
+    const unused = ['address', 'passphrase-file'].find((name) => values.has(name));
+    if (unused) throw new OperatorError(`--${unused} works only with an invitation, not a URL`);
+    return joinCluster(source, values, context);
+  }
+  const file = new ConfigFile(values);
+  const obstacle = file.obstacle();
+  if (obstacle) throw new OperatorError(obstacle);
+  const sealed = readBundle(readTextFile(source), source);
+  const invitation = openBundle(sealed, await passphraseOf(values, context), Date.now());
+  const files = missingFiles(invitation);
+  const { addresses, program } = thisMachine();
+  const address = await addressOf(invitation, values);
+  const hasIpv6 = [address, ...addresses].some((each) => each.includes(':'));
+  const { text, config } = newConfig(invitation, { address, hasIpv6 });
+  const database = parseDatabaseUrl(config.database.url);
+  // With the cluster's keys in place, --force only rewrites the config file of an existing node.
+  const isRewrite = values.has('force') && files.length === 0;
+  if (database?.kind === 'sqlite' && existsSync(database.path) && !isRewrite) {
+    throw new OperatorError(
+      `${database.path} already exists, but a new node needs an empty database; join in an empty ` +
+        'directory, or move data/ away',
+    );
+  }
+  writeFiles(files);
+  const failure = file.write(text);
+  if (failure) throw new OperatorError(failure);
+  for (const { path } of [...files, file]) context.tell(`wrote ${path}\n`);
+  context.tell(`this node will serve ${config.baseUrl}\nother nodes will connect to ${address}\n`);
+  for (const { path, source: from } of config.externalSecrets) {
+    if (!('env' in from)) continue;
+    const setting = printable(path.join('.'));
+    context.tell(`${setting} comes from ${describeSource(from)}: set it on this host too\n`);
+  }
+  for (const password of new Set(config.ca.flatMap((ca) => ca.keyPasswordFile ?? []))) {
+    context.tell(
+      `warning: ${password} is the password of the keys;\n` +
+        'move it out of data/, and update key_password_file\n',
+    );
+  }
+  context.tell(
+    `next: delete the invitation, and run: ${program} serve${file.option}\n` +
+      `or, as root: ${program} service install${file.option}\n`,
+  );
+  return EXIT.ok;
+}
+
+async function passphraseOf(values: OptionValues, { ask }: Context): Promise<string> {
+  const file = textOption(values, 'passphrase-file');
+  if (file !== undefined) return readPassphrase(file);
+  if (ask === undefined) {
+    throw new OperatorError(
+      'there is no terminal to ask for the passphrase; use --passphrase-file FILE, or - for ' +
+        'standard input',
+    );
+  }
+  const answer = await ask('Passphrase of the invitation: ', { isSecret: true });
+  if (answer === undefined) throw new OperatorError('cancelled; no file was written');
+  return answer;
+}
+
+async function addressOf({ urls }: Invitation, values: OptionValues): Promise<string> {
+  if (values.has('address')) return requireAnswer(addressQuestion([]), 'address', values);
+  const route = await routeTo(urls);
+  if ('address' in route) return route.address;
+  throw new OperatorError(
+    `cannot connect to ${printable(route.failures.join(', '))}; check that the node is running, ` +
+      'was restarted if `akamu cluster invite` asked for it, and is not behind a firewall. To ' +
+      "join without this check, give this host's address with --address",
+  );
+}

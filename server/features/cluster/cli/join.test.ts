@@ -1,0 +1,207 @@
+// `akamu cluster join` on a new machine, which an address of its own stands for.
+
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { answerJoinRequest } from '../../../../io/peer/channel/join-config.ts';
+import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { configAt, put } from '../../../cli/testing/node-directory.ts';
+import { loadConfig, readConfig } from '../../../config/index.ts';
+import { sharedSettings } from '../../../config/shared.ts';
+import { BASE_URL, Member } from '../../../testing/member.ts';
+
+const test = suite<{ directory: string; before: string; member: Member }>('cluster join');
+/** Where the others are; this process calls from 127.0.0.1. */
+const ELSEWHERE = '127.0.0.2';
+
+test.before(async (context) => {
+  context.before = process.cwd();
+  context.directory = mkdtempSync(join(tmpdir(), 'akamu-join-'));
+  context.member = await Member.start({
+    ...{ directory: context.directory, name: 'a', host: ELSEWHERE, gossip: {} },
+  });
+  await context.member.ready();
+});
+test.before.each(({ directory }) => {
+  const machine = join(directory, 'new');
+  mkdirSync(machine);
+  process.chdir(machine);
+});
+test.after.each(({ directory, before }) => {
+  process.chdir(before);
+  rmSync(join(directory, 'new'), { recursive: true });
+});
+test.after(async ({ directory, member }) => {
+  await member.close();
+  rmSync(directory, { recursive: true });
+});
+
+function copyCa(from: string, files: readonly string[] = ['key', 'cert', 'root']): void {
+  mkdirSync('data/ca', { recursive: true });
+  for (const file of files) copyFileSync(join(from, 'ca', `${file}.pem`), `data/ca/${file}.pem`);
+}
+
+function joinFrom(url: string, ...options: readonly string[]): Promise<CommandRun> {
+  return runCommand(['cluster', 'join', url, ...options]);
+}
+
+async function withServer(
+  answer: RequestListener,
+  run: (url: string) => Promise<void>,
+): Promise<void> {
+  const server = createServer(answer);
+  await new Promise<void>((resolve) => server.listen(0, ELSEWHERE, resolve));
+  try {
+    await run(`http://${ELSEWHERE}:${(server.address() as AddressInfo).port}`);
+  } finally {
+    server.closeAllConnections();
+    server.close();
+  }
+}
+
+test('without the files of the CA it says how to copy them, and asks nobody', async () => {
+  const { code, err } = await joinFrom('http://node1.acme.internal:8081');
+  assert.is(code, 1);
+  assert.match(err, 'missing on this host: data/ca/key.pem, data/ca/cert.pem, data/ca/root.pem');
+  const from = 'node1.acme.internal:/var/lib/akamu/data/ca';
+  assert.match(err, `  scp ${from}/key.pem ${from}/cert.pem ${from}/root.pem data/ca/\n`);
+  assert.not(existsSync('akamu.toml'));
+});
+
+test('a file that only the node knows of is named with its place there', async ({
+  member,
+  directory,
+}) => {
+  copyCa(directory, ['key', 'cert']);
+  const { code, err } = await joinFrom(member.url);
+  assert.is(code, 1);
+  assert.match(err, `  scp ${ELSEWHERE}:${directory}/ca/root.pem data/ca/\n`);
+});
+
+test('attestation roots are copied to the paths that the new config file has', async ({
+  member,
+  directory,
+}) => {
+  copyCa(directory);
+  const config = readConfig('[attestation]\ntpm_roots = ["/etc/vendor.crt"]', 'test');
+  assert.ok(config.ok);
+  const told = { ...sharedSettings(config.config), urls: [] };
+  const secret = member.secret.current.key('membership');
+  const answer: RequestListener = async (request, response) => {
+    response.end(answerJoinRequest(secret, await buffer(request), told));
+  };
+  await withServer(answer, async (url) => {
+    const here = 'data/attestation/tpm-1.pem';
+    assert.match((await joinFrom(url)).err, `  scp ${ELSEWHERE}:/etc/vendor.crt ${here}\n`);
+    put({ [here]: readFileSync('data/ca/root.pem', 'utf8') });
+    assert.is((await joinFrom(url)).code, 0);
+    assert.equal(configAt().attestation.tpmRoots, [here]);
+  });
+});
+
+test('a node that only its own host reaches is named with what has to be changed there', async ({
+  directory,
+}) => {
+  copyCa(directory);
+  const { code, err } = await joinFrom(`http://127.0.0.1:${await freeStablePort()}`);
+  assert.is(code, 1);
+  assert.match(err, 'connection refused; check that the node is running');
+});
+
+test('it writes a configuration that the server takes, and no node hears of it', async ({
+  member,
+  directory,
+}) => {
+  copyCa(directory);
+  const lines = member.lines.length;
+  const { code, err } = await joinFrom(member.url);
+  assert.is(code, 0, err);
+  assert.match(err, 'next: akamu serve');
+  const loaded = loadConfig('akamu.toml');
+  assert.ok(loaded.ok, JSON.stringify(loaded));
+  assert.is(loaded.config.baseUrl, BASE_URL);
+  assert.equal(loaded.config.gossip!.peers, [member.url]);
+  assert.is(loaded.config.gossip!.listenAddr, `127.0.0.1:${member.port}`);
+  assert.equal(member.lines.slice(lines), []);
+  assert.match(member.metrics(), /akamu_gossip_members 0/);
+});
+
+test('a configuration that is there stays, unless --force is given', async ({
+  member,
+  directory,
+}) => {
+  copyCa(directory);
+  await joinFrom(member.url);
+  const { code, err } = await joinFrom(member.url);
+  assert.is(code, 1);
+  assert.match(err, 'akamu.toml: file already exists; use --force');
+  assert.is((await joinFrom(member.url, '--force')).code, 0);
+});
+
+test('a machine with the key of another CA is told so', async ({ member, directory }) => {
+  const other = join(directory, 'other');
+  await (await Member.start({ directory: other, name: 'b' })).close();
+  copyCa(other);
+  const { code, err } = await joinFrom(member.url);
+  assert.is(code, 1);
+  assert.match(err, 'its CA key or cluster secret differs from the one on this machine');
+  assert.not(existsSync('akamu.toml'));
+});
+
+test('of an older node what is known is written, and the rest is left to the operator', async ({
+  directory,
+}) => {
+  copyCa(directory);
+  const older: RequestListener = ({ url }, reply) => {
+    reply.writeHead(url === '/admin/gossip/status' ? 405 : 404).end('not found\n');
+  };
+  await withServer(older, async (url) => {
+    const { code, err } = await joinFrom(url);
+    assert.is(code, 1);
+    assert.match(
+      err,
+      'runs an older version that cannot share its settings; copy listen_addr, base_url',
+    );
+    const text = readFileSync('akamu.toml', 'utf8');
+    assert.match(text, url);
+    assert.not(loadConfig('akamu.toml').ok, 'it would serve under a wrong URL');
+  });
+});
+
+test('whatever else answers is no node', async ({ directory }) => {
+  copyCa(directory);
+  await withServer(
+    (_, reply) => void reply.writeHead(404).end(),
+    async (url) => {
+      assert.match((await joinFrom(url)).err, 'no Akamu node found');
+    },
+  );
+  await withServer(
+    (_, reply) => void reply.end('{}'),
+    async (url) => {
+      assert.match((await joinFrom(url)).err, 'the response is not from a node of this CA');
+    },
+  );
+  assert.not(existsSync('akamu.toml'));
+});
+
+test('what is no URL of a node gets no command to copy', async () => {
+  for (const url of [
+    'node1:8081',
+    'http://node1/acme',
+    'http://a;b:1',
+    'http://-oproxycommand=x:1',
+  ]) {
+    const { code, err } = await joinFrom(url);
+    assert.is(code, 1, url);
+    assert.not.match(err, 'scp', url);
+  }
+});
+
+test.run();

@@ -1,0 +1,149 @@
+// `akamu cluster join URL`: fetches the settings that a cluster shares from a running node, and writes
+// the configuration for a new machine. Invariant: it does not register this machine with any node
+// or transfer CA keys; for missing files it prints a copy command. Never here: which settings are
+// shared (server/config/shared.ts).
+
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { basename, dirname } from 'node:path';
+import { trustingContext } from '../../../../io/files/client-tls.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { readAnyPrivateKey } from '../../../../io/pki/credentials.ts';
+import { readTlsTrust } from '../../../../io/pki/trust-anchors.ts';
+import { printable, shellWord } from '../../../../io/printable.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
+import { ConfigFile } from '../../../cli/config-file.ts';
+import { readConfig, renderErrors } from '../../../config/index.ts';
+import {
+  joinedConfig,
+  LOG_KEY_HERE,
+  type Place,
+  placesHere,
+  rootPlaces,
+  SECRET_HERE,
+  type Told,
+  UNKNOWN,
+} from '../../../config/joined.ts';
+import { describeSource } from '../../../config/secret-source.ts';
+import { checkFormat } from '../../../config/setting/format.ts';
+import { thisMachine } from '../../../host/machine.ts';
+import { firstSecret, readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
+import { keyIdsOf } from '../../ca/authority/database-match.ts';
+import { loadIfPresent } from '../../ca/authority/files.ts';
+import { advertisedUrl } from '../options.ts';
+
+/** The data directory of Akamu's packaged service. */
+const USUAL_FOLDER = '/var/lib/akamu';
+/** Host names that neither ssh nor a shell can misinterpret. */
+const HOST = /^(?:[a-z0-9_][a-z0-9._-]*|\[[0-9a-f:.]+\])$/;
+const DEFAULT_CA = placesHere({ id: '', isDefault: true });
+
+export async function joinCluster(
+  url: string,
+  values: OptionValues,
+  context: Context,
+): Promise<ExitCode> {
+  const complaint = checkFormat('peer-url', url);
+  if (complaint) throw new OperatorError(`the URL ${complaint.message}; ${complaint.fix}`);
+  if (!HOST.test(new URL(url).hostname)) throw new OperatorError('the URL has an invalid hostname');
+  const file = new ConfigFile(values);
+  const obstacle = file.obstacle();
+  if (obstacle) throw new OperatorError(obstacle);
+  // Imported lazily: its HTTP client takes longer to load than other commands take to run.
+  const { fetchJoinConfig } = await import('../fetch-settings.ts');
+  const ownCas = existsSync(DEFAULT_CA.root) ? readTlsTrust(DEFAULT_CA.root) : '';
+  const tls = () => trustingContext(ownCas);
+  const { told, ...way } = await fetchJoinConfig(url, clusterSecret(url), tls);
+  if (told) requireFiles(url, told);
+  const text = joinedConfig(told ?? UNKNOWN, way);
+  const read = readConfig(text, file.path, 'none');
+  if (told && !read.ok) {
+    const reason = `${url} uses settings that this version rejects; install the same version as that node`;
+    throw new OperatorError(`${reason}\n${renderErrors(read.errors)}`);
+  }
+  const failure = file.write(text);
+  if (failure) throw new OperatorError(failure);
+  context.tell(`wrote ${file.path}\n`);
+  if (!read.ok) {
+    throw new OperatorError(
+      `${url} runs an older version that cannot share its settings; copy listen_addr, ` +
+        `base_url, [server] and [[ca]] from its config file into ${file.path}, then run: akamu ` +
+        `config check${file.option}`,
+    );
+  }
+  if (told?.hasOwnTls) {
+    context.tell(
+      'that node uses its own TLS certificate: set [tls] cert_file and key_file here too\n',
+    );
+  }
+  for (const { path, source } of read.config.externalSecrets) {
+    const setting = printable(path.join('.'));
+    context.tell(`${setting} comes from ${describeSource(source)}: provide it on this host too\n`);
+  }
+  context.tell(`next: ${thisMachine().program} serve${file.option}\n`);
+  if (read.config.gossip?.discovery) return EXIT.ok;
+  context.tell(
+    `then: add "${advertisedUrl(read.config, hostname())}" to [gossip] peers on the other nodes, and run ` +
+      'akamu reload there\n',
+  );
+  return EXIT.ok;
+}
+
+/** The secret with which the nodes of a cluster authenticate each other. */
+function clusterSecret(url: string): Uint8Array {
+  const { key, cert, root } = DEFAULT_CA;
+  const isThere = existsSync(key) && existsSync(cert);
+  if (isThere && readAnyPrivateKey(key).isEncrypted) {
+    throw new OperatorError(
+      `${key} is encrypted; join with an invitation instead (akamu cluster invite)`,
+    );
+  }
+  const files = isThere && loadIfPresent({ key, cert, rootCert: root, rootKey: '' });
+  if (files) {
+    const saved = readSecretFile(SECRET_HERE);
+    const isOfThisCa = saved?.caKeyIds.some((id) =>
+      keyIdsOf([files.issuer.certificate, ...files.above]).has(id),
+    );
+    return (saved && isOfThisCa ? saved.secret : firstSecret(files.issuer.key)).key('membership');
+  }
+  const places = Object.values(DEFAULT_CA).map((here) => ({
+    here,
+    there: `${USUAL_FOLDER}/${here}`,
+  }));
+  return lacking(url, places, `Adjust the paths if that node does not run in ${USUAL_FOLDER}.`);
+}
+
+function requireFiles(url: string, told: Told): void {
+  const { cas, logKey } = told;
+  const places = cas.flatMap((ca) => {
+    const here = placesHere(ca);
+    return (['key', 'cert', 'root'] as const).flatMap((name) => {
+      const there = ca[name];
+      return there === null ? [] : [{ here: here[name], there }];
+    });
+  });
+  if (logKey !== undefined) places.push({ here: LOG_KEY_HERE, there: logKey });
+  places.push(...rootPlaces(told).flatMap(([, files]) => files));
+  if (places.some(({ here }) => !existsSync(here))) lacking(url, places);
+}
+
+function lacking(url: string, places: readonly Place[], ...note: readonly string[]): never {
+  const missing = places.filter(({ here }) => !existsSync(here));
+  const { hostname: host } = new URL(url);
+  const folders = [...new Set(missing.map(({ here }) => dirname(here)))];
+  const copies = folders.flatMap((folder) => {
+    const files = missing.filter(({ here }) => dirname(here) === folder);
+    const source = ({ there }: Place): string => shellWord(`${host}:${there}`);
+    const keepNames = files.every(({ here, there }) => basename(here) === basename(there));
+    if (keepNames) return [`  scp ${files.map(source).join(' ')} ${folder}/`];
+    return files.map((file) => `  scp ${source(file)} ${file.here}`);
+  });
+  const lines = [
+    `missing on this host: ${missing.map(({ here }) => here).join(', ')}`,
+    'Nodes never send CA keys. Copy the files, then run this command again:',
+    `  mkdir -p ${folders.join(' ')}`,
+    ...copies,
+    ...note,
+  ];
+  throw new OperatorError(lines.join('\n'));
+}

@@ -1,0 +1,134 @@
+// `akamu node …`: shows a node's identity, rotates its key, and registers or removes nodes.
+// Invariant: only `identity` works while the server is down, and it changes nothing then.
+
+import type { NodeDescriptor } from '../../../../core/gossip/descriptor.ts';
+import { errorMessage } from '../../../../core/lib/errors.ts';
+import { readTextFile } from '../../../../io/files/operator-file.ts';
+import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
+import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
+import { printable } from '../../../../io/printable.ts';
+import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { show, withConfig } from '../../../cli/server-command.ts';
+import { loadConfig, renderErrors } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+
+const DESCRIPTOR_FACT = 'node-key/descriptor';
+
+/** Prints the node's descriptor: from the running server, else from its database. */
+export function showIdentity(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node identity', values, context, async (config) => {
+    const descriptor = await askAdmin(config, 'GET', '/admin/gossip/identity').catch((error) => {
+      if (!(error instanceof AdminFailure && error.isDown)) throw error;
+      return storedDescriptor(withDatabaseSecrets(config, values));
+    });
+    show(values, context, descriptor, pageOf);
+  });
+}
+
+/** Gives the running node a new encapsulation key. */
+export function rotateKey(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node rotate', values, context, async (config) => {
+    const descriptor = await askAdmin(config, 'POST', '/admin/gossip/rotate');
+    show(values, context, descriptor, pageOf);
+  });
+}
+
+/** Removes a node from the cluster permanently. */
+export function removeNode(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node remove', values, context, async (config) => {
+    const node = textOption(values, 'ID')!;
+    if (!NODE_ID.test(node)) {
+      throw new AdminFailure('invalid node ID; list the nodes with: akamu cluster status');
+    }
+    const force = values.has('force');
+    const removal = await askAdmin(config, 'POST', '/admin/gossip/remove', { node, force });
+    const { successor } = removal as { readonly successor?: string };
+    context.tell(`${node} was removed permanently; all nodes will reject it\n`);
+    if (successor !== undefined) {
+      context.tell(
+        `node ${printable(successor)} now uses its URL, so there is nothing more to do\n`,
+      );
+      return;
+    }
+    const peers = config.gossip?.discovery
+      ? ''
+      : 'delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on them, and ';
+    context.tell(`next: ${peers}delete the CA files from the removed host\n`);
+    context.tell('if you cannot, that host can join again until you run: akamu cluster rekey\n');
+  });
+}
+
+/** Pins a node whose descriptor was obtained out of band. */
+export function registerNode(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node register', values, context, async (config) => {
+    const descriptor = readDescriptorFile(textOption(values, 'FILE')!);
+    await askAdmin(config, 'POST', '/admin/gossip/register', descriptor);
+    context.tell(`${descriptor.node} at ${descriptor.url} is registered\n`);
+  });
+}
+
+/** Read only when the server is down, so that asking a running server needs no secrets. */
+function withDatabaseSecrets(config: Config, values: OptionValues): Config {
+  if (!config.externalSecrets.some(({ path }) => path[0] === 'database')) return config;
+  const loaded = loadConfig(textOption(values, 'config'), 'database');
+  if (loaded.ok) return loaded.config;
+  const errors = renderErrors(loaded.errors).trimEnd();
+  throw new AdminFailure(
+    `the server is not running, and its database cannot be opened:\n${errors}`,
+  );
+}
+
+async function storedDescriptor({ database, gossip }: Config): Promise<unknown> {
+  let text: string | undefined;
+  // Imported lazily: database drivers take half of the startup time.
+  const { openStore } = await import('../../../node/store.ts');
+  try {
+    const store = await openStore(database, { mustExist: true });
+    text = (await store.meta()).get(DESCRIPTOR_FACT);
+    await store.close();
+  } catch (error) {
+    const reason = errorMessage(error);
+    throw new AdminFailure(`the server is not running, and its database cannot be read: ${reason}`);
+  }
+  if (text !== undefined) return JSON.parse(text);
+  throw new AdminFailure(
+    gossip === undefined
+      ? 'this node has no keys: add a [gossip] section and start it once with: akamu serve'
+      : 'this node has no keys yet: start it once with: akamu serve',
+  );
+}
+
+function readDescriptorFile(file: string): NodeDescriptor {
+  let json: unknown;
+  try {
+    json = JSON.parse(readTextFile(file));
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new AdminFailure(`${file} is not valid JSON; create it with: akamu node identity --json`);
+  }
+  const read = readDescriptor(json);
+  if (!('fault' in read)) return read;
+  throw new AdminFailure(
+    `${file} is not a node descriptor (${read.fault}); create it on that node with: akamu ` +
+      'node identity --json',
+  );
+}
+
+function pageOf(json: unknown): string {
+  const read = readDescriptor(json);
+  if ('fault' in read) throw new AdminFailure(`invalid node descriptor: ${read.fault}`);
+  const rows = [
+    ['node', read.node],
+    ['url', read.url],
+    ['created', new Date(read.madeMs).toISOString()],
+    ['kem', `ML-KEM-768 ${read.kem.slice(0, 24)}…`],
+    ['certificate', `ECDSA P-256 ${read.certificate.slice(0, 24)}…`],
+  ] as const;
+  return rows.map(([name, value]) => `${name.padEnd(13)}${value}\n`).join('');
+}

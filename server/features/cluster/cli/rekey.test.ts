@@ -1,0 +1,201 @@
+// The runbook for a stolen node (docs/stolen-node.md), step by step, on three real servers.
+
+import { X509Certificate } from 'node:crypto';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { valueOf } from '../../../../core/crdt/lattice.ts';
+import { caFileIn } from '../../../../core/features/ca/files.ts';
+import { fromBase64Url } from '../../../../core/lib/bytes.ts';
+import { unsealAny } from '../../../../io/crypto/sealing.ts';
+import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
+import { readNodeKeys } from '../../../../io/peer/identity/node-keys.ts';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { ClusterNode } from '../../../../tools/load/cluster-node.ts';
+import { CsrPool } from '../../../../tools/load/csr-pool.ts';
+import { openClients } from '../../../../tools/load/load.ts';
+import { openWorld } from '../../../../tools/rig/world.ts';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { openStore } from '../../../node/store.ts';
+import { until } from '../../../testing/member.ts';
+import { certificatesIn } from '../../ca/authority/checks.ts';
+import { readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
+import { unsealKey } from '../../ca/authority/sealed-key.ts';
+
+const world = await openWorld(undefined);
+const nodes: ClusterNode[] = [];
+const pool = new CsrPool('runbook');
+const rootKey = ['--root-key', join(world.directory, 'safe', 'root-key.pem')];
+
+test.after(async () => {
+  await Promise.all(nodes.map((node) => node.close()));
+  world.close();
+});
+
+async function create(name: string, sameCa?: ClusterNode): Promise<ClusterNode> {
+  const node = await ClusterNode.create(world, { name, intervalSecs: 1 }, sameCa);
+  nodes.push(node);
+  return node;
+}
+
+function attempt(node: ClusterNode, ...args: readonly string[]): Promise<CommandRun> {
+  return runCommand([...args, '--config', join(node.directory, 'akamu.toml')]);
+}
+
+async function akamu(node: ClusterNode, ...args: readonly string[]) {
+  const { code, out, err } = await attempt(node, ...args, '--json');
+  assert.is(code, 0, err);
+  return JSON.parse(out);
+}
+
+function secretOf({ caDirectory }: ClusterNode): ClusterSecret {
+  return readSecretFile(join(caDirectory, 'cluster-secret.pem'))!.secret;
+}
+
+/** The issuer of a new certificate, or the reason why there is none. */
+async function issuerAt(node: ClusterNode): Promise<string> {
+  const load = { name: 'runbook', workers: 1, accounts: 1 };
+  const [client] = await openClients(load, node.directoryUrl, world.responder.keyAuthorizations);
+  try {
+    return new X509Certificate(await client!.issue(pool.take())).issuer;
+  } catch (error) {
+    return String(error);
+  } finally {
+    client!.reset();
+  }
+}
+
+function eventually(node: ClusterNode, holds: () => boolean | Promise<boolean>): Promise<void> {
+  return until(holds, () => `${holds}\n${node.logTail()}`);
+}
+
+test('after the runbook, the files of a stolen node admit no node and open nothing new', async () => {
+  const a = await create('a');
+  await a.start([]);
+  cpSync(join(a.caDirectory, 'root-key.pem'), rootKey[1]!);
+  rmSync(join(a.caDirectory, 'root-key.pem'));
+  const [b, stolen] = [await create('b', a), await create('stolen', a)];
+  await b.start([a]);
+  await stolen.start([a, b]);
+  await akamu(a, 'operator', 'create', 'jane', '--role', 'administrator');
+  await akamu(a, 'eab', 'create', '--kid', 'before');
+  const oldIssuer = await issuerAt(b);
+  assert.match(oldIssuer, 'CN=');
+  const { node: id } = await akamu(stolen, 'node', 'identity');
+  const { serial } = (await akamu(a, 'ca', 'show')).chain[0];
+  await akamu(a, 'ca', 'renew', ...rootKey);
+  await stolen.stop();
+  const oldSecret = secretOf(stolen);
+
+  // Remove the node, and rotate the secret.
+  const early = await attempt(a, 'cluster', 'rekey', '--yes');
+  assert.match(early.err.replace(/\s+/g, ' '), `akamu node remove ${id}`);
+  assert.is((await attempt(a, 'node', 'remove', id)).code, 0);
+  assert.is((await attempt(a, 'cluster', 'rekey')).code, 1, 'it asks first');
+  const { generation, members } = await akamu(a, 'cluster', 'rekey', '--yes');
+  assert.equal([generation, members.length], [1, 2]);
+  assert.is(secretOf(b).fingerprint, secretOf(a).fingerprint);
+
+  // A host with the old secret cannot seal the next key, and has lost its access to the admin API.
+  const outdated = join(stolen.directory, 'outdated.toml');
+  const text = readFileSync(join(a.directory, 'akamu.toml'), 'utf8');
+  writeFileSync(outdated, text.replaceAll(a.caDirectory, stolen.caDirectory));
+  const refused = await runCommand(['operator', 'list', '--config', outdated]);
+  assert.match(refused.err, 'authentication required');
+  const { token } = await akamu(a, 'operator', 'create', 'remote', '--role', 'administrator');
+  const renewal = ['ca', 'renew', '--new-key', ...rootKey];
+  const remote = await runCommand([...renewal, '--config', outdated], {
+    env: { AKAMU_TOKEN: token },
+  });
+  assert.match(remote.err, 'does not have the current cluster secret');
+
+  // Replace the intermediate, and revoke the old one. The new key takes over at once.
+  await akamu(a, ...renewal);
+  const { revoked } = await akamu(a, 'ca', 'root-list', '--revoke', serial, ...rootKey);
+  assert.is(revoked.length, 2, 'the renewed certificate for the same key too');
+  await eventually(
+    b,
+    async () => !revoked.includes((await akamu(b, 'ca', 'show')).chain[0].serial),
+  );
+  const newIssuer = await issuerAt(b);
+  assert.ok(newIssuer.includes('CN=') && newIssuer !== oldIssuer, newIssuer);
+  const rootCrl = await (await fetch(`${b.origin}/ca/root.crl`)).arrayBuffer();
+  assert.is(parseCrl(new Uint8Array(rootCrl)).revoked.length, 2);
+  assert.is((await fetch(`${b.origin}/ca/default/crl`)).status, 200);
+
+  // Replace the EAB keys.
+  await akamu(b, 'eab', 'create', '--kid', 'after');
+
+  // The host returns with an empty database.
+  for (const suffix of ['', '-wal', '-shm']) rmSync(stolen.databaseFile + suffix, { force: true });
+  await stolen.start([a, b], '/healthz');
+  await eventually(stolen, () => stolen.logTail().includes('different CA or cluster secret'));
+  assert.not(await stolen.isReady());
+  await stolen.stop();
+
+  // A new node needs only the current files, and the others restart with theirs.
+  const rebuilt = await create('rebuilt', a);
+  await b.stop();
+  await b.start([a]);
+  await rebuilt.start([a]);
+  await eventually(rebuilt, async () => (await issuerAt(rebuilt)) === newIssuer);
+  const status = await attempt(a, 'cluster', 'status', '--json');
+  assert.is(JSON.parse(status.out).members.length, 2, 'b and the new node');
+
+  // Even with a copy of another node's database, the old secret opens nothing new.
+  await b.stop();
+  const database = { url: `sqlite://${b.databaseFile}`, maxConnections: 1, requireTls: false };
+  const store = await openStore(database, { mustExist: true });
+  const [meta, files, keys] = [
+    await store.meta(),
+    (await store.select({ kind: 'ca-file', limit: 99 })).map(caFileIn),
+    await store.select({ kind: 'eab', limit: 99 }),
+  ];
+  await store.close();
+  const opensKey = (secret: ClusterSecret) => {
+    const { pem, key } = files.find((file) => file.key !== undefined)!;
+    return unsealKey(secret, certificatesIn(pem)[0]!, key!) !== undefined;
+  };
+  const eabKeysOf = (secret: ClusterSecret): readonly string[] => {
+    const opened = keys.filter(({ id: kid, fields }) => {
+      const sealed = fromBase64Url(String(valueOf(fields['secret'])))!;
+      return unsealAny(secret.keys('records'), `eab/${kid}`, sealed) !== undefined;
+    });
+    return opened.map(({ id: kid }) => kid);
+  };
+  assert.equal([opensKey(oldSecret), opensKey(secretOf(b))], [false, true]);
+  assert.equal([eabKeysOf(oldSecret), eabKeysOf(secretOf(b))], [['before'], ['after', 'before']]);
+  assert.throws(() => readNodeKeys(meta, oldSecret.key('membership')), /different cluster secret/);
+});
+
+test('keys from before a rotation are named, and a revocation does not hand over to one', async () => {
+  const node = await create('pending');
+  await node.start([]);
+  const shown = async (): Promise<string> => (await attempt(node, 'ca', 'show')).out;
+  const named = (text: string) => [...text.matchAll(/root-list --revoke (\w+)/g)].map((m) => m[1]);
+  const revoke = (serial: string) => attempt(node, 'ca', 'root-list', '--revoke', serial);
+  await akamu(node, 'ca', 'renew', '--new-key', '--delay', '86400');
+  await eventually(node, async () => (await shown()).includes('Next key'));
+  const { chain, otherKeys } = await akamu(node, 'ca', 'show');
+  const [current, pending] = [chain[0].serial, otherKeys[0].certificate.serial];
+  assert.equal(named(await shown()), []);
+
+  const { err } = await attempt(node, 'cluster', 'rekey', '--yes');
+  for (const text of [err, await shown()]) {
+    assert.equal(named(text), [pending, current]);
+    assert.match(text, 'akamu ca renew --new-key');
+  }
+  const refused = await revoke(current);
+  assert.equal([refused.code, named(refused.err)], [1, [pending]]);
+
+  await akamu(node, 'ca', 'renew', '--new-key');
+  await eventually(node, async () => !(await shown()).includes('akamu ca renew --new-key'));
+  const revoked = await revoke(current);
+  assert.equal([revoked.code, named(revoked.err)], [0, [pending]]);
+  await revoke(pending);
+  await eventually(node, async () => named(await shown()).length === 0);
+  assert.is((await shown()).match(/^Previous key .*: revoked$/gm)?.length, 2);
+});
+
+test.run();

@@ -1,0 +1,98 @@
+// `akamu cluster rekey`: rotates the cluster secret, and waits until every member has the new one.
+// Invariant: it succeeds only if the members are those that were shown, and all have confirmed.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
+import { printable } from '../../../../io/printable.ts';
+import {
+  AdminFailure,
+  type AskedServer,
+  askAdmin,
+  requireAllowed,
+} from '../../../cli/admin-client.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
+import { read, show, withConfig } from '../../../cli/server-command.ts';
+import { clusterSecretFile } from '../../../config/secret-file.ts';
+import { isAgreed } from '../../acme/cli/certificates.ts';
+import type { SecretStatus } from '../secret-rotation.ts';
+import { exposedKeysText, fetchCas } from './exposed-keys.ts';
+
+const PATH = '/admin/gossip/secret';
+const POLL_MS = 250;
+const MAX_POLLS = 240;
+const QUESTION =
+  'All web console sessions will end, and earlier invitations will stop working. Type "yes" to ' +
+  'rotate the cluster secret: ';
+const NEXT =
+  'new nodes now need the current cluster-secret.pem, or a new invitation\n' +
+  'next: take a new backup with --ca-files\n';
+
+type Members = SecretStatus['members'];
+
+export async function rekeyCluster(values: OptionValues, context: Context): Promise<ExitCode> {
+  let isDeclined = false;
+  const code = await withConfig('akamu cluster rekey', values, context, async (server) => {
+    await requireAllowed(server, 'POST', PATH);
+    const { members } = await statusOf(server);
+    if (members.length > 0) {
+      context.tell(`these nodes will get the new secret:\n${listOf(members)}`);
+    }
+    isDeclined = !(await isAgreed(values, context, QUESTION, 'the secret was not rotated'));
+    if (isDeclined) return;
+    const nodes = members.map(({ node }) => node);
+    const started = read<SecretStatus>(await askAdmin(server, 'POST', PATH, { nodes }), 'members');
+    show(values, context, await confirmed(server, started), ({ generation, fingerprint }) => {
+      return `rotated the cluster secret (generation ${generation}, ${fingerprint})\n`;
+    });
+    context.tell(NEXT);
+    for (const ca of await fetchCas(server)) context.tell(exposedKeysText(ca, Date.now()));
+  });
+  return isDeclined ? EXIT.failure : code;
+}
+
+/** A key that is sealed under an earlier secret could be opened with a stolen node's files. */
+export async function requireCurrentSecret(
+  server: AskedServer,
+  secret: ClusterSecret,
+): Promise<void> {
+  const status = await statusOf(server).catch((error: unknown) => {
+    // A server without this route cannot have rotated its secret.
+    if (error instanceof AdminFailure && error.status === 404) return undefined;
+    throw error;
+  });
+  if (status === undefined || status.fingerprint === secret.fingerprint) return;
+  throw new AdminFailure(
+    'this host does not have the current cluster secret; copy cluster-secret.pem from a node to ' +
+      clusterSecretFile(server),
+  );
+}
+
+async function confirmed(server: AskedServer, started: SecretStatus): Promise<SecretStatus> {
+  const having = (share: Members[number]['share']): Members => {
+    return status.members.filter((member) => member.share === share);
+  };
+  let status = started;
+  for (let polls = 0; polls < MAX_POLLS && having('pending').length > 0; polls++) {
+    await sleep(POLL_MS);
+    status = await statusOf(server);
+  }
+  if (having('none').length > 0) {
+    throw new AdminFailure(
+      `the secret was rotated, but these nodes joined in the meantime:\n${listOf(having('none'))}` +
+        'remove them with akamu node remove --force, then run this command again',
+    );
+  }
+  if (having('pending').length === 0) return status;
+  throw new AdminFailure(
+    `the secret was rotated, but these nodes have not confirmed it:\n${listOf(having('pending'))}` +
+      'they may still admit the old secret; check their logs, then run this command again',
+  );
+}
+
+async function statusOf(server: AskedServer): Promise<SecretStatus> {
+  return read<SecretStatus>(await askAdmin(server, 'GET', PATH), 'members');
+}
+
+function listOf(members: Members): string {
+  return members.map(({ node, url }) => `  ${printable(node)}  ${printable(url)}\n`).join('');
+}

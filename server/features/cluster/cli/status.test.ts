@@ -1,0 +1,243 @@
+// `akamu cluster status` and `akamu node remove` against members of a real cluster.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { painter } from '../../../cli/layout.ts';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { Member, until } from '../../../testing/member.ts';
+import { type ClusterStatus, isHealthy, statusPage } from './status.ts';
+
+let directory = '';
+
+test.before.each(() => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-status-'));
+});
+test.after.each(() => rmSync(directory, { recursive: true }));
+
+async function akamu(
+  port: number,
+  args: readonly string[],
+  print?: (text: string) => void,
+): Promise<CommandRun> {
+  const file = join(directory, 'akamu.toml');
+  const key = JSON.stringify(join(directory, 'ca', 'key.pem'));
+  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n[[ca]]\nkey_file = ${key}\n`);
+  return runCommand([...args, '--config', file], print && { print });
+}
+
+async function statusOf(member: Member): Promise<ClusterStatus> {
+  const { out } = await akamu(member.port, ['cluster', 'status', '--json']);
+  return JSON.parse(out) as ClusterStatus;
+}
+
+const HEALTHY: ClusterStatus = {
+  node: 'a'.repeat(27),
+  url: 'http://a:1',
+  incarnation: '1',
+  ready: true,
+  reason: null,
+  position: 7,
+  members: [
+    {
+      node: 'b'.repeat(27),
+      url: 'http://b:1',
+      reachable: true,
+      lastExchangeMs: 3_400,
+      lagEvents: { there: 2, here: 0 },
+      digest: 'equal',
+      incarnation: '2',
+      clockSkewSecs: 12,
+    },
+  ],
+  strangers: [],
+  removed: [],
+  leases: 0,
+  redemptions: 0,
+};
+
+test('a cluster is not well when a node is missing, silent, unready or of another mind', () => {
+  assert.ok(isHealthy(HEALTHY));
+  const [member] = HEALTHY.members;
+  const sick: readonly Partial<ClusterStatus>[] = [
+    { ready: false },
+    { strangers: ['http://c:1'] },
+    { members: [{ ...member!, reachable: false }] },
+    { members: [{ ...member!, reachable: null }] },
+    { members: [{ ...member!, digest: 'different' }] },
+  ];
+  for (const change of sick) assert.not.ok(isHealthy({ ...HEALTHY, ...change }));
+});
+
+test('a one-way link is a failure, and the page names its direction within 80 columns', () => {
+  const cases = [
+    ['outgoing', false, 'this node cannot call http://b:1 (connection refused), but it can call'],
+    ['incoming', true, 'http://b:1 cannot call this node, but this node can call it'],
+  ] as const;
+  for (const [blocked, reachable, text] of cases) {
+    const members = [{ ...HEALTHY.members[0]!, blocked, reachable }];
+    const reasons = reachable ? {} : { 'http://b:1': 'connection refused' };
+    const page = statusPage({ ...HEALTHY, members, reasons }, painter(false));
+    assert.match(page.replace(/\s+/g, ' '), `one-way link ${text}`);
+    assert.not.match(page, 'unreachable');
+    assert.ok(page.split('\n').every((line) => line.length <= 80));
+    assert.not.ok(isHealthy({ ...HEALTHY, members, reasons }));
+  }
+});
+
+test('a closed feature gate names the node that it waits for, and is not a failure', () => {
+  const member = { ...HEALTHY.members[0]!, protocol: 0 };
+  const gate = { feature: 'settings-check', enabled: false, waitsFor: [member.node] } as const;
+  const status = { ...HEALTHY, protocol: 1, members: [member], features: [gate] };
+  const line = `settings-check waits for node ${member.node} at http://b:1 to be upgraded`;
+  assert.match(statusPage(status, painter(false)).replace(/\s+/g, ' '), line);
+  assert.ok(isHealthy(status));
+});
+
+test('the page has a line for each node, and says what is missing', () => {
+  assert.is(
+    statusPage(
+      { ...HEALTHY, ready: false, reason: 'starting', strangers: ['http://c:1'] },
+      painter(false),
+    ),
+    `this node      ${'a'.repeat(27)} at http://a:1
+ready          no: starting
+incarnation    1, 7 events
+in progress    0 leases, 0 requests waiting for a peer
+never reached  http://c:1
+
+NODE                         URL
+  REACHABLE  LAST SYNC  LAG OUT  LAG IN  CLOCK SKEW  DIGEST
+${'b'.repeat(27)}  http://b:1
+  yes        3 s ago    2        0       +12 s       equal
+`,
+  );
+  assert.match(statusPage({ ...HEALTHY, members: [] }, painter(false)), /no other nodes\n$/);
+});
+
+test('many nodes with long names fit into 80 columns', () => {
+  const members = Array.from({ length: 32 }, (_, index) => ({
+    ...HEALTHY.members[0]!,
+    node: 'w'.repeat(27),
+    url: `https://node-${index}.ca.internal.example.com:8081`,
+    lastExchangeMs: 86_400_000,
+    lagEvents: { there: 1_000_000, here: 1_000_000 },
+    digest: 'different' as const,
+    clockSkewSecs: -86_400,
+  }));
+  const reason = 'it waits for all that an established peer has, and that is a great deal';
+  const page = statusPage({ ...HEALTHY, members, ready: false, reason }, painter(false));
+  assert.is(page.split('\n').length, 5 + 2 * 33 + 2);
+  assert.equal(
+    page.split('\n').filter((line) => line.length > 80),
+    [],
+  );
+});
+
+test('the status of a server that is down is a failure with a fix', async () => {
+  const { code, err } = await akamu(await freeStablePort(), ['cluster', 'status', '--watch']);
+  assert.is(code, 1);
+  assert.match(err, 'start it with akamu serve');
+});
+
+test('a cluster is watched while a node joins it, and while one is removed', async () => {
+  const a = await Member.start({ directory, name: 'a', gossip: {} });
+  const b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
+  try {
+    await until(
+      async () => isHealthy(await statusOf(b)),
+      () => `it never got well:\n${b.lines.join('\n')}`,
+    );
+    const peerRow = new RegExp(`\n${a.node} +${a.url}\n +yes .* [-+]?[01] s +(equal|unknown)\n`);
+    let shown!: CommandRun;
+    // A delayed response looks like clock skew until the next one arrives.
+    await until(
+      async () => {
+        shown = await akamu(b.port, ['cluster', 'status']);
+        return peerRow.test(shown.out);
+      },
+      () => shown.out,
+    );
+    assert.is(shown.code, 0);
+    assert.match(shown.out, new RegExp(`^this node +${b.node} at ${b.url}\n`));
+
+    let pages = 0;
+    const watched = await akamu(b.port, ['cluster', 'status', '--watch'], () => {
+      if (++pages === 2) throw new Error('enough');
+    });
+    assert.match(watched.err, 'enough');
+    assert.is(watched.out.split('this node').length, 3);
+
+    assert.match((await akamu(b.port, ['node', 'remove', b.node])).err, 'cannot remove itself');
+    for (const id of ['node2', 'http://b']) {
+      const { code, err } = await akamu(b.port, ['node', 'remove', id]);
+      assert.is(code, 1);
+      assert.match(err, /^akamu node remove: invalid node ID; .*akamu cluster status\n$/);
+    }
+    for (const id of ['x'.repeat(27)]) {
+      const unknown = await akamu(b.port, ['node', 'remove', id]);
+      assert.is(unknown.code, 1);
+      assert.match(
+        unknown.err,
+        /^akamu node remove: .*(?:node not found|no node has this id); .*akamu cluster status/,
+      );
+      assert.not.match(unknown.err, 'body');
+    }
+    const refused = await akamu(b.port, ['node', 'remove', a.node]);
+    assert.is(refused.code, 1);
+    assert.match(refused.err, 'still running; stop it first, or use --force');
+    assert.equal((await statusOf(b)).removed, []);
+    const removed = await akamu(b.port, ['node', 'remove', a.node, '--force']);
+    assert.is(removed.code, 0, removed.err);
+    assert.equal((await statusOf(b)).removed, [a.node]);
+  } finally {
+    await Promise.all([a.close(), b.close()]);
+  }
+});
+
+test('a node that was stopped a moment ago is removed, also when another is at its URL', async () => {
+  const a = await Member.start({ directory, name: 'a', gossip: {} });
+  const b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
+  const c = await Member.start({ directory, name: 'c', gossip: { peers: [a.url] } });
+  const gone = [b.node, c.node];
+  let successor: Member | undefined;
+  try {
+    const status = async (): Promise<ClusterStatus> => statusOf(a);
+    await until(
+      async () => (await status()).members.filter(({ reachable }) => reachable).length === 2,
+      () => `they never met:\n${a.lines.join('\n')}`,
+    );
+    await Promise.all([b.close(), c.close()]);
+    successor = await Member.start({ directory, name: 'd', port: c.port, gossip: {} });
+    for (const node of gone) {
+      const { code, err } = await akamu(a.port, ['node', 'remove', node]);
+      assert.is(code, 0, err);
+    }
+    assert.equal((await status()).removed, [...gone].sort());
+  } finally {
+    await Promise.all([a.close(), b.close(), c.close(), successor?.close()]);
+  }
+});
+
+test('a node is registered from the identity that another printed', async () => {
+  const a = await Member.start({ directory, name: 'a', gossip: {} });
+  const b = await Member.start({ directory, name: 'b', gossip: {} });
+  try {
+    const file = join(directory, 'b.json');
+    writeFileSync(file, (await akamu(b.port, ['node', 'identity', '--json'])).out);
+    const { code, err } = await akamu(a.port, ['node', 'register', file]);
+    assert.is(code, 0, err);
+    assert.match(err, `${b.node} at ${b.url} is registered`);
+    assert.equal(
+      (await statusOf(a)).members.map(({ node }) => node),
+      [b.node],
+    );
+  } finally {
+    await Promise.all([a.close(), b.close()]);
+  }
+});
+
+test.run();

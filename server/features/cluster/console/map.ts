@@ -1,0 +1,46 @@
+// A map of this node's links to its peers.
+// Invariant: a broken link differs in its label and its dashes, not in color alone.
+
+import { type Html, html } from '../../../console/html.ts';
+import type { NodeState } from './health.ts';
+
+/** A larger cluster has only its table. */
+const MAX_PEERS = 16;
+/** x is in percent and y in pixels, so that text keeps its size. */
+const CENTER = { x: 50, y: 136, flatY: 20 } as const;
+const RADIUS = { x: 36, y: 110 } as const;
+
+/** `nodes` begins with this node. */
+export function clusterMap([self, ...peers]: readonly NodeState[]): Html | undefined {
+  if (self === undefined || peers.length === 0 || peers.length > MAX_PEERS) return undefined;
+  const isFlat = peers.length <= 2;
+  const centerY = isFlat ? CENTER.flatY : CENTER.y;
+  // Two nodes share the width, or their labels would touch on a phone.
+  const centerX = peers.length === 1 ? 75 : CENTER.x;
+  const radiusX = peers.length === 1 ? 50 : RADIUS.x;
+  const placed = peers.map((peer, at) => {
+    // The first is on the left, so that up to three nodes are in a line.
+    const angle = Math.PI + (2 * Math.PI * at) / peers.length;
+    const x = Math.round(centerX + radiusX * Math.cos(angle));
+    return { peer, x, y: Math.round(centerY + RADIUS.y * Math.sin(angle)) };
+  });
+  return html`<div class="card"><svg class="map${isFlat ? ' flat' : ''}" role="img" aria-label="This node and its peers. The table has the same information.">
+${placed.map(({ peer, x, y }) => html`<line class="link ${peer.tone}" x1="${centerX}%" y1="${centerY}" x2="${x}%" y2="${y}"/>`)}
+${placed.map(({ peer, x, y }) => nodeAt(peer, x, y, peer.tone))}
+${nodeAt({ ...self, text: 'this node' }, centerX, centerY, 'self')}
+</svg></div>`;
+}
+
+function nodeAt({ url, text }: NodeState, x: number, y: number, look: string): Html {
+  return html`<g><title>${url}: ${text}</title><circle class="node ${look}" cx="${x}%" cy="${y}" r="10"/>
+<text class="name" x="${x}%" y="${y + 28}">${labelOf(url)}</text>
+<text x="${x}%" y="${y + 44}">${text}</text></g>`;
+}
+
+/** The first label of the host name; an address keeps its port, since nodes may share it. */
+function labelOf(url: string): string {
+  const { hostname = url, host = url } = URL.canParse(url) ? new URL(url) : {};
+  const isAddress = /^[\d.]+$|^\[|^localhost$/.test(hostname);
+  const label = isAddress ? host : hostname.split('.', 1)[0]!;
+  return label.length > 22 ? `${label.slice(0, 21)}…` : label;
+}

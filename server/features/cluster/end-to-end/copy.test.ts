@@ -1,0 +1,27 @@
+// A node whose database is a copy of another one's, as after a machine was cloned.
+
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
+import { withMembers } from '../../../testing/members.ts';
+
+test('a copy does not start while the node that it was made of runs, and takes its place after', () =>
+  withMembers(async (start, _, directory) => {
+    const a = await start('a', { gossip: {} });
+    await a.ready();
+    await copySqlite(join(directory, 'a.db'), join(directory, 'copy.db'));
+    const refused = await start('copy', { gossip: {} }).then(
+      () => 'it started',
+      (error: Error) => error.message,
+    );
+    assert.match(refused, `this node is already running at ${a.url}`);
+    assert.match(refused, 'start this one with an empty database');
+    const { node } = a;
+    await a.close();
+    const heir = await start('copy', { gossip: {} });
+    await heir.ready();
+    assert.is(heir.node, node);
+  }));
+
+test.run();

@@ -1,0 +1,126 @@
+// Fast calls in a cluster of real nodes: when there is a key for them, and when a node at one end goes
+// or comes back.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Driver } from '../../../../io/driver/driver.ts';
+import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
+import { REFUSALS } from '../../../../io/peer/channel/refusal.ts';
+import { PeerClient } from '../../../../io/peer/https-client.ts';
+import { GOSSIP_PATHS, type GossipPathName } from '../../../../io/peer/paths.ts';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import { type Member, until } from '../../../testing/member.ts';
+import { type Start, withMembers } from '../../../testing/members.ts';
+import { startTap } from '../../../testing/tap.ts';
+
+async function pair(start: Start): Promise<readonly [Member, Member]> {
+  const a = await start('a', { gossip: {} });
+  const b = await start('b', { gossip: { peers: [a.url] } });
+  for (const member of [a, b]) {
+    await member.ready();
+    await until(
+      () => /\nakamu_gossip_members 1\n/.test(member.metrics()),
+      () => member.lines.join('\n'),
+    );
+  }
+  return [a, b];
+}
+
+test('what is written between two rounds is told by a fast call, or sealed when there is no key', async () => {
+  await withMembers(async (start, atEnd) => {
+    const a = await start('a', { gossip: { intervalSecs: 600 } });
+    const tap = await startTap(a.url);
+    atEnd(tap.close);
+    const b = await start('b', { gossip: { peers: [tap.url], intervalSecs: 600 } });
+    for (const member of [a, b]) await member.ready();
+    const calls = (name: GossipPathName): number => {
+      return tap.passed.filter(({ path }) => path === GOSSIP_PATHS[name].path).length;
+    };
+    const toldTo = (member: Member): number => {
+      const [, count] =
+        /akamu_core_inputs_total\{kind="asked"\} (\d+)/.exec(member.metrics()) ?? [];
+      return Number(count ?? 0);
+    };
+    /** Writes at b until a has been told in this way. */
+    const writeUntil = async (holds: () => boolean): Promise<void> => {
+      for (let n = 0; !holds(); n++) {
+        assert.ok(n < 20, b.lines.join('\n'));
+        const before = toldTo(a);
+        await new AcmeClient().register(b);
+        await until(
+          () => toldTo(a) > before,
+          () => a.lines.join('\n'),
+        );
+      }
+    };
+    await writeUntil(() => calls('fast') > 0);
+    const sealed = calls('sync');
+    await writeUntil(() => calls('fast') > 3);
+    assert.is(calls('sync'), sealed, 'none of them was sealed');
+    const view = b.engine.gossip();
+    if (typeof view === 'string') throw new Error(view);
+    assert.ok(view.channel.heardBoot(a.node, 'A'.repeat(22)), 'it seems to have started anew');
+    await writeUntil(() => calls('sync') > sealed);
+    const fast = calls('fast');
+    await writeUntil(() => calls('fast') > fast);
+  });
+});
+
+test('a removed member has its fast calls refused', async () => {
+  await withMembers(async (start) => {
+    const [a, b] = await pair(start);
+    const client = new PeerClient();
+    const status = async (): Promise<number> => {
+      const { path, type, timeoutMs, maxBytes } = GOSSIP_PATHS.fast;
+      const headers = { 'Content-Type': type, [NODE_ID_HEADER]: b.node };
+      const body = Buffer.from('no call');
+      return (await client.post({ url: a.url, path, headers, body, timeoutMs, maxBytes })).status;
+    };
+    assert.is(await status(), REFUSALS.decryption.status);
+    const view = a.engine.gossip();
+    if (typeof view === 'string') throw new Error(view);
+    // As the core says it, once the farewell is over.
+    view.channel.members([], [b.node]);
+    assert.is(await status(), REFUSALS.removed.status);
+    assert.match(a.metrics(), 'akamu_gossip_refusals_total{reason="removed"}');
+    await a.logged(/belongs to a removed node/);
+    client.close();
+  });
+});
+
+test('a node that begins anew is believed nothing of before, and its nonces are redeemed', async () => {
+  await withMembers(async (start) => {
+    const [a, b] = await pair(start);
+    const client = new AcmeClient();
+    await client.register(a);
+    for (let n = 0; n < 5; n++) await client.certificate([a, b], `before${n}.test`);
+    const view = b.engine.gossip();
+    if (typeof view === 'string') throw new Error(view);
+    (view.driver as Driver).fail(new Error('its thread died'));
+    await b.logged(/INFO node: recovered/);
+    await b.ready();
+    const fresh = new AcmeClient();
+    await fresh.register(b);
+    for (let n = 0; n < 5; n++) await fresh.certificate([a, b], `anew${n}.test`);
+    assert.is(fresh.badNonces, 0);
+  });
+});
+
+test('the nonces of a node that is started again at its place are redeemed', async () => {
+  await withMembers(async (start) => {
+    const [a, b] = await pair(start);
+    const client = new AcmeClient();
+    await client.register(a);
+    for (let n = 0; n < 5; n++) await client.certificate([a, b], `before${n}.test`);
+    const { port } = b;
+    await b.close();
+    const again = await start('b', { port, gossip: { peers: [a.url] } });
+    await again.ready();
+    const fresh = new AcmeClient();
+    await fresh.register(again);
+    for (let n = 0; n < 5; n++) await fresh.certificate([a, again], `after${n}.test`);
+    assert.is(fresh.badNonces, 0);
+  });
+});
+
+test.run();

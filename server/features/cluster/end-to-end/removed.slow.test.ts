@@ -1,0 +1,78 @@
+// A node that was removed while it was down never serves again, however long it waits.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type Member, until } from '../../../testing/member.ts';
+import { withMembers } from '../../../testing/members.ts';
+import { INTERVAL_SECS, remove, served } from '../../../testing/removal.ts';
+
+/**
+ * It is told, and does not serve when it has waited for long enough. Where the machine is busy it may have
+ * waited that long before it is told.
+ */
+async function servesNoMore(member: Member): Promise<void> {
+  await until(
+    () => /this node was removed from its cluster/.test(member.engine.fault ?? ''),
+    () => `${member.engine.fault}\n${member.lines.join('\n')}`,
+  );
+  const told = member.lines.length;
+  await sleep(3_000 * INTERVAL_SECS);
+  assert.match(member.engine.fault ?? '', 'removed');
+  assert.not.match(member.lines.slice(told).join('\n'), 'node is ready to serve requests');
+}
+
+test('a node that was away when it was removed is told when it is back, and serves no more', async () => {
+  await withMembers(async (start) => {
+    const gossip = { intervalSecs: INTERVAL_SECS };
+    const a = await start('a', { gossip });
+    const b = await start('b', { gossip: { ...gossip, peers: [a.url] } });
+    const c = await start('c', { gossip: { ...gossip, peers: [a.url, b.url] } });
+    for (const member of [a, b, c]) {
+      await until(
+        () => /\nakamu_gossip_members 2\n/.test(member.metrics()) && !member.engine.fault,
+        () => member.lines.join('\n'),
+      );
+    }
+    await served(c);
+    const { node, port } = c;
+    await c.close();
+    await remove(a, node);
+    await until(
+      () => /\nakamu_gossip_members 1\n/.test(b.metrics()),
+      () => b.lines.join('\n'),
+    );
+    assert.not.match(a.metrics(), `peer="${node}"`, 'its alerts clear');
+    const back = await start('c', { port, gossip: { ...gossip, peers: [b.url] } });
+    assert.is(back.node, node);
+    await servesNoMore(back);
+    await back.close();
+    const again = await start('c', { port, gossip: { ...gossip, peers: [b.url] } });
+    await servesNoMore(again);
+    assert.equal([a.engine.fault, b.engine.fault], [undefined, undefined]);
+  });
+});
+
+test('a removed node is told by members that it has never met', async () => {
+  await withMembers(async (start) => {
+    const gossip = { intervalSecs: INTERVAL_SECS };
+    const a = await start('a', { gossip });
+    const c = await start('c', { gossip: { ...gossip, peers: [a.url] } });
+    await served(c);
+    const { node, port } = c;
+    await c.close();
+    const d = await start('d', { gossip: { ...gossip, peers: [a.url] } });
+    await served(d);
+    await remove(a, node);
+    await until(
+      () => /\nakamu_gossip_members 1\n/.test(d.metrics()),
+      () => d.lines.join('\n'),
+    );
+    await a.close();
+    const back = await start('c', { port, gossip: { ...gossip, peers: [d.url] } });
+    await servesNoMore(back);
+    assert.match(d.metrics(), '\nakamu_gossip_members 1\n', 'a, which may come back');
+  });
+});
+
+test.run();

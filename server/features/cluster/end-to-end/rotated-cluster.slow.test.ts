@@ -1,0 +1,141 @@
+// Key rotation under load, and in each combination of downtime, restored databases and who calls whom.
+
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import { type Member, until } from '../../../testing/member.ts';
+import { withMembers } from '../../../testing/members.ts';
+import { descriptorOf, exchange, rotate } from '../../../testing/rotation.ts';
+
+/** Messages a node has refused, by reason. */
+function refusals(member: Member): readonly string[] {
+  return member.metrics().match(/^akamu_gossip_refusals_total\{.*$/gm) ?? [];
+}
+
+test('who knows only a key that was given up is told who calls, when both know of each other', async () => {
+  await withMembers(async (start) => {
+    const a = await start('a', { gossip: {} });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    const c = await start('c', { gossip: { peers: [a.url] } });
+    for (const member of [a, b, c]) await member.ready();
+    const areMembers = (): boolean => {
+      return [b, c].every((member) => /\nakamu_gossip_members 2\n/.test(member.metrics()));
+    };
+    await until(areMembers, () => b.lines.join('\n'));
+    await exchange(b, c, 'before');
+    const ports = [b.port, c.port];
+    await b.close();
+    await rotate(c);
+    await rotate(c);
+    // Neither b nor c lists the other one, and whom they list is gone.
+    await a.close();
+    await c.close();
+    const again = { gossip: { peers: [a.url] } };
+    const [newB, newC] = [
+      await start('b', { port: ports[0]!, ...again }),
+      await start('c', { port: ports[1]!, ...again }),
+    ];
+    for (const member of [newB, newC]) await member.ready();
+    await exchange(newB, newC, 'after');
+  });
+});
+
+test('everybody goes on while one rotates, and no client notices', async () => {
+  await withMembers(async (start) => {
+    const a = await start('a', { gossip: {} });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    const c = await start('c', { gossip: { peers: [a.url, b.url] } });
+    a.configure([b.url, c.url]);
+    const members = [a, b, c];
+    for (const member of members) await member.ready();
+    await until(
+      () => members.every((member) => /\nakamu_gossip_members 2\n/.test(member.metrics())),
+      () => a.lines.join('\n'),
+    );
+    const before = members.map(refusals);
+    let isOver = false;
+    const clients = await Promise.all(
+      members.map(async (member) => {
+        const client = new AcmeClient();
+        await client.register(member);
+        return client;
+      }),
+    );
+    const load = clients.map(async (client, i) => {
+      for (let n = 0; !isOver; n++) await client.certificate(members, `c${i}-${n}.test`);
+    });
+    const id = a.node;
+    const kems = new Set<string>([descriptorOf(a).kem]);
+    for (let n = 0; n < 4; n++) {
+      kems.add(await rotate(a));
+      await sleep(200);
+    }
+    isOver = true;
+    await Promise.all(load);
+    assert.is(kems.size, 5);
+    assert.is(a.node, id);
+    assert.equal(
+      clients.map(({ badNonces }) => badNonces),
+      [0, 0, 0],
+    );
+    await exchange(a, b, 'b');
+    await exchange(a, c, 'c');
+    assert.equal(members.map(refusals), before, 'nothing was refused by anybody');
+    const line = `INFO gossip: node KEM key rotated node="${id}" by="local operator"`;
+    assert.is(a.lines.filter((each) => each === line).length, 4);
+    for (const peer of [b, c]) {
+      await peer.logged(new RegExp(`INFO gossip: peer rotated its KEM key peer="${id}"`));
+    }
+  });
+});
+
+for (const caller of ['the one that was away', 'the one that rotated'] as const) {
+  test(`a node that was down during two rotations is met again: ${caller} calls`, async () => {
+    await withMembers(async (start) => {
+      const isAwayCaller = caller === 'the one that was away';
+      const a = await start('a', { gossip: {} });
+      const b = await start('b', { gossip: { peers: isAwayCaller ? [a.url] : [] } });
+      if (!isAwayCaller) a.configure([b.url]);
+      await exchange(a, b, 'before');
+      const { port } = b;
+      await b.close();
+      for (let n = 0; n < 2; n++) await rotate(a);
+      const back = await start('b', {
+        port,
+        gossip: { peers: isAwayCaller ? [a.url] : [] },
+      });
+      await exchange(a, back, 'after');
+      await back.logged(/peer rotated its KEM key/);
+    });
+  });
+}
+
+for (const caller of ['it calls', 'it is called'] as const) {
+  test(`a node whose database is older than its last rotation gets another key: ${caller}`, async () => {
+    await withMembers(async (start, _, directory) => {
+      const a = await start('a', { gossip: {} });
+      const b = await start('b', { gossip: { peers: [a.url] } });
+      await exchange(a, b, 'before');
+      const { port } = a;
+      await a.close();
+      const [file, backup] = [join(directory, 'a.db'), join(directory, 'backup.db')];
+      copyFileSync(file, backup);
+      const rotated = await start('a', { port, gossip: {} });
+      await exchange(rotated, b, 'between');
+      await rotate(rotated);
+      await b.logged(/peer rotated its KEM key/);
+      await rotated.close();
+      copyFileSync(backup, file);
+      const peers = caller === 'it calls' ? [b.url] : [];
+      const restored = await start('a', { port, gossip: { peers } });
+      await restored.logged(/the database predates this node's latest KEM key/);
+      await restored.ready();
+      await exchange(restored, b, 'after');
+    });
+  });
+}
+
+test.run();

@@ -1,0 +1,139 @@
+// When a node of a cluster may rotate its KEM key, and that its peers go on talking to it.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { EMPTY_ASK } from '../../../../core/testing/empty-page.ts';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import { Liar } from '../../../testing/byzantine.ts';
+import { type Member, until } from '../../../testing/member.ts';
+import { withMembers } from '../../../testing/members.ts';
+import {
+  descriptorOf,
+  exchange,
+  HEADERS,
+  post,
+  type Reply,
+  ROTATE,
+  rotate,
+} from '../../../testing/rotation.ts';
+
+/** Delays all calls of peers to a node until `run` has ended, so that it learns nothing from them. */
+async function whilePeersWait<T>(at: Member, run: () => Promise<T>): Promise<T> {
+  const view = at.engine.gossip();
+  if (typeof view === 'string') throw new Error(view);
+  const { channel } = view;
+  const { openAsk, openFast } = channel;
+  const outcome = run();
+  channel.openAsk = (...call) => outcome.then(() => openAsk.apply(channel, call));
+  channel.openFast = (...call) => outcome.then(() => openFast.apply(channel, call));
+  try {
+    return await outcome;
+  } finally {
+    Object.assign(channel, { openAsk, openFast });
+  }
+}
+
+test('a node that works alone, a browser and another method are refused', async () => {
+  await withMembers(async (start) => {
+    const [alone, a] = [await start('alone'), await start('a', { gossip: {} })];
+    await a.ready();
+    const before = descriptorOf(a);
+    const none = await post(alone);
+    assert.is(none.status, 409);
+    assert.is(none.body['code'], 'not_enabled');
+    assert.is((await post(a, { ...HEADERS, Origin: 'https://evil.test' })).status, 403);
+    assert.is((await post(a, { 'Content-Type': 'text/plain' })).status, 415);
+    assert.is((await fetch(`${a.url}${ROTATE}`)).status, 405);
+    assert.equal(descriptorOf(a), before);
+  });
+});
+
+test('a second rotation waits for a member that is there and has not heard of the first', async () => {
+  await withMembers(async (start) => {
+    // Nobody calls anybody, but for what was written.
+    const a = await start('a', { gossip: { intervalSecs: 3600 } });
+    const b = await start('b', { gossip: { peers: [a.url], intervalSecs: 3600 } });
+    await b.ready();
+    const rotateAfterNews = (rotation: () => Promise<boolean>): Promise<void> => {
+      return until(
+        async () => {
+          await new AcmeClient().register(b);
+          return await rotation();
+        },
+        () => a.lines.join('\n'),
+      );
+    };
+    const rotates = async (): Promise<boolean> => (await post(a)).status === 200;
+    let early!: Reply;
+    await rotateAfterNews(() =>
+      whilePeersWait(a, async () => {
+        if (!(await rotates())) return false;
+        early = await post(a);
+        return true;
+      }),
+    );
+    assert.is(early.status, 409);
+    assert.match(early.body['error'], `current key yet: ${b.node} at ${b.url}`);
+    assert.is(early.body['code'], 'rotation_pending');
+    const kem = descriptorOf(a).kem;
+    await rotateAfterNews(rotates);
+    assert.is.not(descriptorOf(a).kem, kem);
+    await exchange(a, b, 'twice');
+  });
+});
+
+/** Joins as a member that never applies what it receives. The result sends another sync request. */
+async function joinDeaf(deaf: Liar, at: Member): Promise<() => Promise<unknown>> {
+  await at.ready();
+  const id = await deaf.join(at.url);
+  const say = (): Promise<unknown> => deaf.say(at.url, id, EMPTY_ASK, null);
+  await until(
+    async () => typeof (await say()) !== 'number',
+    () => at.lines.join('\n'),
+  );
+  return say;
+}
+
+test('a member that called recently and has seen nothing blocks a rotation', async () => {
+  await withMembers(async (start, atEnd, directory) => {
+    // A member counts as present for a few intervals after its last call.
+    const a = await start('a', { gossip: { intervalSecs: 3600 } });
+    const deaf = new Liar(directory);
+    atEnd(() => deaf.close());
+    await joinDeaf(deaf, a);
+    assert.match((await post(a)).body['error'], deaf.node);
+  });
+});
+
+test('what a member seals to the key before the present one is answered', async () => {
+  await withMembers(async (start, atEnd, directory) => {
+    const a = await start('a', { gossip: {} });
+    const deaf = new Liar(directory);
+    atEnd(() => deaf.close());
+    const say = await joinDeaf(deaf, a);
+    await rotate(a);
+    assert.type(await say(), 'object');
+    await rotate(a);
+    assert.type(await say(), 'number', 'that key is gone');
+  });
+});
+
+test('a node that was started again after a rotation is met as before', async () => {
+  await withMembers(async (start) => {
+    const a = await start('a', { gossip: {} });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    await b.ready();
+    await rotate(a);
+    const rotated = descriptorOf(a);
+    const { node, port } = a;
+    await a.close();
+    const again = await start('a', { port, gossip: {} });
+    assert.is(again.node, node);
+    assert.equal(descriptorOf(again), rotated);
+    await exchange(again, b, 'again');
+    await rotate(again);
+    await exchange(again, b, 'once-more');
+  });
+});
+
+test.run();

@@ -1,0 +1,194 @@
+// Requests that another node hands on, from its message to this node's core, which a test plays.
+
+import { randomBytes } from 'node:crypto';
+import type { AddressInfo } from 'node:net';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Relayed, WebResponse } from '../../../core/contract/effect.ts';
+import type { Unanswered, Via, WebRequest } from '../../../core/contract/input.ts';
+import type { Answered } from '../../../io/driver/driver.ts';
+import { createLog } from '../../../io/log.ts';
+import { createMetrics } from '../../../io/metrics.ts';
+import { type Channel, NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
+import { readOutcome } from '../../../io/peer/channel/fast-call.ts';
+import { openChannel } from '../../../io/peer/channel/open-channel.ts';
+import { Handover } from '../../../io/peer/handover.ts';
+import { PeerClient } from '../../../io/peer/https-client.ts';
+import { makeNodeKeys } from '../../../io/peer/identity/node-keys.ts';
+import { Intake } from '../../../io/peer/intake.ts';
+import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
+import { Notices } from '../../../io/peer/peer-log.ts';
+import { withHeldTimeouts } from '../../../io/testing/timeouts.ts';
+import { until } from '../../testing/member.ts';
+import { createServer, send } from '../acme/http/listener.ts';
+import { Endpoints, type PeerSide } from './endpoints.ts';
+
+const ANSWER: WebResponse = { status: 201, headers: [], body: 'made', route: 'new-order' };
+
+interface Core {
+  readonly requests: (readonly [WebRequest, Via | undefined])[];
+  abandoned: number;
+  answer: (answered: Answered) => void;
+  fault: string | undefined;
+  readonly handover: Handover;
+}
+
+async function withNode(
+  run: (
+    core: Core,
+    relay: (timeoutMs?: number) => Promise<Relayed | Unanswered>,
+    caller: string,
+  ) => Promise<void>,
+): Promise<void> {
+  const clusterSecret = new Uint8Array(randomBytes(32));
+  const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
+  const limits = { ...tolerance, sealedBytes: 16_000_000, inflatedBytes: 64_000_000 };
+  const [caller, called] = ['a', 'b'].map((name) => {
+    const keys = makeNodeKeys(`http://${name}.test`, Date.now());
+    return openChannel({ keys, clusterSecret, nowMs: Date.now, limits });
+  }) as [Channel, Channel];
+  caller.members([called.descriptor], []);
+  called.members([caller.descriptor], []);
+  caller.heardBoot(called.node, called.boot);
+  const core: Core = {
+    requests: [],
+    abandoned: 0,
+    answer: (say) => say(ANSWER),
+    fault: undefined,
+    handover: new Handover(),
+  };
+  const driver = {
+    command: async () => undefined,
+    request: (web: WebRequest, answered: Answered, via?: Via) => {
+      core.requests.push([web, via]);
+      core.answer(answered);
+      return () => core.abandoned++;
+    },
+  };
+  const calls = {
+    get fault() {
+      return core.fault;
+    },
+  };
+  const side = { channel: called, driver, calls, handover: core.handover } as unknown as PeerSide;
+  const log = createLog({
+    level: 'error',
+    format: 'text',
+    timestamps: false,
+    now: Date.now,
+    write() {},
+  });
+  const endpoints = new Endpoints(
+    () => side,
+    () => undefined,
+    new Notices(log),
+    createMetrics(),
+    new Intake(),
+  );
+  const server = createServer(async (message, reply) => {
+    const response = await endpoints.answer('fast', message);
+    if (response !== undefined) send(message, reply, response);
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = new PeerClient();
+  const relay = async (timeoutMs = 60_000): Promise<Relayed | Unanswered> => {
+    const call = { kind: 'relay', target: '/acme/new-order', isSpent: true, body: '{}' } as const;
+    const sent = await caller.sealFast(called.node, call);
+    const { path, type, maxBytes } = GOSSIP_PATHS.fast;
+    const headers = { 'Content-Type': type, [NODE_ID_HEADER]: caller.node };
+    const answer = await client.post({ url, path, headers, body: sent.body, timeoutMs, maxBytes });
+    assert.is(answer.status, 200, answer.body.toString());
+    return readOutcome(await caller.openFastAnswer(sent, called.node, answer.body));
+  };
+  try {
+    await meet(caller, called);
+    await run(core, relay, caller.node);
+  } finally {
+    client.close();
+    server.closeAllConnections();
+    server.close();
+    await Promise.all([caller.close(), called.close()]);
+  }
+}
+
+/** The answer to an ask brings the caller the key for fast calls. */
+async function meet(caller: Channel, called: Channel): Promise<void> {
+  const sent = await caller.sealAsk(called.node, 1, null);
+  const body = await called.sealAnswer(await called.openAsk(caller.node, sent.body), 1);
+  await caller.openAnswer(sent, called.node, body);
+}
+
+test('a request that is handed on is answered as if its client had come', async () => {
+  await withNode(async ({ requests }, relay, from) => {
+    const { status, headers, body } = ANSWER;
+    assert.equal(await relay(), { status, headers, body });
+    const web = { method: 'POST', target: '/acme/new-order', body: '{}' };
+    const contentType = 'application/jose+json';
+    assert.equal(requests, [
+      [
+        { ...web, contentType },
+        { from, isSpent: true },
+      ],
+    ]);
+  });
+});
+
+test('a request can go back, and of one that a stopping node had nobody can tell', async () => {
+  await withNode(async (core, relay) => {
+    for (const handedBack of ['yours', 'not taken'] as const) {
+      core.answer = (say) => say({ ...ANSWER, handedBack });
+      assert.is(await relay(), handedBack);
+    }
+    core.answer = (say) => say(undefined);
+    assert.is(await relay(), 'lost');
+  });
+});
+
+test('a stopping node takes no new forwarded request, and waits for the one in flight', async () => {
+  await withNode(async (core, relay) => {
+    const arrived = new Promise<Answered>((resolve) => {
+      core.answer = resolve;
+    });
+    const inFlight = relay();
+    const answer = await arrived;
+    let isOver = false;
+    const handover = core.handover.begin().then(() => (isOver = true));
+    assert.equal([await relay(), isOver], ['not taken', false]);
+    answer(ANSWER);
+    await Promise.all([handover, inFlight]);
+    assert.is(core.requests.length, 1);
+  });
+});
+
+test('a node whose clock is wrong takes no requests of others', async () => {
+  await withNode(async (core, relay) => {
+    core.fault = 'the clock of this node is wrong';
+    assert.is(await relay(), 'not taken');
+    assert.equal(core.requests, []);
+  });
+});
+
+test('nobody waits for an answer once the other node hangs up', async () => {
+  await withNode(async (core, relay) => {
+    const arrived = new Promise((resolve) => {
+      core.answer = resolve;
+    });
+    const outcome = await withHeldTimeouts(async (findTimeout) => {
+      const relayed = relay(1_000).catch((error: Error) => error.message);
+      await arrived;
+      (await findTimeout(1_000))();
+      return await relayed;
+    });
+    assert.is(outcome, 'timed out after 1 s');
+    await until(
+      () => core.abandoned === 1,
+      () => 'its client is still waited for',
+    );
+    core.answer = (say) => say(ANSWER);
+    await relay();
+    assert.is(core.abandoned, 1);
+  });
+});
+
+test.run();

@@ -1,0 +1,327 @@
+// The HTTP endpoints that peers call: sync, fast channel, handshake and join configuration. A
+// message that the channel rejects never reaches the core, and every rejection gets a status, a log
+// line and a metric.
+
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Relayed, WebResponse } from '../../../core/contract/effect.ts';
+import type { Unanswered } from '../../../core/contract/input.ts';
+import { formatHttpDate } from '../../../core/lib/time.ts';
+import { type Driver, ExchangeFault } from '../../../io/driver/driver.ts';
+import type { Metrics } from '../../../io/metrics.ts';
+import type { Calls } from '../../../io/peer/calls.ts';
+import {
+  BOOT_HEADER,
+  type Channel,
+  CLOCK_JUMP_HEADER,
+  type FastAsked,
+  type FastCall,
+  NODE_ID_HEADER,
+} from '../../../io/peer/channel/channel.ts';
+import type { Content } from '../../../io/peer/channel/content.ts';
+import { outcomeContent } from '../../../io/peer/channel/fast-call.ts';
+import { answerJoinRequest, requireJoinRequest } from '../../../io/peer/channel/join-config.ts';
+import { ChannelRefusal, REFUSALS } from '../../../io/peer/channel/refusal.ts';
+import type { Handover } from '../../../io/peer/handover.ts';
+import type { Intake, Ticket } from '../../../io/peer/intake.ts';
+import { MUX_PATH } from '../../../io/peer/mux-frames.ts';
+import { GOSSIP_PATHS, type GossipPathName } from '../../../io/peer/paths.ts';
+import type { Notices } from '../../../io/peer/peer-log.ts';
+import type { SharedSettings } from '../../config/shared.ts';
+
+const TEXT = 'text/plain; charset=utf-8';
+
+/** The parts of a running node that the endpoints need. */
+export interface PeerSide {
+  readonly channel: Channel;
+  readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
+  readonly calls: Pick<Calls, 'met' | 'calledBy' | 'fault' | 'clocks'>;
+  readonly handover: Handover;
+  readonly clusterSecret: Uint8Array;
+  /** The cluster's shared settings, for a joining node. */
+  readonly settings: () => SharedSettings;
+}
+
+/** `alone`: single-node mode (no [gossip] section). `stopped`: the node is out of service. */
+export type PeerView = PeerSide | 'alone' | 'stopped';
+
+export const ALONE: string =
+  'this node is in single-node mode: it was started without a [gossip] section';
+
+/** Who calls, as its request says; only hints. */
+interface Caller {
+  readonly socket: Socket;
+  readonly node: string | undefined;
+  readonly boot: string | undefined;
+}
+
+type Endpoint = (side: PeerSide, caller: Caller, body: Uint8Array) => Promise<Uint8Array>;
+
+const ENDPOINTS = {
+  sync: async ({ channel, driver, calls }, { node }, body) => {
+    const asked = await channel.openAsk(node, body).catch((error: unknown) => {
+      if (error instanceof ChannelRefusal && error.issueMs !== undefined) {
+        calls.clocks.requested(node!, error.issueMs, false);
+      }
+      throw error;
+    });
+    const { from, issueMs, ask, push } = asked;
+    calls.clocks.requested(from, issueMs, true);
+    calls.calledBy(from);
+    const page = await driver.serve({ kind: 'sync-request', from, ask, push });
+    return await channel.sealAnswer(asked, page);
+  },
+  fast: async (side, caller, body) => {
+    const { channel } = side;
+    const asked = await channel.openFast(caller.node, body);
+    return await channel.sealFastAnswer(asked, await answerFast(side, caller, asked));
+  },
+  identity: async ({ channel, driver, calls }, { boot }, body) => {
+    const { descriptor, isOutdated, body: answer } = channel.answerHandshake(body);
+    if (descriptor.node !== channel.node && !isOutdated) {
+      calls.met(descriptor.node, boot);
+      driver.submit({ kind: 'handshake', url: null, descriptor });
+    }
+    return answer;
+  },
+  settings: async ({ driver, clusterSecret, settings }, _, body) => {
+    requireJoinRequest(clusterSecret, body);
+    const status = await driver.command({ kind: 'status' });
+    if (!status?.ok) throw new ExchangeFault('stopped');
+    const { url, members } = status.value;
+    const urls = [url, ...members.map((member) => member.url)];
+    return answerJoinRequest(clusterSecret, body, { ...settings(), urls });
+  },
+} as const satisfies { readonly [name in GossipPathName]: Endpoint };
+
+async function answerFast(
+  side: PeerSide,
+  caller: Caller,
+  { from, call }: FastAsked,
+): Promise<Content> {
+  const { driver } = side;
+  switch (call.kind) {
+    case 'sync':
+      return { json: await driver.serve({ ...call, kind: 'sync-request', from }) };
+    case 'redeem':
+      return { json: await driver.serve({ ...call, kind: 'redeem-asked', from }) };
+    case 'poll':
+      return { json: await driver.serve({ ...call, kind: 'poll-asked', from }) };
+    case 'relay':
+      return outcomeContent(await answerRequest(side, caller, from, call));
+  }
+}
+
+/** Serves a forwarded request like a direct one, and abandons it if the peer disconnects. */
+function answerRequest(
+  { driver, calls, handover }: PeerSide,
+  { socket }: Caller,
+  from: string,
+  { target, isSpent, body, client }: Extract<FastCall, { kind: 'relay' }>,
+): Promise<Relayed | Unanswered> {
+  // This node's clock is wrong.
+  if (calls.fault !== undefined) return Promise.resolve('not taken');
+  // The forwarding node will serve the client itself, so send it our writes first.
+  if (handover.hasBegun) return driver.command({ kind: 'leave', to: from }).then(() => 'not taken');
+  const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
+  const web = client === undefined ? plain : { ...plain, client };
+  const outcome = new Promise<Relayed | Unanswered>((resolve) => {
+    let abandon = (): void => {};
+    const hangUp = (): void => {
+      abandon();
+      resolve('lost');
+    };
+    socket.once('close', hangUp);
+    const answered = (response: WebResponse | undefined): void => {
+      socket.off('close', hangUp);
+      // A node that is stopping may already have executed the request.
+      resolve(response === undefined ? 'lost' : (response.handedBack ?? response));
+    };
+    abandon = driver.request(web, answered, { from, isSpent });
+  });
+  return handover.track(outcome);
+}
+
+/** The result of a call: a sealed body or a line of error text. */
+interface Told {
+  readonly status: number;
+  readonly body: Uint8Array | string;
+  /** The error is transient. */
+  readonly isPassing?: boolean;
+}
+
+/** The fast endpoint for one multiplexed connection. */
+export interface MuxEndpoint {
+  /** For the upgrade response. */
+  readonly headers: readonly (readonly [string, string])[];
+  /** Counts the bytes of an incomplete frame. */
+  readonly buffer: Ticket;
+  /** Never rejects. Undefined if the node has stopped or restarted since the upgrade. */
+  readonly answer: (body: Uint8Array) => Promise<Told | undefined>;
+}
+
+export class Endpoints {
+  readonly #side: () => PeerView;
+  readonly #fault: () => string | undefined;
+  readonly #notices: Notices;
+  readonly #metrics: Metrics;
+  readonly #intake: Intake;
+
+  /** `fault`: why the node is not ready. Callers see it before they have authenticated. */
+  constructor(
+    side: () => PeerView,
+    fault: () => string | undefined,
+    notices: Notices,
+    metrics: Metrics,
+    intake: Intake,
+  ) {
+    this.#side = side;
+    this.#fault = fault;
+    this.#notices = notices;
+    this.#metrics = metrics;
+    this.#intake = intake;
+  }
+
+  /** Handles a request on a gossip path. Returns undefined if the caller has disconnected. */
+  async answer(name: GossipPathName, message: IncomingMessage): Promise<WebResponse | undefined> {
+    const side = this.#side();
+    if (typeof side === 'string') return response(name, unable(side, this.#fault()), []);
+    const who = names(side.channel);
+    const { type, maxBytes } = GOSSIP_PATHS[name];
+    const given = (message.headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase();
+    if (given !== type) return response(name, this.#mistyped(message, given, type), who);
+    const caller = callerOf(message);
+    const told = await this.#intake.take(message, maxBytes, (body) =>
+      this.#work(name, side, caller, body),
+    );
+    if (told === 'gone') return undefined;
+    if (told === 'too large') {
+      const refusal = new ChannelRefusal('size', `more than ${maxBytes} bytes`);
+      return response(name, this.#refused(caller, refusal), who);
+    }
+    const clock = name === 'sync' ? clockHeaders(side, caller) : [];
+    return response(name, told === 'busy' ? BUSY : told, [...who, ...clock]);
+  }
+
+  /** Accepts an upgrade request; undefined if this node cannot serve the caller now. */
+  openMux(message: IncomingMessage): MuxEndpoint | undefined {
+    const side = this.#side();
+    if (typeof side === 'string') return undefined;
+    const [caller, address] = [callerOf(message), message.socket.remoteAddress];
+    const buffer = this.#intake.admit(address);
+    const answer = async (body: Uint8Array): Promise<Told | undefined> => {
+      const now = this.#side();
+      const isSameBoot = typeof now !== 'string' && now.channel === side.channel;
+      return isSameBoot ? await this.#answerFrame(now, caller, address, body) : undefined;
+    };
+    return buffer && { headers: names(side.channel), buffer, answer };
+  }
+
+  async #answerFrame(
+    side: PeerSide,
+    caller: Caller,
+    address: string | undefined,
+    body: Uint8Array,
+  ): Promise<Told> {
+    const ticket = this.#intake.admit(address);
+    try {
+      return ticket?.reserve(body.length) ? await this.#work('fast', side, caller, body) : BUSY;
+    } catch (error) {
+      const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      const fields = { path: MUX_PATH, reason };
+      this.#notices.say('error', 'request failed with an internal error', undefined, fields);
+      return { status: 500, body: 'internal server error' };
+    } finally {
+      ticket?.release();
+    }
+  }
+
+  /** Runs the endpoint. Rejects only on unexpected errors. */
+  async #work(
+    name: GossipPathName,
+    side: PeerSide,
+    caller: Caller,
+    body: Uint8Array,
+  ): Promise<Told> {
+    try {
+      const answer = await ENDPOINTS[name](side, caller, body);
+      return { status: 200, body: answer };
+    } catch (error) {
+      if (error instanceof ChannelRefusal) return this.#refused(caller, error);
+      if (!(error instanceof ExchangeFault)) throw error;
+      return { status: 503, body: error.message, isPassing: true };
+    }
+  }
+
+  #mistyped(message: IncomingMessage, given: string, type: string): Told {
+    this.#metrics.increment('akamu_gossip_refusals_total', { reason: 'type' });
+    const from = message.socket.remoteAddress;
+    this.#notices.say('warn', 'message has the wrong Content-Type', undefined, { from, given });
+    return { status: 415, body: `the body must be ${type}` };
+  }
+
+  #refused({ socket, node }: Caller, { refusal, detail, status }: ChannelRefusal): Told {
+    const { line } = REFUSALS[refusal];
+    this.#metrics.increment('akamu_gossip_refusals_total', { reason: refusal });
+    // A peer learns our boot id from this response, and retries at once.
+    const usual = refusal === 'boot' ? 'info' : 'warn';
+    const level = refusal === 'sender' ? this.#notices.firstContactLevel(node ?? '') : usual;
+    this.#notices.say(level, line, undefined, {
+      from: socket.remoteAddress,
+      node,
+      ...(detail !== '' && { detail }),
+    });
+    return { status, body: line };
+  }
+}
+
+/** The response when the intake limits are exceeded. */
+const BUSY: Told = { status: 503, body: 'too many requests in progress', isPassing: true };
+
+/** The response of a node that cannot serve peers. */
+function unable(view: 'alone' | 'stopped', fault = 'stopping'): Told {
+  if (view === 'alone') return { status: 404, body: ALONE };
+  return { status: 503, body: `not ready: ${fault}`, isPassing: true };
+}
+
+/** Headers with our node id and boot id, so that a caller can detect a restart or replacement. */
+function names(channel: Channel): readonly (readonly [string, string])[] {
+  return [
+    [NODE_ID_HEADER, channel.node],
+    [BOOT_HEADER, channel.boot],
+  ];
+}
+
+/** Our time, which Node's own cached Date header may lag, and whether the caller's has jumped. */
+function clockHeaders(
+  { calls }: PeerSide,
+  { node }: Caller,
+): readonly (readonly [string, string])[] {
+  const date = ['Date', formatHttpDate(Date.now())] as const;
+  const hasJumped = node !== undefined && calls.clocks.cutoff.hasJumped(node);
+  return hasJumped ? [date, [CLOCK_JUMP_HEADER, '1']] : [date];
+}
+
+function callerOf(message: IncomingMessage): Caller {
+  const [node, boot] = [headerOf(message, NODE_ID_HEADER), headerOf(message, BOOT_HEADER)];
+  return { socket: message.socket, node, boot };
+}
+
+function headerOf({ headers }: IncomingMessage, name: string): string | undefined {
+  const header = headers[name.toLowerCase()];
+  return typeof header === 'string' ? header : undefined;
+}
+
+function response(
+  name: GossipPathName,
+  { status, body, isPassing = false }: Told,
+  who: readonly (readonly [string, string])[],
+): WebResponse {
+  if (typeof body !== 'string') {
+    const headers = [['Content-Type', GOSSIP_PATHS[name].type], ...who] as const;
+    return { status, headers, body, route: 'gossip' };
+  }
+  const plain = [['Content-Type', TEXT], ['Cache-Control', 'no-store'], ...who] as const;
+  const headers = isPassing ? [...plain, ['Retry-After', '1'] as const] : plain;
+  return { status, headers, body: `${body}\n`, route: 'gossip' };
+}

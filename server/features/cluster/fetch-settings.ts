@@ -1,0 +1,86 @@
+// Fetches the shared settings that a joining node needs from a running one, and diagnoses the
+// failure if something else responds. The request changes nothing on that node, and the response is
+// used only if it comes from a holder of the cluster secret.
+
+import type { ClientTls } from '../../../io/files/client-tls.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
+import { concludeJoinRequest, makeJoinRequest } from '../../../io/peer/channel/join-config.ts';
+import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
+import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
+import { printable } from '../../../io/printable.ts';
+import type { Told, Way } from '../../config/joined.ts';
+import { checkFormat } from '../../config/setting/format.ts';
+
+const NO_NODE =
+  'no Akamu node found; use the URL of its admin listener, as in [gossip] peers, not its ACME URL';
+const UNREACHED =
+  'check that the node is running and that this machine can reach its [gossip] or [admin] ' +
+  'listen_addr';
+const SAME_MACHINE =
+  'that node is on this machine, and two nodes cannot share ports; ' +
+  'run this command on the new machine';
+
+/** Every version serves this path, and returns 405 for a POST without logging it. */
+const KNOWN_PATH = '/admin/gossip/status';
+
+export interface JoinConfig extends Way {
+  /** Undefined if the node is too old to support the request. */
+  readonly told: Told | undefined;
+}
+
+/** Rejects with an OperatorError that names the fix. */
+export async function fetchJoinConfig(
+  url: string,
+  clusterSecret: Uint8Array,
+  tls: ClientTls,
+): Promise<JoinConfig> {
+  const client = new PeerClient(tls);
+  const post = async (path: string, body: Uint8Array): Promise<PeerResponse> => {
+    const { type, maxBytes, timeoutMs } = GOSSIP_PATHS.settings;
+    const headers = { 'Content-Type': type };
+    return client.post({ url, path, headers, body, timeoutMs, maxBytes }).catch((error) => {
+      throw new OperatorError(`${url}: ${(error as Error).message}; ${UNREACHED}`);
+    });
+  };
+  try {
+    const joinRequest = makeJoinRequest(clusterSecret);
+    const answer = await post(GOSSIP_PATHS.settings.path, joinRequest);
+    const { own: ownAddress = '', peer } = client.addresses;
+    const reason = refusalIn(answer) ?? (ownAddress === peer ? SAME_MACHINE : undefined);
+    if (reason !== undefined) throw new OperatorError(`${url}: ${reason}`);
+    if (answer.status === 200) {
+      const told = toldIn(url, () => concludeJoinRequest(clusterSecret, joinRequest, answer.body));
+      return { url, ownAddress, told };
+    }
+    const known = await post(KNOWN_PATH, new Uint8Array());
+    if (known.status === 405) return { url, ownAddress, told: undefined };
+    throw new OperatorError(`${url}: ${NO_NODE}`);
+  } finally {
+    client.close();
+  }
+}
+
+/** Explains an error response. Undefined if it did not clearly come from an Akamu node. */
+function refusalIn({ status, headers, body }: PeerResponse): string | undefined {
+  if (status === 200) return undefined;
+  const words = printable(body.toString('utf8', 0, 200).split('\n', 1)[0]!);
+  if (words.startsWith('this node')) return `it responded: ${words}`;
+  if (headers[NODE_ID_HEADER.toLowerCase()] === undefined) return undefined;
+  if (status !== 404) return `it returned HTTP ${status}: ${words}`;
+  return (
+    'its CA key or cluster secret differs from the one on this machine; copy the CA files from ' +
+    'that node, including cluster-secret.pem'
+  );
+}
+
+function toldIn(url: string, read: () => unknown): Told {
+  try {
+    const told = read() as Told;
+    const areIds = told.cas.every(({ id }) => checkFormat('ca-id', id) === undefined);
+    if (areIds && Array.isArray(told.urls) && typeof told.settings === 'object') return told;
+  } catch {
+    // Reported below.
+  }
+  throw new OperatorError(`${url}: the response is not from a node of this CA`);
+}

@@ -1,0 +1,142 @@
+// Sets up a node's cluster membership from its database: its keys, the encrypted channel, the
+// client for calling peers, and the core's gossip options. Invariant: keys are durable before any
+// peer sees them, and belong to the node permanently.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { GossipOptions } from '../../../core/gossip/gossip.ts';
+import type { ClientTls } from '../../../io/files/client-tls.ts';
+import type { Log } from '../../../io/log.ts';
+import type { Metrics } from '../../../io/metrics.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { Calls, CopyRuns } from '../../../io/peer/calls.ts';
+import type { Channel, ChannelOptions } from '../../../io/peer/channel/channel.ts';
+import { openChannel } from '../../../io/peer/channel/open-channel.ts';
+import {
+  makeNodeKeys,
+  type NodeKeys,
+  nodeKeyFacts,
+  readNodeKeys,
+  withUrl,
+} from '../../../io/peer/identity/node-keys.ts';
+import { Notices } from '../../../io/peer/peer-log.ts';
+import type { Store } from '../../../io/store/store.ts';
+import type { GossipConfig } from '../../config/setting/config.ts';
+import type { SharedSettings } from '../../config/shared.ts';
+import type { NodeSecret } from './node-secret.ts';
+import { channelLimits, gossipOptions } from './options.ts';
+import type { RotationOptions } from './rotation.ts';
+
+/** How long startup waits to find out whether this node is already running elsewhere. */
+const COPY_WAIT_MS = 3_000;
+
+export interface ClusterOptions {
+  readonly config: GossipConfig;
+  /** Where other nodes find this one's admin listener. */
+  readonly url: string;
+  readonly tls?: ClientTls;
+  readonly log: Log;
+  readonly metrics: Metrics;
+  /** The settings that all nodes must share, from the active configuration. */
+  readonly settings: () => SharedSettings;
+}
+
+/** The parts of a clustered node outside its core. */
+export interface Membership {
+  /** The descriptor that the node currently sends in handshakes. */
+  readonly descriptor: NodeDescriptor;
+  readonly gossip: GossipOptions;
+  readonly channel: Channel;
+  readonly calls: Calls;
+  readonly rotation: RotationOptions;
+  readonly clusterSecret: Uint8Array;
+  /** The node's newest keys. */
+  readonly keys: () => NodeKeys;
+  /** Stores them under the secret that was last saved, and binds the database to that. */
+  readonly rewrapKeys: () => Promise<void>;
+}
+
+/** Rejects with a NodeKeyError that names the fix when the keys cannot be used. */
+export async function joinCluster(
+  store: Store,
+  options: ClusterOptions,
+  secret: NodeSecret,
+  hooks: Required<Pick<ChannelOptions, 'died' | 'outdated'>>,
+): Promise<Membership> {
+  const { config, log, metrics } = options;
+  const notices = new Notices(log);
+  const known = readNodeKeys(await store.meta(), ...secret.current.keys('membership'));
+  const first = known ?? makeNodeKeys(options.url, Date.now());
+  let kept = first;
+  const keep = (keys: NodeKeys, more: Iterable<[string, string]> = []): Promise<void> => {
+    kept = keys;
+    const meta = new Map([...nodeKeyFacts(keys, secret.durable.key('membership')), ...more]);
+    return store.commit({ records: [], forget: [], meta });
+  };
+  // The secret may have been rotated by copying its file here.
+  if (known === undefined || secret.durable.generation > 0) await keep(first);
+  const channel = openChannel({
+    keys: first,
+    clusterSecret: secret.current.key('membership'),
+    nowMs: Date.now,
+    limits: channelLimits(config),
+    ...hooks,
+  });
+  const calls = new Calls(channel, notices, metrics, options.tls);
+  const keys = withUrl(first, options.url, Date.now());
+  try {
+    if (known !== undefined) await refuseCopy(calls, [known.descriptor.url, options.url]);
+    if (keys !== first) {
+      await keep(keys);
+      await channel.renew(keys);
+    }
+  } catch (error) {
+    await leaveCluster({ calls, channel });
+    throw error;
+  }
+  return {
+    get descriptor() {
+      return channel.descriptor;
+    },
+    gossip: gossipOptions(config, secret.current, keys.descriptor),
+    channel,
+    calls,
+    get clusterSecret() {
+      return secret.current.key('membership');
+    },
+    keys: () => kept,
+    rewrapKeys: () => keep(kept, secret.metadata),
+    rotation: { keys, keep, channel, wallMs: Date.now, notices },
+  };
+}
+
+export async function leaveCluster({
+  calls,
+  channel,
+}: Pick<Membership, 'calls' | 'channel'>): Promise<void> {
+  calls.close();
+  await channel.close();
+}
+
+/**
+ * A copied database (from a cloned machine, or to add a node) has the identity of the original.
+ * Refuses to start if the original is running at this node's previous or configured URL.
+ */
+async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> {
+  const answers = [...new Set(urls)].map(async (url) => {
+    const error = await calls.whoIs(url).then(
+      () => undefined,
+      (reason: unknown) => reason,
+    );
+    return error instanceof CopyRuns ? url : undefined;
+  });
+  const late = sleep(COPY_WAIT_MS, undefined, { ref: false });
+  const url = (await Promise.race([Promise.all(answers), late]))?.find(
+    (each) => each !== undefined,
+  );
+  if (url === undefined) return;
+  throw new OperatorError(
+    `this node is already running at ${url}, so this database is a copy; ` +
+      'stop that node, or start this one with an empty database to make it a new node',
+  );
+}

@@ -1,0 +1,148 @@
+// The cluster secret of a running node: finds it at startup, saves it so that it outlives the CA key
+// that it came from, and holds its current value.
+// Invariant: a node never starts with a secret other than the one that its database was used with,
+// or a later rotation of that.
+
+import { renameSync } from 'node:fs';
+import type { Log } from '../../../io/log.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { type KeySettings, protectionOf } from '../../../io/pki/signer/sealed-secret.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { defaultFirst } from '../../config/derived.ts';
+import { clusterSecretFile } from '../../config/secret-file.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { databaseName } from '../../node/store.ts';
+import type { Authorities } from '../acme/policy.ts';
+import {
+  firstSecret,
+  readSecretFile,
+  type SavedSecret,
+  writeSecretFile,
+} from '../ca/authority/cluster-secret-file.ts';
+
+/** The metadata entry with the fingerprint of the secret that the database was last used with. */
+const FINGERPRINT = 'cluster-secret';
+
+export const MAKE_WRITABLE: string =
+  'make its directory writable, or set [server] cluster_secret_file to a writable path';
+
+export class NodeSecret {
+  readonly file: string;
+  #durable: ClusterSecret | undefined;
+  #current: ClusterSecret;
+  readonly #caKeyIds: readonly string[];
+  readonly #cas: KeySettings;
+
+  constructor(file: string, { secret, caKeyIds }: SavedSecret, cas: KeySettings = []) {
+    this.#cas = cas;
+    this.file = file;
+    this.#current = secret;
+    this.#caKeyIds = caKeyIds;
+  }
+
+  get current(): ClusterSecret {
+    return this.#current;
+  }
+
+  /** The secret that the next start will find. It lags while the file cannot be written. */
+  get durable(): ClusterSecret {
+    return this.#durable ?? this.#current;
+  }
+
+  /** Takes over the rotations of another copy of the secret, in memory. */
+  adopt(other: ClusterSecret): void {
+    this.#durable ??= this.#current;
+    this.#current = this.#current.merge(other);
+  }
+
+  /**
+   * Writes the file unless it is up to date, or with `next` in any case, and then uses that secret.
+   * Throws if the file cannot be written.
+   */
+  save(next?: ClusterSecret): void {
+    const own = this.#current.merge(next ?? this.#current);
+    const saved = readSecretFile(this.file, this.#cas);
+    // Nodes on one host may share the file, and another may have written a later rotation.
+    const secret = saved === undefined ? own : own.merge(saved.secret);
+    const caKeyIds = [...new Set([...(saved?.caKeyIds ?? []), ...this.#caKeyIds])];
+    const isSame =
+      next === undefined &&
+      saved?.caKeyIds.length === caKeyIds.length &&
+      saved.protection === protectionOf(this.#cas) &&
+      JSON.stringify(saved.secret.encode()) === JSON.stringify(secret.encode());
+    if (!isSame) writeSecretFile(this.file, { secret, caKeyIds }, this.#cas);
+    this.#current = own;
+    this.#durable = undefined;
+  }
+
+  /** The metadata that binds a database to the durable secret. */
+  get metadata(): Map<string, string> {
+    return new Map([[FINGERPRINT, this.durable.fingerprint]]);
+  }
+
+  /** Saves the secret and binds the database to it. Call after startup has succeeded. */
+  async remember(store: Store, log: Log): Promise<void> {
+    try {
+      this.save();
+    } catch (error) {
+      log.warn('ca', 'cannot save the cluster secret, so it still depends on the CA key', {
+        file: this.file,
+        reason: (error as Error).message,
+        fix: MAKE_WRITABLE,
+      });
+    }
+    await store.commit({ records: [], forget: [], meta: this.metadata });
+  }
+}
+
+/** Picks the saved secret, or else a CA key's. Rejects with an OperatorError that names the fix. */
+export async function openSecret(
+  config: Config,
+  store: Pick<Store, 'meta'>,
+  authorities: Authorities,
+  log: Log,
+): Promise<NodeSecret> {
+  const file = clusterSecretFile(config);
+  // A new node may start from a read-only copy next to its key.
+  const target = config.server.clusterSecretFile ?? file;
+  const saved = readSecretFile(file, config.ca);
+  const fingerprint = (await store.meta()).get(FINGERPRINT);
+  const cas = defaultFirst(config.ca).map(({ id }) => authorities.get(id)!);
+  const caKeyIds = cas.flatMap(({ keyIds }) => [...keyIds]);
+  if (saved !== undefined) {
+    const isOfThisCa = saved.caKeyIds.some((id) => caKeyIds.includes(id));
+    const fits = fingerprint === undefined ? isOfThisCa : saved.secret.includes(fingerprint);
+    if (fits) return new NodeSecret(target, { secret: saved.secret, caKeyIds }, config.ca);
+    if (isOfThisCa || saved.secret.generation > 0) throw mismatch(config, file, fingerprint);
+  }
+  // If the file could never be written, a former default CA may still supply the secret.
+  const source = cas.find(({ issuer }) => {
+    return fingerprint === undefined || firstSecret(issuer.key).includes(fingerprint);
+  });
+  if (source === undefined) throw mismatch(config, file, fingerprint);
+  if (saved !== undefined) setAside(file, saved.secret, log);
+  return new NodeSecret(target, { secret: firstSecret(source.issuer.key), caKeyIds }, config.ca);
+}
+
+/** Keeps the file of a CA that has since been deleted or overwritten, under another name. */
+function setAside(file: string, { fingerprint }: ClusterSecret, log: Log): void {
+  const kept = `${file}.${fingerprint}.old`;
+  renameSync(file, kept);
+  log.warn('ca', 'the cluster secret belonged to a different CA; moved it away', { file, kept });
+}
+
+function mismatch(config: Config, file: string, fingerprint: string | undefined): OperatorError {
+  if (fingerprint === undefined) {
+    return new OperatorError(
+      `${file} is the cluster secret of a different CA; copy the file from a node of this ` +
+        'cluster, or move it away if this is the first node',
+    );
+  }
+  return new OperatorError(
+    `the database ${databaseName(config.database)} was used with a cluster secret that is not ` +
+      `in ${file}; copy that file from another node, or move it away and restore it from a ` +
+      "backup. If this is a new node that was started before it had the cluster's files, start " +
+      'it with an empty database',
+  );
+}

@@ -1,0 +1,162 @@
+// What a rotation does, in which order, and what comes of it when something fails half-way.
+
+import { randomBytes } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { statusOf } from '../../../core/contract/admin-response.ts';
+import type { Command } from '../../../core/modules.ts';
+import { done, type Result, refusal } from '../../../core/runtime/result.ts';
+import type { Driver } from '../../../io/driver/driver.ts';
+import {
+  makeNodeKeys,
+  type NodeKeys,
+  nodeKeyFacts,
+  readNodeKeys,
+} from '../../../io/peer/identity/node-keys.ts';
+import type { Batch } from '../../../io/store/store.ts';
+import { createRotation, type KeyRotation } from './rotation.ts';
+
+const NOW = Date.UTC(2026, 0, 1);
+const SECRET = new Uint8Array(randomBytes(32));
+const KEYS = makeNodeKeys('http://a.test', NOW);
+
+/** A node around a rotation: writes down what is asked of it, and fails where it is told to. */
+class Host {
+  readonly did: string[] = [];
+  readonly facts = new Map<string, string>();
+  renewed: NodeKeys | undefined;
+  announced: Command | undefined;
+  failure: unknown;
+  readonly said: string[] = [];
+  readonly rotation: KeyRotation;
+  readonly #breaks: string;
+  readonly #verdict: Result;
+
+  constructor(breaks = '', verdict: Result = done({})) {
+    this.#breaks = breaks;
+    this.#verdict = verdict;
+    this.rotation = createRotation(this, {
+      keys: KEYS,
+      wallMs: () => NOW,
+      notices: { say: (level, line) => this.said.push(`${level} ${line}`) },
+      keep: (keys) => this.#do('commit', () => this.#store(nodeKeyFacts(keys, SECRET))),
+      channel: {
+        renew: (keys) =>
+          this.#do('renew', () => {
+            this.renewed = keys;
+          }),
+      },
+    });
+  }
+
+  readonly command = (async (command: Command): Promise<Result | undefined> => {
+    this.did.push(command.kind);
+    if (command.kind === 'may-rotate') return this.#verdict;
+    this.announced = command;
+    return done({ announced: true });
+  }) as Driver['command'];
+
+  readonly fail = (error: unknown): void => {
+    this.failure = error;
+  };
+
+  run(): Promise<Result | undefined> {
+    return new Promise((resolve) => this.rotation.run(resolve));
+  }
+
+  /** The fakes do no I/O, so a renewal ends within one turn of the event loop. */
+  async renew(madeMs: number): Promise<void> {
+    this.rotation.renew({ ...KEYS.descriptor, madeMs });
+    await setImmediate();
+  }
+
+  #store(meta: Batch['meta']): void {
+    for (const [name, fact] of meta) this.facts.set(name, fact!);
+  }
+
+  async #do(what: string, work: () => void): Promise<void> {
+    this.did.push(what);
+    if (what === this.#breaks) throw new Error(`no ${what}`);
+    work();
+  }
+}
+
+test('what the core refuses is not done', async () => {
+  const verdict = refusal('rotation_pending', 'not yet', 'wait');
+  const host = new Host('', verdict);
+  assert.is(await host.run(), verdict);
+  assert.equal(host.did, ['may-rotate']);
+});
+
+test('a key that could not be stored is never used, and the node begins anew', async () => {
+  const host = new Host('commit');
+  assert.is(await host.run(), undefined);
+  assert.equal(host.did, ['may-rotate', 'commit']);
+  assert.match(String(host.failure), 'no commit');
+});
+
+test('a channel that is gone tells nobody of the key, which the next start finds', async () => {
+  const host = new Host('renew');
+  assert.is(await host.run(), undefined);
+  assert.equal(host.did, ['may-rotate', 'commit', 'renew']);
+  assert.match(String(host.failure), 'no renew');
+  assert.is.not(readNodeKeys(host.facts, SECRET)!.descriptor.kem, KEYS.descriptor.kem);
+});
+
+test('a second rotation at the same time is refused, one after it is not', async () => {
+  const host = new Host();
+  const [first, second] = await Promise.all([host.run(), host.run()]);
+  assert.equal([statusOf(first!), statusOf(second!)], [200, 409]);
+  assert.ok((await host.run())?.ok);
+});
+
+test('the key is durable before it is used, and used before it is told of', async () => {
+  const host = new Host();
+  assert.ok((await host.run())?.ok);
+  assert.equal(host.did, ['may-rotate', 'commit', 'renew', 'rotated']);
+  const stored = readNodeKeys(host.facts, SECRET)!;
+  assert.equal(host.renewed, stored);
+  assert.equal(host.announced, { kind: 'rotated', descriptor: stored.descriptor });
+  assert.equal(stored.kemSeeds[1], KEYS.kemSeeds[0]);
+  assert.is(stored.descriptor.node, KEYS.descriptor.node);
+  assert.ok(stored.descriptor.madeMs > KEYS.descriptor.madeMs);
+});
+
+test('a key can be made later than one that is known elsewhere, whatever the clock says', async () => {
+  const host = new Host();
+  const madeMs = NOW + 86_400_000;
+  await host.renew(madeMs);
+  assert.ok(readNodeKeys(host.facts, SECRET)!.descriptor.madeMs > madeMs);
+});
+
+test('a key that cannot be described is refused, and said so', async () => {
+  const host = new Host();
+  await host.renew(Number.MAX_SAFE_INTEGER);
+  assert.equal(host.did, ['may-rotate']);
+  assert.match(host.said.join(), /^warn the database predates .* could not be generated$/);
+});
+
+test('an outdated node gets another key, but not without end: a copy of it would as well', async () => {
+  const host = new Host();
+  for (let n = 1; n <= 4; n++) {
+    await host.renew(NOW + n * 86_400_000);
+  }
+  assert.is(host.did.filter((what) => what === 'commit').length, 2);
+  assert.is(host.said.filter((line) => /^warn .*generated a new key$/.test(line)).length, 2);
+  assert.is(
+    host.said.filter((line) => /^error .*with a copy of this database/.test(line)).length,
+    2,
+  );
+});
+
+test('the next rotation begins with the keys of the last one', async () => {
+  const host = new Host();
+  await host.run();
+  const first = host.renewed!;
+  await host.run();
+  assert.equal(host.renewed!.kemSeeds[1], first.kemSeeds[0]);
+  assert.ok(host.renewed!.descriptor.madeMs > first.descriptor.madeMs);
+});
+
+test.run();

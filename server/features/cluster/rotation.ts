@@ -1,0 +1,53 @@
+// Connects key rotation (core/host/rotation.ts) to real keys, the database and the peer channel.
+
+import { Rotation } from '../../../core/host/rotation.ts';
+import type { Driver } from '../../../io/driver/driver.ts';
+import type { Channel } from '../../../io/peer/channel/channel.ts';
+import { type NodeKeys, rotateKemKey } from '../../../io/peer/identity/node-keys.ts';
+import type { Notices } from '../../../io/peer/peer-log.ts';
+
+export type KeyRotation = Rotation<NodeKeys>;
+
+export interface RotationOptions {
+  /** The keys in the database. */
+  readonly keys: NodeKeys;
+  /** Stores new keys durably. */
+  readonly keep: (keys: NodeKeys) => Promise<void>;
+  readonly channel: Pick<Channel, 'renew'>;
+  readonly wallMs: () => number;
+  readonly notices: Pick<Notices, 'say'>;
+}
+
+const MESSAGES = {
+  renewed: "the database predates this node's latest KEM key; generated a new key",
+  failed: "the database predates this node's latest KEM key, and a new key could not be generated",
+  cloned:
+    'peers keep reporting a newer KEM key for this node; if another node is running with a ' +
+    'copy of this database, stop it and start it with an empty one, then restart this node',
+} as const;
+
+export function createRotation(
+  driver: Pick<Driver, 'command' | 'fail'>,
+  { keys: current, keep, channel, wallMs, notices }: RotationOptions,
+): KeyRotation {
+  // After an error the stored key is unknown, so the node restarts from the database.
+  const fail = (error: unknown): void => {
+    driver.fail(error);
+    rotation.abort();
+  };
+  const rotation: KeyRotation = new Rotation({
+    command: (command, answered, by) => driver.command(command, by).then(answered).catch(fail),
+    wallMs,
+    descriptor: () => current.descriptor,
+    generate: (madeMs) => rotateKemKey(current, madeMs),
+    store: (keys, done) => void keep(keys).then(done).catch(fail),
+    use: (keys, done) => {
+      current = keys;
+      channel.renew(keys).then(done).catch(fail);
+    },
+    report: (outcome, details) => {
+      notices.say(outcome === 'cloned' ? 'error' : 'warn', MESSAGES[outcome], undefined, details);
+    },
+  });
+  return rotation;
+}

@@ -1,0 +1,177 @@
+// Admin routes for cluster status, this node's identity, and membership. Invariant: any one node
+// reports on all of them.
+
+import { SINGLE_NODE } from '../../../core/features/cluster/commands.ts';
+import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import { LIMITS } from '../../../core/lib/limits.ts';
+import type { ValueOf } from '../../../core/modules.ts';
+import { done, refusal } from '../../../core/runtime/result.ts';
+import { OWN_URL } from '../../../io/peer/contact-errors.ts';
+import { readDescriptor } from '../../../io/peer/identity/descriptor.ts';
+import { NODE_ID } from '../../../io/peer/identity/node-id.ts';
+import { type Route, route, type ServerSide } from '../../api/route.ts';
+import { Mistake } from '../../api/shape.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { CLUSTER_STATUS, MEMBERSHIP, NODE_IDENTITY, SECRET_STATUS } from './schemas.ts';
+import { isSyncOverdue } from './sync-overdue.ts';
+
+const IS_THERE = refusal(
+  'conflict',
+  'that node is still running',
+  'stop it first, or use --force ("force": true in the API)',
+);
+
+export const CLUSTER_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/gossip/status',
+    least: 'auditor',
+    tokenless: 'also while joining',
+    does: 'Get the cluster status as seen from this node.',
+    returns: CLUSTER_STATUS,
+    run: async ({ node: { command, cluster }, server }) => {
+      const answer = await command({ kind: 'status' });
+      return answer?.ok && cluster
+        ? done(withReasons(answer.value, cluster.calls, server))
+        : answer;
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/gossip/identity',
+    least: 'auditor',
+    tokenless: 'also while joining',
+    does: "Get this node's ID, URL and public keys.",
+    returns: NODE_IDENTITY,
+    run: async ({ node: { cluster } }) => {
+      return cluster === undefined ? SINGLE_NODE : done(cluster.descriptor);
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/gossip/register',
+    least: 'administrator',
+    tokenless: 'never',
+    does: 'Register a node manually, using the output of `akamu node identity --json` on that node.',
+    returns: MEMBERSHIP,
+    body: {
+      node: { type: 'text', example: 'ID', doc: 'Node ID.' },
+      url: {
+        type: 'text',
+        example: 'http://node2:8081',
+        doc: 'URL at which other nodes reach the node.',
+      },
+      kem: { type: 'text', example: '…', doc: 'ML-KEM-768 public key, in base64url.' },
+      certificate: { type: 'text', example: '…', doc: 'Signing certificate (DER), in base64url.' },
+      madeMs: {
+        type: 'integer',
+        example: 1_790_000_000_000,
+        doc: 'When the identity was created, in Unix milliseconds.',
+      },
+    },
+    run: async ({ node, body }) => {
+      return node.command({ kind: 'register', descriptor: descriptorIn(body) });
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/gossip/remove',
+    least: 'administrator',
+    does: 'Remove a node from the cluster permanently.',
+    returns: MEMBERSHIP,
+    body: {
+      node: { type: 'text', example: 'ID', doc: 'Node ID, as shown by `akamu cluster status`.' },
+      force: {
+        type: 'flag',
+        optional: true,
+        example: false,
+        doc: 'Remove the node even if it is still running.',
+      },
+    },
+    run: async ({ node: side, body: { node, force } }) => {
+      if (!NODE_ID.test(node)) {
+        throw new Mistake('invalid node ID', 'check the ID with: akamu cluster status');
+      }
+      if (force !== true && (await isThere(side, node))) return IS_THERE;
+      return side.command({ kind: 'remove', node });
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/gossip/rotate',
+    least: 'administrator',
+    does: "Rotate this node's ML-KEM key.",
+    returns: NODE_IDENTITY,
+    run: async ({ node: { cluster }, who }) => {
+      return cluster === undefined ? SINGLE_NODE : cluster.rotate(who.name);
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/gossip/secret',
+    least: 'auditor',
+    does: 'Get the generation of the cluster secret, and which nodes have confirmed it.',
+    returns: SECRET_STATUS,
+    run: ({ node }) => node.rekey.status(),
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/gossip/secret',
+    least: 'administrator',
+    tokenless: 'never',
+    does: 'Rotate the cluster secret. Every node must be reachable.',
+    returns: SECRET_STATUS,
+    body: {
+      nodes: {
+        type: 'texts',
+        max: LIMITS.members + 1,
+        optional: true,
+        example: ['ID'],
+        doc: 'The IDs of the nodes that may get the new secret. Fails if the cluster has others.',
+      },
+    },
+    run: ({ node, body, who }) => node.rekey.start(body.nodes, who.name),
+  }),
+];
+
+function descriptorIn(body: object): NodeDescriptor {
+  const read = readDescriptor(body);
+  if (!('fault' in read)) return read;
+  const fix = 'export it on that node with: akamu node identity --json';
+  throw new Mistake(`invalid node identity: ${read.fault}`, fix);
+}
+
+/** Whether a member responds at its URL. Checks now, because the last sync may be old. */
+async function isThere({ command, cluster }: OperatorSide, node: string): Promise<boolean> {
+  const answer = cluster && (await command({ kind: 'status' }));
+  if (!answer?.ok) return false;
+  const url = answer.value.members.find((member) => member.node === node)?.url;
+  if (url === undefined) return false;
+  const found = await cluster?.calls.whoIs(url).catch(() => undefined);
+  return found?.node === node;
+}
+
+/**
+ * Adds the details that the core does not have: each peer's clock skew, whether a sync is overdue,
+ * and the connection error for each failing URL.
+ */
+function withReasons(
+  status: ValueOf<'status'>,
+  { skewSecs, fault, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
+  server: ServerSide,
+): object {
+  const { gossip } = server.config();
+  const members = status.members.map((member) => {
+    const syncOverdue =
+      gossip !== undefined && isSyncOverdue(member.lastExchangeMs, status.members.length, gossip);
+    return { ...member, clockSkewSecs: skewSecs.get(member.node) ?? null, syncOverdue };
+  });
+  const away = status.members.filter(({ reachable }) => reachable !== true);
+  // Any other error at our own URL is about a member there, such as this node's former self.
+  const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
+  const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
+  const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
+  const reason = fault ?? server.fault();
+  const readiness = reason === undefined ? {} : { ready: false, reason };
+  return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
+}

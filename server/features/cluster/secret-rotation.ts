@@ -1,0 +1,145 @@
+// Connects the rotation of the cluster secret (core/features/cluster/rekey.ts) to real keys, the secret's
+// file and the peer channel.
+// Invariant: a node stops accepting the old secret as soon as it has opened its share, but it
+// confirms, and encrypts its own keys under the new one, only once the file is durable.
+
+import { randomBytes } from 'node:crypto';
+import type { Record } from '../../../core/crdt/record.ts';
+import { MEMBERS_CHANGED, SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import type { ValueOf } from '../../../core/modules.ts';
+import { done, type Refusal, type Result, refusal } from '../../../core/runtime/result.ts';
+import type { Driver } from '../../../io/driver/driver.ts';
+import type { Log } from '../../../io/log.ts';
+import { type ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
+import { openShare, sealShare } from '../../../io/peer/identity/secret-share.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { scanRecords } from '../../node/scan-records.ts';
+import type { Membership } from './join.ts';
+import { MAKE_WRITABLE, type NodeSecret } from './node-secret.ts';
+
+export interface SecretRotationOptions {
+  readonly secret: NodeSecret;
+  readonly driver: Pick<Driver, 'command'>;
+  readonly store: Pick<Store, 'select' | 'commit'>;
+  /** Undefined in single-node mode. */
+  readonly membership: Membership | undefined;
+  readonly log: Log;
+}
+
+export interface SecretStatus extends ValueOf<'rekey-progress'> {
+  readonly generation: number;
+  readonly fingerprint: string;
+}
+
+type Member = ValueOf<'rekey-members'>['members'][number];
+
+export class SecretRotation {
+  readonly #options: SecretRotationOptions;
+  /** The shares that were opened, or cannot be. */
+  readonly #seen = new Set<string>();
+  /** The last fingerprint for which saving has failed, so that it is logged once. */
+  #unsaved: string | undefined;
+
+  constructor(options: SecretRotationOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Starts a rotation. `expected`: the members that the operator has approved. Resolves to undefined
+   * if the node stopped first.
+   */
+  async start(
+    expected: readonly string[] | undefined,
+    by: string,
+  ): Promise<Result<SecretStatus> | undefined> {
+    const { secret, driver, store, membership } = this.#options;
+    const found = await driver.command({ kind: 'rekey-members' });
+    if (!found?.ok) return found;
+    const { members } = found.value;
+    if (members.some(({ node }) => expected?.includes(node) === false)) return MEMBERS_CHANGED;
+    const refused = (await this.#absence(members.slice(1))) ?? this.#tryWrite(secret.current);
+    if (refused !== undefined) return refused;
+    const next = secret.current.rotate(randomBytes(SEED_BYTES));
+    const { fingerprint, generation } = next;
+    const shares = Object.fromEntries(members.map((each) => [each.node, sealShare(next, each)]));
+    const result = await driver.command({ kind: 'rekey', fingerprint, generation, shares }, by);
+    if (!result?.ok) return result;
+    if (membership === undefined) {
+      // Without a share to fall back on, the secret must be durable before it is used.
+      const unwritten = this.#tryWrite(next);
+      if (unwritten !== undefined) return unwritten;
+      await store.commit({ records: [], forget: [], meta: secret.metadata });
+    }
+    await this.follow();
+    return this.status();
+  }
+
+  async status(): Promise<Result<SecretStatus> | undefined> {
+    const { secret, driver } = this.#options;
+    const { fingerprint, generation } = secret.current;
+    const progress = await driver.command({ kind: 'rekey-progress', fingerprint });
+    return progress?.ok ? done({ generation, fingerprint, ...progress.value }) : progress;
+  }
+
+  /** Takes over the secrets in this node's shares. It is idempotent; call it regularly. */
+  async follow(): Promise<void> {
+    const { secret, driver, store, membership, log } = this.#options;
+    if (membership === undefined) return;
+    const prefix = shareId(membership.descriptor.node, '');
+    const shares: Record[] = [];
+    for await (const share of scanRecords(store, SECRET_SHARE.name, prefix)) shares.push(share);
+    for (const share of shares) {
+      if (this.#seen.has(share.id) || secret.current.includes(share.id.slice(prefix.length)))
+        continue;
+      this.#seen.add(share.id);
+      const opened = openShare(membership.keys(), SECRET_SHARE.read(share, 'sealed'));
+      if (opened === undefined) {
+        const fix = `copy ${secret.file} from another node, and restart this one`;
+        log.error('gossip', 'cannot decrypt the new cluster secret', { fix });
+        continue;
+      }
+      secret.adopt(opened);
+      membership.channel.rekey(membership.clusterSecret);
+      const { generation, fingerprint } = secret.current;
+      log.info('gossip', 'switched to a new cluster secret', { generation, fingerprint });
+    }
+    const { fingerprint } = secret.current;
+    const own = shares.find(({ id }) => id === prefix + fingerprint);
+    if (own === undefined || own.fields['confirmed'] !== undefined) return;
+    const unwritten = this.#tryWrite(secret.current);
+    if (unwritten === undefined) {
+      await membership.rewrapKeys();
+      await driver.command({ kind: 'confirm-secret', fingerprint });
+    } else if (this.#unsaved !== fingerprint) {
+      this.#unsaved = fingerprint;
+      log.error('gossip', unwritten.error, { fix: unwritten.fix });
+    }
+  }
+
+  /** A member that is down would admit the old secret when it returns, until it has caught up. */
+  async #absence(others: readonly Member[]): Promise<Refusal | undefined> {
+    const { calls } = this.#options.membership ?? {};
+    const faults = others.map(async ({ node, url }) => {
+      const reason = await calls?.whoIs(url).then(
+        (found) => (found.node === node ? undefined : 'another node responds there'),
+        (error: unknown) => errorMessage(error),
+      );
+      if (reason === undefined) return undefined;
+      const fix = `start it, or remove it with: akamu node remove ${node}`;
+      return refusal('conflict', `cannot reach node ${node} at ${url} (${reason})`, fix);
+    });
+    return (await Promise.all(faults)).find((fault) => fault !== undefined);
+  }
+
+  #tryWrite(value: ClusterSecret): Refusal | undefined {
+    const { secret } = this.#options;
+    try {
+      secret.save(value);
+      return undefined;
+    } catch (error) {
+      const reason = `cannot write the cluster secret to ${secret.file} (${errorMessage(error)})`;
+      return refusal('conflict', reason, MAKE_WRITABLE);
+    }
+  }
+}

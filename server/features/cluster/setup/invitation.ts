@@ -1,0 +1,74 @@
+// What an invitation carries: this node's settings and the files they refer to, rewritten for a new
+// node that keeps everything under `data/`.
+// Invariant: it never includes the root key, the database or its credentials, an operator's key, or
+// the issuance log's votes.
+
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { stringify } from 'smol-toml';
+import { readFileBytes } from '../../../../io/files/operator-file.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
+import { setAt, tableOf } from '../../../config/edit.ts';
+import { fileSettings } from '../../../config/file-settings.ts';
+import type { LoadedConfig } from '../../../config/index.ts';
+import { LOG_KEY_HERE, placesHere, SECRET_HERE } from '../../../config/joined.ts';
+import { logKeyFile } from '../../../config/log-settings.ts';
+import { clusterSecretFile } from '../../../config/secret-file.ts';
+import { portableSecretFile } from '../../ca/authority/cluster-secret-file.ts';
+import { caPaths } from '../../ca/authority/config.ts';
+import { loadIfPresent } from '../../ca/authority/files.ts';
+import type { Invitation } from './invitation-file.ts';
+
+/** Settings that describe one node and mean nothing on another. */
+const OF_THIS_NODE = [
+  ['database'],
+  ['debug'],
+  ['server', 'cluster_secret_file'],
+  ['gossip', 'peers'],
+  ['gossip', 'advertise_url'],
+  ['admin', 'bootstrap_operator_cert_file'],
+  ['admin', 'bootstrap_operator_key_file'],
+  ['mtc', 'signing_key'],
+] as const;
+
+export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'settings' | 'files'> {
+  const { config } = loaded;
+  const table = tableOf(loaded.text);
+  const files: Invitation['files'][number][] = [];
+  const carry = (source: string, path: string): string => {
+    files.push({ path, content: Buffer.from(readFileBytes(source)).toString('base64') });
+    return path;
+  };
+  for (const [index, { path, file, use }] of fileSettings(config).entries()) {
+    if (use === 'state' || path[0] === 'database') continue;
+    const name = basename(file).replace(/[^\w.-]/g, '_');
+    setAt(
+      table,
+      path,
+      use === 'input' ? carry(file, `data/files/${index}-${name}`) : `data/${name}`,
+    );
+  }
+  for (const [index, ca] of config.ca.entries()) {
+    if (loadIfPresent(caPaths(ca)) === undefined) {
+      throw new OperatorError(
+        `${ca.keyFile} does not exist; start this node once to create the CA, and run this ` +
+          "command in the server's directory",
+      );
+    }
+    const { key, cert, root } = placesHere(ca);
+    // The new node needs its own access to the token.
+    if (!isTokenUri(ca.keyFile)) setAt(table, ['ca', index, 'key_file'], carry(ca.keyFile, key));
+    setAt(table, ['ca', index, 'cert_file'], carry(ca.certFile, cert));
+    setAt(table, ['ca', index, 'root_key_file'], undefined);
+    setAt(table, ['ca', index, 'root_cert_file'], undefined);
+    if (existsSync(ca.rootCertFile)) carry(ca.rootCertFile, root);
+  }
+  const secret = clusterSecretFile(config);
+  const content = portableSecretFile(secret, config.ca);
+  if (content !== undefined) files.push({ path: SECRET_HERE, content: btoa(content) });
+  const logKey = logKeyFile(config);
+  if (config.mtc.enabled || existsSync(logKey)) carry(logKey, LOG_KEY_HERE);
+  for (const path of OF_THIS_NODE) setAt(table, path, undefined);
+  return { settings: stringify(table), files };
+}

@@ -1,0 +1,120 @@
+// Turns an invitation into the config file and the files of a new node.
+// Invariant: it writes only under `data/`, and never overwrites a file.
+
+import { existsSync } from 'node:fs';
+import { stringify } from 'smol-toml';
+import {
+  collide,
+  isLoopback,
+  isWildcard,
+  listenText,
+  parseListenAddress,
+  urlOf,
+} from '../../../../io/address.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { printable } from '../../../../io/printable.ts';
+import { setAt, tableOf } from '../../../config/edit.ts';
+import { readConfig, renderErrors } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { GOSSIP_PORT } from '../../../config/starter.ts';
+import {
+  dropPending,
+  type NewFile,
+  readIfPresent,
+  settle,
+  writePending,
+} from '../../ca/authority/durable-files.ts';
+import type { Invitation } from './invitation-file.ts';
+
+/** The host that joins. */
+export interface NewHost {
+  /** The IP address at which the other nodes reach it. */
+  readonly address: string;
+  readonly hasIpv6: boolean;
+}
+
+const UNDER_DATA = /^data(?:\/\w[\w.-]*)+$/;
+const HEADER = `# Created by: akamu cluster join
+# Settings not listed here use their defaults. To see all of them, run:
+# akamu init --full --config full.toml
+
+`;
+
+/** The new node's config file, and its parsed form. */
+export function newConfig(
+  { settings, urls }: Invitation,
+  host: NewHost,
+): { readonly text: string; readonly config: Config } {
+  const table = tableOf(settings);
+  const theirs = parsed(stringify({ ...table, gossip: undefined }));
+  const listeners = [
+    [['listen_addr'], theirs.listenAddr],
+    [['ca_listen_addr'], theirs.caListenAddr],
+    [['admin', 'listen_addr'], theirs.admin.listenAddr],
+  ] as const;
+  for (const [path, text] of listeners) if (text) setAt(table, path, onHost(text, host));
+  const port = Number(new URL(urls[0]!).port || GOSSIP_PORT);
+  const own = { kind: 'tcp', host: host.address, port } as const;
+  const url = urlOf(own, host.address);
+  const peers = urls.filter((each) => each !== url);
+  if (url === urls[0]) {
+    throw new OperatorError(
+      `${url} is the node that wrote the invitation; run this command on the new host, or ` +
+        'choose another address with --address',
+    );
+  }
+  // Where the admin listener already covers that address, it carries gossip too.
+  const isShared = collide(parseListenAddress(onHost(theirs.admin.listenAddr, host))!, own);
+  setAt(table, ['gossip', 'listen_addr'], isShared ? undefined : listenText(host.address, port));
+  setAt(table, ['gossip', 'advertise_url'], isShared ? url : undefined);
+  setAt(table, ['gossip', 'discovery'], true);
+  setAt(table, ['gossip', 'peers'], peers);
+  const text = HEADER + stringify(table);
+  return { text, config: parsed(text) };
+}
+
+/** The files that are still to be written. Throws an OperatorError if another is in the way. */
+export function missingFiles({ files }: Invitation): readonly NewFile[] {
+  return files.flatMap(({ path, content: encoded }) => {
+    if (!UNDER_DATA.test(path)) {
+      throw new OperatorError(`the invitation has a file outside data/: ${printable(path)}`);
+    }
+    const content = Buffer.from(encoded, 'base64').toString('latin1');
+    const mode = path.endsWith('/root.pem') ? 0o644 : 0o600;
+    if (!existsSync(path)) return [{ path, content, mode }];
+    // An interrupted join can be repeated.
+    if (readIfPresent(path) === content) return [];
+    throw new OperatorError(
+      `${path} already exists with different contents; join in an empty directory, or move ` +
+        'data/ away',
+    );
+  });
+}
+
+export function writeFiles(files: readonly NewFile[]): void {
+  for (const file of files) {
+    dropPending(file.path);
+    writePending(file);
+    settle(file.path);
+  }
+}
+
+/** Replaces an address of the inviting host. Nodes on loopback share a host, so all must differ. */
+function onHost(text: string, { address, hasIpv6 }: NewHost): string {
+  const listener = parseListenAddress(text);
+  if (listener?.kind !== 'tcp') return text;
+  const { host, port } = listener;
+  if (isLoopback(address) || !(isWildcard(host) || isLoopback(host))) {
+    return listenText(address, port);
+  }
+  return host === '::' && !hasIpv6 ? listenText('0.0.0.0', port) : text;
+}
+
+function parsed(text: string): Config {
+  const read = readConfig(text, 'the invitation', 'none');
+  if (read.ok) return read.config;
+  throw new OperatorError(
+    "the invitation's settings do not work here; check that both hosts run the same version of " +
+      `Akamu\n${renderErrors(read.errors)}`,
+  );
+}

@@ -1,0 +1,205 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { encodeEntry } from '../../../../core/features/issuance-log/entry.ts';
+import { fromPem } from '../../../../io/pki/pem.ts';
+import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
+import type { IssuanceLog } from '../issuance-log.ts';
+import { ServedLog, testLog } from '../testing/served-log.ts';
+import { auditLog, type Passage } from './audit.ts';
+import { LogFault, type LogFaultKind } from './errors.ts';
+import { readSeen, type Seen, writeSeen } from './saved-state.ts';
+import type { LogSource } from './source.ts';
+
+const LOG = testLog();
+const AUTHORITY = anchorOf(LOG);
+const LOOK = { authority: AUTHORITY };
+
+function anchorOf({ anchorPem }: IssuanceLog): LogAuthority {
+  const reading = readLogAuthority(fromPem(anchorPem)[0]!.der);
+  if (!reading.ok) throw new Error(reading.reason);
+  return reading.value;
+}
+
+/** Entries that say their number, and one that says another. */
+function entries(from: number, to: number, odd?: number): readonly Uint8Array[] {
+  return Array.from({ length: to - from }, (_, at) => {
+    const data = Buffer.from(from + at === odd ? 'another' : String(from + at));
+    return encodeEntry({ extensions: [], type: 1, data });
+  });
+}
+
+function served(size: number, odd?: number): ServedLog {
+  return new ServedLog(LOG).append(...entries(0, size, odd)).sign();
+}
+
+/** `change` is what a liar or a bad disk makes of an answer. */
+function sourceOf(
+  { resource }: Pick<ServedLog, 'resource'>,
+  change: (path: string, bytes: Uint8Array) => Uint8Array | undefined = (_, bytes) => bytes,
+): LogSource {
+  const read: LogSource['read'] = async (path) => {
+    const bytes = await resource(path);
+    return bytes && change(path, bytes);
+  };
+  return { name: 'the log', read, patiently: (look) => look(), close: () => {} };
+}
+
+function look(log: ServedLog, seen?: Seen, isWhole = false): Promise<Seen> {
+  return auditLog({ ...LOOK, source: sourceOf(log), seen, isWhole });
+}
+
+async function faultOf(reading: Promise<Seen>): Promise<[LogFaultKind, string]> {
+  try {
+    await reading;
+  } catch (error) {
+    if (error instanceof LogFault) return [error.kind, error.what];
+    throw error;
+  }
+  return assert.unreachable('no fault was found') as never;
+}
+
+async function expectFault(
+  reading: Promise<Seen>,
+  kind: LogFaultKind,
+  what: RegExp,
+): Promise<void> {
+  const found = await faultOf(reading);
+  assert.is(found[0], kind, found[1]);
+  assert.match(found[1], what);
+}
+
+function flipped(bytes: Uint8Array, at: number): Uint8Array {
+  const copy = Uint8Array.from(bytes);
+  copy[at]! ^= 1;
+  return copy;
+}
+
+test('a log of another key, another name or a changed checkpoint is not believed', async () => {
+  const log = served(3);
+  const audit = (authority: LogAuthority, change?: Parameters<typeof sourceOf>[1]) => {
+    return auditLog({ source: sourceOf(log, change), authority });
+  };
+  await expectFault(
+    audit(anchorOf(testLog(2))),
+    'unsigned',
+    /not signed by the trust anchor's key/,
+  );
+  await expectFault(audit(anchorOf(testLog(1, '32473.9'))), 'unsigned', /the trust anchor is for/);
+  const longer = (_: string, bytes: Uint8Array): Uint8Array => {
+    return Buffer.from(Buffer.from(bytes).toString().replace('\n3\n', '\n2\n'));
+  };
+  await expectFault(audit(AUTHORITY, longer), 'unsigned', /modified after it was signed/);
+  const nothing = (): Uint8Array => Buffer.from('nothing');
+  await expectFault(audit(AUTHORITY, nothing), 'damaged', /cannot be parsed: it has no signature/);
+  await expectFault(
+    audit(AUTHORITY, () => undefined),
+    'missing',
+    /has no checkpoint/,
+  );
+});
+
+test('what is cut, damaged, replaced or missing is found and named', async () => {
+  const log = served(600);
+  const audit = (path: string, change: (bytes: Uint8Array) => Uint8Array | undefined) => {
+    const source = sourceOf(log, (asked, bytes) => (asked === path ? change(bytes) : bytes));
+    return auditLog({ source, ...LOOK });
+  };
+  const gone = (): undefined => undefined;
+  await expectFault(audit('tile/entries/001', gone), 'missing', /is missing tile\/entries\/001/);
+  await expectFault(audit('tile/0/002.p/88', gone), 'missing', /is missing tile\/0\/002.p\/88/);
+  const cut = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, -1);
+  await expectFault(
+    audit('tile/entries/001', cut),
+    'damaged',
+    /entries starting at 256 are truncated/,
+  );
+  const last = (bytes: Uint8Array): Uint8Array => flipped(bytes, bytes.length - 1);
+  await expectFault(audit('tile/entries/001', last), 'damaged', /entry 511 .* was replaced/);
+  await expectFault(audit('tile/0/000', last), 'damaged', /entry 255 .* was replaced/);
+  await expectFault(
+    audit('tile/1/000.p/2', last),
+    'damaged',
+    /tile\/1\/000.p\/2 does not match the entries/,
+  );
+});
+
+test('another log under the same checkpoint is no log', async () => {
+  const [log, other] = [served(600), served(600, 300)];
+  other.note = log.note;
+  const reading = look(other);
+  await expectFault(reading, 'damaged', /600 entries do not match the signed checkpoint/);
+});
+
+test('an entry of an unknown kind is told of, since it could say anything', async () => {
+  const log = new ServedLog(LOG).append(...entries(0, 2), Uint8Array.of(0, 0, 0, 9)).sign();
+  await expectFault(look(log), 'unknown', /entry 2 /);
+});
+
+test('what was seen before has to be there for good', async () => {
+  for (const size of [300, 256]) {
+    const seen = await look(served(size));
+    const again = (log: ServedLog): Promise<Seen> => look(log, seen);
+    await expectFault(again(served(200)), 'shorter', /has 200 entries, but previously had/);
+    await expectFault(again(served(size, 7)), 'forked', /previously had different entries/);
+    await expectFault(again(served(700, 7)), 'forked', /differ from those seen before/);
+    await expectFault(again(served(700, size - 1)), 'forked', /differ from those seen before/);
+    const log = served(700);
+    const bad = sourceOf(log, (path, bytes) => {
+      return path.startsWith('tile/entries/002') ? flipped(bytes, 20) : bytes;
+    });
+    await expectFault(
+      auditLog({ source: bad, ...LOOK, seen }),
+      'damaged',
+      /entry 5\d\d .* was replaced/,
+    );
+  }
+});
+
+test('a log that is read again from its beginning still has to be what was seen', async () => {
+  const seen = await look(served(300));
+  await expectFault(look(served(700, 7), seen, true), 'forked', /differ from those seen before/);
+  await expectFault(look(served(700, 299), seen, true), 'forked', /differ from those seen before/);
+  assert.is((await look(served(700, 300), seen, true)).size, 700);
+});
+
+test('a log is followed from where it was left, whatever its length was', async () => {
+  let seen: Seen | undefined;
+  for (const size of [0, 1, 255, 256, 257, 512, 900, 900]) {
+    const from: number = seen?.size ?? 0;
+    const places: number[] = [];
+    const visit = ({ start, entries: { length } }: Passage): void => {
+      places.push(start, start + length);
+    };
+    seen = await auditLog({ ...LOOK, source: sourceOf(served(size)), seen, visit });
+    assert.is(seen.size, size);
+    if (size > from) assert.equal([places[0], places.at(-1)], [from - (from % 256), size]);
+    else assert.equal(places, []);
+  }
+});
+
+test('what is remembered comes back from its file, and a damaged file is refused', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'akamu-seen-'));
+  try {
+    const file = join(folder, 'seen');
+    assert.is(readSeen(file), undefined);
+    for (const size of [0, 256, 700]) {
+      const seen = await look(served(size));
+      writeSeen(file, seen);
+      const back = readSeen(file)!;
+      assert.is(back.note, seen.note);
+      await look(served(800), back);
+    }
+    const text = readFileSync(file, 'utf8');
+    for (const wrong of ['', '{}', text.replace('"edge": [', '"edge": ["AA==",'), text.slice(9)]) {
+      writeFileSync(file, wrong);
+      assert.throws(() => readSeen(file), /is corrupted.*move it away/);
+    }
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test.run();

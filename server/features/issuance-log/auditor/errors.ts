@@ -1,0 +1,34 @@
+// The faults that an auditor can find in a log, and what to do about each.
+// Invariant: every fault has one of these kinds, so that scripts can tell them apart.
+
+import { OperatorError } from '../../../../io/operator-error.ts';
+
+/** What to do, by kind. */
+export const LOG_FAULTS = {
+  unsigned: "compare the trust anchor with the one published by the CA's operators",
+  missing:
+    'try another node or copy the log again; if it is still missing, the operators must restore it',
+  damaged:
+    'try another node or copy the log again; if it is still corrupted, the operators must restore it',
+  shorter:
+    'a node can lag by a few minutes and a copy can be outdated; if this persists, entries were removed',
+  forked: "keep both checkpoints: they prove that the log's key signed two conflicting histories",
+  unknown: "upgrade Akamu, or ask the CA's operators about this entry",
+} as const;
+export type LogFaultKind = keyof typeof LOG_FAULTS;
+
+export class LogFault extends OperatorError {
+  override readonly name = 'LogFault';
+  readonly kind: LogFaultKind;
+  /** The finding, as a sentence without its period. */
+  readonly what: string;
+  /** A valid checkpoint that contradicts another. */
+  readonly evidence: string | undefined;
+
+  constructor(kind: LogFaultKind, what: string, evidence?: string) {
+    super(`${what}; ${LOG_FAULTS[kind]}`);
+    this.kind = kind;
+    this.what = what;
+    this.evidence = evidence;
+  }
+}

@@ -1,0 +1,33 @@
+// Reads an issuance log's trust anchor from a file that the CA's operators give to auditors.
+// Invariant: the anchor never comes from the log itself.
+
+import { resolve } from 'node:path';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { shellWord } from '../../../../io/printable.ts';
+import { type OptionValues, textOption } from '../../../cli/command.ts';
+import { readCertFile } from '../../ca/authority/checks.ts';
+import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
+
+const USUAL = 'log-anchor.pem';
+
+export function anchorFile(values: OptionValues): string {
+  return textOption(values, 'anchor') ?? USUAL;
+}
+
+/** Throws an OperatorError that says how to get one. */
+export function readAnchor(file: string): LogAuthority {
+  const certificate = readCertFile('the anchor', file)?.certificates[0];
+  if (certificate === undefined) {
+    const lines = [
+      `${resolve(file)} does not exist.`,
+      "Get the log's trust anchor certificate from the CA's operators.",
+      'It is served at /ca/log/anchor, and the server logs its fingerprint at every',
+      'start (mtc: opened). Compare that with the fingerprint of your copy:',
+      `  openssl x509 -noout -fingerprint -sha256 -in ${shellWord(file)}`,
+    ];
+    throw new OperatorError(lines.join('\n'));
+  }
+  const reading = readLogAuthority(certificate.der);
+  if (reading.ok) return reading.value;
+  throw new OperatorError(`${file}: ${reading.reason}`);
+}

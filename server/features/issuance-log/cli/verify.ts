@@ -1,0 +1,258 @@
+// `akamu log verify`: audits a CA's issuance log, trusting only its anchor. Invariant: state is
+// saved only after a successful audit; a failure prints what to do and exits with 1. Never here:
+// the verification itself (server/features/issuance-log/auditor/audit.ts).
+
+import { writeFileSync } from 'node:fs';
+import type { LogStatus } from '../../../../core/features/issuance-log/status.ts';
+import { entryHash } from '../../../../core/features/issuance-log/tree-hash.ts';
+import { logIdOf, nameOf } from '../../../../core/features/issuance-log/trust-anchor.ts';
+import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
+import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { findExtension, readBasicConstraints } from '../../../../io/pki/x509/extension-reader.ts';
+import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import { shellWord, wrap } from '../../../../io/printable.ts';
+import { askAdmin } from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { WIDTH } from '../../../cli/layout.ts';
+import { read, show, withConfig } from '../../../cli/server-command.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { readCertFile } from '../../ca/authority/checks.ts';
+import { auditLog, type Look, type Passage, signedCheckpoint } from '../auditor/audit.ts';
+import { WantedEntries } from '../auditor/entry-search.ts';
+import { LogFault } from '../auditor/errors.ts';
+import { readSeen, type Seen, writeSeen } from '../auditor/saved-state.ts';
+import { openSource } from '../auditor/source.ts';
+import { entriesFor } from '../certificate-proof.ts';
+import type { KnownCertificate } from '../schemas.ts';
+import { anchorFile, readAnchor } from './anchor.ts';
+
+interface Verified {
+  readonly log: string;
+  readonly entries: number;
+  readonly new: number;
+  /** The log index of the certificate given with --certificate. */
+  readonly place?: number;
+  readonly certificates?: Compared;
+}
+
+/** A node's certificates, and which of them are missing from the log. */
+interface Compared {
+  readonly found: number;
+  /** Issued too recently to be expected in the log yet. */
+  readonly tooNew: number;
+  readonly missing: readonly string[];
+}
+
+interface CertificatePage {
+  readonly certificates: readonly KnownCertificate[];
+  readonly last: string | null;
+}
+
+const NAME = 'akamu log verify';
+/** At most this many serial numbers are listed; the rest are only counted. */
+const MAX_TOLD = 100;
+/** How many checkpoint intervals may pass before a certificate counts as missing. */
+const GRACE_INTERVALS = 2;
+/** Certificates are backdated by an hour. */
+const GRACE_MS = 3_600_000 + 300_000;
+
+export async function verifyLog(values: OptionValues, context: Context): Promise<ExitCode> {
+  const compared = textOption(values, 'config');
+  try {
+    if (compared !== undefined) {
+      return await withConfig(NAME, values, context, (config) => verify(values, context, config));
+    }
+    await verify(values, context, undefined);
+    return 0;
+  } catch (error) {
+    if (!(error instanceof OperatorError) || error.message.includes('\n')) throw error;
+    // Leave room for the command name in front.
+    throw new OperatorError(wrap(error.message, WIDTH - `${NAME}: `.length).join('\n'));
+  }
+}
+
+async function verify(
+  values: OptionValues,
+  context: Context,
+  config: Config | undefined,
+): Promise<void> {
+  const anchor = anchorFile(values);
+  const authority = readAnchor(anchor);
+  const file = `${anchor}.seen`;
+  const seen = readSeen(file);
+  if (seen) requireSameLog(file, () => signedCheckpoint(authority, seen.note));
+  const source = openSource(textOption(values, 'LOG')!);
+  const certificate = textOption(values, 'certificate');
+  try {
+    const look = { source, authority, seen, isWhole: values.has('whole') };
+    const { after, place } = await lookFor(look, certificate);
+    const certificates = config && (await compare(config, { ...look, seen: after }));
+    writeSeen(file, after);
+    const verified: Verified = {
+      log: nameOf(logIdOf(authority.id, 1)),
+      entries: after.size,
+      new: after.size - (seen?.size ?? 0),
+      ...(place !== undefined && { place }),
+      ...(certificates && { certificates }),
+    };
+    show(values, context, verified, textOf);
+    await requireAll(config, certificates);
+  } catch (error) {
+    throw withEvidence(error, `${anchor}.contradiction`);
+  } finally {
+    source.close();
+  }
+}
+
+/** The state file may belong to an anchor that has since been replaced. */
+function requireSameLog(file: string, check: () => unknown): void {
+  try {
+    check();
+  } catch {
+    const fix = 'if you replaced the anchor on purpose, move this file away';
+    throw new OperatorError(`${file} belongs to a log that this anchor did not sign; ${fix}`);
+  }
+}
+
+/** Audits the log and looks for one certificate in it. */
+async function lookFor(
+  look: Look,
+  file: string | undefined,
+): Promise<{ readonly after: Seen; readonly place: number | undefined }> {
+  if (file === undefined) return { after: await auditLog(look), place: undefined };
+  const certificate = readCertFile('the certificate', file)?.certificates[0];
+  if (certificate === undefined) throw new OperatorError(`${file} does not exist`);
+  if (isOfCa(certificate)) {
+    throw new OperatorError(
+      `${file} starts with a CA certificate; the log contains only leaf certificates`,
+    );
+  }
+  const entries = attempt('the certificate', () => entriesFor(certificate.der));
+  if (!entries.ok) throw new OperatorError(`${file}: ${entries.reason}`);
+  const wanted = entries.value.map((entry) => entryHash(sha256, entry));
+  let place: number | undefined;
+  const visit = ({ start, hashes }: Passage): void => {
+    const at = hashes.findIndex((hash) => wanted.some((each) => equalBytes(hash, each)));
+    if (at >= 0) place = start + at;
+  };
+  const after = await auditLog({ ...look, isWhole: true, visit });
+  if (place !== undefined) return { after, place };
+  const issuer = `openssl x509 -noout -issuer -startdate -in ${shellWord(file)}`;
+  throw new OperatorError(
+    [
+      `${file} is not in the log (${entriesText(after.size)}, all verified).`,
+      'Check who issued it, and when:',
+      `  ${issuer}`,
+      'If this CA issued it more than a few hours ago, the CA key is compromised.',
+      "Tell the CA's operators, who can replace the key with:",
+      '  akamu ca renew --new-key',
+    ].join('\n'),
+  );
+}
+
+function isOfCa({ extensions }: Certificate): boolean {
+  const constraints = findExtension(extensions, 'basicConstraints');
+  return constraints !== undefined && readBasicConstraints(constraints.value).ca;
+}
+
+/** Reads the log once for each million certificates that the node has. */
+async function compare(config: Config, look: Look): Promise<Compared> {
+  const graceMs = GRACE_INTERVALS * config.mtc.checkpointIntervalSecs * 1000 + GRACE_MS;
+  const compared = { found: 0, tooNew: 0, missing: [] as string[] };
+  for (let after: string | undefined = ''; after !== undefined; ) {
+    const wanted = new WantedEntries();
+    const first: string = after;
+    let last = first;
+    await eachCertificate(config, first, ({ serial, hashes }) => {
+      if (wanted.size + hashes.length > WantedEntries.most) return false;
+      for (const hash of hashes) wanted.add(fromBase64(hash)!);
+      last = serial;
+      return true;
+    });
+    const visit = ({ hashes }: Passage): void => {
+      for (const hash of hashes) wanted.meet(hash);
+    };
+    await auditLog({ ...look, isWhole: true, visit });
+    after = undefined;
+    await eachCertificate(config, first, ({ serial, hashes, notBeforeMs }) => {
+      if (serial > last) {
+        after = last;
+        return false;
+      }
+      const isMet = hashes.some((hash) => wanted.isMet(fromBase64(hash)!));
+      if (isMet) compared.found++;
+      else if (notBeforeMs > Date.now() - graceMs) compared.tooNew++;
+      else compared.missing.push(serial);
+      return true;
+    });
+  }
+  return compared;
+}
+
+/** Visits the running node's certificates after a serial number, until `visit` stops. */
+async function eachCertificate(
+  config: Config,
+  beyond: string,
+  visit: (certificate: KnownCertificate) => boolean,
+): Promise<void> {
+  for (let after: string | null = beyond; after !== null; ) {
+    const query: string = after === '' ? '' : `?after=${encodeURIComponent(after)}`;
+    const answer = await askAdmin(config, 'GET', `/admin/log/certificates${query}`);
+    const page = read<CertificatePage>(answer, 'certificates');
+    for (const each of page.certificates) if (!visit(each)) return;
+    after = page.last;
+  }
+}
+
+function textOf({ log, entries, new: added, place, certificates }: Verified): string {
+  const lines = [`${log} has ${entriesText(entries)} (${added} new)`];
+  // On the first audit, all entries are new.
+  if (added < entries) lines.push('all entries are signed, and earlier entries are unchanged');
+  else lines.push('all entries are signed; later runs will detect any change to them');
+  if (place !== undefined) lines.push(`the certificate is entry ${place}`);
+  if (certificates !== undefined) {
+    const { found, tooNew } = certificates;
+    lines.push(`${found} of this node's certificates are in the log`);
+    if (tooNew > 0) lines.push(`${tooNew} are too recent to be in the log yet`);
+  }
+  if (place === undefined) {
+    lines.push('Certificates signed elsewhere with a stolen CA key never appear in the log.');
+    lines.push('To check a specific certificate, use --certificate FILE.');
+  }
+  return `${lines.join('\n')}\n`;
+}
+
+function entriesText(count: number): string {
+  return count === 1 ? '1 entry' : `${count} entries`;
+}
+
+async function requireAll(
+  config: Config | undefined,
+  certificates: Compared | undefined,
+): Promise<void> {
+  const { missing = [] } = certificates ?? {};
+  if (config === undefined || missing.length === 0) return;
+  const rest = missing.length > MAX_TOLD ? [`and ${missing.length - MAX_TOLD} more`] : [];
+  const answer = await askAdmin(config, 'GET', '/admin/log');
+  const { stopped } = read<Pick<LogStatus, 'stopped'>>(answer, 'stopped');
+  const why =
+    stopped === null
+      ? 'The log is not stalled, so find out who added them to the database.'
+      : `The log is stalled: ${stopped}.`;
+  const many = `${missing.length} of this node's certificates are missing from the log:`;
+  throw new OperatorError([many, ...missing.slice(0, MAX_TOLD), ...rest, why].join('\n'));
+}
+
+/** Saves the evidence when two signed checkpoints contradict each other. */
+function withEvidence(error: unknown, file: string): unknown {
+  if (!(error instanceof LogFault) || error.evidence === undefined) return error;
+  writeFileSync(file, error.evidence);
+  return new OperatorError(`${error.message}; the conflicting checkpoint was saved to ${file}`);
+}

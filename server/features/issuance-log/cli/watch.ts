@@ -1,0 +1,165 @@
+// `akamu log watch`: prints a line for each certificate for a name logged since the last run.
+// Invariant: each certificate is reported once, in log order; any that could not be printed are
+// left for the next run. Never here: verifying the log (log-verify.ts).
+
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { domainToASCII } from 'node:url';
+import { readEntry } from '../../../../core/features/issuance-log/entry.ts';
+import { FORMAT } from '../../../../core/features/issuance-log/format.ts';
+import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { findExtension, readAltNames } from '../../../../io/pki/x509/extension-reader.ts';
+import { dayOf, plainJson, printable } from '../../../../io/printable.ts';
+import { askAdmin } from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
+import { misused } from '../../../cli/search-results.ts';
+import { read, withConfig } from '../../../cli/server-command.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { entriesFor } from '../certificate-proof.ts';
+import { readLogEntry } from '../entry.ts';
+import type { KnownEntry } from '../schemas.ts';
+
+type LoggedCertificate = ReturnType<typeof readLogEntry>;
+
+const USUAL = 'log-watch.json';
+const TILE = 256;
+
+interface TilePage {
+  /** The size of the log at its latest signed checkpoint. */
+  readonly size: number;
+  readonly entries: readonly KnownEntry[];
+}
+
+export async function watchLog(values: OptionValues, context: Context): Promise<ExitCode> {
+  const pattern = patternIn(textOption(values, 'PATTERN')!);
+  if (pattern === undefined) {
+    const fix = 'use a hostname such as www.example.com, with * as a wildcard';
+    return misused(
+      context,
+      `akamu log watch: PATTERN must be a single name, not a URL or a list; ${fix}`,
+    );
+  }
+  const file = textOption(values, 'seen') ?? USUAL;
+  return withConfig('akamu log watch', values, context, async (config) => {
+    const from = values.has('whole') ? 0 : readPlaces(file).get(pattern);
+    const { size } = await tileOf(config, Math.floor((from ?? 0) / TILE));
+    if (from === undefined) {
+      context.tell(`now watching for ${pattern}; run this again to see new certificates\n`);
+    } else if (size < from) {
+      throw new OperatorError(
+        `this node's log shrank from ${from} to ${size} entries; check it with: akamu log verify`,
+      );
+    }
+    let place = from ?? size;
+    while (place < size) {
+      const { entries } = await tileOf(config, Math.floor(place / TILE));
+      const rest = entries.slice(place % TILE);
+      if (rest.length === 0) throw new OperatorError(`entry ${place} of the log is missing`);
+      for (const entry of rest) tell(values, context, pattern, place++, entry);
+      writePlace(file, pattern, place);
+    }
+    writePlace(file, pattern, place);
+  });
+}
+
+/** Normalizes a pattern like a certificate's names; undefined if it could never match. */
+function patternIn(text: string): string | undefined {
+  const name = text.trim().replace(/\.$/, '');
+  if (name === '' || /\s|,|:\/\//.test(name)) return undefined;
+  return /[^\0-\x7f]/.test(name) ? domainToASCII(name) || undefined : name;
+}
+
+async function tileOf(config: Config, index: number): Promise<TilePage> {
+  return read<TilePage>(await askAdmin(config, 'GET', `/admin/log/entries/${index}`), 'entries');
+}
+
+function tell(
+  values: OptionValues,
+  context: Context,
+  pattern: string,
+  place: number,
+  entry: KnownEntry,
+): void {
+  const { serial } = entry;
+  if (serial === '') return;
+  const certificate = certificateBehind(entry);
+  if (typeof certificate === 'string') {
+    context.tell(`entry ${place}: ${certificate}\n`);
+    return;
+  }
+  const { extensions, notBeforeMs, notAfterMs } = certificate;
+  const list = findExtension(extensions, 'subjectAltName');
+  const names = list ? readAltNames(list.value, 'the certificate').map(({ value }) => value) : [];
+  if (!names.some((name) => isWatched(pattern, name))) return;
+  if (values.has('json')) {
+    const [from, to] = [notBeforeMs, notAfterMs].map((ms) => new Date(ms).toISOString());
+    context.print(`${plainJson({ place, serial, names, from, to })}\n`);
+    return;
+  }
+  const validity = `from ${dayOf(notBeforeMs)} to ${dayOf(notAfterMs)}`;
+  context.print(`${serial} ${printable(names.join(' '))} ${validity}\n`);
+}
+
+/** The certificate for an entry, or why it cannot be determined. */
+function certificateBehind({ serial, der, entry }: KnownEntry): LoggedCertificate | string {
+  const bytes = fromBase64(entry)!;
+  const logged = readEntry(bytes);
+  if (logged?.type === FORMAT.certificateEntry) return readLogEntry(logged.data);
+  if (der === null) return `certificate ${serial} is no longer stored on this node`;
+  const certificate = fromBase64(der)!;
+  if (entriesFor(certificate).some((each) => equalBytes(each, bytes)))
+    return parseCertificate(certificate);
+  return `certificate ${serial} in the database does not match its log entry`;
+}
+
+/** `*` matches any characters. A wildcard certificate matches every name that it covers. */
+export function isWatched(pattern: string, name: string): boolean {
+  const [wanted, own] = [pattern.toLowerCase(), name.toLowerCase()];
+  if (matches(wanted, own)) return true;
+  return own.startsWith('*.') && wanted.slice(wanted.indexOf('.')) === own.slice(1);
+}
+
+function matches(pattern: string, name: string): boolean {
+  const parts = pattern.split('*');
+  const [first, last] = [parts[0]!, parts.at(-1)!];
+  if (parts.length === 1) return pattern === name;
+  if (!name.startsWith(first) || !name.slice(first.length).endsWith(last)) return false;
+  // Middle parts match at their first occurrence, so no pattern causes backtracking.
+  let rest = name.slice(first.length, name.length - last.length);
+  for (const part of parts.slice(1, -1)) {
+    const at = rest.indexOf(part);
+    if (at < 0) return false;
+    rest = rest.slice(at + part.length);
+  }
+  return true;
+}
+
+function readPlaces(file: string): Map<string, number> {
+  try {
+    const places = new Map(Object.entries(JSON.parse(readFileSync(file, 'utf8')) ?? {}));
+    if ([...places.values()].every(Number.isSafeInteger)) return places as Map<string, number>;
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return new Map();
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  throw new OperatorError(`${file} is corrupt; delete it and run again with --whole`);
+}
+
+/** Watchers of other patterns may write to the same file. */
+function writePlace(file: string, pattern: string, place: number): void {
+  const places = readPlaces(file).set(pattern, place);
+  if (!existsSync(dirname(file))) {
+    throw new OperatorError(`the directory for ${file} does not exist; create it first`);
+  }
+  const fresh = `${file}.${process.pid}.new`;
+  writeFileSync(fresh, `${plainJson(Object.fromEntries(places))}\n`);
+  renameSync(fresh, file);
+}

@@ -1,0 +1,93 @@
+// The issuance log of real nodes: votes over HTTP, rows in real databases, the file beside the key.
+
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { type Member, until } from '../../testing/member.ts';
+import { withMembers } from '../../testing/members.ts';
+import type { LogStatus } from './schemas.ts';
+
+const LOG = 'log';
+
+async function loggedOn(member: Member): Promise<readonly string[]> {
+  const reader = member.engine.logReader(LOG)!;
+  const size = (await reader.checkpoint())?.size ?? 0;
+  const entries = (await reader.entries(0)).slice(0, size);
+  return entries.map(({ serial, entry }) => `${serial} ${Buffer.from(entry).toString('hex')}`);
+}
+
+async function serialsOf(member: Member): Promise<number> {
+  return (await loggedOn(member)).filter((entry) => !entry.startsWith(' ')).length;
+}
+
+/** All keep one log, which the first of them has founded. */
+function keepLog(members: readonly Member[], directory: string): void {
+  const founder = members[0]!.node;
+  for (const [at, member] of members.entries()) {
+    const own = join(directory, `key${at}`);
+    mkdirSync(own);
+    member.keepLog({ id: LOG, founder, intervalMs: 100 }, own);
+  }
+}
+
+async function haveLogged(members: readonly Member[], count: number): Promise<void> {
+  for (const member of members) {
+    await until(
+      async () => (await serialsOf(member)) === count,
+      () => member.lines.join('\n'),
+    );
+  }
+}
+
+test('nodes agree on a log over HTTP and take in what was issued before', () => {
+  return withMembers(async (start, _, directory) => {
+    const a = await start('a', { gossip: {} });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    const members = [a, b];
+    for (const member of members) await member.ready();
+    const client = new AcmeClient();
+    await client.register(a);
+    await client.certificate([a], 'before.test');
+    keepLog(members, directory);
+    await client.certificate([b], 'after.test');
+    await haveLogged(members, 2);
+    assert.equal(await loggedOn(a), await loggedOn(b));
+
+    const told = await (await fetch(`${b.url}/admin/log?find=after`)).json();
+    const { isOn, size, waiting, stopped, voters, certificates } = told as LogStatus;
+    assert.equal([isOn, waiting, stopped], [true, 0, null]);
+    assert.ok(voters.every(({ url, votes }) => votes && members.some((each) => each.url === url)));
+    assert.equal(certificates?.[0]?.names, ['after.test']);
+    const place = certificates?.[0]?.place ?? size;
+    assert.match((await loggedOn(b))[place]!, new RegExp(`^${certificates?.[0]?.serial} `));
+  });
+});
+
+test('another node writes the log as soon as the one that did stops in order', () => {
+  return withMembers(async (start, _, directory) => {
+    // Whoever waited for the lease to lapse would fail.
+    const ownershipTtlSecs = 3600;
+    const a = await start('a', { gossip: { ownershipTtlSecs } });
+    const b = await start('b', { gossip: { ownershipTtlSecs, peers: [a.url] } });
+    const c = await start('c', { gossip: { ownershipTtlSecs, peers: [a.url, b.url] } });
+    const members = [a, b, c];
+    for (const member of members) await member.ready();
+    keepLog(members, directory);
+    const client = new AcmeClient();
+    await client.register(a);
+    await client.certificate([a], 'before.test');
+    await haveLogged(members, 1);
+    await until(
+      async () => (await a.engine.leave()).length === 0,
+      () => a.lines.join('\n'),
+    );
+    await a.close();
+    await client.certificate([b], 'after.test');
+    await haveLogged([b, c], 2);
+    assert.equal(await loggedOn(b), await loggedOn(c));
+  });
+});
+
+test.run();

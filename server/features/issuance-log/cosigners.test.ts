@@ -1,0 +1,141 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { numbered } from '../../../core/features/issuance-log/testing/memory-tiles.ts';
+import { logIdOf } from '../../../core/features/issuance-log/trust-anchor.ts';
+import type { Log } from '../../../io/log.ts';
+import type { LogReader } from '../../../io/store/log-reader.ts';
+import { Cosigners } from './cosigners.ts';
+import { answerTo } from './endpoints.ts';
+import { readNote } from './note.ts';
+import { ServedLog } from './testing/served-log.ts';
+import { Witness } from './testing/witness.ts';
+
+const ID = '32473.3';
+
+interface Context {
+  folder: string;
+  served: ServedLog;
+  witness: Witness;
+  said: string[];
+  open: (file: string | Buffer, id?: string) => Cosigners;
+  opened: Cosigners[];
+}
+
+const test = suite<Context>('cosigners');
+
+test.before.each(async (context) => {
+  context.folder = mkdtempSync(join(tmpdir(), 'akamu-cosigners-'));
+  context.served = new ServedLog();
+  context.witness = await new Witness(ID, context.served.log.cosigner).start();
+  context.said = [];
+  context.opened = [];
+  const say = (_: string, message: string, fields = {}): void => {
+    context.said.push(`${message} ${JSON.stringify(fields)}`);
+  };
+  context.open = (file, trustAnchorId = ID) => {
+    const path = join(context.folder, 'cosigner');
+    writeFileSync(path, file);
+    const cosigners = [{ url: context.witness.url, cosignerIdCertPem: path, trustAnchorId }];
+    const config = { mtc: { cosigners } } as unknown as ConstructorParameters<typeof Cosigners>[0];
+    const opened = new Cosigners(
+      config,
+      logIdOf('32473.1', 1),
+      () => context.served.view.reader as LogReader,
+      { warn: say, info: say } as unknown as Log,
+    );
+    context.opened.push(opened);
+    return opened;
+  };
+});
+
+test.after.each(({ folder, witness, opened }) => {
+  for (const each of opened) each.close();
+  witness.stop();
+  rmSync(folder, { recursive: true });
+});
+
+test("a key that is no cosigner's is refused with what to ask for", ({ open, witness }) => {
+  assert.throws(() => open('nothing'), /cosigner: .*verifier key/);
+  assert.throws(() => open(witness.verifierKey, '32473.4'), /belongs to 32473.3, not 32473.4/);
+  const damaged = witness.verifierKey.replace(/\+(.)/, (_, digit) => `+${digit === '0' ? 1 : 0}`);
+  assert.throws(() => open(damaged), /has no ML-DSA-44 key/);
+});
+
+test('the key of a cosigner is read as editors save it', ({ open, witness: { verifierKey } }) => {
+  const text = `\ufeffThe key of our witness:\r\n${verifierKey.trim()}\r\n`;
+  for (const file of [text, Buffer.from(text, 'utf16le')]) assert.is(open(file).status.length, 1);
+});
+
+test('a cosigner signs what has only grown, however much it has missed', async ({
+  open,
+  served,
+  witness,
+}) => {
+  const cosigners = open(witness.verifierKey);
+  await cosigners.ask();
+  assert.equal(witness.answers, [], 'there is nothing to sign yet');
+  for (const size of [1, 300, 700, 700, 1024]) {
+    served.append(...numbered(served.tiles.size, size)).sign();
+    await cosigners.ask();
+    const view = { ...served.view, linesFor: (at: number) => cosigners.linesFor(at) };
+    const note = readNote(String((await answerTo(view, '/ca/log/1/checkpoint')).body));
+    const names = note.ok ? note.value.signatures.map(({ name }) => name) : [];
+    assert.equal(names, ['oid/1.3.6.1.4.1.32473.1', 'oid/1.3.6.1.4.1.32473.3'], String(size));
+  }
+  assert.equal(witness.answers, [200, 200, 200, 200]);
+  // Another node, or this one after a restart, does not know how much it has seen.
+  served.append(...numbered(1024, 1100)).sign();
+  await open(witness.verifierKey).ask();
+  assert.equal(witness.answers.slice(4), [409, 200]);
+});
+
+test('a log that was forked gets no signature, and the log of the node says so once', async ({
+  open,
+  served,
+  witness,
+  said,
+}) => {
+  const cosigners = open(witness.verifierKey);
+  served.append(...numbered(0, 10)).sign();
+  await cosigners.ask();
+  served.tiles.rows.clear();
+  served.tiles.size = 0;
+  served.append(...numbered(5, 25)).sign();
+  await cosigners.ask();
+  await cosigners.ask();
+  assert.is(cosigners.linesFor(20), '');
+  assert.is(said.length, 1);
+  assert.match(said[0]!, /did not sign the log .*it returned HTTP 422: no proof/);
+});
+
+test('a cosigner that once spoke of a longer log is asked again', async ({
+  open,
+  served,
+  witness,
+}) => {
+  const cosigners = open(witness.verifierKey);
+  served.append(...numbered(0, 3)).sign();
+  const add = witness.add.bind(witness);
+  witness.add = () => [409, '999999999999999\n'];
+  await cosigners.ask();
+  assert.match(cosigners.status[0]!.reason!, /has seen more of the log/);
+  witness.add = add;
+  await cosigners.ask();
+  assert.is(cosigners.status[0]!.reason, null);
+  assert.is.not(cosigners.linesFor(3), '');
+});
+
+test('a signature by another key is not shown', async ({ open, served, witness, said }) => {
+  const cosigners = open(witness.verifierKey);
+  served.append(...numbered(0, 3)).sign();
+  const stranger = served.log.cosigner;
+  Object.assign(witness, { cosigner: { ...stranger, id: ID } });
+  await cosigners.ask();
+  assert.is(cosigners.linesFor(3), '');
+  assert.match(said.join(), /not signed by the key in cosigner_id_cert_pem/);
+});
+
+test.run();

@@ -1,0 +1,175 @@
+// Has external cosigners sign this node's checkpoints (c2sp.org/tlog-witness). They detect a log
+// that was forked using its own key. Invariant: the log never waits for them; a checkpoint is
+// served without the cosignatures that it does not have yet. Never here: the protocol messages
+// (server/features/issuance-log/witness.ts).
+
+import { trimEnd } from '../../../core/lib/text.ts';
+import type { ClientTls } from '../../../io/files/client-tls.ts';
+import { decodeText, readFileBytes } from '../../../io/files/operator-file.ts';
+import type { Log } from '../../../io/log.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
+import { printable } from '../../../io/printable.ts';
+import type { LogReader } from '../../../io/store/log-reader.ts';
+import { trustAnchorIdOf } from '../../config/log-settings.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { readCheckpoint } from './checkpoint.ts';
+import type { Cosigner } from './cosignature.ts';
+import { readNote } from './note.ts';
+import { addCheckpointBody, cosignaturesIn, growthProof, readCosigner } from './witness.ts';
+
+interface Witness {
+  readonly url: string;
+  readonly cosigner: Cosigner;
+  /** The log size that it last reported having seen. */
+  seen: number;
+  /** Its latest cosignature. */
+  signed: { readonly size: number; readonly lines: string };
+  /** Why the last cosigning request failed. */
+  fault: string | undefined;
+}
+
+/** A cosigner's progress, as shown to operators. */
+export interface CosignerStatus {
+  readonly url: string;
+  /** The largest log size that it has cosigned since this node started. */
+  readonly size: number;
+  readonly reason: string | null;
+}
+
+const LOOK_MS = 10_000;
+const TIMEOUT_MS = 15_000;
+const MAX_BYTES = 65_536;
+const BEHIND = 'the cosigner has seen more of the log than this node';
+
+export class Cosigners {
+  readonly #witnesses: readonly Witness[];
+  readonly #logId: string;
+  readonly #reader: () => LogReader | undefined;
+  readonly #log: Log;
+  readonly #client: PeerClient;
+  readonly #timer: NodeJS.Timeout;
+  #isAsking = false;
+
+  /** `logId`: the log's trust anchor ID. Throws an OperatorError for an unusable cosigner key. */
+  constructor(
+    { mtc }: Pick<Config, 'mtc'>,
+    logId: string,
+    reader: () => LogReader | undefined,
+    log: Log,
+    tls?: ClientTls,
+  ) {
+    this.#witnesses = mtc.cosigners.flatMap(({ url, cosignerIdCertPem: file, trustAnchorId }) => {
+      if (file === undefined) return [];
+      const cosigner = cosignerIn(file, trustAnchorId);
+      return [{ url, cosigner, seen: 0, signed: { size: 0, lines: '' }, fault: undefined }];
+    });
+    this.#client = new PeerClient(tls);
+    this.#logId = logId;
+    this.#reader = reader;
+    this.#log = log;
+    this.#timer = setInterval(() => void this.ask(), LOOK_MS).unref();
+  }
+
+  /** The cosignature lines, if any, for the checkpoint of this size. */
+  linesFor(size: number): string {
+    const signed = this.#witnesses.filter((witness) => witness.signed.size === size);
+    return signed.map((witness) => witness.signed.lines).join('');
+  }
+
+  get status(): readonly CosignerStatus[] {
+    return this.#witnesses.map(({ url, signed: { size }, fault = null }) => {
+      return { url, size, reason: fault };
+    });
+  }
+
+  /** Sends the latest checkpoint to every cosigner that has not signed it yet. */
+  async ask(): Promise<void> {
+    if (this.#isAsking || this.#witnesses.length === 0) return;
+    this.#isAsking = true;
+    try {
+      const reader = this.#reader();
+      const checkpoint = await reader?.checkpoint();
+      if (reader === undefined || checkpoint === undefined) return;
+      const lacking = this.#witnesses.filter(({ signed }) => signed.size < checkpoint.size);
+      await Promise.all(lacking.map((witness) => this.#askOne(witness, reader, checkpoint.note)));
+    } catch {
+      // Database outages are reported elsewhere.
+    } finally {
+      this.#isAsking = false;
+    }
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#client.close();
+  }
+
+  async #askOne(witness: Witness, reader: LogReader, note: string): Promise<void> {
+    const fault = await this.#faultOf(witness, reader, note).catch(({ message }) => message);
+    const { url } = witness;
+    if (fault !== undefined && fault !== witness.fault && fault !== BEHIND) {
+      this.#log.warn('mtc', 'cosigner did not sign the log', { url, reason: fault });
+    }
+    if (fault === undefined && witness.fault !== undefined) {
+      this.#log.info('mtc', 'cosigner is signing the log again', { url });
+    }
+    witness.fault = fault;
+  }
+
+  async #faultOf(witness: Witness, reader: LogReader, note: string): Promise<string | undefined> {
+    const read = readNote(note);
+    const checkpoint = read.ok ? readCheckpoint(read.value.text) : read;
+    if (!checkpoint.ok) return checkpoint.reason;
+    const { size } = checkpoint.value;
+    let answer = await this.#send(witness, reader, size, note);
+    if (answer.status === 409) {
+      witness.seen = sizeIn(answer) ?? witness.seen;
+      if (witness.seen > size) return BEHIND;
+      answer = await this.#send(witness, reader, size, note);
+    }
+    const text = answer.body.toString();
+    if (answer.status !== 200) {
+      return `it returned HTTP ${answer.status}: ${printable(text.slice(0, 200).split('\n', 1)[0]!)}`;
+    }
+    const lines = cosignaturesIn(text, witness.cosigner, this.#logId, checkpoint.value);
+    if (lines === '') return 'its response is not signed by the key in cosigner_id_cert_pem';
+    witness.seen = size;
+    witness.signed = { size, lines };
+    return undefined;
+  }
+
+  async #send(
+    { url, seen }: Witness,
+    reader: LogReader,
+    size: number,
+    note: string,
+  ): Promise<PeerResponse> {
+    // `seen` may be wrong, or the cosigner may have lost its state. If so, it responds with 409.
+    const before = Math.min(seen, size);
+    const proof = await growthProof(reader, before, size);
+    const body = Buffer.from(addCheckpointBody(before, proof, note));
+    return this.#client.post({
+      url: trimEnd(url, '/'),
+      path: '/add-checkpoint',
+      headers: { 'Content-Type': 'text/plain; charset=utf-8' },
+      body,
+      timeoutMs: TIMEOUT_MS,
+      maxBytes: MAX_BYTES,
+    });
+  }
+}
+
+/** Loads a cosigner's key. Throws an OperatorError if the file cannot verify its signatures. */
+export function cosignerIn(file: string, trustAnchorId: string | undefined): Cosigner {
+  const text = decodeText(readFileBytes(file)) ?? '';
+  const reading = readCosigner(text, trustAnchorId && trustAnchorIdOf(trustAnchorId));
+  if (reading.ok) return reading.value;
+  throw new OperatorError(`cosigner_id_cert_pem ${file}: ${reading.reason}`);
+}
+
+/** tlog-witness: the body of a 409 is the log size that the cosigner has seen. */
+function sizeIn({ body }: PeerResponse): number | undefined {
+  const text = body.toString().trim();
+  return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
+}

@@ -1,0 +1,30 @@
+// File system errors in the log key's folder, such as a missing permission or a full or read-only
+// disk. They stop only the log, and can be fixed while the server runs.
+// Invariant: invalid file contents are reported as a different error.
+
+import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+
+export class FolderFault extends OperatorError {
+  override readonly name = 'FolderFault';
+}
+
+/** Runs `act`, turning a system error into a FolderFault whose message starts with `what`. */
+export function inFolder<T>(what: string, act: () => T): T {
+  try {
+    return act();
+  } catch (error) {
+    throw isRefusal(error) ? folderFault(what, error) : error;
+  }
+}
+
+export function folderFault(what: string, error: unknown): FolderFault {
+  if (error instanceof FolderFault) return error;
+  return new FolderFault(`${what}: ${errorMessage(error)}`, { cause: error });
+}
+
+/** Whether this error, or one of its causes, came from the operating system. */
+function isRefusal(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return /^(?:ERR_FS_)?E[A-Z]+$/.test(errorCode(error) ?? '') || isRefusal(error.cause);
+}

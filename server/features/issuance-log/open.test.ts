@@ -1,0 +1,178 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { hasLostVotes } from '../../../core/features/issuance-log/vote-file.ts';
+import { equalBytes, toBase64Url } from '../../../core/lib/bytes.ts';
+import type { Log } from '../../../io/log.ts';
+import { fromPem } from '../../../io/pki/pem.ts';
+import { parseCertificate } from '../../../io/pki/x509/certificate.ts';
+import { isListOf, parseCrl } from '../../../io/pki/x509/crl-reader.ts';
+import { readAuthority, verifyCertificate } from '../../../tools/interop/mtc-certificate.ts';
+import { readConfig } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { BASE_URL, Member, until } from '../../testing/member.ts';
+import { type Authorities, policyOf } from '../acme/policy.ts';
+import { auditLog, type Passage } from './auditor/audit.ts';
+import type { LogSource } from './auditor/source.ts';
+import { readLogAuthority } from './authority-certificate.ts';
+import { entryOf, faultOfProof } from './certificate-proof.ts';
+import { answerTo, LOG_PATH } from './endpoints.ts';
+import { foundLog, keepLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
+
+const QUIET = { info: () => {}, warn: () => {} } as unknown as Log;
+
+const test = suite<{ folder: string; config: (more?: string) => Config }>('log of a node');
+
+test.before.each((context) => {
+  const folder = mkdtempSync(join(tmpdir(), 'akamu-node-log-'));
+  context.folder = folder;
+  context.config = (more = '') => {
+    const ca = `[[ca]]\nkey_file = "${folder}/ca/key.pem"\ncert_file = "${folder}/ca/cert.pem"\n`;
+    const mtc =
+      '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\ncheckpoint_interval_secs = 1\n';
+    const read = readConfig(`base_url = "${BASE_URL}"\n${more}${mtc}${ca}`, 'test');
+    if (!read.ok) throw new Error(JSON.stringify(read.errors));
+    return read.config;
+  };
+});
+test.after.each(({ folder }) => rmSync(folder, { recursive: true }));
+
+function authorities(made?: string): Authorities {
+  return new Map([['default', { made }]]) as unknown as Authorities;
+}
+
+test('a node of a cluster that has issued before makes no key of its own', async ({
+  config,
+  folder,
+}) => {
+  const peers = '[gossip]\npeers = ["http://127.0.0.2:8081"]\n';
+  assert.throws(
+    () => requireLogKey(config(peers), authorities()),
+    /missing; copy it from another node/,
+  );
+  requireLogKey(config(peers), authorities('a new root'));
+  requireLogKey(config(), authorities());
+  assert.is(
+    openNodeLog(config(), new Map(), () => undefined, QUIET),
+    undefined,
+  );
+  assert.ok(foundLog(config(), 'n0', QUIET));
+  // With a copy it is one log on both.
+  requireLogKey(config(peers), authorities());
+  assert.not(foundLog(config(peers), 'n0', QUIET));
+  const both = [config(), config(peers)].map((each) => {
+    return openNodeLog(each, new Map(), () => undefined, QUIET)!;
+  });
+  assert.equal(both[1]!.policy, both[0]!.policy);
+  assert.is(both[1]!.view().anchorPem, both[0]!.view().anchorPem);
+  const file = join(folder, 'ca', 'log-key.pem');
+  writeFileSync(file, readFileSync(file, 'utf8').replace('Founder: n0\n', ''));
+  assert.throws(() => requireLogKey(config(), authorities()), /is missing its Founder line/);
+  for (const each of both) each.close();
+});
+
+test('a founder that dies between its first vote and the file beside the key goes on', async ({
+  config,
+}) => {
+  foundLog(config(), 'n0', QUIET);
+  const log = openNodeLog(config(), new Map(), () => undefined, QUIET)!;
+  log.close();
+  assert.not(hasLostVotes({ voter: 'n0', count: 1 }, log.key.voteFile()));
+  assert.ok(hasLostVotes({ voter: 'n0', count: 1 }, undefined));
+});
+
+test('a log whose name was changed by mistake is refused, and is there once it is put back', async ({
+  config,
+}) => {
+  foundLog(config(), 'n0', QUIET);
+  const open = (from: Config): NodeLog => {
+    const opened = openNodeLog(from, new Map(), () => undefined, QUIET)!;
+    opened.requireVotes();
+    return opened;
+  };
+  const log = open(config());
+  log.close();
+  await log.key.writeVoteFile('n0 7\n');
+  const { mtc, ...rest } = config();
+  const other = { ...rest, mtc: { ...mtc, trustAnchorId: '32473.99' } };
+  assert.throws(() => open(other), /trust_anchor_id or .* has changed.*restore the previous value/);
+  open(config()).close();
+  assert.not(hasLostVotes({ voter: 'n0', count: 7 }, log.key.voteFile()));
+});
+
+test('certificates that clients get are in the log, signed by the CA or proven by the log', async ({
+  config,
+  folder,
+}) => {
+  const member = await Member.start({ directory: folder, name: 'a', gossip: { peers: [] } });
+  const { engine, authorities: cas } = member;
+  foundLog(config(), member.node, QUIET);
+  const log = openNodeLog(config(), cas, (id) => engine.logReader(id), QUIET)!;
+  try {
+    keepLog(engine, log);
+    engine.configure(policyOf(config(), cas, Date.now(), log.policy), []);
+    const client = new AcmeClient();
+    await client.register(member);
+    const ordinary = await client.certificate([member], 'a.example.com');
+    const proven = await client.certificate([member], 'b.example.com', { profile: 'mtc' });
+    const view = log.view();
+    const source: LogSource = {
+      name: 'the node',
+      read: async (path) => {
+        const { status, body } = await answerTo(view, `${LOG_PATH}/1/${path}`);
+        return status === 200 ? Buffer.from(body) : undefined;
+      },
+      patiently: (look) => look(),
+      close: () => {},
+    };
+    const anchor = readLogAuthority(fromPem(view.anchorPem)[0]!.der);
+    assert.ok(anchor.ok);
+    const found: Uint8Array[] = [];
+    const visit = ({ entries }: Passage): void => void found.push(...entries);
+    const hasAll = async (): Promise<boolean> => {
+      found.length = 0;
+      await auditLog({ source, authority: anchor.value, visit });
+      return [ordinary, proven].every(({ pem }) => {
+        const entry = entryOf(fromPem(pem)[0]!.der);
+        return found.some((each) => equalBytes(each, entry));
+      });
+    };
+    await until(hasAll, () => `it is not there: ${member.lines.join('\n')}`);
+    // The leaf alone, and good by its proof.
+    assert.is(fromPem(proven.pem).length, 1);
+    const certificate = parseCertificate(fromPem(proven.pem)[0]!.der);
+    assert.is(faultOfProof(anchor.value, certificate), undefined);
+    // A second reading of the draft agrees.
+    const known = readAuthority(Buffer.from(fromPem(view.anchorPem)[0]!.der));
+    assert.is(verifyCertificate(Buffer.from(certificate.der), known).log, 1);
+    assert.match(certificate.serial, /^0100000000000[0-9a-f]$/);
+    // Revoked as any other, on a list that the key of the log has signed.
+    const { der } = certificate;
+    const payload = { certificate: toBase64Url(der), reason: 4 };
+    const revoked = await client.post(member, `${BASE_URL}/acme/revoke-cert`, payload);
+    assert.is(revoked.status, 200, revoked.text);
+    const list = parseCrl(new Uint8Array(await get(member, '/ca/log/crl')));
+    assert.equal(
+      list.revoked.map(({ serial }) => serial),
+      [certificate.serial],
+    );
+    assert.ok(isListOf(list, parseCertificate(fromPem(view.anchorPem)[0]!.der)));
+  } finally {
+    log.close();
+    await member.close();
+  }
+});
+
+function get({ engine }: Member, target: string): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    engine.answer({ method: 'GET', target, contentType: '', body: '' }, (response) => {
+      if (response?.status === 200) resolve(Buffer.from(response.body as Uint8Array));
+      else reject(new Error(`${target}: ${response?.status} ${response?.body}`));
+    });
+  });
+}
+
+test.run();

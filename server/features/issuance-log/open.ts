@@ -1,0 +1,148 @@
+// Opens the configured issuance log once the node has an ID. It uses the existing key, or creates
+// one if no other node can have one already. Invariant: a cluster never gets a second log because a
+// file was not copied.
+
+import { randomBytes } from 'node:crypto';
+import { dirname } from 'node:path';
+import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
+import type { LogKey as SigningKey } from '../../../io/driver/driver.ts';
+import type { ClientTls } from '../../../io/files/client-tls.ts';
+import type { Log } from '../../../io/log.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import type { LogReader } from '../../../io/store/log-reader.ts';
+import { callsPeers } from '../../config/derived.ts';
+import { logKeyFile, trustAnchorIdOf } from '../../config/log-settings.ts';
+import type { Config } from '../../config/setting/config.ts';
+import type { Authorities } from '../acme/policy.ts';
+import { heirAddresses } from '../ca/addresses.ts';
+import { fingerprint, plainConfig } from '../ca/authorities.ts';
+import type { OpenedCa } from '../ca/authority/ca.ts';
+import { type CosignerStatus, Cosigners } from './cosigners.ts';
+import { LOG_PATH, type LogView } from './endpoints.ts';
+import { inFolder } from './folder.ts';
+import { openIssuanceLog } from './issuance-log.ts';
+import { makeLogKey, readLogKey } from './key-file.ts';
+import { type LogCa, openLogCa } from './log-ca.ts';
+import { VoteFile, votesFile } from './vote-file.ts';
+
+/** The existing key, if any. Throws an OperatorError, or a FolderFault if it is unreadable. */
+function keyOf(config: Config): ReturnType<typeof readLogKey> {
+  const file = logKeyFile(config);
+  return inFolder(`cannot read ${file}`, () => readLogKey(file));
+}
+
+/** Throws an OperatorError when the log cannot be opened; called before anything listens. */
+export function requireLogKey(config: Config, authorities: Authorities): void {
+  if (!config.mtc.enabled || keyOf(config) !== undefined) return;
+  const isAlone = !callsPeers(config.gossip);
+  // The first node of a cluster creates the keys that the others copy.
+  const isFirst = [...authorities.values()].every(({ made }) => made !== undefined);
+  if (isAlone || isFirst) return;
+  throw new OperatorError(
+    `[mtc] is enabled, but ${logKeyFile(config)} is missing; copy it from another node. If ` +
+      'no node has it, start one node with enabled = false and run this on it: akamu log create',
+  );
+}
+
+/** A node's issuance log: the operations that the core needs, and the public view. */
+export interface NodeLog {
+  readonly policy: LogPolicy;
+  /**
+   * Call before the node votes. Throws a FolderFault if the vote file is not accessible, and
+   * another OperatorError if it belongs to a different log.
+   */
+  readonly requireVotes: () => void;
+  readonly key: SigningKey;
+  /** Issues Merkle Tree certificates. */
+  readonly issue: LogCa['issue'];
+  readonly view: () => LogView;
+  readonly cosigners: () => readonly CosignerStatus[];
+  readonly close: () => void;
+}
+
+/**
+ * Undefined if the log is disabled or has no key yet. Adds the log's CA to `authorities`. `reader`
+ * returns undefined while the database is unavailable.
+ */
+export function openNodeLog(
+  config: Config,
+  authorities: Map<string, OpenedCa>,
+  reader: (log: string) => LogReader | undefined,
+  log: Log,
+  tls?: ClientTls,
+): NodeLog | undefined {
+  const file = logKeyFile(config);
+  const key = config.mtc.enabled ? keyOf(config) : undefined;
+  if (key === undefined) return undefined;
+  const { logId: id, anchorPem, policy, sign } = openIssuanceLog(logSettings(config), key);
+  const folder = dirname(file);
+  const votes = new VoteFile(folder, policy.id);
+  log.info('mtc', 'opened', { id, anchor_sha256: fingerprint(anchorPem), founder: policy.founder });
+  const read = (): LogReader | undefined => reader(policy.id);
+  const cosigners = new Cosigners(config, id, read, log, tls);
+  const ca = openLogCa(caConfig(config), key.key, anchorPem);
+  authorities.set(LOG_CA, ca.authority);
+  return {
+    policy,
+    requireVotes: () => {
+      inFolder(`cannot write to ${folder}`, () => votes.requireWritable());
+      inFolder(`cannot read ${votesFile(folder)}`, () => requireSameLog(votes, file));
+    },
+    key: {
+      sign,
+      voteFile: () => votes.read(),
+      writeVoteFile: (text) => votes.write(text),
+    },
+    issue: ca.issue,
+    view: () => ({ anchorPem, reader: read(), linesFor: (size) => cosigners.linesFor(size) }),
+    cosigners: () => cosigners.status,
+    close: () => cosigners.close(),
+  };
+}
+
+/** Applying one log's votes to another would break both. */
+function requireSameLog(votes: VoteFile, file: string): void {
+  if (votes.claim()) return;
+  throw new OperatorError(
+    `[mtc] trust_anchor_id or ${file} has changed, but they permanently identify the log; ` +
+      'restore the previous value. To start a new log instead, move ' +
+      `${votesFile(dirname(file))} away`,
+  );
+}
+
+/** Gives the engine the log's key and issuer. Call before applying a policy that uses them. */
+export function keepLog(
+  engine: { logKey: SigningKey | undefined; issueLogged: LogCa['issue'] | undefined },
+  log: NodeLog | undefined,
+): void {
+  engine.logKey = log?.key;
+  engine.issueLogged = log?.issue;
+}
+
+/** The default CA's settings, but with a separate CRL. */
+function caConfig(config: Config): Parameters<typeof openLogCa>[0] {
+  const ca = config.ca.find(({ isDefault }) => isDefault)!;
+  const { crlUrl: _, ocspUrl: __, issuerUrl: ___, ...plain } = plainConfig(config, ca);
+  return { ...plain, ...heirAddresses(config, ca, LOG_CA) };
+}
+
+/**
+ * Creates the key of a new log with this node as its founder, if the log is enabled and has no key.
+ * Returns whether it did.
+ */
+export function foundLog(config: Config, node: string, log: Pick<Log, 'warn'>): boolean {
+  const file = logKeyFile(config);
+  if (!config.mtc.enabled || keyOf(config) !== undefined) return false;
+  const random = (length: number): Uint8Array => new Uint8Array(randomBytes(length));
+  inFolder(`cannot write to ${dirname(file)}`, () => makeLogKey(file, node, random));
+  log.warn('mtc', 'created the key for a new issuance log; copy this file to every node', { file });
+  return true;
+}
+
+function logSettings({ mtc, baseUrl }: Config): Parameters<typeof openIssuanceLog>[0] {
+  return {
+    id: trustAnchorIdOf(mtc.trustAnchorId!)!,
+    url: baseUrl + LOG_PATH,
+    intervalMs: mtc.checkpointIntervalSecs * 1000,
+  };
+}

@@ -1,0 +1,100 @@
+// The issuance log: whether it is running, its latest checkpoint, its voters and cosigners, and the
+// entry of a certificate. Invariant: a problem is stated in words. Never here: verifying the log
+// (`akamu log verify` does).
+
+import { filterForm, searchField } from '../../console/controls.ts';
+import {
+  badge,
+  dateTime,
+  day,
+  hostOf,
+  mono,
+  namesText,
+  number,
+  shortSerial,
+} from '../../console/format.ts';
+import { heading, type Viewer } from '../../console/frame.ts';
+import { type Html, html } from '../../console/html.ts';
+import { UI } from '../../console/paths.ts';
+import { empty, factsOf, tableOf } from '../../console/tables.ts';
+import type { LogStatus, NoLog } from './schemas.ts';
+
+const REFRESH_SECS = 5;
+const TITLE = 'Issuance log';
+
+export function logPage(status: LogStatus | NoLog, viewer: Viewer): Html {
+  if (!status.isOn && status.fault !== null) {
+    return html`${heading(TITLE, { lead: 'The log is paused on this node, and resumes once the problem below is fixed. Certificates are still being issued.' })}
+<p class="notice">${status.fault}</p>`;
+  }
+  if (!status.isOn) {
+    return html`${heading(TITLE)}
+${empty(html`The issuance log is off. To turn it on, set <code>enabled = true</code> and <code>trust_anchor_id</code> in the <code>[mtc]</code> section of the config file. See <code>docs/issuance-log.md</code>.`)}`;
+  }
+  return html`${heading(TITLE, { lead: html`An append-only record of every certificate issued. To check it, run <code>akamu log verify</code>.` })}
+<div id="live" data-live="${REFRESH_SECS}">
+${progressOf(status)}
+<h2>Voting nodes</h2>
+${votersOf(status)}
+<h2>Cosigners</h2>
+${cosignersOf(status)}
+</div>
+<h2>Find an entry</h2>
+${search(status, viewer)}`;
+}
+
+function progressOf({ size, waiting, isCounting, stopped, signed }: LogStatus): Html {
+  const checkpoint =
+    signed === null
+      ? empty('No checkpoint has been signed yet.')
+      : factsOf([
+          ['Entries', number(signed.size)],
+          ['Signed by this node', signed.atMs === null ? null : dateTime(signed.atMs)],
+          ['Root hash', mono(signed.hash)],
+        ]);
+  return html`${stopped === null ? undefined : html`<p class="notice"><b>The log is stalled. Certificates are still being issued.</b> <span class="detail">${stopped}</span></p>`}
+<div class="tiles">
+<div class="tile${stopped === null ? '' : ' alarm'}"><span>Status</span><b>${stopped === null ? 'Running' : 'Stalled'}</b></div>
+<div class="tile"><span>Entries</span><b>${number(size)}</b></div>
+<div class="tile"><span>Waiting to be logged</span><b>${isCounting ? 'At least ' : ''}${number(waiting)}</b></div>
+</div>
+<h2>Latest checkpoint</h2>
+${checkpoint}`;
+}
+
+function votersOf({ voters }: LogStatus): Html {
+  const rows = voters.map(({ node, url, votes, reason }) => [
+    url === null ? 'This node' : html`<span title="${url}">${hostOf(url)}</span>`,
+    mono(node),
+    html`${badge(votes ? 'yes' : 'no')} ${reason ?? ''}`,
+  ]);
+  return tableOf(['Node', 'Node ID', ['Can vote', 'wrap']], rows);
+}
+
+function cosignersOf({ cosigners, signed }: LogStatus): Html {
+  if (cosigners.length === 0) {
+    return empty(
+      html`No cosigners. A cosigner detects a log that shows different histories to different clients. Add one under <code>[[mtc.cosigners]]</code>.`,
+    );
+  }
+  const rows = cosigners.map(({ url, size, reason }) => {
+    const isLatest = signed !== null && size === signed.size;
+    const entries = size === 0 ? 'None since this node started' : number(size);
+    return [url, entries, html`${badge(isLatest ? 'yes' : 'no')} ${reason ?? ''}`];
+  });
+  return tableOf([['Cosigner', 'cut'], 'Entries signed', ['Up to date', 'wrap']], rows);
+}
+
+function search({ certificates, isTruncated, signed }: LogStatus, { query }: Viewer): Html {
+  const rows = certificates?.map(({ serial, names, notBeforeMs, place }) => [
+    html`<a href="${UI}/certificates/${encodeURIComponent(serial)}">${namesText(names)}</a>`,
+    place === null ? 'Waiting' : number(place),
+    place === null ? '' : badge(place < (signed?.size ?? 0) ? 'yes' : 'no'),
+    day(notBeforeMs),
+    mono(shortSerial(serial)),
+  ]);
+  const columns = [['Names', 'wide'], 'Index', 'In checkpoint', 'Valid from', 'Serial'] as const;
+  return html`${filterForm(searchField(query, 'find', 'Name or serial number', 'www.example.com'))}
+${rows && (rows.length === 0 ? empty('No certificates found.') : tableOf(columns, rows))}
+${isTruncated ? html`<p class="note">More certificates match than the ${rows?.length} shown. Search for a longer name or a serial number.</p>` : undefined}`;
+}

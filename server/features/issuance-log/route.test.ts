@@ -1,0 +1,100 @@
+import { createServer, get, request, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { gunzipSync } from 'node:zlib';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { numbered } from '../../../core/features/issuance-log/testing/memory-tiles.ts';
+import type { LogView } from './endpoints.ts';
+import { withLog } from './route.ts';
+import { ServedLog } from './testing/served-log.ts';
+
+interface Reply {
+  readonly status: number;
+  readonly encoding: string | undefined;
+  readonly body: Buffer;
+}
+
+const test = suite<{ view: LogView | undefined; server: Server; observed: number[] }>('log route');
+
+test.before.each(async (context) => {
+  context.view = new ServedLog().append(...numbered(0, 300)).sign().view;
+  context.observed = [];
+  const listener = withLog(
+    () => context.view,
+    (_, { status }) => context.observed.push(status),
+    (_, reply) => reply.writeHead(418).end(),
+  );
+  context.server = createServer(listener);
+  await new Promise<void>((done) => context.server.listen(0, '127.0.0.1', done));
+});
+test.after.each(({ server }) => {
+  server.closeAllConnections();
+  server.close();
+});
+
+function ask(server: Server, path: string, method = 'GET', encoding = 'identity'): Promise<Reply> {
+  const { port } = server.address() as AddressInfo;
+  const headers = { 'Accept-Encoding': encoding };
+  const how = { port, host: '127.0.0.1', path: `/ca/log/${path}`, method, headers, agent: false };
+  return new Promise((resolve, reject) => {
+    const asked = (method === 'GET' ? get : request)(how, async (message) => {
+      const chunks: Buffer[] = [];
+      for await (const chunk of message) chunks.push(chunk as Buffer);
+      const { statusCode = 0, headers: found } = message;
+      const body = Buffer.concat(chunks);
+      resolve({ status: statusCode, encoding: found['content-encoding'], body });
+    });
+    asked.on('error', reject);
+    asked.end();
+  });
+}
+
+test('what is not of the log, or without one, is for others to answer', async (context) => {
+  assert.is((await ask(context.server, 'crl')).status, 418);
+  context.view = undefined;
+  assert.is((await ask(context.server, 'anchor')).status, 418);
+  assert.equal(context.observed, []);
+});
+
+test('only reads are answered', async ({ server, observed }) => {
+  assert.is((await ask(server, '1/checkpoint', 'POST')).status, 405);
+  const { status, body } = await ask(server, '1/checkpoint', 'HEAD');
+  assert.equal([status, body.length], [200, 0]);
+  assert.equal(observed, [405, 200]);
+});
+
+test('tlog-tiles, Log entries: bundles are compressed for who can read that', async ({
+  server,
+}) => {
+  const path = '1/tile/entries/000';
+  const plain = await ask(server, path);
+  const small = await ask(server, path, 'GET', 'br, gzip');
+  assert.equal([plain.encoding, small.encoding], [undefined, 'gzip']);
+  assert.ok(gunzipSync(small.body).equals(plain.body));
+  assert.is((await ask(server, path, 'GET', 'gzip;q=0')).encoding, undefined);
+  assert.is((await ask(server, '1/tile/0/000', 'GET', 'gzip')).encoding, undefined);
+});
+
+test('when many ask at once, some are to come again', async (context) => {
+  const { reader } = context.view!;
+  let release = (): void => {};
+  const held = new Promise<void>((done) => {
+    release = done;
+  });
+  const tile = async (...at: [number, number]): Promise<Uint8Array | undefined> => {
+    await held;
+    return reader!.tile(...at);
+  };
+  context.view = { ...context.view!, reader: { ...reader!, tile } };
+  // The refused ones are answered while all others still wait.
+  const refused: number[] = [];
+  const asked = Array.from({ length: 20 }, async () => {
+    const { status } = await ask(context.server, '1/tile/0/000');
+    if (status === 503 && refused.push(status) === 4) release();
+    return status;
+  });
+  const all = await Promise.all(asked);
+  assert.equal([all.filter((status) => status === 200).length, refused.length], [16, 4]);
+});
+
+test.run();

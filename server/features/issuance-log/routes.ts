@@ -1,0 +1,152 @@
+// Admin routes for the issuance log: this node's certificates and their indexes in the log. The log
+// itself is public (server/features/issuance-log/endpoints.ts), but host names are not. Invariant: a response
+// holds at most a few hundred certificates.
+
+import type { Record } from '../../../core/crdt/record.ts';
+import { certificateSpec } from '../../../core/features/acme/records/records.ts';
+import { FORMAT } from '../../../core/features/issuance-log/format.ts';
+import { serialOf } from '../../../core/features/issuance-log/rows.ts';
+import { entryHash } from '../../../core/features/issuance-log/tree-hash.ts';
+import { toBase64 } from '../../../core/lib/bytes.ts';
+import type { ValueOf } from '../../../core/modules.ts';
+import { done, refusal } from '../../../core/runtime/result.ts';
+import { sha256 } from '../../../io/crypto/primitives.ts';
+import { attempt } from '../../../io/pki/x509/refusal.ts';
+import type { LogReader } from '../../../io/store/log-reader.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import { type Route, route, type ServerSide } from '../../api/route.ts';
+import { found } from '../../api/search.ts';
+import { findCertificates, serialIn } from '../acme/queries/certificates.ts';
+import { entriesFor } from './certificate-proof.ts';
+import { readCheckpoint } from './checkpoint.ts';
+import { readNote } from './note.ts';
+import { widthIn } from './resources.ts';
+import {
+  type KnownCertificate,
+  type KnownEntry,
+  LOG_CERTIFICATES,
+  LOG_STATUS,
+  LOG_TILE,
+  type LogStatus,
+} from './schemas.ts';
+
+const PAGE = 500;
+/** Maximum number of search results. */
+const SHOWN = 20;
+const NOT_SEARCHED = { certificates: null, isTruncated: false };
+const NO_LOG = refusal('not_enabled', 'this node has no issuance log', 'set [mtc] enabled = true');
+
+export const LOG_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/log',
+    least: 'auditor',
+    does: 'Get the status of the issuance log, and optionally look up certificates in it.',
+    returns: LOG_STATUS,
+    query: {
+      find: {
+        type: 'text',
+        optional: true,
+        example: 'www.example.com',
+        doc: 'Serial number or part of a SAN to look up.',
+      },
+    },
+    run: async ({ node, server, query: { find } }) => {
+      if (node.log === undefined) return done({ isOn: false, fault: node.logFault ?? null });
+      const answer = await node.command({ kind: 'log-status' });
+      if (!answer?.ok) return answer;
+      return found(showLog(node.log, answer.value, server, find));
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/log/certificates',
+    least: 'auditor',
+    does: "List this node's certificates by serial number, with the hashes of their log entries.",
+    returns: LOG_CERTIFICATES,
+    query: {
+      after: {
+        type: 'text',
+        optional: true,
+        example: '0a1b',
+        doc: 'Pagination cursor: the `last` value of the previous page.',
+      },
+    },
+    run: async ({ node: { records }, query: { after } }) => {
+      const selection = { kind: 'certificate', limit: PAGE } as const;
+      const page = await records.select(after ? { ...selection, afterId: after } : selection);
+      const last = page.length < PAGE ? null : page.at(-1)!.id;
+      return done({ certificates: page.flatMap(knownCertificate), last });
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/log/entries/{tile}',
+    least: 'auditor',
+    does: 'Get the entries and certificates in one tile (256 entries) of the issuance log.',
+    returns: LOG_TILE,
+    run: async ({ node: { log, records }, params: { tile } }) => {
+      const index = /^\d{1,12}$/.test(tile) ? Number(tile) : undefined;
+      if (index === undefined)
+        return refusal(
+          'invalid_request',
+          `invalid tile index "${tile}"`,
+          'use a non-negative integer',
+        );
+      if (log === undefined) return NO_LOG;
+      const size = (await log.checkpoint())?.size ?? 0;
+      const width = widthIn(size, { level: 0, index });
+      const logged = width === 0 ? [] : (await log.entries(index)).slice(0, width);
+      const serials = logged.map((each, at) => serialOf(each, index * FORMAT.tileWidth + at));
+      const found = await records.load(serials.map((id) => ({ kind: 'certificate', id })));
+      const entries = logged.map(({ entry }, at): KnownEntry => {
+        const der = found[at]?.fields['made'] ? certificateSpec(found[at]).der : null;
+        return { serial: serials[at]!, der, entry: toBase64(entry) };
+      });
+      return done({ size, entries });
+    },
+  }),
+];
+
+async function showLog(
+  log: LogReader,
+  standing: ValueOf<'log-status'>,
+  { reader, cosigners }: Pick<ServerSide, 'reader' | 'cosigners'>,
+  find: string | undefined,
+): Promise<LogStatus> {
+  const checkpoint = await log.checkpoint();
+  const note = readNote(checkpoint?.note ?? '');
+  const read = note.ok ? readCheckpoint(note.value.text) : note;
+  const signed = read.ok
+    ? { size: read.value.size, hash: toBase64(read.value.hash), atMs: checkpoint?.atMs ?? null }
+    : null;
+  const text = find?.trim() ?? '';
+  const matches = text === '' ? NOT_SEARCHED : await placed(log, reader, text);
+  return { isOn: true, ...standing, signed, cosigners: cosigners(), ...matches };
+}
+
+/** The latest certificates that match `text`, each with its index in the log. */
+async function placed(
+  log: LogReader,
+  reader: Reader,
+  text: string,
+): Promise<Pick<LogStatus, 'certificates' | 'isTruncated'>> {
+  const serial = serialIn(text);
+  const search = { ...(serial ? { serial } : { name: text }), limit: SHOWN };
+  const { items, next } = await findCertificates(reader, search, Date.now());
+  const places = items.map(async (item) => {
+    const place = (await log.place(item.serial)) ?? null;
+    return { serial: item.serial, names: item.names, notBeforeMs: item.notBeforeMs, place };
+  });
+  return { certificates: await Promise.all(places), isTruncated: next !== null };
+}
+
+/** Empty for a partial record, whose certificate body has not arrived. */
+function knownCertificate(record: Record): readonly KnownCertificate[] {
+  if (record.fields['made'] === undefined) return [];
+  const { der, notBeforeMs } = certificateSpec(record);
+  const read = attempt('the certificate', () => entriesFor(Buffer.from(der, 'base64')));
+  const entries = read.ok ? read.value : [];
+  const hashes = entries.map((entry) => toBase64(entryHash(sha256, entry)));
+  return [{ serial: record.id, notBeforeMs, hashes }];
+}

@@ -1,0 +1,148 @@
+import { mkdirSync, mkdtempSync, renameSync, rmdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Log, LogFields } from '../../../io/log.ts';
+import { readConfig } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { BASE_URL, Member, until } from '../../testing/member.ts';
+import { policyOf } from '../acme/policy.ts';
+import { answerTo, LOG_PATH } from './endpoints.ts';
+import { LogUpkeep } from './upkeep.ts';
+
+interface Context {
+  folder: string;
+  config: Config;
+  lines: string[];
+  log: Log;
+}
+
+const test = suite<Context>('upkeep of the log');
+const OFTEN_MS = 50;
+
+test.before.each((context) => {
+  const folder = mkdtempSync(join(tmpdir(), 'akamu-log-upkeep-'));
+  const ca = `[[ca]]\nkey_file = "${folder}/ca/key.pem"\ncert_file = "${folder}/ca/cert.pem"\n`;
+  const mtc = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\ncheckpoint_interval_secs = 1\n';
+  const read = readConfig(`base_url = "${BASE_URL}"\n${mtc}${ca}`, 'test');
+  if (!read.ok) throw new Error(JSON.stringify(read.errors));
+  const lines: string[] = [];
+  const note = (_: string, message: string, fields: LogFields = {}): void => {
+    lines.push(`${message} ${JSON.stringify(fields)}`);
+  };
+  const log = { info: note, warn: note, error: note } as unknown as Log;
+  Object.assign(context, { folder, config: read.config, lines, log });
+});
+test.after.each(({ folder }) => rmSync(folder, { recursive: true }));
+
+/** Runs a node with its log, which is looked after. */
+async function withNode(
+  { folder, config, log }: Context,
+  run: (member: Member, upkeep: LogUpkeep) => Promise<void>,
+): Promise<void> {
+  const member = await Member.start({ directory: folder, name: 'a', gossip: { peers: [] } });
+  const { engine, authorities } = member;
+  const reader = (id: string): ReturnType<typeof engine.logReader> => engine.logReader(id);
+  const upkeep = new LogUpkeep({ config, authorities, reader, log });
+  try {
+    const changed = (): void => {
+      engine.configure(policyOf(config, authorities, Date.now(), upkeep.policy), []);
+    };
+    let isOpen = true;
+    const meta = async (): Promise<Map<string, string>> => {
+      if (!isOpen) throw new Error('the database is closed');
+      return new Map([['node', member.node]]);
+    };
+    await upkeep.begin(engine, { meta }, changed, OFTEN_MS);
+    // After a failure the node has opened another one.
+    isOpen = false;
+    await run(member, upkeep);
+  } finally {
+    upkeep.close();
+    await member.close();
+  }
+}
+
+async function grows(member: Member, upkeep: LogUpkeep, beyond: number): Promise<number> {
+  const sizeOf = async (): Promise<number> => {
+    return (await upkeep.opened?.view().reader?.checkpoint())?.size ?? 0;
+  };
+  await until(
+    async () => (await sizeOf()) > beyond,
+    () => `the log stays at ${beyond}:\n${member.lines.join('\n')}`,
+  );
+  return sizeOf();
+}
+
+test('when no vote can be written the log alone pauses, and goes on by itself', async (context) => {
+  const { folder, lines } = context;
+  await withNode(context, async (member, upkeep) => {
+    const client = new AcmeClient();
+    await client.register(member);
+    await client.certificate([member], 'a.example.com');
+    const size = await grows(member, upkeep, 1);
+    // As a right that is missing: root, who may run this test, has all of them.
+    const inTheWay = join(folder, 'ca', 'log-votes.new');
+    mkdirSync(inTheWay);
+    await client.certificate([member], 'b.example.com');
+    await until(
+      () => member.engine.logFault !== undefined,
+      () => member.lines.join('\n'),
+    );
+    await client.certificate([member], 'c.example.com');
+    assert.is(member.engine.fault, undefined);
+    const { status } = await answerTo(upkeep.opened!.view(), `${LOG_PATH}/1/checkpoint`);
+    assert.is(status, 200, 'it is served all the same');
+    assert.not(member.lines.some((line) => line.includes('request processing failed')));
+    const told = lines.filter((line) => line.startsWith('issuance log paused'));
+    assert.is(told.length, 1, told.join('\n'));
+    for (const part of [join(folder, 'ca'), 'EISDIR', 'key_file'])
+      assert.ok(told[0]!.includes(part));
+    rmdirSync(inTheWay);
+    await grows(member, upkeep, size + 1);
+    assert.is(member.engine.logFault, undefined);
+  });
+});
+
+test('where the votes cannot be read any more the log alone pauses, and nothing that begins anew fails', async (context) => {
+  const { config, folder } = context;
+  await withNode(context, async (member, upkeep) => {
+    const client = new AcmeClient();
+    await client.register(member);
+    await client.certificate([member], 'a.example.com');
+    const size = await grows(member, upkeep, 1);
+    const votes = join(folder, 'ca', 'log-votes');
+    renameSync(votes, `${votes}.away`);
+    mkdirSync(votes);
+    // As a reload does, and whatever else puts a policy in force.
+    const { engine, authorities } = member;
+    engine.configure(policyOf(config, authorities, Date.now(), upkeep.policy), []);
+    await until(
+      () => engine.logFault?.includes('EISDIR') === true,
+      () => member.lines.join('\n'),
+    );
+    await client.certificate([member], 'b.example.com');
+    rmdirSync(votes);
+    renameSync(`${votes}.away`, votes);
+    await grows(member, upkeep, size);
+  });
+});
+
+test('a node whose folder is closed to it starts, and founds the log when that is mended', async (context) => {
+  const { folder, lines } = context;
+  const inTheWay = join(folder, 'ca', 'log-votes.new');
+  mkdirSync(join(inTheWay, 'something'), { recursive: true });
+  await withNode(context, async (member, upkeep) => {
+    assert.is(upkeep.policy, undefined);
+    assert.ok(lines.some((line) => line.startsWith('issuance log paused')));
+    const client = new AcmeClient();
+    await client.register(member);
+    await client.certificate([member], 'a.example.com');
+    rmSync(inTheWay, { recursive: true });
+    await grows(member, upkeep, 1);
+  });
+});
+
+test.run();

@@ -1,0 +1,144 @@
+// Keeps a node's issuance log open. If the directory of its key is unreadable or unwritable, the
+// log pauses and is retried until that is fixed, while everything else keeps running. Invariant:
+// signed data is still served during a pause. Never here: problems that need an operator's
+// decision, such as which key is right; those abort startup.
+
+import { dirname } from 'node:path';
+import type { LogPolicy } from '../../../core/features/issuance-log/contract.ts';
+import { assert } from '../../../core/lib/assert.ts';
+import type { ClientTls } from '../../../io/files/client-tls.ts';
+import type { Log } from '../../../io/log.ts';
+import type { LogReader } from '../../../io/store/log-reader.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { logKeyFile } from '../../config/log-settings.ts';
+import type { Config } from '../../config/setting/config.ts';
+import type { Engine } from '../../node/engine.ts';
+import type { OpenedCa } from '../ca/authority/ca.ts';
+import { FolderFault, folderFault } from './folder.ts';
+import { foundLog, keepLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
+
+export interface LogHost {
+  readonly config: Config;
+  readonly authorities: Map<string, OpenedCa>;
+  readonly reader: (log: string) => LogReader | undefined;
+  readonly log: Log;
+  /** For connections to cosigners. */
+  readonly tls?: ClientTls;
+}
+
+type LogEngine = Pick<Engine, 'logKey' | 'issueLogged' | 'logFailed' | 'logFault'>;
+
+const AGAIN_MS = 5_000;
+const FIX =
+  "give the server's user read and write access and the log resumes; or move log-key.pem " +
+  'and log-votes to a writable directory, update [mtc.signing_key] key_file, and restart';
+
+export class LogUpkeep {
+  readonly #host: LogHost;
+  readonly #file: string;
+  #opened: NodeLog | undefined;
+  #fault: FolderFault | undefined;
+  /** There is no key yet, and this node may create it. */
+  #isNew = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** Opens the log. Throws an OperatorError for problems that abort startup. */
+  constructor(host: LogHost) {
+    const { config, authorities } = host;
+    this.#host = host;
+    this.#file = logKeyFile(config);
+    try {
+      requireLogKey(config, authorities);
+      this.#isNew = !this.#open() && config.mtc.enabled;
+    } catch (error) {
+      this.#pause(foreseen(error));
+    }
+  }
+
+  /** The log to serve, even while it is paused. */
+  get opened(): NodeLog | undefined {
+    return this.#opened;
+  }
+
+  /** Undefined while the log is disabled or paused on this node. */
+  get policy(): LogPolicy | undefined {
+    return this.#fault === undefined ? this.#opened?.policy : undefined;
+  }
+
+  /**
+   * Call once the node has an ID. Creates the key of a new log, and from then on pauses and resumes
+   * the log as needed. `changed` applies the new policy.
+   */
+  async begin(
+    engine: LogEngine,
+    store: Pick<Store, 'meta'>,
+    changed: () => void,
+    everyMs: number = AGAIN_MS,
+  ): Promise<void> {
+    const tell = (): void => {
+      engine.logFault = this.#fault?.message;
+      if (this.#fault === undefined) keepLog(engine, this.#opened);
+      changed();
+    };
+    engine.logFailed = (error) => {
+      this.#pause(folderFault(`cannot write to ${dirname(this.#file)}`, error));
+      tell();
+    };
+    // Read once, because the engine replaces the store after a failure.
+    const node = (await store.meta()).get('node');
+    assert(node !== undefined, 'a node that has started has an id');
+    if (this.#isNew && this.#tryAgain(node, foreseen)) tell();
+    engine.logFault = this.#fault?.message;
+    const look = (): void => {
+      if (this.#fault === undefined) return;
+      if (!this.#tryAgain(node, (error) => folderFault('cannot open it', error))) return;
+      this.#host.log.info('mtc', 'issuance log resumed', { file: this.#file });
+      tell();
+    };
+    this.#timer = setInterval(look, everyMs).unref();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#opened?.close();
+  }
+
+  /** `judge` converts an error into a reason to pause, or rethrows it. */
+  #tryAgain(node: string, judge: (error: unknown) => FolderFault): boolean {
+    const { config, log } = this.#host;
+    try {
+      if (this.#isNew) foundLog(config, node, log);
+      this.#isNew = false;
+      if (!this.#open()) throw new FolderFault(`${this.#file} is missing`);
+      this.#fault = undefined;
+      return true;
+    } catch (error) {
+      this.#pause(judge(error));
+      return false;
+    }
+  }
+
+  /** False if there is no key. The log is still served if the vote file is unwritable. */
+  #open(): boolean {
+    const { config, authorities, reader, log, tls } = this.#host;
+    this.#opened ??= openNodeLog(config, authorities, reader, log, tls);
+    this.#opened?.requireVotes();
+    return this.#opened !== undefined;
+  }
+
+  /** Pauses the log. Each new reason is logged once. */
+  #pause(fault: FolderFault): void {
+    const { message: reason } = fault;
+    if (reason !== this.#fault?.message) {
+      const fields = { file: this.#file, reason, fix: FIX };
+      this.#host.log.error('mtc', 'issuance log paused on this node', fields);
+    }
+    this.#fault = fault;
+  }
+}
+
+/** Any other error aborts startup. */
+function foreseen(error: unknown): FolderFault {
+  if (error instanceof FolderFault) return error;
+  throw error;
+}

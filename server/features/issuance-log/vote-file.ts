@@ -1,0 +1,114 @@
+// Reads and writes the vote file next to the log's key (see core/features/issuance-log/vote-file.ts). The
+// file also names its log, so that a configuration mistake cannot apply the votes of one log to
+// another.
+// Invariant: a write is atomic and durable.
+
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
+import { open, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Policy } from '../../../core/contract/policy.ts';
+import { errorCode } from '../../../core/lib/errors.ts';
+import type { LogKey } from '../../../io/driver/driver.ts';
+import { replaceFile } from '../ca/authority/durable-files.ts';
+
+const NAME = 'log-votes';
+/** Far longer than any valid content. */
+const MAX_LENGTH = 200;
+
+/** `directory`: the folder of the log's key. */
+export function votesFile(directory: string): string {
+  return join(directory, NAME);
+}
+
+export class VoteFile {
+  readonly #file: string;
+  readonly #log: string;
+
+  /** `log`: the core's name for the log. */
+  constructor(directory: string, log: string) {
+    this.#file = votesFile(directory);
+    this.#log = log;
+  }
+
+  /** False if the file belongs to another log. A file that names no log is claimed for this one. */
+  claim(): boolean {
+    const text = this.read();
+    if (text === undefined) return true;
+    const [, , log] = text.trim().split(' ');
+    if (log !== undefined) return log === this.#log;
+    replaceFile(this.#file, this.#named(text));
+    return true;
+  }
+
+  /** Throws if a vote could not be written now. It tests this by rewriting the current content. */
+  requireWritable(): void {
+    const text = this.read();
+    const fresh = `${this.#file}.new`;
+    const file = openSync(fresh, 'w', 0o600);
+    try {
+      writeSync(file, text ?? ' '.repeat(MAX_LENGTH));
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
+    if (text === undefined) rmSync(fresh);
+    else renameSync(fresh, this.#file);
+  }
+
+  /** Undefined when there is no file. */
+  read(): string | undefined {
+    try {
+      return readFileSync(this.#file, 'utf8').slice(0, MAX_LENGTH);
+    } catch (error) {
+      if (errorCode(error) === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+
+  async write(text: string): Promise<void> {
+    const fresh = `${this.#file}.new`;
+    const file = await open(fresh, 'w', 0o600);
+    try {
+      await file.writeFile(this.#named(text));
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(fresh, this.#file);
+    const directory = await open(dirname(this.#file), 'r');
+    try {
+      await directory.sync();
+    } finally {
+      await directory.close();
+    }
+  }
+
+  #named(text: string): string {
+    return `${text.trimEnd()} ${this.#log}\n`;
+  }
+}
+
+/** Adds the vote file's current content to a policy. If it is unreadable, the log is disabled. */
+export function withVotes(
+  policy: Policy,
+  node: { readonly logKey: LogKey | undefined; readonly logFailed: (error: unknown) => void },
+): Policy {
+  const { log, ...rest } = policy;
+  if (log === undefined) return policy;
+  try {
+    const voteFile = node.logKey?.voteFile();
+    return voteFile === undefined ? policy : { ...rest, log: { ...log, voteFile } };
+  } catch (error) {
+    // Deferred, because the policy that logFailed applies must come after this one.
+    setImmediate(() => node.logFailed(error));
+    return rest;
+  }
+}

@@ -1,0 +1,167 @@
+// Takes the readings that notifications depend on, and words the notification for each.
+// core/features/notifications/due.ts decides which of them are sent.
+// Invariant: names that clients chose appear on their own lines, never in a title.
+
+import { issuingOf } from '../../../core/features/ca/rollover.ts';
+import type { LogStatus } from '../../../core/features/issuance-log/status.ts';
+import {
+  CERTIFICATES,
+  caWarningDays,
+  isNewlyExpiring,
+  MAX_LEFT_MS,
+  type Reading,
+} from '../../../core/features/notifications/due.ts';
+import { firstOf } from '../../../io/printable.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import { type Place, readPlace } from '../../api/find.ts';
+import type { Room } from '../../host/disk.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import type { Authorities } from '../acme/policy.ts';
+import type { CertificateItem } from '../acme/queries/certificates.ts';
+import { findCertificates } from '../acme/queries/certificates.ts';
+import { rootAdvice } from '../ca/watch.ts';
+
+export interface Finding {
+  /** Identifies the problem, and is the same on every node. */
+  readonly id: string;
+  readonly title: string;
+  readonly lines: readonly string[];
+}
+
+/** A reading, and the notification to send if the core finds it due. */
+export interface Alert extends Finding {
+  readonly reading: Reading;
+}
+
+const MAX_VOTERS = 20;
+/** Maximum certificates listed in one message. The rest are only counted. */
+const MAX_LINES = 50;
+const MAX_NAMES = 3;
+const PAGE = 2_000;
+
+/**
+ * Finds unrenewed certificates that became overdue for renewal between `sinceMs` and `nowMs`, and
+ * that expire within `withinMs`.
+ */
+export async function endingCertificates(
+  reader: Reader,
+  sinceMs: number,
+  nowMs: number,
+  withinMs: number = MAX_LEFT_MS,
+): Promise<Finding | undefined> {
+  const search = {
+    ...({ state: 'valid', notRenewed: true, soonest: true, limit: PAGE } as const),
+    ...{ endsAfterMs: nowMs, endsBeforeMs: nowMs + withinMs },
+  };
+  const lines: string[] = [];
+  let count = 0;
+  let after: Place | undefined;
+  do {
+    const { items, next } = await findCertificates(reader, { ...search, after }, nowMs);
+    const ending = items.filter((item) => isNewlyExpiring(item, sinceMs, nowMs));
+    count += ending.length;
+    lines.push(...ending.slice(0, MAX_LINES - lines.length).map(lineOf));
+    after = next === null ? undefined : readPlace(next);
+  } while (after !== undefined);
+  if (count === 0) return undefined;
+  const rest = count > MAX_LINES ? [`and ${count - MAX_LINES} more`] : [];
+  const which = count === 1 ? '1 certificate expires' : `${count} certificates expire`;
+  return {
+    id: CERTIFICATES,
+    title: `${which} soon and ${count === 1 ? 'has' : 'have'} not been renewed`,
+    lines: [...lines, ...rest, 'List them: akamu cert list --not-renewed --within 14'],
+  };
+}
+
+function lineOf({ names, notAfterMs, serial }: CertificateItem): string {
+  return `${dayOf(notAfterMs)}  ${firstOf(names, MAX_NAMES).join(', ')}  (${serial.slice(0, 12)})`;
+}
+
+export function endingCas(authorities: Authorities, nowMs: number): readonly Alert[] {
+  return [...authorities.values()].flatMap((first) => {
+    const issuing = issuingOf(first, nowMs);
+    const { startsMs, expiresMs, rootExpiresMs } = issuing;
+    const lifeMs = expiresMs - startsMs;
+    const ends = [
+      ['issuing', 'intermediate', expiresMs, 'akamu ca renew'],
+      ['root', 'root', rootExpiresMs, rootAdvice(issuing)],
+    ] as const;
+    return ends.flatMap(([key, what, endMs, fix]) => {
+      const leftMs = endMs - nowMs;
+      const days = caWarningDays(leftMs, lifeMs);
+      if (days === undefined) return [];
+      const verb = leftMs <= 0 ? 'expired' : 'expires';
+      const id = `ca/${first.id}/${key}/${endMs}/${days}`;
+      const title = `The ${what} certificate of CA "${first.id}" ${verb} on ${dayOf(endMs)}`;
+      const reading = { kind: 'fault', isPresent: true } as const;
+      return [{ id, title, lines: [`To fix: run ${fix}`], reading }];
+    });
+  });
+}
+
+export function revokedCas(authorities: Authorities, nowMs: number): readonly Alert[] {
+  return [...authorities.values()].map((ca) => ({
+    id: `ca/${ca.id}/revoked`,
+    title: `The intermediate certificate of CA "${ca.id}" was revoked`,
+    lines: ['No certificates are issued.', 'To fix: run akamu ca renew --new-key'],
+    reading: { kind: 'fault', isPresent: issuingOf(ca, nowMs).revocation !== undefined },
+  }));
+}
+
+/** `upMs` stands in for the downtime of a member that this process has never reached. */
+export async function memberAlerts(node: OperatorSide, upMs: number): Promise<readonly Alert[]> {
+  const answer = node.cluster && (await node.command({ kind: 'status' }));
+  if (!answer?.ok) return [];
+  const others = answer.value.members.filter(
+    ({ node: id }) => id !== node.cluster?.descriptor.node,
+  );
+  return others.map(({ node: id, url, reachable, lastCallMs }) => ({
+    id: `member/${id}`,
+    title: `The node at ${url} is unreachable`,
+    lines: ['Check it: akamu cluster status', `If it is permanently gone: akamu node remove ${id}`],
+    reading: { kind: 'outage', downMs: reachable === true ? null : (lastCallMs ?? upMs) },
+  }));
+}
+
+/** `downMs`: how long this node has seen the issuance log stalled; null if it is not. */
+export function stalledLog({ stopped, voters }: LogStatus, downMs: number | null): Alert {
+  const absent = voters.filter(({ votes }) => !votes);
+  const reasons = absent.map(({ node, url, reason }) => `${url ?? node}: ${reason}`);
+  const fix = voters.length === 1 ? 'restore the missing data' : 'bring these nodes back';
+  const lines = [
+    stopped ?? '',
+    ...firstOf(reasons, MAX_VOTERS),
+    'Other certificates are still issued; orders with the mtc profile are on hold.',
+    `To fix: ${fix}. If you cannot, see “After a restore” in docs/issuance-log.md.`,
+  ];
+  const reading = { kind: 'outage', downMs } as const;
+  return { id: 'log', title: 'The issuance log is stalled', lines, reading };
+}
+
+/** Concerns only this node: the others keep the log going. */
+export function pausedLog(name: string, fault: string | undefined): Alert {
+  const fix =
+    'To fix: give the server read and write access to that path. The log resumes automatically.';
+  return {
+    id: `log/${name}`,
+    title: `The issuance log is paused on ${name}`,
+    lines: [fault ?? '', fix],
+    reading: { kind: 'fault', isPresent: fault !== undefined },
+  };
+}
+
+/** Each node reports its own disk, which the others cannot see. */
+export function fullDisk(name: string, { freeBytes, diskBytes }: Room): Alert {
+  const freePart = freeBytes / diskBytes;
+  const free = `Free space: ${Math.floor(freeBytes / 2 ** 20)} MiB (${Math.floor(100 * freePart)}%)`;
+  return {
+    id: `disk/${name}`,
+    title: `The database disk on ${name} is almost full`,
+    lines: [free, 'The node stops serving when the disk is full.'],
+    reading: { kind: 'disk', freePart },
+  };
+}
+
+function dayOf(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 10);
+}

@@ -1,0 +1,172 @@
+// The channels that deliver notifications, a webhook and email, and a test of them and of syslog.
+// Invariant: errors and targets never contain credentials or the path of a webhook URL. Never here:
+// what a message says (message.ts, webhook-formats.ts).
+
+import { type IncomingMessage, request as plainRequest } from 'node:http';
+import { request as tlsRequest } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
+import { joinLines } from '../../../core/lib/text.ts';
+import { connectionError } from '../../../io/connection-error.ts';
+import type { ClientTls } from '../../../io/files/client-tls.ts';
+import { printable } from '../../../io/printable.ts';
+import type { Destination, NoticesConfig } from '../../config/setting/config.ts';
+import { type SmtpServer, sendMail } from '../acme/validate/mailer.ts';
+import { sendOnce } from '../audit/syslog.ts';
+import { type Message, subjectOf, testMessage, textOf } from './message.ts';
+import { webhookBodies } from './webhook-formats.ts';
+
+export interface Channel {
+  readonly name: 'webhook' | 'mail' | 'syslog';
+  /** The receiver, for operators. */
+  readonly target: string;
+  /** The receiver drops duplicates, and considers a problem resolved unless it is repeated. */
+  readonly needsRepeats: boolean;
+  /** Rejects unless the receiver accepts the message. */
+  readonly send: (message: Message) => Promise<Delivery>;
+}
+
+interface Delivery {
+  /** False if only some recipients were accepted. */
+  readonly ok: boolean;
+  readonly detail: string;
+}
+
+export type ChannelTest = Delivery & { readonly channel: Channel['name']; readonly target: string };
+
+export type TlsFor = (destination: Destination) => ClientTls;
+
+const TIMEOUT_MS = 15_000;
+/** Shorter than the time that the command line waits for the admin API. */
+const TEST_TIMEOUT_MS = 12_000;
+/** Chat services allow about one post a second. */
+const BETWEEN_POSTS_MS = 1_000;
+const MAX_QUOTED = 200;
+
+/** The configured channels. */
+export function channelsOf(config: NoticesConfig, tlsFor: TlsFor): readonly Channel[] {
+  const { webhookUrl, smtpUrl: url, mailTo } = config;
+  return [
+    ...(webhookUrl === undefined ? [] : [webhook(config, webhookUrl, tlsFor('webhook'))]),
+    ...(url === undefined || mailTo.length === 0
+      ? []
+      : [mail(config, { url, tls: tlsFor('smtp') })]),
+  ];
+}
+
+/** Syslog receives the audit log and no notifications, so this channel is only for the test. */
+export function syslogChannel(address: string, tls: ClientTls): Channel {
+  const send = async (message: Message): Promise<Delivery> => {
+    // `audit verify --file` skips JSON with a `message`, even if it is stored without a header.
+    const text = JSON.stringify({
+      message: joinLines(textOf(message), ' - '),
+    });
+    await sendOnce(address, tls, text, AbortSignal.timeout(TIMEOUT_MS));
+    return { ok: true, detail: 'no error, but syslog does not confirm delivery' };
+  };
+  return { name: 'syslog', target: address, needsRepeats: false, send };
+}
+
+/** Sends a test notification through each channel. `by` names the operator who asked. */
+export function testChannels(
+  channels: readonly Channel[],
+  baseUrl: string,
+  by: string,
+): Promise<readonly ChannelTest[]> {
+  const message = testMessage(baseUrl, by, Date.now());
+  const late = { ok: false, detail: `timed out after ${TEST_TIMEOUT_MS / 1000} s` };
+  const tests = channels.map(async ({ name, target, send }) => {
+    const sent = send(message).catch((error) => ({ ok: false, detail: errorMessage(error) }));
+    const delivery = await Promise.race([sent, sleep(TEST_TIMEOUT_MS, late, { ref: false })]);
+    return { channel: name, target, ...delivery };
+  });
+  return Promise.all(tests);
+}
+
+function webhook(config: NoticesConfig, address: string, tls: ClientTls): Channel {
+  const { webhookFormat: format, webhookToken: token } = config;
+  const url = new URL(address);
+  // Otherwise Discord also reports success for a message that it drops.
+  if (format === 'discord') url.searchParams.set('wait', 'true');
+  const send = async (message: Message): Promise<Delivery> => {
+    let status = 0;
+    for (const body of webhookBodies(format, message, Date.now())) {
+      if (status !== 0) await sleep(BETWEEN_POSTS_MS);
+      const response = await post(url, token, tls, JSON.stringify(body));
+      status = response.status;
+      if (status >= 300) throw new Error(rejection(response, url));
+    }
+    return { ok: true, detail: `HTTP ${status}` };
+  };
+  const target = `${url.origin} (${format})`;
+  return { name: 'webhook', target, needsRepeats: format === 'alertmanager', send };
+}
+
+interface Response {
+  readonly status: number;
+  /** The start of the body. */
+  readonly text: string;
+}
+
+/** Node.js sends a user name and password in the URL as basic authentication. */
+function post(url: URL, token: string | undefined, tls: ClientTls, body: string) {
+  const headers = {
+    'Content-Type': 'application/json',
+    'User-Agent': 'akamu',
+    ...(token !== undefined && { Authorization: `Bearer ${token}` }),
+  };
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const isTls = url.protocol === 'https:';
+  const options = { method: 'POST', headers, signal, agent: false };
+  return new Promise<Response>((resolve, reject) => {
+    const fail = (error: Error): void => {
+      const timeout = `timed out after ${TIMEOUT_MS / 1000} s`;
+      const isAbsent = ['ECONNREFUSED', 'ENOTFOUND'].includes(errorCode(error) ?? '');
+      const fix = isAbsent ? '; check webhook_url and that the receiver is running' : '';
+      reject(new Error(signal.aborted ? timeout : `${connectionError(error)}${fix}`));
+    };
+    const read = (response: IncomingMessage): void => {
+      let text = '';
+      response.setEncoding('utf8').on('data', (chunk: string) => {
+        text += chunk;
+        if (text.length >= MAX_QUOTED) response.destroy();
+      });
+      response.on('close', () => resolve({ status: response.statusCode!, text }));
+    };
+    (isTls ? tlsRequest : plainRequest)(url, { ...options, ...(isTls && { secureContext: tls() }) })
+      .on('response', read)
+      .on('error', fail)
+      .end(body);
+  });
+}
+
+function rejection({ status, text }: Response, { pathname }: URL): string {
+  // An error page may repeat the path, which is a credential.
+  const isQuotable = [400, 422].includes(status) && text !== '' && !text.includes(pathname);
+  const quoted = isQuotable ? ` (${printable(text.slice(0, MAX_QUOTED), ' ').trim()})` : '';
+  return `the webhook returned HTTP ${status}${quoted}${adviceFor(status)}`;
+}
+
+function adviceFor(status: number): string {
+  if (status < 400) return '; redirects are not followed, so set webhook_url to the final URL';
+  if (status === 400 || status === 422) return '; check webhook_format';
+  if (status === 401 || status === 403) return '; check webhook_url and webhook_token';
+  return status === 404 || status === 405 ? '; check webhook_url' : '';
+}
+
+function mail({ mailFrom, mailTo }: NoticesConfig, server: SmtpServer): Channel {
+  const send = async (message: Message): Promise<Delivery> => {
+    const { response, rejected } = await sendMail(server, {
+      from: { name: 'Akamu', address: mailFrom! },
+      to: [...mailTo],
+      subject: subjectOf(message),
+      text: textOf(message),
+      messageId: `<${message.id}@${mailFrom!.split('@')[1]}>`,
+      headers: { 'Auto-Submitted': 'auto-generated' },
+    });
+    if (rejected.length === 0) return { ok: true, detail: response };
+    return { ok: false, detail: `the mail server rejected ${rejected.join(', ')}; check mail_to` };
+  };
+  const target = `${mailTo.join(', ')} via ${new URL(server.url).host}`;
+  return { name: 'mail', target, needsRepeats: false, send };
+}

@@ -1,0 +1,278 @@
+// Tests of notices: a webhook and a mail server of the test hear them, of a real node.
+
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
+import type { AddressInfo, Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import type { Command } from '../../../core/modules.ts';
+import { done, refusal } from '../../../core/runtime/result.ts';
+import { hostTls } from '../../../io/files/client-tls.ts';
+import { createLog } from '../../../io/log.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import { readConfig } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import type { Room } from '../../host/disk.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { openReader } from '../../node/store.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { Member } from '../../testing/member.ts';
+import { MailServer } from '../acme/validate/testing/mail-server.ts';
+import { channelsOf } from './channels.ts';
+import { noticeTasks } from './job.ts';
+import { messageOf } from './message.ts';
+
+const MINUTE_MS = 60_000;
+const ROOM: Room = { freeBytes: 50e9, diskBytes: 100e9 };
+let directory = '';
+let member: Member;
+let reader: Reader;
+/** Bodies that the webhook took; it refuses them while `isAway`. */
+const hooked: { id: string; text: string; findings: { id: string }[] }[] = [];
+let isAway = false;
+
+const hook = createHttpServer((message, reply) => {
+  let body = '';
+  message.on('data', (chunk) => {
+    body += chunk;
+  });
+  message.on('end', () => {
+    if (!isAway) hooked.push(JSON.parse(body));
+    reply.writeHead(isAway ? 503 : 200).end();
+  });
+});
+
+const context = hostTls();
+const tls = () => context;
+const post = new MailServer();
+
+async function portOf(server: Server): Promise<number> {
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+function configure(ways: string): Config {
+  const read = readConfig(`base_url = "https://ca.test"\n[notices]\n${ways}`, 'akamu.toml');
+  assert.ok(read.ok, JSON.stringify(read));
+  return read.config;
+}
+
+let byHook: Config;
+let byMail: Config;
+
+test.before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-notices-'));
+  member = await Member.start({ directory, name: 'a' });
+  await member.ready();
+  reader = openReader({ url: `sqlite://${directory}/a.db`, maxConnections: 1, requireTls: false });
+  const client = new AcmeClient();
+  await client.register(member);
+  await client.certificate([member], 'a.example.com');
+  byHook = configure(`webhook_url = "http://127.0.0.1:${await portOf(hook)}/x"`);
+  const smtp = `smtp_url = "${await post.listen()}"`;
+  byMail = configure(`${smtp}\nmail_from = "akamu@ca.test"\nmail_to = ["ops@ca.test"]`);
+});
+test.after(async () => {
+  await reader.close();
+  await member.close();
+  for (const server of [hook, post]) server.close();
+  hook.closeAllConnections();
+  rmSync(directory, { recursive: true });
+});
+
+/** A process that looks at such a moment, and may be on duty again later. */
+function node(
+  config: Config,
+  room: Room = ROOM,
+  side: () => OperatorSide = () => member.engine.operator() as OperatorSide,
+): (nowMs: number) => Promise<void> {
+  let nowMs = Date.now();
+  const tasks = noticeTasks({
+    ...{ config: () => config, authorities: new Map(), reader, room: async () => room },
+    channels: () => channelsOf(config.notices, () => tls),
+    log: createLog({
+      ...{ level: 'error', format: 'text', timestamps: false, now: Date.now, write: () => {} },
+    }),
+    nowMs: () => nowMs,
+  });
+  return async (moment) => {
+    nowMs = moment;
+    for (const { run } of tasks) await run(side());
+  };
+}
+
+test('a certificate of hours is told of before it ends', async () => {
+  const start = Date.now();
+  const notAfter = new Date(start + 60 * MINUTE_MS).toISOString();
+  const client = new AcmeClient();
+  await client.register(member);
+  await client.certificate([member], 'brief.example.com', { notAfter });
+  const look = node(byHook);
+  await look(start + 10 * MINUTE_MS);
+  assert.equal(hooked, []);
+  for (const minutes of [45, 46, 50]) await look(start + minutes * MINUTE_MS);
+  const [told, ...more] = hooked.splice(0);
+  assert.match(told!.text, / brief\.example\.com /);
+  assert.equal(more, []);
+});
+
+test('a certificate that nobody renews is told of once, whoever is on duty', async () => {
+  const [first, second] = [node(byHook), node(byHook)];
+  const start = Date.now();
+  await first(start + 70 * DAY_MS);
+  assert.equal(hooked, []);
+  isAway = true;
+  await first(start + 77 * DAY_MS);
+  isAway = false;
+  await first(start + 77 * DAY_MS + 1000);
+  assert.equal(hooked, [], 'a receiver that is away is left alone for a minute');
+  await first(start + 77 * DAY_MS + 61_000);
+  assert.is(hooked.length, 1);
+  assert.match(hooked[0]!.text, /^1 certificate expires soon[\s\S]* a\.example\.com /);
+  for (const look of [first, second]) await look(start + 78 * DAY_MS);
+  assert.is(hooked.length, 1);
+});
+
+test('a log that stands still is told of once, with what to do, and again after it went on', async () => {
+  const voter = {
+    node: 'n2',
+    url: 'http://node2:8081',
+    votes: false,
+    reason: 'it is unreachable',
+  };
+  let stopped: string | null = 'a majority of the 2 voting nodes is required, but only 1 can vote';
+  const side = member.engine.operator() as OperatorSide;
+  const command = (async (asked: Command, by?: string) => {
+    if (asked.kind !== 'log-status') return side.command(asked, by);
+    return done({ stopped, voters: [voter] });
+  }) as OperatorSide['command'];
+  const log = {} as NonNullable<OperatorSide['log']>;
+  const look = node(byHook, ROOM, () => ({ ...side, command, log }));
+  const start = Date.now();
+  hooked.length = 0;
+  for (const minutes of [0, 4]) await look(start + minutes * MINUTE_MS);
+  assert.equal(hooked, [], 'some minutes are a restart');
+  for (const minutes of [5, 6, 60]) await look(start + minutes * MINUTE_MS);
+  assert.is(hooked.length, 1);
+  for (const part of [
+    /log is stalled/,
+    /a majority/,
+    /node2:8081: it is unreachable/,
+    /To fix: /,
+  ]) {
+    assert.match(hooked[0]!.text, part);
+  }
+  stopped = null;
+  await look(start + 61 * MINUTE_MS);
+  stopped = 'again';
+  for (const minutes of [62, 70]) await look(start + minutes * MINUTE_MS);
+  assert.is(hooked.length, 2);
+});
+
+test('a node that cannot write beside the key of the log tells of itself', async () => {
+  const side = member.engine.operator() as OperatorSide;
+  let logFault: string | undefined = 'cannot write to /ca: EROFS';
+  const withLog = configure(
+    `webhook_url = "${byHook.notices.webhookUrl}"\n[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"`,
+  );
+  const look = node(withLog, ROOM, () => ({ ...side, logFault }));
+  const start = Date.now();
+  hooked.length = 0;
+  for (const seconds of [0, 30]) await look(start + seconds * 1000);
+  assert.is(hooked.length, 1);
+  assert.match(hooked[0]!.text, /log is paused on ca\.test[\s\S]*EROFS[\s\S]*To fix: /);
+  logFault = undefined;
+  await look(start + 60_000);
+  assert.is(hooked.length, 1);
+});
+
+test('a disk that fills is told of by its own node, and again only after it had room', async () => {
+  const before = hooked.length;
+  const room = { freeBytes: 9e9, diskBytes: 100e9 };
+  const look = node(byHook, room);
+  const start = Date.now();
+  for (const seconds of [0, 30, 60]) await look(start + seconds * 1000);
+  assert.is(hooked.length, before + 1);
+  assert.match(hooked.at(-1)!.text, /database disk on ca\.test is almost full/);
+  room.freeBytes = 50e9;
+  await look(start + 90_000);
+  room.freeBytes = 9e9;
+  await look(start + 120_000);
+  assert.is(hooked.length, before + 2);
+  assert.is(new Set(hooked.slice(before).map(({ id }) => id)).size, 2, 'no mail server drops it');
+});
+
+test('what a node cannot write down yet is told once all the same, and written down later', async () => {
+  const before = hooked.length;
+  let isReady = false;
+  const side = (): OperatorSide => {
+    const real = member.engine.operator() as OperatorSide;
+    const command: OperatorSide['command'] = async (asked, by) => {
+      if (asked.kind === 'note-notices' && !isReady)
+        return refusal('unavailable', 'starting', 'wait');
+      return real.command(asked, by);
+    };
+    return { ...real, command };
+  };
+  const config = { ...byHook, baseUrl: 'https://unready.test' };
+  const room = { freeBytes: 9e9, diskBytes: 100e9 };
+  const start = Date.now();
+  const look = node(config, room, side);
+  for (const seconds of [0, 30, 60]) await look(start + seconds * 1000);
+  assert.is(hooked.length, before + 1);
+  isReady = true;
+  await look(start + 90_000);
+  // Another process knows it only from the database.
+  await node(config, room)(start + 120_000);
+  assert.is(hooked.length, before + 1);
+});
+
+test('Alertmanager is sent a problem on every run, until the problem is gone', async () => {
+  const config = {
+    ...byHook,
+    notices: { ...byHook.notices, webhookFormat: 'alertmanager' as const },
+  };
+  const room = { ...ROOM, freeBytes: 1e9 };
+  const look = node(config, room);
+  const sent = async (days: number): Promise<readonly string[]> => {
+    hooked.length = 0;
+    await look(Date.now() + days * DAY_MS);
+    return JSON.stringify(hooked).match(/(?<="alertname":")\w+/g) ?? [];
+  };
+  const both = ['AkamuCertificatesNotRenewed', 'AkamuDatabaseDiskLow'];
+  assert.equal(await sent(80), both);
+  assert.equal(await sent(80), both);
+  room.freeBytes = ROOM.freeBytes;
+  assert.equal(await sent(100), []);
+});
+
+test('what others chose stays text in a mail: no header, no recipient, no markup', async () => {
+  const [way] = channelsOf(byMail.notices, () => tls);
+  const text = fc.string({ unit: 'binary', maxLength: 60 });
+  const nasty = fc.constantFrom('x\r\nBcc: evil@x', '\r\n.\r\nMAIL FROM:<a@b>', '=?utf-8?B?QQ==?=');
+  const any = fc.oneof(text, nasty);
+  await fc.assert(
+    fc.asyncProperty(any, fc.array(any, { maxLength: 3 }), async (title, lines) => {
+      const before = post.mails.length;
+      await way!.send(messageOf('https://ca.test', [{ id: 'x', title, lines }]));
+      assert.is(post.mails.length, before + 1);
+      const [head = ''] = post.mails.at(-1)!.text.split('\r\n\r\n');
+      const names = head.split('\r\n').flatMap((line) => /^([\w-]+):/.exec(line)?.[1] ?? []);
+      assert.equal(names.sort(), [
+        ...['Auto-Submitted', 'Content-Transfer-Encoding', 'Content-Type', 'Date', 'From'],
+        ...['MIME-Version', 'Message-ID', 'Subject', 'To'],
+      ]);
+      assert.match(head, /^To: ops@ca\.test$/m);
+      assert.match(head, /^Content-Type: text\/plain/m);
+    }),
+    { numRuns: 40 },
+  );
+});
+
+test.run();

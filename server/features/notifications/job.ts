@@ -1,0 +1,247 @@
+// The notification job: takes readings, asks the core which notifications are due, and delivers them
+// over each channel. There is no queue: a problem that persists is found again.
+// Invariant: a notification counts as sent only once a receiver has accepted it. If the node crashes
+// before recording that, the next node sends it again.
+
+import { LIMITS } from '../../../core/contract/limits.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Log } from '../../../io/log.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import type { Config } from '../../config/setting/config.ts';
+import type { Room } from '../../host/disk.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import type { Task } from '../../node/jobs.ts';
+import type { Authorities } from '../acme/policy.ts';
+import {
+  type Alert,
+  endingCas,
+  endingCertificates,
+  type Finding,
+  fullDisk,
+  memberAlerts,
+  pausedLog,
+  revokedCas,
+  stalledLog,
+} from './alerts.ts';
+import type { Channel } from './channels.ts';
+import { type Message, messageOf } from './message.ts';
+
+export interface NoticeOptions {
+  readonly config: () => Config;
+  readonly channels: () => readonly Channel[];
+  readonly authorities: Authorities;
+  readonly reader: Reader;
+  /** Free space on the database's disk; undefined if the database is on another host. */
+  readonly room: () => Promise<Room> | undefined;
+  readonly log: Log;
+  readonly nowMs?: () => number;
+}
+
+const MINUTE_MS = 60_000;
+/** How often all certificates are searched. Those that expire sooner are checked on every run. */
+const CERTIFICATES_EVERY_MS = 60 * MINUTE_MS;
+/** The same for a channel that needs repeats, and so has to learn of renewals too. */
+const OVERDUE_EVERY_MS = 5 * MINUTE_MS;
+const MAX_PAUSE_MS = 60 * MINUTE_MS;
+/** A receiver that is back must be sent a problem again before it considers it resolved. */
+const MAX_REPEAT_PAUSE_MS = 4 * MINUTE_MS;
+
+interface BackOff {
+  readonly failures: number;
+  readonly untilMs: number;
+}
+
+/** Two jobs: cluster-wide notifications, and those that each node sends about itself. */
+export function noticeTasks(options: NoticeOptions): readonly Task[] {
+  const service = new NotificationService(options);
+  const common = {
+    what: 'send notifications',
+    isWanted: async () => options.channels().length > 0,
+  };
+  return [
+    { ...common, run: (node) => service.tellForAll(node) },
+    { ...common, isOfEach: true, run: (node) => service.tellOfItself(node) },
+  ];
+}
+
+class NotificationService {
+  readonly #options: NoticeOptions;
+  readonly #sinceMs: number;
+  /** When the issuance log was first seen stalled. */
+  #stillMs: number | undefined;
+  /** Back-off state of the channels whose last delivery failed. */
+  readonly #backOff = new Map<string, BackOff>();
+  readonly #lookedMs = new Map<string, number>();
+  /** When notifications were sent that this node could not record yet, by record ID. */
+  readonly #unnoted = new Map<string, number>();
+  /** The last search for all certificates that are overdue for renewal. */
+  #overdue: { readonly atMs: number; readonly finding?: Finding | undefined } = { atMs: 0 };
+
+  constructor(options: NoticeOptions) {
+    this.#options = options;
+    this.#sinceMs = this.#nowMs();
+  }
+
+  async tellForAll(node: OperatorSide): Promise<void> {
+    const nowMs = this.#nowMs();
+    const { authorities } = this.#options;
+    const cas = [...endingCas(authorities, nowMs), ...revokedCas(authorities, nowMs)];
+    const members = await memberAlerts(node, nowMs - this.#sinceMs);
+    const alerts = [...cas, ...members, ...(await this.#log(node, nowMs))];
+    await this.#deliver(node, alerts, true);
+  }
+
+  async #log(node: OperatorSide, nowMs: number): Promise<readonly Alert[]> {
+    const answer = node.log && (await node.command({ kind: 'log-status' }));
+    if (!answer?.ok) return [];
+    this.#stillMs = answer.value.stopped === null ? undefined : (this.#stillMs ?? nowMs);
+    return [stalledLog(answer.value, this.#stillMs === undefined ? null : nowMs - this.#stillMs)];
+  }
+
+  async tellOfItself(node: OperatorSide): Promise<void> {
+    const room = await this.#options.room();
+    const { baseUrl, mtc } = this.#options.config();
+    const { cluster, logFault } = node;
+    const name = new URL(cluster?.descriptor.url ?? baseUrl).host;
+    const all = [
+      ...(room === undefined ? [] : [fullDisk(name, room)]),
+      ...(mtc.enabled ? [pausedLog(name, logFault)] : []),
+    ];
+    if (all.length === 0) return;
+    await this.#deliver(node, all, false);
+  }
+
+  async #deliver(node: OperatorSide, alerts: readonly Alert[], isForAll: boolean): Promise<void> {
+    for (const channel of this.#options.channels()) {
+      if (this.#nowMs() < (this.#backOff.get(channel.name)?.untilMs ?? 0)) continue;
+      if (channel.needsRepeats) await this.#repeat(node, channel, alerts, isForAll);
+      else await this.#sendNew(node, channel, alerts, isForAll);
+    }
+  }
+
+  /** Sends every problem that exists now. Nothing is recorded as sent, so all of them stay due. */
+  async #repeat(
+    node: OperatorSide,
+    channel: Channel,
+    alerts: readonly Alert[],
+    isForAll: boolean,
+  ): Promise<void> {
+    const nowMs = this.#nowMs();
+    const readings = readingsOf(alerts);
+    const answer = await node.command({
+      kind: 'due-notices',
+      way: 'repeated',
+      readings,
+      unsaved: {},
+    });
+    if (!answer?.ok) return;
+    const findings: Finding[] = alerts.filter(({ id }) =>
+      answer.value.due.some((due) => due.id === id),
+    );
+    const overdue = isForAll ? await this.#overdueCertificates(nowMs) : undefined;
+    if (overdue !== undefined) findings.push(overdue);
+    if (findings.length === 0) return;
+    await this.#send(channel, messageOf(this.#options.config().baseUrl, findings), nowMs);
+  }
+
+  async #overdueCertificates(nowMs: number): Promise<Finding | undefined> {
+    const { reader } = this.#options;
+    if (nowMs >= this.#overdue.atMs + OVERDUE_EVERY_MS) {
+      this.#overdue = { atMs: nowMs, finding: await endingCertificates(reader, 0, nowMs) };
+    }
+    // A short-lived certificate could expire before the next full search.
+    return this.#overdue.finding ?? endingCertificates(reader, 0, nowMs, OVERDUE_EVERY_MS);
+  }
+
+  /** Sends the problems that this channel has not been sent yet. */
+  async #sendNew(
+    node: OperatorSide,
+    channel: Channel,
+    alerts: readonly Alert[],
+    isForAll: boolean,
+  ): Promise<void> {
+    const nowMs = this.#nowMs();
+    const idOf = (id: string): string => `${channel.name}/${id}`;
+    const answer = await node.command({
+      kind: 'due-notices',
+      way: channel.name,
+      readings: readingsOf(alerts),
+      unsaved: Object.fromEntries(this.#unnoted),
+    });
+    if (!answer?.ok) return;
+    const { due, over, certificatesSinceMs: toldMs } = answer.value;
+    const overMsOf = new Map(due.map(({ id, overMs }) => [id, overMs]));
+    const fresh = alerts
+      .filter(({ id }) => overMsOf.has(id))
+      .map(({ id, title, lines }): Finding => ({ id, title, lines }));
+    const { reader } = this.#options;
+    // A short-lived certificate could expire before the next full search.
+    const isDue =
+      isForAll &&
+      (nowMs >= (this.#lookedMs.get(channel.name) ?? 0) + CERTIFICATES_EVERY_MS ||
+        (await endingCertificates(reader, toldMs, nowMs, CERTIFICATES_EVERY_MS)) !== undefined);
+    if (isDue) {
+      const ending = await endingCertificates(reader, toldMs, nowMs);
+      if (ending !== undefined) fresh.push(ending);
+    }
+    const told = fresh.slice(0, LIMITS.noticesAtOnce);
+    if (told.length > 0) {
+      const overMs = told.map(({ id }) => overMsOf.get(id) ?? 0);
+      const message = messageOf(this.#options.config().baseUrl, told, overMs);
+      if (!(await this.#send(channel, message, nowMs))) return;
+    }
+    for (const { id } of told) this.#unnoted.set(idOf(id), nowMs);
+    await this.#noteTold(node);
+    if (isDue) this.#lookedMs.set(channel.name, nowMs);
+    await note(node, over.slice(0, LIMITS.noticesAtOnce).map(idOf), 'over', nowMs);
+  }
+
+  async #noteTold(node: OperatorSide): Promise<void> {
+    for (const atMs of new Set(this.#unnoted.values())) {
+      const all = [...this.#unnoted.keys()].filter((id) => this.#unnoted.get(id) === atMs);
+      const ids = all.slice(0, LIMITS.noticesAtOnce);
+      if (!(await note(node, ids, 'told', atMs))) continue;
+      for (const id of ids) this.#unnoted.delete(id);
+    }
+  }
+
+  /** Returns false if delivery failed, and then backs off from the channel exponentially. */
+  async #send(channel: Channel, message: Message, nowMs: number): Promise<boolean> {
+    const { log } = this.#options;
+    try {
+      const { ok, detail } = await channel.send(message);
+      this.#backOff.delete(channel.name);
+      const fields = { way: channel.name, notices: message.findings.length };
+      log[channel.needsRepeats ? 'debug' : 'info']('node', 'notification sent', fields);
+      if (!ok) log.warn('node', 'notification did not reach every recipient', { reason: detail });
+      return true;
+    } catch (error) {
+      const failures = (this.#backOff.get(channel.name)?.failures ?? 0) + 1;
+      const maxMs = channel.needsRepeats ? MAX_REPEAT_PAUSE_MS : MAX_PAUSE_MS;
+      const pauseMs = Math.min(maxMs, MINUTE_MS * 2 ** (failures - 1));
+      this.#backOff.set(channel.name, { failures, untilMs: nowMs + pauseMs });
+      const reason = errorMessage(error);
+      const again_in_secs = pauseMs / 1000;
+      log.warn('node', 'cannot send notification', { way: channel.name, reason, again_in_secs });
+      return false;
+    }
+  }
+
+  #nowMs(): number {
+    return (this.#options.nowMs ?? Date.now)();
+  }
+}
+
+function readingsOf(alerts: readonly Alert[]) {
+  return Object.fromEntries(alerts.map(({ id, reading }) => [id, reading]));
+}
+
+async function note(
+  node: OperatorSide,
+  ids: readonly string[],
+  what: 'told' | 'over',
+  atMs: number,
+): Promise<boolean> {
+  if (ids.length === 0) return true;
+  return (await node.command({ kind: 'note-notices', ids, what, atMs }))?.ok === true;
+}

@@ -1,0 +1,43 @@
+// Words notifications as one message. Invariant: untrusted text cannot add lines or headers.
+// Never here: delivery (channels.ts).
+
+import { hash } from 'node:crypto';
+import { printable } from '../../../io/printable.ts';
+import type { Finding } from './alerts.ts';
+
+export interface Message {
+  /** Lets receivers detect duplicates. A problem that recurs after resolving gets a new ID. */
+  readonly id: string;
+  readonly server: string;
+  readonly findings: readonly Finding[];
+}
+
+/** `overMs`: when each finding was last resolved, or 0 if never. */
+export function messageOf(
+  server: string,
+  findings: readonly Finding[],
+  overMs: readonly number[] = [],
+): Message {
+  const content = JSON.stringify([server, findings, overMs]);
+  return { id: hash('sha256', content).slice(0, 32), server, findings };
+}
+
+/** Includes the time, so that receivers do not drop a second test as a duplicate. */
+export function testMessage(server: string, by: string, nowMs: number): Message {
+  const lines = [`Requested by ${by} at ${new Date(nowMs).toISOString()}. No action is needed.`];
+  return messageOf(server, [{ id: `test/${nowMs}`, title: 'Test notification', lines }]);
+}
+
+export function subjectOf({ findings, server }: Message): string {
+  const [first] = findings;
+  const host = new URL(server).host;
+  const title = findings.length === 1 ? first!.title : `${findings.length} notifications`;
+  return printable(`Akamu ${host}: ${title}`);
+}
+
+export function textOf({ findings, server }: Message): string {
+  const parts = findings.map(({ title, lines }) => {
+    return [title, ...lines.map((line) => `  ${line}`)].map((line) => printable(line)).join('\n');
+  });
+  return `${parts.join('\n\n')}\n\n${server}\n`;
+}

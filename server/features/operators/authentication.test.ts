@@ -1,0 +1,337 @@
+// Who is heard at the admin listener: tokens, sessions of browsers, the command line of the host; and
+// every route of the table with every role and with none.
+
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { mayAct, ROLES, type Role } from '../../../core/features/operators/role.ts';
+import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { freeStablePort } from '../../../tools/rig/ports.ts';
+import { rendered } from '../../api/answer.ts';
+import { OperatorRoutes } from '../../api/handler.ts';
+import { Refusals } from '../../api/refusals.ts';
+import type { ServerSide } from '../../api/route.ts';
+import { ROUTES } from '../../api/routes.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { Member, until } from '../../testing/member.ts';
+import { Authentication } from './authentication.ts';
+import { newToken } from './token.ts';
+
+interface Reply {
+  readonly status: number;
+  // biome-ignore lint/suspicious/noExplicitAny: a test says what it expects of every member.
+  readonly body: { readonly [member: string]: any };
+  readonly cookie: string;
+}
+
+type Sent = Readonly<Record<string, string>>;
+type Walk = { readonly [status: number]: readonly string[] };
+
+const GUARDED = ROUTES.filter(({ least }) => least !== 'nobody');
+
+let directory = '';
+let a: Member;
+let b: Member;
+/** By role, the token of an operator who has it. */
+const tokens = new Map<Role, string>();
+
+test.before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-authentication-'));
+  a = await Member.start({ directory, name: 'a', gossip: {} });
+  b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
+  await Promise.all([a.ready(), b.ready()]);
+});
+
+test.after(async () => {
+  await Promise.all([a.close(), b.close()]);
+  rmSync(directory, { recursive: true });
+});
+
+async function ask(
+  node: Member,
+  method: string,
+  path: string,
+  headers: Sent = {},
+  body?: object,
+): Promise<Reply> {
+  const response = await fetch(`${node.url}${path}`, {
+    method,
+    headers: { 'Content-Type': 'application/json', ...headers },
+    ...(body !== undefined && { body: JSON.stringify(body) }),
+  });
+  const cookie = response.headers.get('set-cookie') ?? '';
+  return { status: response.status, body: (await response.json()) as Reply['body'], cookie };
+}
+
+const bearer = (token: string): { Authorization: string } => ({ Authorization: `Bearer ${token}` });
+
+/** Makes an operator by the core itself, as `akamu operator create` has it done. */
+async function create(name: string, role: Role): Promise<string> {
+  const { text, operator, credential } = newToken();
+  const view = a.engine.operator();
+  if (view === 'stopped') throw new Error(view);
+  const command = { kind: 'create-operator', operator, name, role, credential } as const;
+  assert.ok((await view.command(command))?.ok);
+  return text;
+}
+
+/** Tries every route that needs a role, without running it: the routes by the status they answer. */
+async function walk(
+  node: Member,
+  headers: (path: string, method: string) => Sent = () => ({}),
+): Promise<Walk> {
+  const statuses: { [status: number]: string[] } = {};
+  for (const { method, path } of GUARDED) {
+    const target = `${path.replace(/\{\w+\}/g, 'nothing')}?trial=true`;
+    const { status } = await ask(node, method, target, headers(target, method));
+    (statuses[status] ??= []).push(`${method} ${path}`);
+  }
+  return statuses;
+}
+
+/** Every route with one status, except for those that are given. */
+function allBut(status: number, others: Walk = {}): Walk {
+  const excepted = Object.values(others).flat();
+  const all = GUARDED.map(({ method, path }) => `${method} ${path}`);
+  return { [status]: all.filter((route) => !excepted.includes(route)), ...others };
+}
+
+const asHost = (node: Member) => (target: string, method: string) => node.asHost(method, target);
+
+const NEED_CREDENTIALS = [
+  'POST /admin/operators',
+  'POST /admin/certs/sign',
+  'POST /admin/certs/preview',
+  'POST /admin/certs/create',
+  'POST /admin/ca/{ca}/files',
+  'POST /admin/gossip/register',
+  'POST /admin/gossip/secret',
+];
+
+test('before the first operator, local programs cannot grant access, or change a CA', async () => {
+  assert.equal(await walk(a), allBut(200, { 403: NEED_CREDENTIALS }));
+  assert.equal(await walk(a, asHost(a)), allBut(200));
+  assert.equal(await walk(a, () => bearer(newToken().text)), allBut(401));
+  assert.equal(await walk(a, () => ({ Origin: a.url })), allBut(401));
+});
+
+test('a node that is still joining shows them only its place in the cluster', async () => {
+  const peers = [`http://127.0.0.1:${await freeStablePort()}`];
+  const joining = await Member.start({ directory, name: 'joining', gossip: { peers } });
+  try {
+    const open = ['GET /admin/gossip/status', 'GET /admin/gossip/identity'];
+    assert.equal(await walk(joining), allBut(503, { 200: open, 403: NEED_CREDENTIALS }));
+    assert.equal(await walk(joining, asHost(joining)), allBut(200));
+  } finally {
+    await joining.close();
+  }
+});
+
+test('the link of a new server makes one administrator, once', async () => {
+  const secret = a.first.open(Date.now());
+  const origin = { Origin: a.url };
+  const login = (first: string): Promise<Reply> => {
+    return ask(a, 'POST', '/admin/session', origin, { first });
+  };
+  assert.is((await login('wrong')).status, 401);
+  const { status, body, cookie } = await login(secret);
+  assert.equal([status, body['name'], body['role']], [200, 'admin', 'administrator']);
+  assert.match(cookie, /^akamu_\w{8}=[^;]+; Path=\/admin; HttpOnly; SameSite=Strict$/);
+  assert.is((await login(secret)).status, 401);
+  const mine = await ask(a, 'GET', '/admin/session', bearer(body['token']));
+  assert.is(mine.body['name'], 'admin');
+  assert.is((await ask(a, 'GET', '/admin/gossip/status')).status, 401, 'now it matters who asks');
+});
+
+test('each route is for its role and those above it, and for nobody else', async () => {
+  for (const role of ROLES) tokens.set(role, await create(`the ${role}`, role));
+  for (const { method, path, least } of ROUTES) {
+    // Nothing has this name, and so nothing happens to it.
+    const where = path.replace(/\{\w+\}/g, 'nothing');
+    // A query that no route has: whoever gets so far may do it.
+    const trial = `${where}?nothing=1`;
+    if (least !== 'nobody') assert.is((await ask(b, method, trial)).status, 401, path);
+    for (const [role, token] of tokens) {
+      const { status, body } = await ask(b, method, trial, bearer(token));
+      const isAllowed = least === 'nobody' || mayAct(role, least);
+      const what = `${method} ${path} as ${role}: ${JSON.stringify(body)}`;
+      assert.is(status, isAllowed ? 400 : 403, what);
+      if (!isAllowed) assert.match(body['error'], new RegExp(`requires the ${least} role`), what);
+    }
+  }
+});
+
+test('whether one may do it can be asked, and then nothing is done', async () => {
+  const asked = (role: Role, path: string, body = {}): Promise<Reply> => {
+    return ask(b, 'POST', `${path}?trial=true`, bearer(tokens.get(role)!), body);
+  };
+  const whole = { name: 'tried', role: 'auditor' };
+  const { status, body } = await asked('administrator', '/admin/operators', whole);
+  assert.equal([status, body], [200, { allowed: true }]);
+  const headers = bearer(tokens.get('administrator')!);
+  const { body: list } = await ask(b, 'GET', '/admin/operators', headers);
+  assert.not.match(JSON.stringify(list), 'tried');
+  assert.is((await asked('ca_operations', '/admin/operators', whole)).status, 403);
+});
+
+test('who is to be limited to no CA at all is not left without a limit', async () => {
+  const administrator = bearer(tokens.get('administrator')!);
+  const limited = { name: 'limited', role: 'auditor', cas: [] };
+  const path = `/admin/operators/${encodeURIComponent('the auditor')}`;
+  for (const reply of [
+    await ask(a, 'POST', '/admin/operators', administrator, limited),
+    await ask(a, 'PUT', path, administrator, { cas: [] }),
+  ]) {
+    assert.equal([reply.status, /"cas" must not be empty/.test(reply.body['error'])], [400, true]);
+    assert.match(reply.body['fix'], /\["\*"\]/);
+  }
+});
+
+test('a session is good on every node, not for other web sites, and ends with its operator', async () => {
+  const token = await create('jane', 'ca_ra');
+  const { body, cookie } = await ask(a, 'POST', '/admin/session', { Origin: a.url }, { token });
+  assert.is(body['name'], 'jane');
+  const session = { Cookie: `theme=dark; ${cookie.split(';')[0]}` };
+  const status = async (node: Member, more: object = {}): Promise<number> => {
+    return (await ask(node, 'GET', '/admin/session', { ...session, ...more })).status;
+  };
+  await until(
+    async () => (await status(b)) === 200,
+    () => 'it is not good there',
+  );
+  const evil = { 'Sec-Fetch-Site': 'cross-site' };
+  assert.is(await status(a, evil), 403);
+  const path = '/admin/accounts/x/deactivate';
+  assert.is((await ask(a, 'POST', path, { ...session, Origin: 'http://evil.test' })).status, 403);
+  assert.is((await ask(a, 'GET', '/admin/session', { Cookie: `${session.Cookie}x` })).status, 401);
+
+  const administrator = bearer(tokens.get('administrator')!);
+  assert.is((await ask(b, 'POST', '/admin/operators/jane/disable', administrator)).status, 200);
+  assert.is(await status(b), 401);
+  await until(
+    async () => (await status(a)) === 401,
+    () => 'she is still heard there',
+  );
+  await a.logged(/INFO operator: logged in operator="jane" id="[\w-]{22}" from="127\.0\.0\.1"/);
+  await b.logged(/INFO operator: operator disabled operator="jane" .* by="the administrator"/);
+});
+
+test('to log out ends all sessions of an operator, and no token', async () => {
+  const token = tokens.get('auditor')!;
+  const login = async (): Promise<{ Cookie: string }> => {
+    const { cookie } = await ask(a, 'POST', '/admin/session', {}, { token });
+    return { Cookie: cookie.split(';')[0]! };
+  };
+  const [one, other] = [await login(), await login()];
+  const { status, cookie } = await ask(a, 'DELETE', '/admin/session', { ...one, Origin: a.url });
+  assert.equal([status, /=; Max-Age=0;/.test(cookie)], [200, true]);
+  for (const session of [one, other]) {
+    assert.is((await ask(a, 'GET', '/admin/session', session)).status, 401);
+  }
+  assert.is((await ask(a, 'GET', '/admin/session', bearer(token))).status, 200);
+});
+
+test('nobody pushes older lines out of the audit log by logging in again and again', async () => {
+  const token = await create('busy', 'auditor');
+  const startMs = performance.now();
+  for (let i = 0; i < 30; i++) {
+    assert.is((await ask(a, 'POST', '/admin/session', {}, { token })).status, 200);
+  }
+  const lines = a.lines.filter((line) => line.includes('logged in operator="busy" id='));
+  const most = 5 + Math.ceil((performance.now() - startMs) / 12_000);
+  assert.ok(lines.length >= 5 && lines.length <= most, `${lines.length} lines, and not ${most}`);
+});
+
+test('a client certificate is as good as a token over TLS, until it is revoked', async () => {
+  const client = new AcmeClient();
+  await client.register(a);
+  const { pem: cert, key, url } = await client.certificate([a], 'jack.example.com');
+  const certificate = new X509Certificate(cert).fingerprint256;
+  const administrator = bearer(tokens.get('administrator')!);
+  const jack = { name: 'jack', role: 'auditor', certificate };
+  assert.is((await ask(a, 'POST', '/admin/operators', administrator, jack)).status, 200);
+  const identify = (identity: object): Promise<string> => {
+    return new Promise((resolve, reject) => {
+      const ca = readFileSync(join(directory, 'ca', 'root.pem'));
+      const options = { ...identity, ca, agent: false, headers: { 'Sec-Fetch-Site': 'none' } };
+      const asked = get(`${a.url.replace('http', 'https')}/admin/session`, options, (reply) => {
+        let text = '';
+        reply.on('data', (chunk: Buffer) => {
+          text += chunk.toString();
+        });
+        reply.on('end', () => resolve(text));
+      });
+      asked.on('error', reject);
+    });
+  };
+  assert.match(await identify({ cert, key }), /"name":"jack"/);
+  assert.match(await identify({}), /"code":"unauthenticated"/);
+  const serial = url.split(/[/?]/)[5]!;
+  assert.is((await ask(a, 'POST', '/admin/revoke', administrator, { serial })).status, 200);
+  assert.match(await identify({ cert, key }), /"code":"unauthenticated"/);
+});
+
+test('from another host nobody is heard in clear, not even with the right token', async () => {
+  const { engine, first } = a;
+  const { report } = a.audit;
+  const options = {
+    view: engine.operator,
+    secret: () => ClusterSecret.of(new Uint8Array(32)),
+    first,
+    names: [],
+    report,
+  };
+  const settings = (): never => {
+    throw new Error('nobody is asked who it is');
+  };
+  const authentication = new Authentication({ ...options, settings });
+  const server = {} as ServerSide;
+  const routes = new OperatorRoutes(engine.operator, server, authentication, new Refusals(report));
+  const socket = { remoteAddress: '192.0.2.7', localAddress: '192.0.2.1', localPort: 8081 };
+  const headers = bearer(tokens.get('administrator')!);
+  const message = { method: 'GET', url: '/admin/session', socket, headers };
+  const answer = await routes.answer('/admin/session', message as unknown as IncomingMessage);
+  const { status, body } = rendered(answer!);
+  assert.is(status, 403);
+  assert.match(String(body), /"code":"https_required"/);
+});
+
+test('too many wrong tokens lock out wrong ones, and never the operator', async () => {
+  const token = await create('jill', 'auditor');
+  const wrong = bearer(token.slice(0, -4).padEnd(token.length, 'A'));
+  for (let i = 0; i < 5; i++) assert.is((await ask(a, 'GET', '/admin/session', wrong)).status, 401);
+  for (let i = 0; i < 2; i++) {
+    const { status, body } = await ask(a, 'GET', '/admin/session', wrong);
+    assert.equal([status, body['code']], [429, 'locked_out']);
+    assert.is((await ask(a, 'GET', '/admin/session', bearer(token))).status, 200);
+  }
+  assert.is((await ask(a, 'POST', '/admin/session', {}, { token })).status, 200);
+  await a.logged(/WARN operator: login failed operator="[\w-]{22}" .* reason="the token was wrong/);
+  assert.not.ok(
+    a.lines.some((line) => line.includes(token.slice(28))),
+    'no token is in the log',
+  );
+});
+
+test('while the database is unavailable, only the CA key is accepted', async () => {
+  const token = tokens.get('administrator')!;
+  const { cookie } = await ask(b, 'POST', '/admin/session', {}, { token });
+  const view = b.engine.operator();
+  if (view === 'stopped') throw new Error(view);
+  await (view.records as Store).close();
+  renameSync(join(directory, 'b.db'), join(directory, 'moved.db'));
+  await b.logged(/cannot open the database/);
+  assert.equal(await walk(b), allBut(503));
+  for (const each of tokens.values()) assert.equal(await walk(b, () => bearer(each)), allBut(503));
+  assert.equal(await walk(b, () => ({ Cookie: cookie.split(';')[0]! })), allBut(503));
+  assert.is((await ask(b, 'POST', '/admin/session', {}, { token })).status, 503);
+  assert.equal(await walk(b, asHost(b)), allBut(200));
+});
+
+test.run();

@@ -1,0 +1,272 @@
+// Authenticates requests to the admin listener: by operator token, session cookie, client
+// certificate, or proof that a local caller has the cluster secret. Invariant: credentials sent over a
+// network in plaintext prove nothing, and a node never counts as an operator. Never here:
+// permissions (server/api/routes.ts), operator records (core/features/operators).
+
+import type { IncomingMessage } from 'node:http';
+import { statusOf } from '../../../core/contract/admin-response.ts';
+import type { WebResponse } from '../../../core/contract/effect.ts';
+import type { OperatorProof } from '../../../core/features/operators/contract.ts';
+import type { Command, ResultOf, ValueOf } from '../../../core/modules.ts';
+import type { AdminErrorCode } from '../../../core/runtime/error-code.ts';
+import { done, type Refusal, refusal } from '../../../core/runtime/result.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { LOG_PACE } from '../../../io/peer/peer-log.ts';
+import { Paced } from '../../../io/peer/rate-limited-log.ts';
+import type { Answer } from '../../api/answer.ts';
+import {
+  addressOf,
+  certificateIn,
+  isFromHere,
+  isFromPage,
+  isOwnAddress,
+} from '../../api/caller.ts';
+import type { Caller } from '../../api/route.ts';
+import type { AdminConfig } from '../../config/setting/config.ts';
+import type { OperatorView } from '../../node/engine.ts';
+import type { Report } from '../audit/audit-log.ts';
+import type { FirstLogin } from './first-login.ts';
+import { HOST_SCHEME, isHostProof } from './host-proof.ts';
+import { Lockouts } from './lockouts.ts';
+import { proofOf, type Session, stateOf } from './session.ts';
+import { SessionCookie, withCookie } from './session-cookie.ts';
+import { newToken, readToken } from './token.ts';
+
+export interface AuthenticationOptions {
+  readonly view: () => OperatorView;
+  readonly secret: () => ClusterSecret;
+  readonly settings: () => AdminConfig;
+  readonly first: FirstLogin;
+  /** The host names of this machine. */
+  readonly names: readonly string[];
+  readonly report: Report;
+}
+
+/** The caller and any new session cookie, or the reason why authentication failed. */
+export type Identified =
+  | { readonly who: Caller; readonly cookie?: string }
+  | { readonly refused: Refusal };
+
+type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
+
+/** Logged as the creator of the first operator. */
+const LINK = 'login link';
+const LOCAL: Caller = { name: 'local operator', role: 'administrator' };
+const HOW =
+  "send an operator token (Authorization: Bearer TOKEN), or run akamu on the node's host, " +
+  "in the server's directory, as a user who can read cluster-secret.pem";
+const UNAUTHENTICATED = refused('unauthenticated', 'authentication required', HOW);
+const UNKNOWN_CERTIFICATE = refused(
+  'unauthenticated',
+  'authentication required: the client certificate is revoked or belongs to no active operator',
+  'if it was renewed, have an administrator run: akamu operator token NAME --certificate FILE',
+);
+
+export class Authentication {
+  readonly #options: AuthenticationOptions;
+  readonly #lockouts = new Lockouts();
+  /** Logins are rate-limited in the audit log, which drops its oldest lines to make room. */
+  readonly #logins = new Paced(LOG_PACE, () => performance.now());
+  readonly #cookie: SessionCookie;
+
+  constructor(options: AuthenticationOptions) {
+    this.#options = options;
+    this.#cookie = new SessionCookie(() => options.secret().key('sessions'));
+  }
+
+  /** `body` is the raw request body. Resolves to undefined if the node has stopped. */
+  async identify(message: IncomingMessage, body: Uint8Array): Promise<Identified | undefined> {
+    const { authorization } = message.headers;
+    if (authorization?.startsWith(`${HOST_SCHEME} `)) {
+      // A proof made with another CA's key (from another directory) counts as no credentials.
+      return this.#isOfHost(message, body) ? { who: LOCAL } : this.#ofNobody(message);
+    }
+    if (authorization !== undefined) {
+      const known = await this.#ofToken(message, /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? '');
+      return known && ('id' in known ? { who: known } : known);
+    }
+    const session = this.#cookie.read(message);
+    if (session !== undefined) return this.#ofSession(message, session);
+    const proof = certificateIn(message, Date.now());
+    const known = proof && (await this.#find(proof));
+    // An unknown client certificate is not an error: browsers send unrelated ones too.
+    if (known !== undefined && 'id' in known) return { who: known };
+    const anonymous = await this.#ofNobody(message);
+    const isUnknown = known !== undefined && statusOf(known.refused) === 401;
+    return isUnknown && anonymous === UNAUTHENTICATED ? UNKNOWN_CERTIFICATE : anonymous;
+  }
+
+  /** Starts a session for an operator who presents a token. */
+  async begin(message: IncomingMessage, token: string): Promise<Answer | undefined> {
+    const known = await this.#ofToken(message, token);
+    if (known === undefined || !('id' in known)) return known?.refused;
+    this.#reportLogin(message, known);
+    return this.#welcome(message, known);
+  }
+
+  /** Makes the holder of the login link the first administrator, and returns their token. */
+  async beginFirst(message: IncomingMessage, secret: string): Promise<Answer | undefined> {
+    const { first, settings } = this.#options;
+    if (!first.isGood(secret, Date.now())) {
+      this.#fail(message, 'the link was wrong');
+      const fix = "on the node's host, run: akamu operator create NAME --role administrator";
+      return refusal(
+        'invalid_credentials',
+        'this login link is invalid, already used or more than an hour old',
+        fix,
+      );
+    }
+    const { text, operator, credential } = newToken();
+    const made = await this.#command(
+      {
+        ...{ kind: 'create-operator', operator, name: settings().bootstrapOperatorName },
+        ...{ role: 'administrator', credential, isFirst: true },
+      },
+      LINK,
+    );
+    if (!made?.ok) return made;
+    first.close();
+    const known = await this.#find({ kind: 'token', operator, credential });
+    if (known === undefined || !('id' in known)) return known?.refused;
+    this.#reportLogin(message, known);
+    return this.#welcome(message, known, { token: text });
+  }
+
+  /** Ends all sessions of an operator, on every node. */
+  async end(message: IncomingMessage, { id }: Caller): Promise<Answer | undefined> {
+    const sinceMs = this.#cookie.read(message)?.sinceMs ?? 0;
+    const ended = id && (await this.#command({ kind: 'end-sessions', operator: id, sinceMs }));
+    if (ended && !ended.ok) return ended;
+    return withCookie(done({ ended: true }), this.#cookie.none);
+  }
+
+  /** Whether the request comes from a local process that has the cluster secret. */
+  #isOfHost(message: IncomingMessage, body: Uint8Array): boolean {
+    const { method = 'GET', url: target = '/', headers } = message;
+    const key = this.#options.secret().key('host');
+    const proof = headers.authorization!;
+    return isFromHere(message) && isHostProof(key, { method, target, body }, proof, Date.now());
+  }
+
+  async #ofToken(
+    message: IncomingMessage,
+    text: string,
+  ): Promise<Known | { readonly refused: Refusal } | undefined> {
+    const proof = readToken(text);
+    if (proof === undefined) {
+      this.#fail(message, 'the token was malformed');
+      return refused(
+        'invalid_credentials',
+        'malformed operator token',
+        'send the whole token, which starts with akamu_',
+      );
+    }
+    const { maxFailedAuth, lockoutDurationSecs } = this.#options.settings();
+    const { operator } = proof;
+    const untilMs = this.#lockouts.until(operator, performance.now());
+    const known = await this.#find(proof, untilMs !== undefined);
+    if (known === undefined || 'id' in known) {
+      if (known !== undefined) this.#lockouts.succeeded(operator, performance.now());
+      return known;
+    }
+    if (untilMs !== undefined && statusOf(known.refused) === 401) {
+      const error = 'invalid token, and too many failed attempts for this operator';
+      const fix =
+        'use the correct token; a token created on another node can take a second to work here';
+      return refused('locked_out', error, fix);
+    }
+    if (statusOf(known.refused) === 401) {
+      const settings = { maxFailures: maxFailedAuth, durationMs: lockoutDurationSecs * 1000 };
+      const isOut = this.#lockouts.failed(operator, settings, performance.now());
+      const reason = isOut ? 'the token was wrong; locked out' : 'the token was wrong';
+      this.#fail(message, reason, operator);
+    }
+    return known;
+  }
+
+  async #ofSession(message: IncomingMessage, session: Session): Promise<Identified | undefined> {
+    const { sessionLockSecs, sessionTtlSecs } = this.#options.settings();
+    const times = { lockMs: sessionLockSecs * 1000, ttlMs: sessionTtlSecs * 1000 };
+    const nowMs = Date.now();
+    const state = stateOf(session, times, nowMs);
+    if (state === 'over')
+      return refused('session_expired', 'the session has expired', 'log in again');
+    const known = await this.#find(proofOf(session));
+    if (known === undefined || !('id' in known)) return known;
+    if (state === 'locked') {
+      const error = `the session for ${known.name} was locked after inactivity`;
+      return refused('session_expired', error, 'log in again');
+    }
+    const isUse = message.headers['akamu-background'] === undefined;
+    if (state === 'good' || !isUse) return { who: known };
+    return { who: known, cookie: this.#cookie.write(message, { ...session, usedMs: nowMs }) };
+  }
+
+  /** Until the first operator exists, programs on this host need no credentials. */
+  async #ofNobody(message: IncomingMessage): Promise<Identified | undefined> {
+    if (isFromPage(message))
+      return refused('unauthenticated', 'not logged in', 'log in with an operator token');
+    if (!isFromHere(message)) return UNAUTHENTICATED;
+    if (!isOwnAddress(message, this.#options.names)) {
+      return refused(
+        'credentials_required',
+        'the Host header does not name this host',
+        'connect to 127.0.0.1, or send an operator token',
+      );
+    }
+    const answer = await this.#command({ kind: 'tokenless' });
+    if (!answer?.ok) return undefined;
+    const { access } = answer.value;
+    const isOpen = access === 'allowed' || access === 'unknown';
+    return isOpen ? { who: { ...LOCAL, tokenless: access } } : UNAUTHENTICATED;
+  }
+
+  async #find(
+    proof: OperatorProof,
+    isHereOnly = false,
+  ): Promise<Known | { readonly refused: Refusal } | undefined> {
+    const answer = await this.#command({
+      kind: 'identify',
+      proof,
+      ...(isHereOnly && { isHereOnly }),
+    });
+    if (answer === undefined) return undefined;
+    if (!answer.ok) return { refused: answer };
+    const { cas, ...known } = answer.value;
+    return { ...known, ...(cas !== null && { cas }) };
+  }
+
+  async #command<C extends Command>(command: C, by?: string): Promise<ResultOf<C> | undefined> {
+    const view = this.#options.view();
+    return view === 'stopped' ? undefined : view.command(command, by);
+  }
+
+  #welcome(message: IncomingMessage, known: Known, more: object = {}): WebResponse {
+    const nowMs = Date.now();
+    const { id, name, role, cas = null, mark, sinceMs } = known;
+    const session = { operator: id, mark, sinceMs, usedMs: nowMs };
+    return withCookie(done({ id, name, role, cas, ...more }), this.#cookie.write(message, session));
+  }
+
+  #reportLogin(message: IncomingMessage, { id, name }: Known): void {
+    const login = { operator: name, id, from: addressOf(message) };
+    this.#logins.add(id, (count) => {
+      this.#options.report({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined });
+    });
+  }
+
+  #fail(message: IncomingMessage, reason: string, operator?: string): void {
+    const failure = { operator, from: addressOf(message), reason };
+    this.#logins.add('failed', (count) => {
+      this.#options.report({
+        kind: 'login-failed',
+        ...failure,
+        suppressed: count - 1 || undefined,
+      });
+    });
+  }
+}
+
+function refused(code: AdminErrorCode, error: string, fix: string): { readonly refused: Refusal } {
+  return { refused: refusal(code, error, fix) };
+}

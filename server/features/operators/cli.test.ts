@@ -1,0 +1,201 @@
+// `akamu operator …` against a running server, by whoever can read the key of the CA and by others.
+
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { toPem } from '../../../io/pki/pem.ts';
+import type { Context } from '../../cli/command.ts';
+import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
+import { Member } from '../../testing/member.ts';
+import { certified, type Holder, root } from '../acme/validate/testing/device.ts';
+
+let directory = '';
+let member: Member;
+let config = '';
+
+test.before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-operator-commands-'));
+  member = await Member.start({ directory, name: 'a' });
+  await member.ready();
+  config = join(directory, 'akamu.toml');
+  const [key, cert] = ['key', 'cert'].map((name) => join(directory, 'ca', `${name}.pem`));
+  const ca = `[[ca]]\nkey_file = "${key}"\ncert_file = "${cert}"\n`;
+  writeFileSync(config, `${ca}[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+});
+test.after(async () => {
+  await member.close();
+  rmSync(directory, { recursive: true });
+});
+
+/** On the host, where the key of the CA can be read. */
+const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
+/** Elsewhere, with what the environment holds. */
+const away = (env: Context['env'], ...args: string[]): Promise<CommandRun> =>
+  runCommand(args, { env });
+
+test('what is wrong is said before the server is asked, or with its fix', async () => {
+  const wrong: [args: string[], code: number, said: RegExp][] = [
+    [['operator', 'create'], 2, /needs NAME/],
+    [
+      ['operator', 'create', 'x', '--role', 'root'],
+      2,
+      /--role must be one of auditor, ca_ra, ca_op/,
+    ],
+    [['operator', 'role', 'x'], 2, /--role must be one of/],
+    [['operator', 'create', 'x', '--ca', 'lab'], 1, /unknown CA "lab"; use one of: default/],
+    [['operator', 'create', ' x'], 1, /invalid operator name; use 1 to 64 printable/],
+    [['operator', 'disable', 'nobody'], 1, /operator not found; check .*: akamu operator/],
+  ];
+  for (const [args, code, said] of wrong) {
+    const outcome = await akamu(...args);
+    assert.equal([outcome.code, outcome.out], [code, ''], args.join(' '));
+    assert.match(outcome.err, said);
+  }
+  assert.match((await akamu('operator', 'list')).out, /^no operators yet; create one with: /);
+});
+
+test('an operator is created, works from elsewhere with his token, and is disabled', async () => {
+  const { code, out, err } = await akamu('operator', 'create', 'jane', '--role', 'administrator');
+  assert.equal(
+    [code, err],
+    [0, 'Token for jane (administrator). Save it now: it will not be shown again.\n'],
+  );
+  assert.match(out, /^akamu_[\w-]{65}\n$/);
+
+  const env = { AKAMU_SERVER: member.url, AKAMU_TOKEN: out };
+  const made = await away(env, 'operator', 'create', 'ci', '--json');
+  const ci = JSON.parse(made.out);
+  assert.equal([ci.name, ci.role, ci.createdBy], ['ci', 'auditor', 'jane']);
+  const asCi = { ...env, AKAMU_TOKEN: ci.token };
+  const denied = await away(asCi, 'revoke', 'ab');
+  assert.match(denied.err, /requires the ca_ra role, but ci has the auditor role; ask an admin/);
+
+  assert.is((await akamu('operator', 'role', 'ci', '--role', 'ca_ra')).err, 'ci is now ca_ra\n');
+  assert.match((await away(asCi, 'revoke', 'ab')).err, /certificate not found/);
+
+  const limited = await akamu('operator', 'role', 'ci', '--ca', 'default');
+  assert.is(limited.err, 'ci is now ca_ra for default\n');
+  assert.match((await away(asCi, 'account', 'list')).err, /ci is restricted .* these CAs: def/);
+  const raised = await akamu('operator', 'role', 'ci', '--role', 'administrator');
+  assert.match(raised.err, /only the auditor and ca_ra roles can be restricted/);
+  assert.is((await akamu('operator', 'role', 'ci', '--ca', '*')).err, 'ci is now ca_ra\n');
+
+  const renewed = await akamu('operator', 'token', 'ci');
+  assert.match((await away(asCi, 'revoke', 'ab')).err, /invalid or revoked credentials/);
+  const anew = { ...env, AKAMU_TOKEN: renewed.out };
+  assert.match((await away(anew, 'revoke', 'ab')).err, /certificate not found/);
+
+  assert.is((await akamu('operator', 'disable', 'ci')).err, 'ci is now disabled\n');
+  assert.match((await away(anew, 'revoke', 'ab')).err, /invalid or revoked credentials/);
+  const { out: list } = await akamu('operator', 'list');
+  assert.match(list, /^NAME +ROLE +STATUS +CREATED +CREATED BY\nci +ca_ra +disabled +\S+ +jane\n/);
+  assert.is((await akamu('operator', 'delete', 'ci')).err, 'ci is now deleted\n');
+  assert.not.match((await akamu('operator', 'list')).out, /^ci/m);
+});
+
+test("an operator's client certificate can be replaced and removed, and the token stays", async () => {
+  const ca = root();
+  const [old, renewed] = [certified(ca), certified(ca)];
+  const fileOf = (...chain: readonly Holder[]): string => {
+    const file = join(directory, 'client.pem');
+    writeFileSync(file, chain.map(({ der }) => toPem('CERTIFICATE', der)).join(''));
+    return file;
+  };
+  const answerTo = async ({ der, privateKey }: Holder): Promise<string> => {
+    const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
+    const options = { cert: toPem('CERTIFICATE', der), key, rejectUnauthorized: false };
+    const request = get(`https://127.0.0.1:${member.port}/admin/session`, options);
+    return text(((await once(request, 'response')) as [IncomingMessage])[0]);
+  };
+  const token = (...args: string[]): Promise<CommandRun> => {
+    return akamu('operator', 'token', 'bot', ...args);
+  };
+  const { out } = await akamu('operator', 'create', 'bot', '--certificate', fileOf(old));
+  assert.match(await answerTo(renewed), 'akamu operator token NAME --certificate FILE');
+  const expired = certified(ca, { notAfterMs: Date.UTC(2020, 0) });
+  assert.match((await token('--certificate', fileOf(expired))).err, 'expired on 2020-01-01');
+  assert.is((await token('--certificate', fileOf(renewed), '--remove-certificate')).code, 2);
+  assert.match(await answerTo(old), '"name":"bot"');
+  assert.match((await token('--certificate', fileOf(ca, renewed))).err, /^Replaced the client/);
+  assert.match(await answerTo(renewed), '"name":"bot"');
+  assert.match(await answerTo(old), 'authentication required');
+  assert.match((await token('--remove-certificate')).err, /^Removed the client/);
+  assert.match(await answerTo(renewed), 'authentication required');
+  assert.is((await away({ AKAMU_SERVER: member.url, AKAMU_TOKEN: out }, 'audit', 'list')).code, 0);
+});
+
+test('notify test fails if there is no channel to test', async () => {
+  const { code, err } = await akamu('notify', 'test');
+  assert.is(code, 1);
+  assert.match(err, 'no channels are configured');
+});
+
+test('no generated EAB key or key ID begins with a dash, as one in 64 random ones would', async () => {
+  const token = (await akamu('operator', 'create', 'fleet', '--role', 'ca_ra')).out.trim();
+  const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };
+  const create = async (): Promise<void> => {
+    const response = await fetch(`${member.url}/admin/eab`, { method: 'POST', headers });
+    const { kid, secret } = (await response.json()) as { kid: string; secret: string };
+    assert.match(`${kid} ${secret}`, /^\w[\w-]{11} \w[\w-]{42}$/);
+  };
+  for (let batch = 0; batch < 20; batch++) await Promise.all(Array.from({ length: 10 }, create));
+});
+
+test('whoever may not do it learns so before he is asked whether he is sure', async () => {
+  const { out } = await akamu('operator', 'create', 'eve', '--role', 'auditor');
+  const env = { AKAMU_SERVER: member.url, AKAMU_TOKEN: out };
+  const ask = (question: string): Promise<string> => Promise.reject(new Error(question));
+  for (const [least, ...args] of [
+    ['ca_ra', 'cert', 'revoke', '--name', 'a.example'],
+    ['ca_operations', 'recall', 'start', '--ca', 'default'],
+  ]) {
+    for (const more of [[], ['--yes']]) {
+      const { code, err } = await runCommand([...args, ...more], { env, ask });
+      assert.equal([code, err.split('\n').length], [1, 2]);
+      assert.match(err, `this requires the ${least} role, but eve has the auditor role`);
+    }
+  }
+  const audit = await away(env, 'audit', 'list', '--text', 'eve refused');
+  assert.match(audit.out, /act="POST \/admin\/revoke" role="auditor" by="eve"/);
+  assert.match(audit.out, /act="POST \/admin\/recalls\/{recall}" role="auditor" by="eve"/);
+});
+
+test('who can neither read the key nor show a token is told what to do', async () => {
+  const file = join(directory, 'other.toml');
+  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  const { code, err } = await runCommand(['operator', 'list', '--config', file]);
+  assert.is(code, 1);
+  assert.match(
+    err,
+    /authentication required; send an operator token .* or run akamu on the node's host/,
+  );
+  const urls: [url: string, said: RegExp][] = [
+    ['node1', /--server is not a valid URL; use the https:/],
+    ['http://node1:8081', /--server would send your token unencrypted; use the https:/],
+    ['https://node1:8081', /requires an operator token; pass --token-file FILE or set AKAMU_TOKEN/],
+  ];
+  for (const [url, said] of urls) {
+    const outcome = await runCommand(['operator', 'list', '--server', url]).catch(String);
+    assert.match(typeof outcome === 'string' ? outcome : outcome.err, said);
+  }
+});
+
+test('--grant can be repeated, and the list shows the grants', async () => {
+  const grants = ['--grant', '*.Lab.test, b.test', '--grant', '10.0.0.0/24'];
+  const shown = '*.lab.test, b.test, 10.0.0.0/24';
+  assert.match((await akamu('eab', 'create', '--kid', 'lab', ...grants)).out, shown);
+  assert.match(
+    (await akamu('eab', 'list', '--limit', '500')).out,
+    /^lab .*\n +grants \*\.lab\.test\n +grants b\.test$/m,
+  );
+  assert.match((await akamu('eab', 'create', '--grant', '*')).err, /invalid grant/);
+  assert.match((await akamu('eab', 'create', '--profile', 'x')).err, /unknown profile "x"/);
+});
+
+test.run();

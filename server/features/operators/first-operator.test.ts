@@ -1,0 +1,97 @@
+// The first operator of a new server: by a link for whoever starts it in a terminal, or by a client
+// certificate; and none where there is an operator.
+
+import { X509Certificate } from 'node:crypto';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readConfig } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { Member } from '../../testing/member.ts';
+import { welcomeFirstOperator } from './first-operator.ts';
+
+let directory = '';
+test.before.each(() => {
+  directory = mkdtempSync(join(tmpdir(), 'akamu-first-operator-'));
+});
+test.after.each(() => rmSync(directory, { recursive: true }));
+
+function configOf(text: string): Config {
+  const read = readConfig(text, 'test');
+  if (!read.ok) throw new Error(JSON.stringify(read.errors));
+  return read.config;
+}
+
+/** Welcomes whoever starts `member` with this configuration: what is printed. */
+async function welcome(member: Member, text: string, isTerminal = true): Promise<string> {
+  let printed = '';
+  const print = (more: string): void => {
+    printed += more;
+  };
+  const { engine, first, authority } = member;
+  const { report } = member.audit;
+  const options = { config: configOf(text), engine, first, report, authority: () => authority };
+  await welcomeFirstOperator({ ...options, print: isTerminal ? print : undefined });
+  return printed;
+}
+
+test('the link is for a terminal, for who joins nobody, and until there is an operator', async () => {
+  const member = await Member.start({ directory, name: 'a' });
+  try {
+    const printed = await welcome(member, '');
+    const [, secret = ''] =
+      /http:\/\/127\.0\.0\.1:8081\/login#first=(\S{32})\n/.exec(printed) ?? [];
+    assert.match(
+      await welcome(member, '[admin]\nlisten_addr = "0.0.0.0:9000"\n'),
+      /https:.*:9000\//,
+    );
+    assert.is(await welcome(member, '', false), '', 'nobody looks at it');
+    assert.is(await welcome(member, '[log]\nformat = "json"\n'), '');
+    const peers = '[admin]\nlisten_addr = "0.0.0.0:1"\n[gossip]\npeers = ["http://10.0.0.2:1"]\n';
+    assert.is(await welcome(member, peers), '');
+
+    const login = async (first: string): Promise<number> => {
+      const headers = { 'Content-Type': 'application/json' };
+      const init = { method: 'POST', headers, body: JSON.stringify({ first }) };
+      return (await fetch(`${member.url}/admin/session`, init)).status;
+    };
+    assert.is(await login(secret), 401, 'a later link has replaced it');
+    const [, last = ''] = /#first=(\S+)/.exec(await welcome(member, '')) ?? [];
+    assert.is(await login(last), 200);
+    assert.is(await welcome(member, ''), '');
+  } finally {
+    await member.close();
+  }
+});
+
+test('the certificate of the first administrator is written once, and is his', async () => {
+  const member = await Member.start({ directory, name: 'a' });
+  const [cert, key] = [join(directory, 'admin', 'cert.pem'), join(directory, 'admin', 'key.pem')];
+  const files = `bootstrap_operator_cert_file = "${cert}"\nbootstrap_operator_key_file = "${key}"\n`;
+  const settings = `[admin]\nbootstrap_operator_name = "Jane Doe"\n${files}`;
+  try {
+    assert.is(await welcome(member, settings, false), '');
+    const certificate = new X509Certificate(readFileSync(cert));
+    assert.match(certificate.subject, 'CN=Jane Doe');
+    assert.equal(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2']);
+    assert.is(statSync(key).mode & 0o777, 0o600);
+    const view = member.engine.operator();
+    if (view === 'stopped') throw new Error(view);
+    const bytes = Buffer.from(certificate.fingerprint256.replaceAll(':', ''), 'hex');
+    const [hash, serial] = [bytes.toString('base64url'), certificate.serialNumber.toLowerCase()];
+    const proof = { kind: 'certificate', certificate: hash, serial } as const;
+    const known = await view.command({ kind: 'identify', proof });
+    assert.equal(known?.ok && [known.value.name, known.value.role], ['Jane Doe', 'administrator']);
+
+    rmSync(cert);
+    assert.is(await welcome(member, settings, false), '');
+    assert.not.ok(existsSync(cert), 'there is an operator');
+    assert.not.ok(existsSync(`${cert}.new`));
+  } finally {
+    await member.close();
+  }
+});
+
+test.run();

@@ -1,0 +1,130 @@
+// Bootstraps a new server's first operator, either with a link printed on the terminal that started
+// it, or with the client certificate that its configuration asks for.
+// Invariant: nothing happens once an operator exists, and no secret goes into a persistent log.
+// Without a terminal, use `akamu operator create`.
+// Never here: what the link does (server/features/operators/authentication.ts).
+
+import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseListenAddress } from '../../../io/address.ts';
+import { accountOf } from '../../../io/operator-error.ts';
+import { readCertificates } from '../../../io/pki/credentials.ts';
+import type { Config } from '../../config/setting/config.ts';
+import type { Engine } from '../../node/engine.ts';
+import { isLoopbackHost } from '../acme/validate/own-addresses.ts';
+import type { Report } from '../audit/audit-log.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { dropPending, settle, writePending } from '../ca/authority/durable-files.ts';
+import type { FirstLogin } from './first-login.ts';
+import { issueToOperator } from './operator-certificate.ts';
+import { newToken } from './token.ts';
+
+export interface FirstOperatorOptions {
+  readonly config: Config;
+  readonly engine: Pick<Engine, 'operator' | 'fault' | 'record'>;
+  readonly authority: () => CertificateAuthority;
+  readonly first: FirstLogin;
+  readonly report: Report;
+  /** Prints to the terminal that started the server; undefined if there is none. */
+  readonly print: ((text: string) => void) | undefined;
+}
+
+/** The web console's login page (server/console). */
+const LOGIN_PATH = '/login';
+const CHECK_MS = 500;
+
+/** Runs the bootstrap once the node is ready. Never rejects. */
+export async function welcomeFirstOperator(options: FirstOperatorOptions): Promise<void> {
+  const { config, engine, first, print, report } = options;
+  const { bootstrapOperatorCertFile: certFile, bootstrapOperatorKeyFile: keyFile } = config.admin;
+  // A joining node gets the cluster's operators, but cannot know of them until it has synced.
+  const isAlone = (config.gossip?.peers ?? []).length === 0;
+  const isLinked = isAlone && print !== undefined && config.log.format === 'text';
+  if (certFile === undefined && !isLinked) return;
+  while (engine.fault !== undefined) await sleep(CHECK_MS, undefined, { ref: false });
+  if (!(await isWithout(engine))) return;
+  if (certFile !== undefined && keyFile !== undefined) {
+    await certify(options, certFile, keyFile).catch((error: unknown) => {
+      report({ kind: 'bootstrap-certificate-failed', reason: accountOf(error) });
+    });
+  } else print?.(invitation(config, first.open(Date.now())));
+}
+
+async function isWithout({ operator }: Pick<Engine, 'operator'>): Promise<boolean> {
+  const view = operator();
+  const answer = view === 'stopped' ? undefined : await view.command({ kind: 'tokenless' });
+  return answer?.ok === true && answer.value.access === 'allowed';
+}
+
+function invitation(config: Config, secret: string): string {
+  return [
+    '  Open this link to log in to the web console as the first administrator.',
+    '  It works once and expires in an hour:',
+    '',
+    `    ${originOf(config)}${LOGIN_PATH}#first=${secret}`,
+    '',
+    '',
+  ].join('\n');
+}
+
+/** Uses plain HTTP only if the connection stays on this host. */
+function originOf({ admin, baseUrl }: Config): string {
+  const address = parseListenAddress(admin.listenAddr);
+  const port = address?.kind === 'tcp' ? address.port : 0;
+  const host = address?.kind === 'tcp' ? address.host : '';
+  if (isLoopbackHost(host)) return `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return `https://${new URL(baseUrl).hostname}:${port}`;
+}
+
+/** Renames the files into place only once the operator exists; until then they are useless. */
+async function certify(
+  { config, engine, authority, report }: FirstOperatorOptions,
+  certFile: string,
+  keyFile: string,
+): Promise<void> {
+  const { bootstrapOperatorName: name } = config.admin;
+  const written = {
+    kind: 'bootstrap-certificate-written',
+    operator: name,
+    file: certFile,
+  } as const;
+  if (existsSync(certFile)) {
+    // The file is from an earlier database, or was copied from another node.
+    const { fingerprint256 } = new X509Certificate(readCertificates(certFile));
+    const bytes = Buffer.from(fingerprint256.replaceAll(':', ''), 'hex');
+    if (await create(engine, name, bytes.toString('base64url'))) report(written);
+    return;
+  }
+  const issued = issueToOperator(name, authority(), Date.now());
+  const files = [
+    { path: keyFile, content: issued.key, mode: 0o600 },
+    { path: certFile, content: issued.cert, mode: 0o644 },
+  ];
+  try {
+    for (const file of files) writePending(file);
+    if (!(await create(engine, name, issued.fingerprint))) return;
+    engine.record(issued.own);
+    for (const { path } of files) settle(path);
+    report(written);
+  } finally {
+    for (const { path } of files) dropPending(path);
+  }
+}
+
+/** False if an operator exists by now. */
+async function create(
+  { operator: view }: Pick<Engine, 'operator'>,
+  name: string,
+  certificate: string,
+): Promise<boolean> {
+  const side = view();
+  // The token is never shown: this operator authenticates with the certificate.
+  const { operator, credential } = newToken();
+  const what = { operator, name, role: 'administrator', credential, certificate } as const;
+  const answer =
+    side === 'stopped'
+      ? undefined
+      : await side.command({ kind: 'create-operator', ...what, isFirst: true });
+  return answer?.ok === true;
+}

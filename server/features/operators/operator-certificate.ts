@@ -1,0 +1,72 @@
+// Issues the first administrator's client certificate, if the configuration asks for one.
+// Invariant: it is valid only for client authentication, and it is recorded like any other
+// certificate, so it can be revoked.
+
+import { hash, randomBytes } from 'node:crypto';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../../core/lib/time.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import { signCertificate } from '../../../io/pki/x509/certificate.ts';
+import {
+  authorityKeyIdentifier,
+  basicConstraintsLeaf,
+  extKeyUsage,
+  keyUsage,
+  subjectKeyIdentifier,
+} from '../../../io/pki/x509/extensions.ts';
+import { keyIdOf } from '../../../io/pki/x509/issuer.ts';
+import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { encodeName, MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { serialText } from '../ca/authority/issue.ts';
+import { policyClaims } from '../ca/authority/leaf-policy.ts';
+import { positiveSerial, wholeSecond } from '../ca/authority/profile.ts';
+import { type OwnCertificate, requireApproval, type TlsIdentity } from '../ca/own-certificate.ts';
+
+const LIFETIME_MS = 365 * DAY_MS;
+
+export interface OperatorIdentity extends TlsIdentity {
+  /** SHA-256 of the certificate in base64url, as stored in the operator's record. */
+  readonly fingerprint: string;
+  readonly own: OwnCertificate;
+}
+
+export function issueToOperator(
+  name: string,
+  authority: CertificateAuthority,
+  nowMs: number,
+): OperatorIdentity {
+  requireApproval('operator', authority, [], nowMs);
+  const { id, issuer, expiresMs, chainPem } = authority;
+  const key = generateCaKey('ec:P-256', (length) => new Uint8Array(randomBytes(length)));
+  const serial = positiveSerial(new Uint8Array(randomBytes(16)));
+  const { spki, bits } = key.publicKey;
+  const validity = {
+    notBeforeMs: wholeSecond(Math.max(nowMs - CLOCK_GRACE_MS, authority.startsMs)),
+    notAfterMs: wholeSecond(Math.min(nowMs + LIFETIME_MS, expiresMs)),
+  };
+  const der = signCertificate(
+    {
+      ...{ serial, ...validity, spki, issuer: issuer.certificate.subject },
+      subject: encodeName({ commonName: name.slice(0, MAX_NAME_PART) }),
+      extensions: [
+        keyUsage(['digitalSignature']),
+        extKeyUsage(['clientAuth']),
+        basicConstraintsLeaf(),
+        subjectKeyIdentifier(keyIdOf(bits)),
+        authorityKeyIdentifier(issuer.keyId),
+        ...policyClaims(authority.limits),
+      ],
+    },
+    issuer.key,
+  );
+  const certificate = {
+    ...{ serial: serialText(serial), der: Buffer.from(der).toString('base64'), ...validity },
+    spkiHash: hash('sha256', spki, 'base64url'),
+  };
+  return {
+    cert: toPem('CERTIFICATE', der) + chainPem,
+    key: key.toPem(),
+    fingerprint: hash('sha256', der, 'base64url'),
+    own: { ca: id, order: `operator/${nowMs}`, identifiers: [], certificate },
+  };
+}

@@ -1,0 +1,93 @@
+// The list of operators, with the dialogs that add, change and disable them.
+// Invariant: no page contains a token; only the response to its creation does.
+
+import { ROLES } from '../../../core/features/operators/role.ts';
+import { dialogOf, selectOf } from '../../console/controls.ts';
+import { badge, capitalized, day, roleName } from '../../console/format.ts';
+import { heading } from '../../console/frame.ts';
+import { type Html, html } from '../../console/html.ts';
+import { type Column, empty, tableOf } from '../../console/tables.ts';
+
+/** As `GET /admin/operators` shows one. */
+export interface OperatorItem {
+  readonly id: string;
+  readonly name: string;
+  readonly role: string;
+  readonly cas: readonly string[] | null;
+  readonly status: string;
+  readonly createdMs: number | null;
+  readonly createdBy: string | null;
+}
+
+const COLUMNS: readonly Column[] = [
+  ['Name', 'cut'],
+  'Status',
+  'Role',
+  ['CAs', 'cut'],
+  'Created',
+  ['Created by', 'cut'],
+  ['', 'end'],
+];
+
+export function operatorsPage({
+  operators,
+}: {
+  readonly operators: readonly OperatorItem[];
+}): Html {
+  const rows = operators.map((operator) => [
+    operator.name,
+    badge(operator.status),
+    capitalized(roleName(operator.role)),
+    operator.cas?.join(', ') ?? 'All',
+    operator.createdMs === null ? '' : day(operator.createdMs),
+    operator.createdBy ?? '',
+    operator.status === 'active' ? actionsOn(operator) : '',
+  ]);
+  const actions = dialogOf({
+    id: 'create',
+    kind: 'primary',
+    button: 'Add operator',
+    title: 'Add an operator',
+    text: 'Their token is shown only once. Send it to them over a secure channel.',
+    call: 'POST /admin/operators',
+    fields: html`<label>Name <input name="name" required maxlength="64" autocomplete="off"></label>
+${rightsFields('auditor', null)}`,
+  });
+  return html`${heading('Operators', { lead: 'People and programs that can use the web console and the admin API.', actions })}
+${rows.length === 0 ? empty('No operators yet.') : tableOf(COLUMNS, rows)}`;
+}
+
+function actionsOn({ id, name, role, cas }: OperatorItem): Html {
+  const path = `/admin/operators/${encodeURIComponent(id)}`;
+  return html`<div class="acts">${dialogOf({
+    id: `role-${id}`,
+    kind: 'plain',
+    button: 'Edit role',
+    confirm: 'Save',
+    title: `Edit the role of ${name}`,
+    text: 'Each role includes the ones before it in the list.',
+    call: `PUT ${path}`,
+    fields: rightsFields(role, cas),
+  })} ${dialogOf({
+    id: `token-${id}`,
+    kind: 'destructive',
+    button: 'Replace token',
+    title: `Replace the token of ${name}?`,
+    text: 'The old token stops working, and all of their sessions end.',
+    call: `POST ${path}/token`,
+  })} ${dialogOf({
+    id: `disable-${id}`,
+    kind: 'destructive',
+    button: 'Disable',
+    title: `Disable ${name} permanently?`,
+    text: 'Their token and sessions stop working on every node. You cannot undo this.',
+    call: `POST ${path}/disable`,
+  })}</div>`;
+}
+
+function rightsFields(role: string, cas: readonly string[] | null): Html {
+  const choices = ROLES.map((value) => [value, capitalized(roleName(value))] as const);
+  return html`<label>Role ${selectOf('role', choices, role)}</label>
+<label>Limit to these CAs <input name="cas:texts" value="${cas?.join(', ')}" placeholder="CA IDs, or * for no limit" autocomplete="off">
+<span class="note">Only the Auditor and CA RA roles can be limited.</span></label>`;
+}

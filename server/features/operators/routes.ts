@@ -1,0 +1,145 @@
+// Admin routes for managing operators. Invariant: a token is generated here, returned once, and
+// never stored. Never here: operator records and authentication rules (core/features/operators).
+
+import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
+import { ROLES } from '../../../core/features/operators/role.ts';
+import { done, type Result } from '../../../core/runtime/result.ts';
+import { type Route, route } from '../../api/route.ts';
+import { type Member, Mistake } from '../../api/shape.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { DISABLED_OPERATOR, OPERATOR, OPERATOR_WITH_TOKEN, OPERATORS } from './schemas.ts';
+import { newToken } from './token.ts';
+
+const ROLE = {
+  type: 'text',
+  choices: ROLES,
+  example: 'auditor',
+  doc: 'Role. Each role includes the permissions of those listed before it.',
+} as const satisfies Member;
+const CAS = {
+  type: 'texts',
+  max: 64,
+  optional: true,
+  example: ['internal'],
+  doc: 'Restrict the operator to viewing and revoking certificates from these CAs. `["*"]` means no restriction.',
+} as const satisfies Member;
+const CERTIFICATE = {
+  type: 'text',
+  optional: true,
+  example: 'SHA-256 in hex',
+  doc: 'SHA-256 fingerprint of a client certificate for mTLS, in hex. An empty string means none.',
+} as const satisfies Member;
+
+export const OPERATOR_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/operators',
+    least: 'administrator',
+    does: 'List operators, including disabled ones.',
+    returns: OPERATORS,
+    run: ({ node }) => node.command({ kind: 'operators' }),
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/operators',
+    least: 'administrator',
+    tokenless: 'never',
+    does: 'Create an operator. The token is returned only once.',
+    returns: OPERATOR_WITH_TOKEN,
+    body: {
+      name: {
+        type: 'text',
+        maxLength: 64,
+        example: 'jane',
+        doc: 'Name, as it will appear in the audit log.',
+      },
+      role: ROLE,
+      cas: CAS,
+      certificate: CERTIFICATE,
+    },
+    run: async ({ node, server, body: { name, role, cas, certificate } }) => {
+      const { text, operator, credential } = newToken();
+      const more = {
+        ...(certificate && { certificate: fingerprintOf(certificate) }),
+        ...(cas !== undefined && { cas: knownCas(cas, server.config()) }),
+      };
+      const command = { kind: 'create-operator', operator, name, role, credential } as const;
+      return withToken(await node.command({ ...command, ...more }), text);
+    },
+  }),
+  route({
+    method: 'PUT',
+    path: '/admin/operators/{operator}',
+    least: 'administrator',
+    does: "Change an operator's role, CA restriction or client certificate.",
+    returns: OPERATOR,
+    body: { role: { ...ROLE, optional: true }, cas: CAS, certificate: CERTIFICATE },
+    run: ({ node, server, params, body: { role, cas, certificate } }) => {
+      return node.command({
+        ...{ kind: 'change-operator', operator: params.operator },
+        ...(role !== undefined && { role }),
+        ...(cas !== undefined && { cas: knownCas(cas, server.config()) }),
+        ...(certificate !== undefined && { certificate: fingerprintOf(certificate) }),
+      });
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/operators/{operator}/token',
+    least: 'administrator',
+    does: "Replace an operator's token and end their sessions. The new token is returned only once.",
+    returns: OPERATOR_WITH_TOKEN,
+    run: async ({ node, params }) => {
+      // The token embeds the operator's ID, but the path may give a name instead.
+      const answer = await node.command({ kind: 'operators' });
+      if (!answer?.ok) return answer;
+      const { operators } = answer.value;
+      const named = operators.filter(({ id, name }) => [id, name].includes(params.operator));
+      const [only = { id: params.operator }] = named.length === 1 ? named : [];
+      const { text, credential } = newToken(only.id);
+      const command = { kind: 'change-operator', operator: only.id, credential } as const;
+      return withToken(await node.command(command), text);
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/operators/{operator}/disable',
+    least: 'administrator',
+    does: 'Disable an operator permanently. Their credentials stop working on every node.',
+    returns: DISABLED_OPERATOR,
+    run: ({ node, params }) => node.command({ kind: 'disable-operator', ...params }),
+  }),
+  route({
+    method: 'DELETE',
+    path: '/admin/operators/{operator}',
+    least: 'administrator',
+    does: 'Delete an operator. The name can then be reused.',
+    returns: OPERATOR,
+    run: ({ node, params }) => node.command({ kind: 'delete-operator', ...params }),
+  }),
+];
+
+function withToken(answer: Result | undefined, token: string): Result | undefined {
+  return answer?.ok ? done({ ...answer.value, token }) : answer;
+}
+
+/** Validates a CA restriction. `*` yields an empty list, which means unrestricted. */
+function knownCas(cas: readonly string[], { ca, mtc }: Config): readonly string[] {
+  // A script whose lookup found no CAs must not grant access to all of them.
+  if (cas.length === 0)
+    throw new Mistake('"cas" must not be empty', 'list at least one CA, or send ["*"] for all CAs');
+  if (cas.includes('*')) return [];
+  const known = [...ca.map(({ id }) => id), ...(mtc.enabled ? [LOG_CA] : [])];
+  const unknown = cas.find((id) => !known.includes(id));
+  if (unknown === undefined) return cas;
+  throw new Mistake(`unknown CA "${unknown}"`, `use one of: ${known.join(', ')}`);
+}
+
+/** Converts a hex fingerprint, as tools print it, to the base64url that records use. */
+function fingerprintOf(text: string): string {
+  if (text === '') return '';
+  const digits = text.replace(/^sha256 fingerprint=/i, '').replaceAll(':', '');
+  if (/^[0-9a-f]{64}$/i.test(digits)) return Buffer.from(digits, 'hex').toString('base64url');
+  const fix = 'get it with: openssl x509 -in FILE -noout -fingerprint -sha256';
+  throw new Mistake('invalid SHA-256 certificate fingerprint', fix);
+}

@@ -1,0 +1,51 @@
+// Admin routes for the caller's own session. Invariant: the only token ever returned is the first
+// administrator's, once. Never here: verifying tokens (server/features/operators/authentication.ts).
+
+import { done } from '../../../core/runtime/result.ts';
+import { type Route, route } from '../../api/route.ts';
+import { Mistake } from '../../api/shape.ts';
+import { CALLER, LOGIN, LOGOUT } from './schemas.ts';
+
+export const SESSION_ROUTES: readonly Route[] = [
+  route({
+    method: 'POST',
+    path: '/admin/session',
+    least: 'nobody',
+    does: 'Log in and set a session cookie.',
+    returns: LOGIN,
+    body: {
+      token: { type: 'text', optional: true, example: 'akamu_…', doc: 'An operator token.' },
+      first: {
+        type: 'text',
+        optional: true,
+        example: '…',
+        doc: 'Instead of a token: the secret from the one-time login link that a new node prints.',
+      },
+    },
+    run: async ({ session, body: { token, first } }) => {
+      if (token !== undefined) return session.begin(token);
+      if (first !== undefined) return session.beginFirst(first);
+      throw new Mistake('missing field "token"', 'send {"token": "akamu_…"}');
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/session',
+    least: 'auditor',
+    isByCa: true,
+    does: "Get the caller's name, role and CA restriction.",
+    returns: CALLER,
+    run: async ({ who: { id = null, name, role, cas = null } }) => {
+      return done({ id, name, role, cas });
+    },
+  }),
+  route({
+    method: 'DELETE',
+    path: '/admin/session',
+    least: 'auditor',
+    isByCa: true,
+    does: "Log out. Ends all of the operator's sessions on every node.",
+    returns: LOGOUT,
+    run: ({ session }) => session.end(),
+  }),
+];

@@ -1,0 +1,64 @@
+// An operator's browser session. It lives entirely in a cookie, under a MAC whose key every node
+// derives from the cluster secret, so it works on any node and needs no storage or replication. Invariant:
+// a cookie records its last use and is reissued when used, so an old copy times out by itself.
+// Every request also checks that the operator is still active.
+
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import type { OperatorProof } from '../../../core/features/operators/contract.ts';
+
+export interface Session {
+  readonly operator: string;
+  /** Identifies the token that the operator logged in with. */
+  readonly mark: string;
+  readonly sinceMs: number;
+  readonly usedMs: number;
+}
+
+export interface SessionTimes {
+  /** The idle time after which a session is locked, and after which it expires. */
+  readonly lockMs: number;
+  readonly ttlMs: number;
+}
+
+/** The maximum lifetime regardless of activity, so a stolen cookie cannot be kept alive. */
+const LONGEST_MS = 24 * 3_600_000;
+/** The cookie is reissued once this fraction of `lockMs` has passed. */
+const RENEWAL = 0.1;
+const MAX_LENGTH = 512;
+
+export function sealSession(key: Uint8Array, session: Session): string {
+  const { operator, mark, sinceMs, usedMs } = session;
+  const text = [operator, mark, sinceMs, usedMs].join('.');
+  return `${text}.${macOf(key, text)}`;
+}
+
+/** Parses a session cookie. Undefined unless a node of this cluster issued it. */
+export function openSession(key: Uint8Array, sealed: string): Session | undefined {
+  const end = sealed.lastIndexOf('.');
+  if (end < 0 || sealed.length > MAX_LENGTH) return undefined;
+  const text = sealed.slice(0, end);
+  const [mac, own] = [sealed.slice(end + 1), macOf(key, text)].map((each) => Buffer.from(each));
+  if (mac!.length !== own!.length || !timingSafeEqual(mac!, own!)) return undefined;
+  const [operator = '', mark = '', since, used] = text.split('.');
+  return { operator, mark, sinceMs: Number(since), usedMs: Number(used) };
+}
+
+export function proofOf({ operator, mark, sinceMs }: Session): OperatorProof {
+  return { kind: 'session', operator, mark, sinceMs };
+}
+
+/** `aged`: valid, but due to be reissued. `locked`: needs the token again. `over`: expired. */
+export function stateOf(
+  { sinceMs, usedMs }: Session,
+  { lockMs, ttlMs }: SessionTimes,
+  nowMs: number,
+): 'good' | 'aged' | 'locked' | 'over' {
+  const idleMs = nowMs - usedMs;
+  if (idleMs >= ttlMs || nowMs - sinceMs >= LONGEST_MS) return 'over';
+  if (idleMs >= lockMs) return 'locked';
+  return idleMs >= lockMs * RENEWAL ? 'aged' : 'good';
+}
+
+function macOf(key: Uint8Array, text: string): string {
+  return createHmac('sha256', key).update(text).digest('base64url');
+}

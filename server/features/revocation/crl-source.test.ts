@@ -1,0 +1,113 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Record } from '../../../core/crdt/record.ts';
+import { toHex } from '../../../core/lib/bytes.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { type CrlContent, encodeEntries, type RevokedEntry } from '../../../io/pki/x509/crl.ts';
+import { MemoryStore } from '../../../io/store/memory.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { buildList } from './crl-source.ts';
+
+const NOW_MS = 1_800_000_000_000;
+const ORDER = {
+  ca: 'one',
+  number: 7,
+  tag: 0xfffffffe,
+  shownMs: NOW_MS - 1000,
+  thisUpdateMs: NOW_MS,
+  nextUpdateMs: NOW_MS + DAY_MS,
+};
+
+function revoked(
+  id: string,
+  changes: { ca?: string; reason?: number; notAfterMs?: number },
+): Record {
+  const { ca = 'one', reason = 1, notAfterMs = NOW_MS + DAY_MS } = changes;
+  const at = '01a3185c5000-0000-a';
+  const fields = {
+    made: { at, value: { ca, notAfterMs, identifiers: [] } },
+    status: 'revoked',
+    revocation: { at, value: { atMs: NOW_MS - 5, reason } },
+  };
+  return { kind: 'certificate', id, fields, dot: { origin: 'a.1', seq: Number.parseInt(id, 16) } };
+}
+
+/** What the CA is asked to sign over these records. */
+async function listed(records: readonly Record[], shownMs = ORDER.shownMs): Promise<CrlContent> {
+  const store = new MemoryStore();
+  await store.commit({ records, forget: [], meta: new Map() });
+  let asked: CrlContent | undefined;
+  const authority: Pick<CertificateAuthority, 'crl'> = {
+    crl: async (content) => {
+      asked = content;
+      return new Uint8Array();
+    },
+  };
+  await buildList(store, authority as CertificateAuthority, { ...ORDER, shownMs });
+  return asked!;
+}
+
+function batchesOf({ revoked }: CrlContent): readonly Uint8Array[] {
+  return 'batches' in revoked ? revoked.batches : [encodeEntries(revoked)];
+}
+
+function entry(serial: string, reason = 1): RevokedEntry {
+  return { serial, atMs: NOW_MS - 5, reason };
+}
+
+function assertEntries(content: CrlContent, expected: readonly RevokedEntry[]): void {
+  assert.is(toHex(Buffer.concat(batchesOf(content))), toHex(encodeEntries(expected)));
+}
+
+test('a reason that no list can carry is left out, and the rest of the list is made', async () => {
+  const content = await listed([revoked('01', { reason: 8 }), revoked('02', {})]);
+  assertEntries(content, [entry('01', 0), entry('02')]);
+});
+
+test('keys that an older version heard of as compromised are told to the core', async () => {
+  const noted = revoked('03', {});
+  const fields = { ...noted.fields, compromise: noted.fields['revocation']! };
+  const store = new MemoryStore();
+  const records = [
+    revoked('01', { reason: 1 }),
+    revoked('02', { reason: 4 }),
+    { ...noted, fields },
+  ];
+  await store.commit({ records, forget: [], meta: new Map() });
+  const authority = { crl: () => new Uint8Array() } as unknown as CertificateAuthority;
+  assert.equal((await buildList(store, authority, ORDER)).unnoted, ['01']);
+});
+
+test('the number of a list is the counter followed by the tag of its maker', async () => {
+  const { number } = await listed([]);
+  assert.is(number, (7n << 32n) + 0xfffffffen);
+});
+
+test('certificates of other CAs and those that expired long ago are not on the list', async () => {
+  const records = [
+    revoked('01', { ca: 'other' }),
+    revoked('02', { notAfterMs: NOW_MS - 3 * DAY_MS }),
+    revoked('03', { notAfterMs: NOW_MS - DAY_MS }),
+  ];
+  assertEntries(await listed(records), [entry('03')]);
+});
+
+test('RFC 5280 §3.3: an entry stays until a list was shown that came after the certificate', async () => {
+  const endMs = NOW_MS - 30 * DAY_MS;
+  const records = [revoked('01', { notAfterMs: endMs })];
+  assertEntries(await listed(records, endMs - 1), [entry('01')]);
+  assertEntries(await listed(records, endMs + 1), []);
+});
+
+test('a large CRL has every entry once, and is encoded in batches before it is signed', async () => {
+  const serials = Array.from({ length: 2_345 }, (_, i) => (0x1000 + i).toString(16));
+  const content = await listed(serials.map((serial) => revoked(serial, {})));
+  assertEntries(
+    content,
+    serials.map((serial) => entry(serial)),
+  );
+  const entryBytes = encodeEntries([entry('1000')]).length;
+  assert.ok(batchesOf(content).every(({ length }) => length <= 1000 * entryBytes));
+});
+
+test.run();

@@ -1,0 +1,22 @@
+// Builds a CRL: runs the queries of core/features/revocation/crl-entries.ts, encodes each page as it
+// arrives, and signs the result.
+
+import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
+import type { BuiltList, CrlOrder } from '../../../io/driver/driver.ts';
+import { encodeEntries } from '../../../io/pki/x509/crl.ts';
+import type { Store } from '../../../io/store/store.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+
+export async function buildList(
+  store: Store,
+  authority: CertificateAuthority,
+  order: CrlOrder,
+): Promise<BuiltList> {
+  const scan = new CrlScan(order);
+  const batches: Uint8Array[] = [];
+  while (scan.query) batches.push(encodeEntries(scan.take(await store.select(scan.query))));
+  const { tag, thisUpdateMs, nextUpdateMs } = order;
+  const number = (BigInt(order.number) << 32n) | BigInt(tag);
+  const der = await authority.crl({ number, thisUpdateMs, nextUpdateMs, revoked: { batches } });
+  return { der, unnoted: scan.unnoted };
+}

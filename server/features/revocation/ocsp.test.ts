@@ -1,0 +1,353 @@
+// Tests of OCSP answers. Requests are made and answers judged by openssl; the core is a map.
+
+import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { equalBytes } from '../../../core/lib/bytes.ts';
+import { DAY_MS, formatTime } from '../../../core/lib/time.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import type { CaKeyType } from '../../../io/pki/x509/keys.ts';
+import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { type OpenedCa, openCa } from '../ca/authority/ca.ts';
+import { type OcspAnswer, type OcspOptions, OcspResponses } from './ocsp.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-ocsp-'));
+const path = (name: string): string => join(directory, name);
+const random = (length: number): Uint8Array => new Uint8Array(randomBytes(length));
+test.after(() => rmSync(directory, { recursive: true }));
+
+function openssl(...parameters: readonly string[]): string {
+  const { stdout, stderr } = spawnSync('openssl', parameters, { encoding: 'utf8' });
+  return `${stderr}${stdout}`;
+}
+
+/** Fixed, because a response changes every twelve hours. */
+const NOW_MS = Date.now();
+
+/** A CA as each node opens it: the files are the same. */
+function opened(id: string, keyType: CaKeyType = 'ec:P-256', daysAgo = 30): OpenedCa {
+  const [keyFile, certFile] = [path(`${id}/key.pem`), path(`${id}/ca.pem`)];
+  const config = { id, keyFile, certFile, keyType, validityDays: 90, caValidityYears: 10 };
+  const door = { nowMs: Date.now() - daysAgo * DAY_MS, random };
+  return openCa({ ...config, commonName: `${id} CA` }, door);
+}
+
+/** A leaf of a CA, in a file for openssl; its serial number. */
+function issued(ca: OpenedCa, name = 'a.test'): { readonly file: string; readonly serial: string } {
+  const names = [{ type: 'dns', value: name }] as const;
+  const csr = makeCsr({ key: generateCaKey('ec:P-256', random), names });
+  const request = { ca: ca.id, order: name, identifiers: names, notBeforeMs: Date.now() - DAY_MS };
+  const result = ca.issueOwn({ ...request, csr: Buffer.from(csr).toString('base64url') });
+  if (!result.ok) throw new Error(result.detail);
+  const file = path(`${ca.id}-${name}.pem`);
+  writeFileSync(file, toPem('CERTIFICATE', Buffer.from(result.certificate.der, 'base64')));
+  return { file, serial: result.certificate.serial };
+}
+
+/** What the core would say, by serial number; a number is a status without content. */
+type Known = Map<string, object | number>;
+
+function responses(
+  cas: readonly OpenedCa[],
+  known: Known,
+  changes: Partial<OcspOptions> = {},
+): OcspResponses {
+  return new OcspResponses({
+    authorities: new Map(cas.map((ca) => [ca.id, ca])),
+    validityMs: () => DAY_MS,
+    rootKeyFile: () => undefined,
+    nowMs: () => NOW_MS,
+    answer: ({ target }, answered) => {
+      const content = known.get(target.split('/').at(-1)!) ?? 404;
+      const status = typeof content === 'number' ? content : 200;
+      answered({ status, headers: [], body: JSON.stringify(content), route: 'status' });
+      return () => {};
+    },
+    ...changes,
+  });
+}
+
+/** openssl adds a nonce unless it is told not to. */
+function requestFor(ca: OpenedCa, files: readonly string[], nonce = '-no_nonce'): Buffer {
+  const [issuer, request] = [path('issuer.pem'), path('request.der')];
+  writeFileSync(issuer, ca.chainPem);
+  const certificates = files.flatMap((file) => ['-cert', file]);
+  openssl('ocsp', nonce, '-sha256', '-issuer', issuer, ...certificates, '-reqout', request);
+  return readFileSync(request);
+}
+
+async function successful(of: OcspResponses, request: Uint8Array): Promise<OcspAnswer> {
+  const answer = await of.answer(request);
+  if (typeof answer === 'string') throw new Error(answer);
+  return answer;
+}
+
+/** What openssl says of an answer, and of a certificate in it; or of one to the last request, with its nonce. */
+function judged(ca: OpenedCa, { der }: OcspAnswer, file?: string): string {
+  writeFileSync(path('response.der'), der);
+  writeFileSync(path('root.pem'), ca.rootPem!);
+  const issuer = path('issuer.pem');
+  const asked =
+    file === undefined
+      ? ['-reqin', path('request.der'), '-verify_other', issuer]
+      : ['-no_nonce', '-sha256', '-issuer', issuer, '-cert', file];
+  const response = ['-respin', path('response.der'), '-CAfile', path('root.pem')];
+  return openssl('ocsp', ...response, ...asked);
+}
+
+const expires = formatTime(NOW_MS + 89 * DAY_MS);
+const good = { status: 'good', since: formatTime(Date.now() - DAY_MS), expires };
+const revoked = { status: 'revoked', since: formatTime(Date.now() - 60_000), reason: 1, expires };
+const ca = opened('first');
+const leaf = issued(ca);
+
+for (const type of ['ec:P-256', 'ec:P-384', 'rsa:2048', 'ed25519'] as const) {
+  test(`openssl trusts the responder of a CA with a key of type ${type}`, async () => {
+    const own = opened(type.replace(':', '-'), type);
+    const { file, serial } = issued(own);
+    const known: Known = new Map([[serial, good]]);
+    const request = requestFor(own, [file]);
+    const first = await successful(responses([own], known), request);
+    assert.match(judged(own, first, file), /Response verify OK[\s\S]*: good/);
+    // Another node: the files are read again, and nothing is shared but them.
+    const second = await successful(responses([opened(own.id, type)], known), request);
+    assert.ok(equalBytes(first.der, second.der), 'two nodes give one answer');
+  });
+}
+
+test('a revocation is in the next answer, with its time and reason', async () => {
+  const known: Known = new Map([[leaf.serial, good]]);
+  const all = responses([ca], known);
+  const request = requestFor(ca, [leaf.file]);
+  const before = await successful(all, request);
+  assert.is(await successful(all, request), before, 'signed once');
+  known.set(leaf.serial, revoked);
+  const said = judged(ca, await successful(all, request), leaf.file);
+  assert.match(said, /Response verify OK[\s\S]*: revoked[\s\S]*Reason: keyCompromise/);
+});
+
+test('RFC 9654 §2.1: a nonce comes back, and such an answer is kept by nobody', async () => {
+  const all = responses([ca], new Map([[leaf.serial, good]]));
+  const answer = await successful(all, requestFor(ca, [leaf.file], '-nonce'));
+  assert.is(answer.fresh, undefined);
+  const said = judged(ca, answer);
+  assert.match(said, /Response verify OK/);
+  assert.not.match(said, /nonce/i);
+});
+
+test('one request can name several certificates; who was never issued is unknown', async () => {
+  const other = issued(ca, 'b.test');
+  const all = responses([ca], new Map([[leaf.serial, good]]));
+  const answer = await successful(all, requestFor(ca, [leaf.file, other.file]));
+  assert.match(judged(ca, answer, leaf.file), /Response verify OK[\s\S]*: good/);
+  assert.match(judged(ca, answer, other.file), /Response verify OK[\s\S]*: unknown/);
+});
+
+test('RFC 5019 §2.2.3: for certificates of other CAs nobody is authorized', async () => {
+  const request = requestFor(ca, [leaf.file]);
+  assert.is(await responses([opened('second')], new Map()).answer(request), 'unauthorized');
+  const both = responses([opened('second'), ca], new Map([[leaf.serial, good]]));
+  assert.match(judged(ca, await successful(both, request), leaf.file), /: good/);
+});
+
+test('RFC 6960 §2.3: what is well formed and cannot be answered is not called malformed', async () => {
+  const all = responses([ca], new Map([[leaf.serial, good]]));
+  const { file } = leaf;
+  for (const [hash, answer] of [
+    ['-sha1', 'object'],
+    ['-sha512', 'object'],
+    ['-sha224', 'unauthorized'],
+  ] as const) {
+    requestFor(ca, [file]);
+    const asked = ['-no_nonce', hash, '-issuer', path('issuer.pem'), '-cert', file];
+    openssl('ocsp', ...asked, '-reqout', path('request.der'));
+    const found = await all.answer(readFileSync(path('request.der')));
+    assert.is(typeof found === 'object' ? 'object' : found, answer, hash);
+  }
+  const many = requestFor(ca, Array(17).fill(file));
+  assert.is(await all.answer(many), 'unauthorized');
+  assert.is(await all.answer(many.subarray(1)), 'malformedRequest');
+});
+
+test('a CA answers with each of its keys, and itself where it may have no responder', async () => {
+  const { heirs: _, ...next } = opened('next');
+  const heir = { ...next, id: 'first.next', sinceMs: 0 };
+  const limits = { ...ca.limits, allowsPurpose: (name: string) => name !== 'ocspSigning' };
+  const family = { ...ca, limits, heirs: [heir] };
+  const young = issued({ ...next, heirs: [] });
+  const asked: string[] = [];
+  const known: Known = new Map([leaf, young].map(({ serial }) => [serial, good]));
+  const all = responses([family], known, {
+    validityMs: (id) => {
+      asked.push(id);
+      return DAY_MS;
+    },
+  });
+  const own = await successful(all, requestFor(ca, [leaf.file]));
+  assert.match(judged(ca, own, leaf.file), /Response verify OK[\s\S]*: good/);
+  const of = { ...next, heirs: [] };
+  const other = await successful(all, requestFor(of, [young.file]));
+  assert.match(judged(of, other, young.file), /Response verify OK[\s\S]*: good/);
+  assert.equal(asked, ['first', 'first.next']);
+  assert.ok(own.der.length < other.der.length, 'the CA needs no certificate beside its answer');
+});
+
+test('a node that does not serve says so, instead of anything about the certificate', async () => {
+  const all = responses([ca], new Map([[leaf.serial, 503]]));
+  assert.is(await all.answer(requestFor(ca, [leaf.file])), 'tryLater');
+});
+
+test('an answer is valid at once, for a while, and no longer than who signed it', async () => {
+  const start = Math.ceil(Date.now() / (7 * DAY_MS)) * 7 * DAY_MS;
+  const request = requestFor(ca, [leaf.file]);
+  for (const nowMs of [start - 1, start, start + DAY_MS / 2 - 1, start + 3.3 * DAY_MS]) {
+    const known: Known = new Map([[leaf.serial, good]]);
+    const { fresh } = await successful(responses([ca], known, { nowMs: () => nowMs }), request);
+    assert.ok(fresh!.thisUpdateMs < nowMs - 3_500_000);
+    assert.ok(fresh!.nextUpdateMs > nowMs + DAY_MS / 2 - 1);
+  }
+});
+
+test('RFC 6960 §2.4: no answer is from before the certificate of who signed it', async () => {
+  const young = opened('young', 'ec:P-256', 0);
+  const { file, serial } = issued(young);
+  const { notBeforeMs } = young.issuer.certificate;
+  const known: Known = new Map([[serial, { ...good, since: formatTime(notBeforeMs) }]]);
+  const answer = await successful(responses([young], known), requestFor(young, [file]));
+  assert.ok(answer.fresh!.thisUpdateMs >= notBeforeMs);
+  const text = ['-respin', path('response.der'), '-noverify', '-resp_text'];
+  assert.match(judged(young, answer, file), /Response verify OK/);
+  const time = (name: string): number => {
+    return Date.parse(new RegExp(`${name} *: *(.*)`).exec(openssl('ocsp', ...text))![1]!);
+  };
+  assert.ok(time('Produced At') >= time('Not Before'));
+});
+
+test('an answer about a certificate that has yet to begin is valid now', async () => {
+  const nowMs = Date.now();
+  for (const days of [0.5, 40]) {
+    const since = formatTime(nowMs + days * DAY_MS);
+    const all = responses([ca], new Map([[leaf.serial, { ...good, since }]]), {
+      nowMs: () => nowMs,
+    });
+    const { fresh } = await successful(all, requestFor(ca, [leaf.file]));
+    assert.ok(fresh!.thisUpdateMs <= nowMs && fresh!.nextUpdateMs > nowMs, `${days}`);
+  }
+});
+
+test('no response outlasts its certificate, and an expired certificate gets none', async () => {
+  const expiresMs = Math.floor(NOW_MS / 1000) * 1000 + 600_000;
+  const request = requestFor(ca, [leaf.file]);
+  for (const status of [good, revoked]) {
+    const known: Known = new Map([[leaf.serial, { ...status, expires: formatTime(expiresMs) }]]);
+    const answer = await successful(responses([ca], known), request);
+    const [, nextUpdate = ''] = /Next Update: (.*)/.exec(judged(ca, answer, leaf.file)) ?? [];
+    assert.is(Date.parse(nextUpdate), expiresMs);
+    const later = responses([ca], known, { nowMs: () => expiresMs });
+    assert.is(await later.answer(request), 'unauthorized');
+  }
+});
+
+test("no response outlasts its CA's certificate", async () => {
+  const status = { ...good, expires: formatTime(ca.expiresMs + DAY_MS) };
+  const all = responses([ca], new Map([[leaf.serial, status]]), { nowMs: () => ca.expiresMs - 1 });
+  const { fresh } = await successful(all, requestFor(ca, [leaf.file]));
+  assert.is(fresh!.nextUpdateMs, ca.expiresMs);
+});
+
+test('a flood is answered with what is there, and then turned away', async () => {
+  const nowMs = Date.now();
+  const all = responses([ca], new Map([[leaf.serial, good]]), { nowMs: () => nowMs });
+  const plain = requestFor(ca, [leaf.file]);
+  const kept = await successful(all, plain);
+  const stranger = requestFor(ca, [issued(ca, 'c.test').file]);
+  let answers = 0;
+  while (answers < 100_000 && (await all.answer(stranger)) !== 'tryLater') answers++;
+  assert.ok(answers > 10 && answers < 100_000, `${answers}`);
+  assert.is(await all.answer(stranger), 'tryLater');
+  assert.is(await all.answer(plain), kept);
+  const withNonce = requestFor(ca, [leaf.file], '-nonce');
+  assert.is(await all.answer(withNonce), kept, 'without its nonce');
+});
+
+test('requests with a nonce leave time for answers that everybody can use', async () => {
+  const nowMs = Date.now();
+  const all = responses([ca], new Map([[leaf.serial, good]]), { nowMs: () => nowMs });
+  const withNonce = requestFor(ca, [leaf.file], '-nonce');
+  let answers = 0;
+  while (answers < 100_000 && (await all.answer(withNonce)) !== 'tryLater') answers++;
+  assert.ok(answers < 100_000);
+  assert.ok((await successful(all, requestFor(ca, [leaf.file]))).fresh);
+});
+
+test('on a machine so busy that a signature takes a second, several a second are answered', async () => {
+  const nowMs = Date.now();
+  const all = responses([ca], new Map([[leaf.serial, good]]), { nowMs: () => nowMs });
+  let readMs = 0;
+  Object.defineProperty(performance, 'now', {
+    configurable: true,
+    value: () => {
+      readMs += 1000;
+      return readMs;
+    },
+  });
+  try {
+    for (let count = 0; count < 10; count++) {
+      const answer = await all.answer(requestFor(ca, [leaf.file], '-nonce'));
+      assert.is(typeof answer, 'object', `${count}`);
+    }
+  } finally {
+    delete (performance as { now?: unknown }).now;
+  }
+});
+
+test('whatever bytes come, an answer or a reason follows', async () => {
+  const all = responses([ca], new Map([[leaf.serial, good]]));
+  const request = requestFor(ca, [leaf.file], '-nonce');
+  const change = fc.tuple(fc.nat(request.length - 1), fc.nat(255));
+  await fc.assert(
+    fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
+      const bytes = Uint8Array.from(request);
+      for (const [at, byte] of changes) bytes[at] = byte;
+      const answer = await all.answer(bytes);
+      const reasons = ['malformedRequest', 'unauthorized', 'tryLater'];
+      assert.ok(typeof answer === 'object' || reasons.includes(answer));
+    }),
+    { numRuns: 200 },
+  );
+});
+
+/** The status of an issuing certificate, as whoever trusts the root finds it. */
+async function aboutIssuer(own: OpenedCa, rootKeyFile: string): Promise<string> {
+  const [issuing, root, request] = ['issuing.pem', 'above.pem', 'request.der'].map(path);
+  writeFileSync(issuing!, own.chainPem);
+  writeFileSync(root!, own.rootPem!);
+  const asked = ['-no_nonce', '-issuer', root!, '-cert', issuing!] as const;
+  openssl('ocsp', ...asked, '-reqout', request!);
+  const of = responses([own], new Map(), { rootKeyFile: () => rootKeyFile });
+  const answer = await of.answer(readFileSync(request!));
+  if (typeof answer === 'string') return answer;
+  writeFileSync(path('response.der'), answer.der);
+  return openssl('ocsp', '-respin', path('response.der'), '-CAfile', root!, ...asked);
+}
+
+test('where the key of the root is, it answers about issuing certificates, and elsewhere nobody', async () => {
+  const own = opened('below');
+  const rootKey = path('below/root-key.pem');
+  assert.match(await aboutIssuer(own, rootKey), /Response verify OK[\s\S]*: good/);
+  for (const other of [path('nowhere.pem'), path('below/key.pem'), path('below/ca.pem')]) {
+    assert.is(await aboutIssuer(own, other), 'unauthorized', other);
+  }
+  const { serial } = own.issuer.certificate;
+  const revoked = [{ serial, atMs: Date.now() - DAY_MS, reason: 2 }];
+  const listed = { ...own, rootList: { ...own.rootList!, revoked } };
+  assert.match(await aboutIssuer(listed, rootKey), /verify OK[\s\S]*: revoked[\s\S]*CACompromise/i);
+});
+
+test.run();

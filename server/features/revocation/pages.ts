@@ -1,0 +1,61 @@
+// The list of recalls with their progress. Invariant: it can end a recall, but not start one.
+
+import { dialogOf } from '../../console/controls.ts';
+import { badge, dateTime, day, mono, number } from '../../console/format.ts';
+import { heading, may, type Viewer } from '../../console/frame.ts';
+import { type Html, html } from '../../console/html.ts';
+import { type Column, empty, tableOf } from '../../console/tables.ts';
+import type { RecallItem } from './queries.ts';
+
+const REFRESH_SECS = 5;
+const COLUMNS: readonly Column[] = [
+  ['Recall', 'cut'],
+  'Status',
+  'Started',
+  'Progress',
+  ['Replaced', 'end'],
+  ['Revoked', 'end'],
+  'Revocation deadline',
+  ['', 'end'],
+];
+
+export function recallsPage(
+  { items }: { readonly items: readonly RecallItem[] },
+  viewer: Viewer,
+): Html {
+  const rows = items.map((item) => {
+    const { id, atMs, total, waiting, replaced, revoked, revokeMs, isOver } = item;
+    const canEnd = !isOver && waiting > 0 && may(viewer, 'POST /admin/recalls/{recall}/end');
+    return [
+      mono(id),
+      statusOf(item),
+      day(atMs),
+      html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress> ${number(waiting)} of ${number(total)} left`,
+      number(replaced),
+      number(revoked),
+      revokeMs === undefined || isOver ? 'None' : dateTime(revokeMs),
+      canEnd ? ending(id) : '',
+    ];
+  });
+  return html`${heading('Recalls', { lead: html`A recall asks clients to renew certificates now, and can revoke the old ones later. Start one with <code>akamu recall start</code>.` })}
+<div id="live" data-live="${REFRESH_SECS}">
+${rows.length === 0 ? empty('No recalls.') : tableOf(COLUMNS, rows)}
+</div>`;
+}
+
+function statusOf({ isOver, isEnding, waiting }: RecallItem): Html {
+  if (isOver) return badge(isEnding ? 'ending' : 'ended');
+  return waiting === 0 ? badge('complete', 'good') : badge('in progress', 'warn');
+}
+
+function ending(id: string): Html {
+  return dialogOf({
+    id: `end-${id}`,
+    kind: 'destructive',
+    button: 'End',
+    confirm: 'End recall',
+    title: `End the recall ${id}?`,
+    text: 'Clients are no longer asked to renew early. Certificates that have not been revoked yet stay valid.',
+    call: `POST /admin/recalls/${encodeURIComponent(id)}/end`,
+  });
+}

@@ -1,0 +1,244 @@
+// Queries for recalls: their progress, their certificates, and the candidates for replacing those.
+// It only reads; core/features/revocation/ decides what is replaced and what is revoked.
+
+import { valueOf } from '../../../core/crdt/lattice.ts';
+import type { Record } from '../../../core/crdt/record.ts';
+import {
+  endKey,
+  isEnded,
+  type Recall,
+  recallOf,
+  replacedMsOf,
+} from '../../../core/features/acme/records/recall.ts';
+import { certificateSpec, storedStatus } from '../../../core/features/acme/records/records.ts';
+import { TERMS, termOf } from '../../../core/features/acme/records/search-terms.ts';
+import {
+  type Candidate,
+  candidateOf,
+  firstRecallMs,
+  hasNamedSuccessor,
+  isValid,
+  replacedIn,
+} from '../../../core/features/revocation/replacement.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import { groupBy, recordsOf } from '../../api/find.ts';
+import { hitsOf } from '../acme/queries/renewals.ts';
+
+export interface RecallItem extends Recall {
+  /** The number of certificates in the recall. */
+  readonly total: number;
+  readonly replaced: number;
+  readonly revoked: number;
+  /** Valid, and neither replaced nor revoked. */
+  readonly waiting: number;
+  /** The recall has ended, but has not been cleared from all of its certificates yet. */
+  readonly isEnding?: true;
+}
+
+/** One page of recalled certificates, in index order. */
+export interface RecalledPage {
+  readonly records: readonly Record[];
+  /** The cursor for the next page; undefined on the last page. */
+  readonly next: Cursor | undefined;
+}
+
+export interface Cursor {
+  readonly term: string;
+  readonly atMs: number;
+  readonly id: string;
+}
+
+const PAGE = 200;
+/** One certificate describes its recall; the others are spares for rows that were lost or just changed. */
+const SAMPLES = 10;
+/** The result for a name with more certificates than this is kept for the following pages. */
+const CACHED_FROM = 10;
+const BEYOND = `${TERMS.recall.slice(0, -1)};`;
+
+const also = (term: string): string => `EXISTS (SELECT 1 FROM search_terms x
+  WHERE x.term = '${term}' AND x.at_ms = t.at_ms AND x.id = t.id)`;
+const REVOKED = also(TERMS.revoked);
+const REPLACED = also(TERMS.replaced);
+
+/** All recalls, the newest first. */
+export async function findRecalls(
+  reader: Reader,
+  nowMs: number,
+): Promise<{ readonly items: readonly RecallItem[] }> {
+  const count = (condition: string): string => `sum(CASE WHEN ${condition} THEN 1 ELSE 0 END)`;
+  const sql = `SELECT t.term, count(*), ${count(REPLACED)}, ${count(REVOKED)},
+      ${count(`t.at_ms > ? AND NOT ${REPLACED} AND NOT ${REVOKED}`)}
+    FROM search_terms t WHERE t.term >= ? AND t.term < ? GROUP BY t.term`;
+  const rows = await reader.rows(sql, [nowMs, TERMS.recall, BEYOND]);
+  const stale = await staleRecallTerms(reader, nowMs);
+  const items: RecallItem[] = [];
+  for (const [term, ...counts] of rows) {
+    const moved = stale.get(String(term)) ?? [];
+    const [total = 0, replaced = 0, revoked = 0, waiting = 0] = counts.map((sum, column) => {
+      return Number(sum) - moved.filter(({ countsIn }) => countsIn[column]).length;
+    });
+    const recall = await recallNamed(reader, String(term), new Set(moved.map(({ id }) => id)));
+    if (recall === undefined) continue;
+    const { kind, id } = endKey(recall.id);
+    const end = (await recordsOf(reader, kind, [id])).get(id);
+    const isEnding = recall.isOver !== true && isEnded(recall, end);
+    const state = isEnding && ({ isOver: true, isEnding } as const);
+    items.push({ ...recall, ...state, total, replaced, revoked, waiting });
+  }
+  return { items: items.sort((a, b) => b.atMs - a.atMs) };
+}
+
+interface StaleTerm {
+  readonly term: string;
+  readonly id: string;
+  /** Whether it was counted in total, replaced, revoked and waiting. */
+  readonly countsIn: readonly boolean[];
+}
+
+/** Earlier releases kept the old term when a certificate moved to another recall. Grouped by term. */
+async function staleRecallTerms(reader: Reader, nowMs: number): Promise<Map<string, StaleTerm[]>> {
+  const sql = `SELECT term, at_ms, id FROM (SELECT term, at_ms, id, count(*) OVER (PARTITION BY id) AS n
+    FROM search_terms WHERE term >= ? AND term < ?) t WHERE n > 1`;
+  const hits = await hitsOf(reader, sql, [TERMS.recall, BEYOND]);
+  const stale: StaleTerm[] = [];
+  for (let at = 0; at < hits.length; at += PAGE) {
+    const part = hits.slice(at, at + PAGE);
+    const records = await recordsOf(
+      reader,
+      'certificate',
+      part.map(({ id }) => id),
+    );
+    for (const { term, id } of part) {
+      const record = records.get(id);
+      if (record === undefined || recallTermOf(record) === term) continue;
+      const isReplaced = replacedMsOf(record) !== undefined;
+      const isWaiting = isValid(record, nowMs) && !isReplaced;
+      stale.push({ term, id, countsIn: [true, isReplaced, isRevoked(record), isWaiting] });
+    }
+  }
+  return groupBy(stale, ({ term }) => term);
+}
+
+/** Whether any certificate is part of a recall of this name, running or ended. */
+export async function isRecall(reader: Reader, name: string): Promise<boolean> {
+  const sql = 'SELECT 1 FROM search_terms WHERE term = ? LIMIT 1';
+  return (await reader.rows(sql, [TERMS.recall + name])).length > 0;
+}
+
+/** A recall as recorded in its certificate that expires last, apart from the `skipped` ones. */
+async function recallNamed(
+  reader: Reader,
+  term: string,
+  skipped: ReadonlySet<string>,
+): Promise<Recall | undefined> {
+  const sql = `SELECT term, at_ms, id FROM search_terms WHERE term = ?
+    ORDER BY at_ms DESC, id DESC LIMIT ?`;
+  const hits = await hitsOf(reader, sql, [term, skipped.size + SAMPLES]);
+  const ids = hits
+    .map(({ id }) => id)
+    .filter((id) => !skipped.has(id))
+    .slice(0, SAMPLES);
+  const records = await recordsOf(reader, 'certificate', ids);
+  const found = ids
+    .flatMap((id) => records.get(id) ?? [])
+    .find((one) => recallTermOf(one) === term);
+  return found && (valueOf(found.fields['recall']) as unknown as Recall);
+}
+
+function recallTermOf({ fields }: Record): string | undefined {
+  const recall = valueOf(fields['recall']) as unknown as Recall | undefined;
+  return recall && TERMS.recall + recall.id;
+}
+
+/** A page of recalled certificates that are still valid, optionally from one recall only. */
+export async function recalledAfter(
+  reader: Reader,
+  cursor: Cursor | undefined,
+  nowMs: number,
+  recall?: string,
+): Promise<RecalledPage> {
+  const { term, atMs, id } = cursor ?? { term: TERMS.recall + (recall ?? ''), atMs: nowMs, id: '' };
+  const last = recall === undefined ? BEYOND : `${TERMS.recall}${recall} `;
+  const sql = `SELECT t.term, t.at_ms, t.id FROM search_terms t
+    WHERE t.term >= ? AND t.term < ? AND (t.term > ? OR t.at_ms > ? OR (t.at_ms = ? AND t.id > ?))
+      AND t.at_ms > ? AND NOT ${REVOKED} ORDER BY t.term, t.at_ms, t.id LIMIT ${PAGE}`;
+  const rows = await reader.rows(sql, [term, last, term, atMs, atMs, id, nowMs]);
+  const found = await recordsOf(
+    reader,
+    'certificate',
+    rows.map((row) => String(row[2])),
+  );
+  const end = rows.length === PAGE ? rows.at(-1) : undefined;
+  return {
+    records: rows.flatMap((row) => {
+      const record = found.get(String(row[2]));
+      return record && recallOf(record) && recallTermOf(record) === row[0] ? [record] : [];
+    }),
+    next: end && { term: String(end[0]), atMs: Number(end[1]), id: String(end[2]) },
+  };
+}
+
+/** By name, the serial numbers of its recalled certificates that have been replaced. */
+export type ReplacedByName = Map<string, ReadonlySet<string>>;
+
+/**
+ * The serial numbers of the records that have been replaced but are not marked yet. Pass the same
+ * `cache` for all pages of one pass, so that a name shared by many certificates is read only once.
+ */
+export async function replacedAmong(
+  reader: Reader,
+  records: readonly Record[],
+  nowMs: number,
+  cache: ReplacedByName = new Map(),
+): Promise<readonly string[]> {
+  const replaced: string[] = [];
+  const unmarked = records.filter((record) => replacedMsOf(record) === undefined);
+  for (const [name, group] of groupBy(unmarked, (record) => namesOf(record)[0] ?? '')) {
+    let serials = cache.get(name);
+    // Many clients do not say which certificate a new one replaces (RFC 9773 §5).
+    if (serials === undefined && !group.every(hasNamedSuccessor)) {
+      const history = await historyOf(reader, name, recallOf(group[0]!)!.atMs, nowMs);
+      serials = new Set(replacedIn(history));
+      if (history.length > CACHED_FROM) cache.set(name, serials);
+    }
+    for (const record of group) {
+      if (hasNamedSuccessor(record) || serials?.has(record.id)) replaced.push(record.id);
+    }
+  }
+  return replaced;
+}
+
+/**
+ * The certificates of a name that had not expired when the first of its open recalls started. `sinceMs`
+ * is the start of one of these recalls.
+ */
+async function historyOf(
+  reader: Reader,
+  name: string,
+  sinceMs: number,
+  nowMs: number,
+): Promise<readonly Candidate[]> {
+  const sql = 'SELECT id FROM search_terms WHERE term = ? AND at_ms > ? AND at_ms <= ?';
+  const entries: Candidate[] = [];
+  const read = async (afterMs: number, untilMs: number): Promise<void> => {
+    const rows = await reader.rows(sql, [termOf(TERMS.name, name), afterMs, untilMs]);
+    for (let at = 0; at < rows.length; at += PAGE) {
+      const ids = rows.slice(at, at + PAGE).map(([id]) => String(id));
+      const records = await recordsOf(reader, 'certificate', ids);
+      for (const record of records.values()) entries.push(candidateOf(record, nowMs));
+    }
+  };
+  const fromMs = Math.min(sinceMs, nowMs);
+  await read(fromMs, Number.MAX_SAFE_INTEGER);
+  const firstMs = firstRecallMs(entries);
+  if (firstMs < fromMs) await read(firstMs, fromMs);
+  return entries;
+}
+
+function isRevoked(record: Record): boolean {
+  return storedStatus(record, 'status') === 'revoked';
+}
+
+function namesOf(record: Record): readonly string[] {
+  return certificateSpec(record).identifiers.map(({ value }) => value);
+}

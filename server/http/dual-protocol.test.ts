@@ -1,0 +1,79 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { get, request, type Server } from 'node:http';
+import { request as requestTls } from 'node:https';
+import { connect, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createServer as createTlsServer } from 'node:tls';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { drain, listen } from '../../io/http/listen.ts';
+import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
+import { createServer } from '../features/acme/http/listener.ts';
+import { speakTlsToo } from './dual-protocol.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-tls-too-'));
+const files = makeTlsIdentity(directory, Date.now());
+const IDENTITY = { cert: readFileSync(files.certificateFile), key: readFileSync(files.keyFile) };
+rmSync(directory, { recursive: true });
+
+async function start(): Promise<{ readonly server: Server; readonly port: number }> {
+  const server = createServer((message, reply) => {
+    let length = 0;
+    message.on('data', (chunk: Buffer) => {
+      length += chunk.length;
+    });
+    message.on('end', () => reply.end(`${'encrypted' in message.socket} ${length}`));
+  });
+  speakTlsToo(server, () => createTlsServer(IDENTITY));
+  const address = await listen(server, '127.0.0.1:0', 'port');
+  return { server, port: Number(address.split(':')[1]) };
+}
+
+function post(port: number, isTls: boolean, body: Buffer): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const options = { host: '127.0.0.1', port, method: 'POST', agent: false };
+    const asked = isTls
+      ? requestTls({ ...options, ca: IDENTITY.cert, servername: 'localhost' })
+      : request(options);
+    asked.on('error', reject).on('response', (reply) => {
+      let text = '';
+      reply.setEncoding('utf8');
+      reply.on('data', (chunk: string) => {
+        text += chunk;
+      });
+      reply.on('end', () => resolve(text));
+    });
+    asked.end(body);
+  });
+}
+
+test('one port speaks HTTP and HTTPS, with bodies of many packets', async () => {
+  const { server, port } = await start();
+  const body = Buffer.alloc(3_000_000, 'x');
+  const both = [
+    post(port, false, body),
+    post(port, true, body),
+    post(port, false, Buffer.alloc(0)),
+  ];
+  assert.equal(await Promise.all(both), ['false 3000000', 'true 3000000', 'false 0']);
+  await drain(server, 1_000);
+});
+
+test('a server that closes leaves nobody behind who has said nothing, or half a greeting', async () => {
+  const { server, port } = await start();
+  const sockets = ['', '\x16', 'GET'].map((said) => {
+    const socket: Socket = connect(port, '127.0.0.1');
+    socket.on('error', () => {});
+    if (said !== '') socket.write(said, 'latin1');
+    return socket;
+  });
+  const closed = Promise.all(
+    sockets.map((each) => new Promise((done) => each.once('close', done))),
+  );
+  await new Promise((done) => get({ port, host: '127.0.0.1', agent: false }, done));
+  await drain(server, 100);
+  await closed;
+});
+
+test.run();

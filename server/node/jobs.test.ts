@@ -1,0 +1,191 @@
+// Tests of what one node does for all, and of what it finds to tell.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json } from '../../core/lib/json.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
+import type { Command } from '../../core/modules.ts';
+import { done } from '../../core/runtime/result.ts';
+import { createLog } from '../../io/log.ts';
+import type { OpenedCa } from '../features/ca/authority/ca.ts';
+import { endingCas, memberAlerts } from '../features/notifications/alerts.ts';
+import { until } from '../testing/member.ts';
+import type { OperatorSide } from './engine.ts';
+import { runSingletonJobs } from './jobs.ts';
+
+/** A node whose core answers so. */
+function nodeOf(answers: (command: Command) => { readonly [name: string]: Json }): OperatorSide {
+  const cluster = { descriptor: { node: 'own' } };
+  const command = async (asked: Command): Promise<unknown> => done(answers(asked));
+  return { cluster, command } as unknown as OperatorSide;
+}
+
+test('only who is on duty does what is done once; a task that fails keeps no other from it', async () => {
+  const lines: string[] = [];
+  const done: string[] = [];
+  let isOurs = false;
+  const isWanted = async (): Promise<boolean> => true;
+  const stop = runSingletonJobs(
+    () => nodeOf(() => ({ isOurs })),
+    [
+      { what: 'try', isWanted, run: () => Promise.reject(new Error('no luck')) },
+      { what: 'do it', isWanted, run: async () => void done.push('once') },
+      { what: 'do it', isWanted, isOfEach: true, run: async () => void done.push('each') },
+    ],
+    createLog({
+      ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
+      write: (line) => lines.push(line),
+    }),
+    5,
+  );
+  const wait = (): Promise<void> => until(() => done.length > 4, String);
+  await wait();
+  assert.equal([...new Set(done)], ['each']);
+  assert.equal(lines, []);
+  isOurs = true;
+  done.length = 0;
+  await wait();
+  stop();
+  assert.equal([...new Set(done)].sort(), ['each', 'once']);
+  assert.match(lines[0]!, /cannot try; retrying reason="no luck"/);
+});
+
+test('a task that takes long is begun once, and keeps no other from being done', async () => {
+  const done: string[] = [];
+  const isWanted = async (): Promise<boolean> => true;
+  let end = (): void => {};
+  const long = (): Promise<void> => {
+    done.push('long');
+    return new Promise((resolve) => {
+      end = resolve;
+    });
+  };
+  const log = createLog({
+    ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
+    write: assert.unreachable,
+  });
+  const tasks = [
+    { what: 'take long', isWanted, run: long },
+    { what: 'be quick', isWanted, run: async () => void done.push('quick') },
+  ];
+  const stop = runSingletonJobs(() => nodeOf(() => ({ isOurs: true })), tasks, log, 5);
+  try {
+    await until(() => done.length > 4, String);
+    assert.is(done.filter((each) => each === 'long').length, 1);
+    end();
+    await until(() => done.filter((each) => each === 'long').length === 2, String);
+  } finally {
+    stop();
+  }
+});
+
+test('a server that stops does not take the duty back that it has just left', async () => {
+  const asked: string[] = [];
+  let found = (): void => {};
+  const isWanted = (): Promise<boolean> => {
+    return new Promise((resolve) => {
+      found = () => resolve(true);
+    });
+  };
+  const node = nodeOf(({ kind }) => {
+    asked.push(kind);
+    return { isOurs: true };
+  });
+  const log = createLog({
+    ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
+    write: assert.unreachable,
+  });
+  const before = found;
+  const stop = runSingletonJobs(
+    () => node,
+    [{ what: 'try', isWanted, run: async () => {} }],
+    log,
+    5,
+  );
+  await until(() => found !== before, String);
+  stop();
+  found();
+  await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(asked, []);
+});
+
+test('what a server cuts short as it stops is no failure', async () => {
+  const lines: string[] = [];
+  let cut: (() => void) | undefined;
+  const run = (): Promise<void> => {
+    return new Promise((_, reject) => {
+      cut = () => reject(new Error('closed'));
+    });
+  };
+  const log = createLog({
+    ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
+    write: (line) => lines.push(line),
+  });
+  const task = { what: 'take long', isWanted: async () => true, run };
+  const stop = runSingletonJobs(() => nodeOf(() => ({ isOurs: true })), [task], log, 5);
+  await until(() => cut !== undefined, String);
+  stop();
+  cut?.();
+  await new Promise(setImmediate);
+  assert.equal(lines, []);
+});
+
+test('while there is nothing to do nobody asks who does it', async () => {
+  let asked = 0;
+  let looked = 0;
+  const node = nodeOf(() => ({ isOurs: ++asked > 0 }));
+  const isWanted = async (): Promise<boolean> => {
+    looked++;
+    if (looked > 2) throw new Error('no database');
+    return false;
+  };
+  const run = (): Promise<void> => Promise.reject(new Error('not wanted'));
+  const log = createLog({
+    ...{
+      level: 'warn',
+      format: 'text',
+      timestamps: false,
+      now: Date.now,
+      write: assert.unreachable,
+    },
+  });
+  const stop = runSingletonJobs(() => node, [{ what: 'do it', isWanted, run }], log, 5);
+  await until(() => looked > 4, String);
+  stop();
+  assert.is(asked, 0);
+});
+
+test('a member is down since it last answered a call, or else since this node started', async () => {
+  const member = (node: string, reachable: boolean | null, lastCallMs: number | null): object => {
+    return { node, url: `http://${node}`, reachable, lastCallMs };
+  };
+  const members = [
+    member('own', null, null),
+    member('there', true, 1000),
+    member('restarting', false, 60_000),
+    member('gone', false, 400_000),
+    member('unseen', null, null),
+  ] as unknown as Json;
+  const node = nodeOf(() => ({ members }));
+  const alerts = await memberAlerts(node, 7000);
+  assert.equal(
+    alerts.map(({ id, reading }) => [id, reading]),
+    Object.entries({ there: null, restarting: 60_000, gone: 400_000, unseen: 7000 }).map(
+      ([id, downMs]) => [`member/${id}`, { kind: 'outage', downMs }],
+    ),
+  );
+});
+
+test('the end of a CA is told of at some moments, by another id each time', () => {
+  const endMs = 3650 * DAY_MS;
+  const ca = { id: 'a', heirs: [], startsMs: 0, expiresMs: endMs, rootExpiresMs: 2 * endMs };
+  const idsAt = (days: number): readonly string[] => {
+    const authorities = new Map([['a', ca as unknown as OpenedCa]]);
+    return endingCas(authorities, endMs - days * DAY_MS).map(({ id }) => id);
+  };
+  assert.equal(idsAt(91), []);
+  const told = [89, 31, 29, 8, 6, 0.5, -1].map((days) => idsAt(days)[0]!.split('/').at(-1));
+  assert.equal(told, ['90', '90', '30', '30', '7', '1', '0']);
+});
+
+test.run();

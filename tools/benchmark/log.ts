@@ -1,0 +1,245 @@
+// The benchmark of the issuance log: a node that works alone takes in what its database holds, and then
+// new certificates; proofs and tiles are read beside it.
+// Invariant: the node and its database are those of production; only its clock leaps, so that
+// nobody waits for pauses. Certificates are well-formed as far as the log reads them.
+
+import { hash } from 'node:crypto';
+import { rmSync, statfsSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
+import { inclusionProof } from '../../core/features/issuance-log/proof.ts';
+import { issuerOf } from '../../core/gossip/descriptor.ts';
+import { SCHEMA } from '../../core/modules.ts';
+import { Node } from '../../core/node.ts';
+import { POLICY, PRIMITIVES } from '../../core/testing/rig.ts';
+import { Driver } from '../../io/driver/driver.ts';
+import { entropy } from '../../io/host.ts';
+import { LogReader } from '../../io/store/log-reader.ts';
+import { openSqlite } from '../../io/store/sql/sqlite.ts';
+import type { Store } from '../../io/store/store.ts';
+import { storedProof } from '../../server/features/issuance-log/stored-proof.ts';
+import { growthProof } from '../../server/features/issuance-log/witness.ts';
+import type { LogBenchOptions } from './options.ts';
+
+export interface LogReading {
+  /** Entries of the log. */
+  readonly entries: number;
+  /** All threads, for each entry that was in the database before. */
+  readonly takenInUs: number;
+  /** The same for each certificate written now, with writing it. */
+  readonly appendedUs: number;
+  /** A start, until the node knows what the log lacks. */
+  readonly startUs: number;
+  /** That an entry is in the part of the log that came with it. */
+  readonly proofUs: number;
+  /** That the log has only grown since some earlier size. */
+  readonly growthUs: number;
+  readonly tileUs: number;
+  /** Of the JavaScript heap, at rest. */
+  readonly heapBytes: number;
+}
+
+export interface LogResult {
+  readonly options: LogBenchOptions;
+  readonly isInMemory: boolean;
+  readonly readings: readonly LogReading[];
+}
+
+const LOG = 'bench';
+const ORIGIN = 'bench.1';
+const SETTLE_MS = 100;
+const TMPFS_MAGIC = 0x01021994;
+/** How far the node's clock leaps whenever somebody looks at it. */
+const LEAP_MS = 1_000;
+const FRESH = 2_048;
+const PART = 1_024;
+const READS = 2_000;
+const PAGE = 5_000;
+const MAX_SILENCE_MS = 120_000;
+
+export async function runLog(
+  options: LogBenchOptions,
+  say: (line: string) => void,
+): Promise<LogResult> {
+  const base = options.directory ?? tmpdir();
+  const readings: LogReading[] = [];
+  for (const count of [options.from, options.to]) {
+    const directory = await mkdtemp(join(base, 'akamu-bench-log-'));
+    try {
+      readings.push(await read(join(directory, 'node.db'), count, say));
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  }
+  return { options, isInMemory: statfsSync(base).type === TMPFS_MAGIC, readings };
+}
+
+async function read(file: string, count: number, say: (line: string) => void): Promise<LogReading> {
+  const store = await openSqlite(file);
+  for (let from = 0; from < count; from += PAGE) {
+    const numbers = range(from, Math.min(count, from + PAGE));
+    await store.commit({ records: numbers.map(certificate), forget: [], meta: new Map() });
+  }
+  say(`${count} certificates are in the database`);
+  let failure: unknown;
+  const fail = (error: unknown): void => {
+    failure = error;
+  };
+  const first = { ...emptyReplica(SCHEMA, ORIGIN, 'bench'), seq: count };
+  await store.commit({ records: [], forget: [], meta: changedMetadata(undefined, first) });
+  const driver = start(store, first, fail);
+  const reader = new LogReader(store, LOG);
+  const grownTo = async (size: number): Promise<void> => {
+    let [before, sinceMs] = [0, performance.now()];
+    for (;;) {
+      const now = (await reader.checkpoint())?.size ?? 0;
+      if (now >= size) return;
+      if (now > before) [before, sinceMs] = [now, performance.now()];
+      const isStuck = performance.now() - sinceMs > MAX_SILENCE_MS;
+      if (failure !== undefined || isStuck) throw new Error(`the log stays at ${now}: ${failure}`);
+      await sleep(20);
+    }
+  };
+  // The first entry is nobody's.
+  const takenInUs = (await cpuUsOf(() => grownTo(count + 1))) / count;
+  say(`the log has ${count + 1} entries`);
+  const appendedUs = await cpuUsOf(async () => {
+    for (const number of range(count, count + FRESH)) await issue(driver, number);
+    await grownTo(count + 1 + FRESH);
+  });
+  const entries = count + 1 + FRESH;
+  // As for an order of the log's own CA: of a part that came with the last entries.
+  const end = entries - (entries % PART);
+  const part = { start: end - PART, end };
+  const proofUs = await meanUs((at) => {
+    return storedProof(reader, (tiles) => inclusionProof(tiles, part.start + (at % PART), part));
+  });
+  const growthUs = await meanUs((at) => growthProof(reader, 1 + ((at * 7_919) % entries), entries));
+  const tileUs = await meanUs((at) => reader.tile(0, (at * 7_919) % Math.floor(entries / 256)));
+  const heapBytes = restingHeap();
+  await driver.close();
+  const replica = replicaFrom(SCHEMA, await store.meta(), 'again') as ReplicaState;
+  const startUs = await cpuUsOf(async () => {
+    const again = start(store, replica, fail);
+    while (failure === undefined && (await isCounting(again)));
+    await again.close();
+  });
+  await store.close();
+  return {
+    entries,
+    takenInUs,
+    appendedUs: appendedUs / FRESH,
+    startUs,
+    proofUs,
+    growthUs,
+    tileUs,
+    heapBytes,
+  };
+}
+
+/** Whether it still looks for certificates that the log lacks; it begins to some moments after a start. */
+async function isCounting(driver: Driver): Promise<boolean> {
+  await sleep(SETTLE_MS);
+  const answer = await driver.command({ kind: 'log-status' });
+  return !answer?.ok || answer.value.isCounting;
+}
+
+function start(store: Store, replica: ReplicaState, fail: (error: unknown) => void): Driver {
+  const node = new Node({
+    node: 'bench',
+    replica,
+    nonces: { issuer: issuerOf('bench'), boot: entropy(4), key: entropy(32) },
+    policy: { ...POLICY, log: { id: LOG, founder: 'bench', intervalMs: 1000 } },
+    primitives: PRIMITIVES,
+  });
+  const never = (): never => {
+    throw new Error('nobody asks for that here');
+  };
+  let looks = 0;
+  return new Driver(node, {
+    now: () => ({ wallMs: Date.now(), monoMs: performance.now() + LEAP_MS * ++looks }),
+    entropy,
+    store,
+    validate: never,
+    permit: never,
+    issue: never,
+    buildCrl: never,
+    logKey: () => ({
+      sign: ({ size }) => ({ note: `${LOG} ${size}`, signatures: [] }),
+      voteFile: () => undefined,
+      writeVoteFile: () => Promise.resolve(),
+    }),
+    log: () => {},
+    audited: () => {},
+    watch: { input: () => {}, effect: () => {}, commit: () => {} },
+    stalled: () => {},
+    recovered: () => {},
+    fail,
+  });
+}
+
+async function issue(driver: Driver, number: number): Promise<void> {
+  const { ca, order, identifiers, ...issued } = madeOf(number);
+  const serial = serialOf(number);
+  await driver.command({
+    kind: 'own-certificate',
+    ca,
+    order,
+    identifiers,
+    certificate: { serial, ...issued },
+  });
+}
+
+/** CPU time of one of many. */
+async function meanUs(act: (at: number) => Promise<unknown>): Promise<number> {
+  const all = async (): Promise<void> => {
+    for (let at = 0; at < READS; at++) await act(at);
+  };
+  await all();
+  return (await cpuUsOf(all)) / READS;
+}
+
+async function cpuUsOf(act: () => Promise<void>): Promise<number> {
+  const before = process.cpuUsage();
+  await act();
+  const { user, system } = process.cpuUsage(before);
+  return user + system;
+}
+
+function restingHeap(): number {
+  setFlagsFromString('--expose-gc');
+  (runInNewContext('gc') as () => void)();
+  return process.memoryUsage().heapUsed;
+}
+
+function certificate(number: number): Record {
+  const made = { at: '000000000001-0000-bench', value: madeOf(number) };
+  const dot = { origin: ORIGIN, seq: number + 1 };
+  return { kind: 'certificate', id: serialOf(number), fields: { made, status: 'valid' }, dot };
+}
+
+function madeOf(number: number) {
+  const spkiHash = hash('sha256', `key ${number}`, 'base64url');
+  // A certificate begins with the part that is signed (RFC 5280 §4.1).
+  const signed = Buffer.concat([Buffer.from([0x30, 43]), Buffer.from(spkiHash, 'latin1')]);
+  const der = Buffer.concat([Buffer.from([0x30, signed.length]), signed]).toString('base64');
+  const identifiers = [{ type: 'dns', value: `${number}.test` }] as const;
+  const times = { notBeforeMs: 0, notAfterMs: 4_000_000_000_000 };
+  return { ca: 'default', order: `o${number}`, account: 'a', identifiers, spkiHash, der, ...times };
+}
+
+/** In no order, as real ones. */
+function serialOf(number: number): string {
+  return hash('sha256', `serial ${number}`, 'hex').slice(0, 32);
+}
+
+function range(from: number, to: number): readonly number[] {
+  return Array.from({ length: to - from }, (_, at) => from + at);
+}

@@ -1,0 +1,162 @@
+// The renewals benchmark: how searches, notifications, statistics and recalls scale when all certificates
+// share one name.
+// Invariant: both sizes are measured in one run, and their ratio is the result. Times are elapsed time,
+// because a database server does its work in another process.
+
+import type { Reader } from '../../io/store/reader.ts';
+import { StoreError } from '../../io/store/store.ts';
+import { MARIADB, POSTGRES } from '../../io/store/testing/test-database.ts';
+import { MAX_ITEMS, type Place, readPlace } from '../../server/api/find.ts';
+import {
+  type CertificateSearch,
+  findCertificates,
+} from '../../server/features/acme/queries/certificates.ts';
+import { countAll } from '../../server/features/acme/queries/statistics.ts';
+import {
+  certificateOf,
+  createSqlite,
+  NOW,
+  open,
+  type Sample,
+} from '../../server/features/acme/queries/testing/databases.ts';
+import { endingCertificates } from '../../server/features/notifications/alerts.ts';
+import {
+  type Cursor,
+  recalledAfter,
+  replacedAmong,
+} from '../../server/features/revocation/queries.ts';
+import type { RenewalsBenchOptions } from './options.ts';
+import { figure, median, table } from './report.ts';
+
+export interface RenewalsResult {
+  readonly options: RenewalsBenchOptions;
+  readonly small: readonly Measured[];
+  readonly large: readonly Measured[];
+  readonly failures: readonly string[];
+}
+
+interface Measured {
+  readonly what: string;
+  readonly found?: number;
+  readonly ms?: number;
+  readonly failure?: string;
+}
+
+/** About the size of a real certificate in base64. */
+const DER = 'M'.repeat(900);
+const WRITTEN_AT_ONCE = 500;
+
+/** Each returns how many certificates it found. */
+const TASKS: { readonly [what: string]: (reader: Reader) => Promise<number> } = {
+  'first page': async (reader) => (await findCertificates(reader, { limit: 50 }, NOW)).items.length,
+  'all pages': (reader) => listAll(reader, {}),
+  'not renewed': (reader) => listAll(reader, { notRenewed: true, soonest: true }),
+  'operator of another CA': (reader) => listAll(reader, { cas: ['lab'] }),
+  notification: async (reader) => ((await endingCertificates(reader, 0, NOW)) ? 1 : 0),
+  statistics: async (reader) => (await countAll(reader, NOW)).valid,
+  'recall: replaced': countReplaced,
+};
+
+export async function runRenewals(
+  options: RenewalsBenchOptions,
+  say: (line: string) => void,
+): Promise<RenewalsResult> {
+  const small = await measureAll(options, options.from, say);
+  const large = await measureAll(options, options.to, say);
+  const failures = [...small, ...large].flatMap(({ what, failure }) => {
+    return failure === undefined ? [] : [`${what}: ${failure}`];
+  });
+  return { options, small, large, failures };
+}
+
+async function measureAll(
+  { databaseUrl, rounds }: RenewalsBenchOptions,
+  count: number,
+  say: (line: string) => void,
+): Promise<readonly Measured[]> {
+  say(`${count} certificates of one name`);
+  const host = [POSTGRES, MARIADB].find(({ url }) => url !== undefined && url === databaseUrl);
+  const database = await open(await (host?.create() ?? createSqlite()));
+  try {
+    const records = Array.from({ length: count }, (_, at) =>
+      certificateOf(at, sampleAt(at / count)),
+    );
+    for (let at = 0; at < count; at += WRITTEN_AT_ONCE) {
+      await database.write(...records.slice(at, at + WRITTEN_AT_ONCE));
+    }
+    // Autovacuum would do this at some point during the run.
+    if (host === POSTGRES) await database.exec('ANALYZE records, search_terms');
+    await database.reader.rows('SELECT 1');
+    const measured: Measured[] = [];
+    for (const [what, run] of Object.entries(TASKS)) {
+      measured.push({ what, ...(await measure(() => run(database.reader), rounds)) });
+    }
+    return measured;
+  } finally {
+    await database.close();
+  }
+}
+
+/** Issued evenly over 10 days, valid for 14. The older half was recalled, and the newer half replaces it. */
+function sampleAt(part: number): Sample {
+  const from = -240 * (1 - part);
+  const sample = { names: ['shared.test'], from, to: from + 336, der: DER };
+  return part < 0.5 ? { ...sample, recall: ['recall', -120] } : sample;
+}
+
+async function measure(
+  run: () => Promise<number>,
+  rounds: number,
+): Promise<Omit<Measured, 'what'>> {
+  const elapsedMs: number[] = [];
+  let found = 0;
+  try {
+    for (let round = 0; round < rounds; round++) {
+      const beganMs = performance.now();
+      found = await run();
+      elapsedMs.push(performance.now() - beganMs);
+    }
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    return { failure: error.message };
+  }
+  return { found, ms: median(elapsedMs) };
+}
+
+async function listAll(reader: Reader, search: Partial<CertificateSearch>): Promise<number> {
+  let count = 0;
+  let after: Place | undefined;
+  do {
+    const page = await findCertificates(reader, { ...search, after, limit: MAX_ITEMS }, NOW);
+    count += page.items.length;
+    after = page.next === null ? undefined : readPlace(page.next);
+  } while (after !== undefined);
+  return count;
+}
+
+async function countReplaced(reader: Reader): Promise<number> {
+  const cache = new Map();
+  let count = 0;
+  let cursor: Cursor | undefined;
+  do {
+    const { records, next } = await recalledAfter(reader, cursor, NOW);
+    count += (await replacedAmong(reader, records, NOW, cache)).length;
+    cursor = next;
+  } while (cursor !== undefined);
+  return count;
+}
+
+export function renderRenewals({ options, small, large, failures }: RenewalsResult): string {
+  const { from, to } = options;
+  const rows = small.map(({ what, found, ms }, at) => {
+    const other = large[at]!;
+    const ratio = ms === undefined || other.ms === undefined ? undefined : other.ms / ms;
+    return [what, `${found ?? '-'}; ${other.found ?? '-'}`, ...[ms, other.ms, ratio].map(figure)];
+  });
+  const titles = ['', 'found', `ms at ${from}`, `ms at ${to}`, 'ratio'];
+  const notes = [
+    `a ratio of ${figure(to / from)} is linear`,
+    ...failures.map((each) => `FAILURE ${each}`),
+  ];
+  return `${[table([titles, ...rows]), ...notes].join('\n')}\n`;
+}

@@ -1,0 +1,60 @@
+// A database file that holds what one real issuance leaves, and copies of that.
+// Invariant: the models are made by the product, through its front door.
+
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type KeyedHash, keyedHash } from '../../core/crdt/digest.ts';
+import { sha256 } from '../../io/crypto/primitives.ts';
+import { openCa } from '../../server/features/ca/authority/ca.ts';
+import { firstSecret } from '../../server/features/ca/authority/cluster-secret-file.ts';
+import { digestKey } from '../../server/features/cluster/options.ts';
+import { ClusterNode } from '../load/cluster-node.ts';
+import { CsrPool } from '../load/csr-pool.ts';
+import { openClients, runFlows } from '../load/load.ts';
+import type { World } from '../rig/world.ts';
+import { nameOf } from './population.ts';
+
+/** Starts the node, issues one certificate, stops it. */
+export async function issueOnce(world: World, node: ClusterNode): Promise<void> {
+  await node.start([]);
+  const load = { name: 'model', workers: 1, accounts: 1 };
+  const clients = await openClients(load, node.directoryUrl, world.responder.keyAuthorizations);
+  const prefix = nameOf(0).replace(/0\..*$/, '');
+  const run = await runFlows(clients, new CsrPool(prefix), { flows: 1 });
+  for (const client of clients) client.reset();
+  await node.stop();
+  if (run.failures.length > 0) throw new Error(run.failures[0]);
+}
+
+/** The file of a node that has issued one certificate, in the world's directory. */
+export async function modelDatabase(world: World): Promise<string> {
+  const node = await ClusterNode.create(world, { name: 'model' });
+  try {
+    await issueOnce(world, node);
+  } finally {
+    await node.close();
+  }
+  const file = join(world.directory, 'model.db');
+  copyFileSync(node.databaseFile, file);
+  return file;
+}
+
+/** Under which the node compares contents with others: it follows from the CA's key. */
+export function hashOf({ caDirectory }: ClusterNode): KeyedHash {
+  const config = {
+    id: 'default',
+    keyFile: join(caDirectory, 'key.pem'),
+    certFile: join(caDirectory, 'cert.pem'),
+    keyType: 'ec:P-256',
+    validityDays: 90,
+    caValidityYears: 10,
+    commonName: 'bench',
+  } as const;
+  const random = (length: number): never => {
+    throw new Error(`the CA is there: nobody needs ${length} random bytes`);
+  };
+  return keyedHash(
+    digestKey(firstSecret(openCa(config, { nowMs: Date.now(), random }).issuer.key)),
+    sha256,
+  );
+}

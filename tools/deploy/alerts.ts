@@ -1,0 +1,182 @@
+// The alert rules for Prometheus in deploy/alerts.yaml: what should wake or tell somebody.
+// Invariant: expressions name metrics and labels of io/metrics.ts only; a test sees to it.
+// Never here: what is told without Prometheus (server/jobs).
+
+interface Alert {
+  readonly alert: string;
+  readonly expr: string;
+  /** For how long it has to be so. */
+  readonly for: string;
+  readonly severity: 'critical' | 'warning';
+  /** What is wrong; `{{ $labels.… }}` are Prometheus' own. */
+  readonly summary: string;
+  readonly fix: string;
+}
+
+export const ALERTS: readonly Alert[] = [
+  {
+    alert: 'AkamuDown',
+    expr: 'up{job="akamu"} == 0',
+    for: '5m',
+    severity: 'critical',
+    summary: 'Akamu node {{ $labels.instance }} is down',
+    fix: 'Prometheus cannot scrape the node. Check that it is running, and read its log.',
+  },
+  {
+    alert: 'AkamuNotReady',
+    expr: 'akamu_ready == 0',
+    for: '5m',
+    severity: 'critical',
+    summary: 'Akamu node {{ $labels.instance }} is running but cannot serve clients',
+    fix: 'Run `akamu ready` on the node to see why.',
+  },
+  {
+    alert: 'AkamuCaEnds',
+    expr: 'akamu_ca_expiry_timestamp_seconds - time() < 30 * 86400',
+    for: '1h',
+    severity: 'critical',
+    summary:
+      'The {{ $labels.certificate }} certificate of CA {{ $labels.ca }} expires within 30 days',
+    fix: 'Renew it with `akamu ca renew`.',
+  },
+  {
+    alert: 'AkamuServerErrors',
+    expr: 'rate(akamu_acme_problems_total{type="serverInternal"}[10m]) > 0.1',
+    for: '10m',
+    severity: 'warning',
+    summary: '{{ $labels.instance }} is returning server errors to ACME clients',
+    fix: 'Run `akamu ready` on the node, and read its log.',
+  },
+  {
+    alert: 'AkamuValidationsFail',
+    // A node that has never had a successful validation has no series with outcome="valid".
+    expr:
+      'sum without (type, outcome) (rate(akamu_validations_total{outcome="invalid"}[1h])) > ' +
+      'sum without (type, outcome) (rate(akamu_validations_total{outcome!="retry"}[1h])) / 2',
+    for: '1h',
+    severity: 'warning',
+    summary: 'Most challenge validations on {{ $labels.instance }} are failing',
+    fix: 'Run `akamu stats` to see why. The usual causes are DNS and firewalls.',
+  },
+  {
+    alert: 'AkamuDiskFills',
+    // The gauge is always 0 on a node that uses a database server.
+    expr:
+      'predict_linear(akamu_store_free_bytes[6h], 3 * 86400) < 0 and ' +
+      'max_over_time(akamu_store_free_bytes[6h]) > 0',
+    for: '1h',
+    severity: 'warning',
+    summary: 'The database disk on {{ $labels.instance }} is full, or will be within three days',
+    fix: 'Free up space or enlarge the disk. A node with a full disk stops serving.',
+  },
+  {
+    alert: 'AkamuSlowDatabase',
+    expr: 'histogram_quantile(0.99, rate(akamu_store_commit_seconds_bucket[10m])) > 1',
+    for: '10m',
+    severity: 'warning',
+    summary: 'Database commits on {{ $labels.instance }} take over a second (99th percentile)',
+    fix: 'Check the load on the disk or the database server.',
+  },
+  {
+    alert: 'AkamuNodeAway',
+    expr: 'akamu_gossip_peer_reachable == 0',
+    for: '10m',
+    severity: 'warning',
+    summary: '{{ $labels.instance }} cannot reach node {{ $labels.peer }}',
+    fix: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.',
+  },
+  {
+    alert: 'AkamuWritesUnreplicated',
+    expr: 'rate(akamu_gossip_acknowledgements_total{outcome!="replicated"}[10m]) > 0',
+    for: '15m',
+    severity: 'warning',
+    summary: 'No peer confirms the writes of {{ $labels.instance }} in time',
+    fix: 'Run `akamu cluster status`. Until a peer has them, these writes are on one disk only.',
+  },
+  {
+    alert: 'AkamuNodeBehind',
+    expr: 'akamu_gossip_peer_lag_events > 1000',
+    for: '15m',
+    severity: 'warning',
+    summary:
+      'Replication lag: {{ $labels.instance }} is over 1,000 changes behind node {{ $labels.peer }}',
+    fix: 'Run `akamu cluster status`, and check the network between the nodes.',
+  },
+  {
+    alert: 'AkamuManyRestarts',
+    expr: 'akamu_gossip_vector_entries > 8192',
+    for: '10m',
+    severity: 'warning',
+    summary: 'The nodes of the cluster of {{ $labels.instance }} have started {{ $value }} times',
+    fix: 'Look for a node in a crash loop. Replication stops at 65,536 starts.',
+  },
+  {
+    alert: 'AkamuRecordsSetAside',
+    expr: 'akamu_gossip_records_set_aside > 0',
+    for: '1m',
+    severity: 'warning',
+    summary: '{{ $labels.instance }} has set aside invalid records',
+    fix: 'Its log names them. Repeat the changes that they held, and restart the node to clear this alert.',
+  },
+  {
+    alert: 'AkamuSettingsDiffer',
+    expr: 'akamu_gossip_peer_setting_differs == 1',
+    for: '10m',
+    severity: 'warning',
+    summary:
+      '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ $labels.peer }}',
+    fix: 'Use the same value on every node, then reload or restart the changed nodes.',
+  },
+  {
+    alert: 'AkamuNearLimit',
+    expr: 'akamu_limit_usage_ratio > 0.5',
+    for: '1h',
+    severity: 'warning',
+    summary: '{{ $labels.instance }} has used over half of its {{ $labels.limit }} limit',
+    fix: 'See docs/capacity.md for what happens at this limit, and how to make room.',
+  },
+  {
+    alert: 'AkamuLogStandsStill',
+    expr: 'akamu_log_stands_still == 1',
+    for: '10m',
+    severity: 'warning',
+    summary: 'The issuance log is stalled on {{ $labels.instance }}',
+    fix: 'The issuance log page in the web console shows why, and which nodes are missing.',
+  },
+  {
+    alert: 'AkamuClocksDiffer',
+    expr: 'abs(akamu_gossip_peer_clock_skew_seconds) > 10',
+    for: '10m',
+    severity: 'warning',
+    summary:
+      'The clocks of {{ $labels.instance }} and node {{ $labels.peer }} are over 10 seconds apart',
+    fix: 'Check NTP on both hosts. Nodes stop replicating if their clocks are too far apart.',
+  },
+];
+
+/** The file, as Prometheus reads it. */
+export function alertsYaml(): string {
+  const rules = ALERTS.map((rule) => {
+    return [
+      `      - alert: ${rule.alert}`,
+      `        expr: ${text(rule.expr)}`,
+      `        for: ${rule.for}`,
+      '        labels:',
+      `          severity: ${rule.severity}`,
+      '        annotations:',
+      `          summary: ${text(rule.summary)}`,
+      `          description: ${text(rule.fix)}`,
+    ].join('\n');
+  });
+  return `# Prometheus alert rules for Akamu. Generated by \`npm run deploy\` from tools/deploy/alerts.ts.
+groups:
+  - name: akamu
+    rules:
+${rules.join('\n')}
+`;
+}
+
+/** A scalar in single quotes, where YAML gives nothing a meaning but the quote. */
+function text(value: string): string {
+  return `'${value.replaceAll("'", "''")}'`;
+}

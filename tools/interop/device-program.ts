@@ -1,0 +1,123 @@
+// A device that orders a certificate for its serial number, with a key that its maker vouches for:
+// DIRECTORY-URL FORMAT SERIAL MAKER-KEY-FILE CHAIN-FILE. The library acme-client speaks for it, and
+// OpenSSL makes its request, with the serial number as common name, as most devices have it.
+
+import { execFileSync } from 'node:child_process';
+import { createPrivateKey, createPublicKey, hash } from 'node:crypto';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import * as acme from 'acme-client';
+import { toBase64Url } from '../../core/lib/bytes.ts';
+import { sequence } from '../../io/pki/der.ts';
+import { encodeDeviceName } from '../../io/pki/device-name.ts';
+import { toPem } from '../../io/pki/pem.ts';
+import { type CsrContent, makeCsr } from '../../io/pki/x509/make-csr.ts';
+import { encodedOid } from '../../io/pki/x509/oids.ts';
+import { readPublicKey } from '../../io/pki/x509/public-key.ts';
+import { demand } from '../../io/pki/x509/refusal.ts';
+import {
+  apple,
+  appleObject,
+  attestation,
+  certified,
+  type Holder,
+  newKeys,
+  root,
+  stepObject,
+  yubikey,
+} from '../../server/features/acme/validate/testing/device.ts';
+import { FOR_ATTESTATIONS } from '../../server/features/acme/validate/testing/tpm.ts';
+import { readTpmKey, readTpmSignature } from '../../server/features/acme/validate/tpm-structure.ts';
+import { Tpm, type TpmKeyHandle } from './tpm.ts';
+
+/** The library has no name for what answers a challenge with more than an empty object. */
+interface WithAnswers {
+  readonly api: { completeChallenge(url: string, answer: object): Promise<unknown> };
+}
+
+interface Attested {
+  /** The attestation object. */
+  readonly object: Uint8Array;
+  /** The device's request for a certificate. */
+  readonly csr: Buffer;
+}
+
+type Attest = (
+  maker: Holder,
+  token: string,
+  keyAuthorization: string,
+) => Attested | Promise<Attested>;
+
+const FORMATS: { readonly [format: string]: Attest } = {
+  step: (maker, _token, keyAuthorization) => {
+    const device = certified(maker, { extensions: yubikey(Number(serial)) });
+    return { object: stepObject([device], keyAuthorization), csr: requestOf(device) };
+  },
+  apple: (maker, token) => {
+    const keys = newKeys('P-384');
+    const device = certified(maker, { extensions: apple(serial, `udid-${serial}`, token), keys });
+    return { object: appleObject([device]), csr: requestOf(device) };
+  },
+  tpm: async (maker, _token, keyAuthorization) => {
+    const tpm = await Tpm.open(mkdtempSync(`${chainFile}-`));
+    const [attesting, key] = [await tpm.createKey('attestations'), await tpm.createKey('anything')];
+    const extensions = new Map([FOR_ATTESTATIONS, ['2.5.29.17', sequence(encodeDeviceName(NAME))]]);
+    const { publicKey } = readTpmKey(attesting.publicArea);
+    // The private key is in the TPM; nobody uses the one that stands here.
+    const { der } = certified(maker, { extensions, keys: { publicKey, privateKey } });
+    const extraData = hash('sha256', keyAuthorization, 'buffer');
+    const { certInfo, signature } = await tpm.certify(key, attesting, extraData);
+    const members = { ver: '2.0', alg: -7, x5c: [der], sig: signature, certInfo };
+    const object = attestation('tpm', { ...members, pubArea: key.publicArea });
+    const csr = await requestBy(tpm, key);
+    tpm.close();
+    return { object, csr };
+  },
+};
+
+const [directoryUrl = '', format = '', serial = '', makerFile = '', chainFile = ''] =
+  process.argv.slice(2);
+const NAME = { type: 'permanent-identifier', value: serial } as const;
+const privateKey = createPrivateKey(readFileSync(makerFile));
+const maker = root({ keys: { privateKey, publicKey: createPublicKey(privateKey) } });
+
+const accountKey = await acme.crypto.createPrivateEcdsaKey();
+const client = new acme.Client({ directoryUrl, accountKey });
+await client.createAccount({ termsOfServiceAgreed: true });
+const order = await client.createOrder({
+  identifiers: [{ type: 'permanent-identifier', value: serial }],
+});
+const [authorization] = await client.getAuthorizations(order);
+const challenge = authorization!.challenges[0]!;
+const { token } = challenge;
+const answer = await client.getChallengeKeyAuthorization({
+  ...challenge,
+  type: 'http-01',
+} as never);
+const { object, csr } = await FORMATS[format]!(maker, token, answer);
+const { api } = client as unknown as WithAnswers;
+await api.completeChallenge(challenge.url, { attObj: toBase64Url(object) });
+await client.waitForValidStatus(challenge);
+
+const done = await client.finalizeOrder(order, csr);
+writeFileSync(chainFile, await client.getCertificate(done));
+
+function requestOf({ privateKey }: Holder): Buffer {
+  const keyFile = `${chainFile}.key`;
+  writeFileSync(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  return execFileSync('openssl', ['req', '-new', '-key', keyFile, '-subj', `/CN=${serial}`]);
+}
+
+/** The TPM signs when it is asked, and not at once: first it is found out what. */
+async function requestBy(tpm: Tpm, key: TpmKeyHandle): Promise<Buffer> {
+  const spki = readTpmKey(key.publicArea).publicKey.export({ type: 'spki', format: 'der' });
+  const publicKey = demand(readPublicKey(spki));
+  const signatureAlgorithm = sequence(encodedOid('ecdsaWithSha256'));
+  let signed = new Uint8Array();
+  const content = (sign: (info: Uint8Array) => Uint8Array): CsrContent => ({
+    ...{ names: [], commonName: serial },
+    key: { publicKey, signatureAlgorithm, sign },
+  });
+  makeCsr(content((info) => (signed = Uint8Array.from(info))));
+  const { bytes } = readTpmSignature(await tpm.sign(key, hash('sha256', signed, 'buffer')));
+  return Buffer.from(toPem('CERTIFICATE REQUEST', makeCsr(content(() => bytes))));
+}

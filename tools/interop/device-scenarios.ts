@@ -1,0 +1,67 @@
+// Devices that attest their keys, and what OpenSSL reads in their certificates. The makers are made
+// here; real devices differ in who has signed for them.
+// Invariant: a device of a maker that the server does not know gets nothing. Never here: how a device
+// speaks ACME (device-program.ts).
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { type Holder, root } from '../../server/features/acme/validate/testing/device.ts';
+import { fail, succeed } from './program.ts';
+import { expect, type Scenario } from './scenario.ts';
+import type { Stage } from './stage.ts';
+
+const PROGRAM = fileURLToPath(new URL('./device-program.js', import.meta.url));
+
+export const DEVICE_SCENARIOS: readonly Scenario[] = [
+  {
+    title: 'devices attest their keys and get certificates for their serial numbers',
+    programs: ['openssl', 'swtpm'],
+    play: attest,
+  },
+];
+
+async function attest(stage: Stage): Promise<void> {
+  const home = stage.path('devices');
+  mkdirSync(home);
+  const [known, stranger] = [keep(home, 'known'), keep(home, 'stranger')];
+  const roots = JSON.stringify([known.certificateFile]);
+  const more = `[attestation]\nstep_roots = ${roots}\napple_roots = ${roots}\ntpm_roots = ${roots}\n`;
+  const { directoryUrl, trustFile, rootFile } = await stage.server({ more });
+  const trust = { NODE_EXTRA_CA_CERTS: trustFile };
+  for (const [format, serial] of [
+    ['step', '9112233'],
+    ['apple', 'C02XK1ABCD'],
+    ['tpm', 'laptop-7'],
+  ] as const) {
+    const chain = join(home, `${format}.pem`);
+    const visit = [PROGRAM, directoryUrl, format, serial];
+    await succeed(process.execPath, [...visit, known.keyFile, chain], trust);
+    const verify = [
+      '-CAfile',
+      rootFile,
+      '-untrusted',
+      chain,
+      '-x509_strict',
+      '-purpose',
+      'sslclient',
+    ];
+    await succeed('openssl', ['verify', ...verify, chain]);
+    const subject = await succeed('openssl', ['x509', '-in', chain, '-noout', '-subject']);
+    expect('the subject', subject.trim().replaceAll(' ', ''), `subject=CN=${serial}`);
+    // OpenSSL 3.0 cannot show the name, but dump it: id-on-permanentIdentifier, and the number.
+    const text = await succeed('openssl', ['x509', '-in', chain, '-noout', '-text']);
+    expect('an otherName', /Alternative Name:[^\n]*\n\s*othername:/.test(text), true);
+    const why = /does not chain to a trusted root/;
+    await fail(why, process.execPath, [...visit, stranger.keyFile, chain], trust);
+  }
+}
+
+/** A maker of devices, of whom there are two of one name. */
+function keep(home: string, label: string): { readonly keyFile: string; certificateFile: string } {
+  const maker: Holder = root();
+  const [keyFile, certificateFile] = [join(home, `${label}.key`), join(home, `${label}.der`)];
+  writeFileSync(keyFile, maker.privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  writeFileSync(certificateFile, maker.der);
+  return { keyFile, certificateFile };
+}

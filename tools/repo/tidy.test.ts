@@ -1,0 +1,229 @@
+// Rules for the code: purity of core/ and sim/, the direction of imports, file names and headers.
+// Each failure names the file that breaks the rule.
+
+import { readFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
+
+/** `sim/cli` is the shell of the simulator: files and arguments, nothing that decides. */
+const FOLDERS = ['core', 'io', 'sim/cli', 'sim/play/browser', 'sim', 'server', 'tools'] as const;
+type Folder = (typeof FOLDERS)[number];
+
+/** Which folders a folder's shipped code may import. */
+const MAY_IMPORT: { readonly [F in Folder]: readonly Folder[] } = {
+  core: [],
+  io: ['core'],
+  sim: ['core'],
+  'sim/cli': ['core', 'io', 'sim', 'server'],
+  'sim/play/browser': ['sim'],
+  server: ['core', 'io'],
+  tools: ['core', 'io', 'server', 'sim'],
+};
+
+/**
+ * The rooms of each folder, upper ones first: imports go down here as well. `.` is what lies in the
+ * folder itself.
+ */
+const ROOMS: { readonly [top: string]: string } = {
+  core: 'host . kv ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
+  io: 'driver store channel identity config validate config/setting files crypto .',
+  server:
+    '. cli setup console welcome http admin jobs records node peer issuance-log ca signer x509 host',
+  sim: 'cli hunt play viewer mutants report scenario . kv trace invariant check actor world release plan exhaustive lib',
+  tools: 'repo tests deploy benchmark interop drill chaos crash database load rig',
+};
+
+/** The program joins the server with the simulator, which it loads only when that is asked for. */
+const JOINT = { path: 'server/main.ts', specifier: '../sim/cli/simulator.ts' } as const;
+
+/** Where the same seed has to give the same trace, the host must not be seen. */
+const PURE: readonly Folder[] = ['core', 'sim'];
+const BANNED =
+  /\b(Date\.now|new Date|Math\.random|Math\.(?:sin|cos|tan|exp|log|pow)\b|async|await|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|performance|process\.|localeCompare|toLocale\w+|Intl|WeakRef|structuredClone)\b|from 'node:/;
+
+const TESTS = SOURCES.filter(({ path }) => path.endsWith('.test.ts'));
+
+test('the rules look at a real tree', () => {
+  assert.ok(SHIPPED.length > 50, `${SHIPPED.length} files`);
+  assert.ok(TESTS.length > 30, `${TESTS.length} tests`);
+});
+
+test('core and sim never see clocks, chance, promises or the host', () => {
+  const found = SHIPPED.filter(({ path }) => PURE.includes(folderOf(path))).flatMap(
+    ({ path, text }) => {
+      return codeLines(text).flatMap(([line, number]) => {
+        return BANNED.test(line) ? [`${path}:${number}: ${line.trim()}`] : [];
+      });
+    },
+  );
+  assert.equal(found, []);
+});
+
+test('imports go down the layers only', () => {
+  const found = SHIPPED.flatMap(({ path, text }) => {
+    const folder = folderOf(path);
+    return importsOf(text).flatMap((specifier) => {
+      if (!specifier.startsWith('.')) return [];
+      const target = relative(ROOT, resolve(ROOT, dirname(path), specifier)).split(
+        '/',
+      )[0] as Folder;
+      const isJoint = path === JOINT.path && specifier === JOINT.specifier;
+      const isAllowed = target === folder || MAY_IMPORT[folder].includes(target) || isJoint;
+      return isAllowed ? [] : [`${path} imports ${specifier}`];
+    });
+  });
+  assert.equal(found, []);
+});
+
+test('every file is in a room, and imports go down the rooms only', () => {
+  const found = SHIPPED.flatMap(({ path, text }) => {
+    const [top] = path.split('/');
+    const targets = importsOf(text).map((name) => join(dirname(path), name));
+    const inside = targets.filter((target) => target.startsWith(`${top}/`));
+    const level = levelOf(path);
+    return inside.filter((to) => levelOf(to) < level).map((to) => `${path} imports ${to}`);
+  });
+  assert.equal(found, []);
+});
+
+test('the second opinion on the log shares no code with the first', () => {
+  const names = ['mtc-certificate', 'tiled-log', 'x509-reader'];
+  const paths = names.map((name) => `tools/interop/${name}.ts`);
+  const opinion = SHIPPED.filter(({ path }) => paths.includes(path));
+  assert.is(opinion.length, paths.length);
+  const shared = opinion
+    .flatMap(({ text }) => importsOf(text))
+    .filter((name) => /^\.\.\//.test(name));
+  assert.equal(shared, []);
+});
+
+test('the server starts without the simulator', () => {
+  const text = readFileSync(join(ROOT, JOINT.path), 'utf8');
+  assert.ok(text.includes(`await import('${JOINT.specifier}')`));
+  assert.not.match(text, /from '[^']*sim\//);
+});
+
+test('shipped code does not import tests or their tools', () => {
+  const found = SHIPPED.filter(({ path }) => folderOf(path) !== 'tools').flatMap(
+    ({ path, text }) => {
+      const bad = importsOf(text).filter((name) =>
+        /\.test\.ts|\.contract\.ts|\/testing\//.test(name),
+      );
+      return bad.map((name) => `${path} imports ${name}`);
+    },
+  );
+  assert.equal(found, []);
+});
+
+test('a key that may be asked for its JWK or its details comes from io/crypto/key-pair.ts', () => {
+  // Node.js 20 can hang otherwise; the header there says why.
+  const found = SOURCES.filter(({ text }) => {
+    const asks = /\.export\(\{\s*format: 'jwk'|\.asymmetricKeyDetails/.test(text);
+    return asks && /\bgenerateKeyPair(?:Sync)?\(/.test(text);
+  });
+  assert.equal(
+    found.map(({ path }) => path),
+    [],
+  );
+});
+
+test('files are nouns in kebab-case, with a header that says what they are', () => {
+  const found = SOURCES.flatMap(({ path, text, isTest }) => {
+    const name = basename(path).replace(/\.(?:test|fuzz\.test|contract)?\.?ts$/, '');
+    const wrong: string[] = [];
+    if (!/^[a-z0-9]+(?:[-.][a-z0-9]+)*$/.test(name)) wrong.push(`${path}: name`);
+    const start = text.startsWith('#!') ? text.indexOf('\n') + 1 : 0;
+    if (!isTest && !text.startsWith('// ', start)) wrong.push(`${path}: no header`);
+    return wrong;
+  });
+  assert.equal(found, []);
+});
+
+test('every test file runs its tests, and none is left out in silence', () => {
+  const found = TESTS.flatMap(({ path, text }) => {
+    const wrong: string[] = [];
+    if (!/\.run\(\)/.test(text)) wrong.push(`${path}: never runs`);
+    if (/\b(?:test|suite)\.(?:only|skip)\b/.test(text)) wrong.push(`${path}: only or skip`);
+    if (/assert(?:\.ok)?\(true\)/.test(text)) wrong.push(`${path}: an assertion that cannot fail`);
+    return wrong;
+  });
+  assert.equal(found, []);
+});
+
+test('every ACME problem type is provoked by a test', () => {
+  const table = readFileSync(join(ROOT, 'core/features/acme/web/problem.ts'), 'utf8');
+  const types = [...table.matchAll(/^ {2}(\w+): \d{3},$/gm)].map((match) => match[1]!);
+  assert.ok(types.length >= 20, 'the table was found');
+  const tests = SOURCES.filter(({ isTest }) => isTest)
+    .map(({ text }) => text)
+    .join('\n');
+  // Reported by clients of later drafts or by features that are not there yet.
+  const later = new Set(['alreadyReplaced', 'compound', 'rateLimited']);
+  const untested = types.filter((type) => !later.has(type) && !tests.includes(type));
+  assert.equal(untested, []);
+});
+
+test('every limit of the core is used', () => {
+  const tables = ['core/lib/limits.ts', 'core/contract/limits.ts'];
+  const table = tables.map((path) => readFileSync(join(ROOT, path), 'utf8')).join('');
+  const names = [...table.matchAll(/^ {2}(\w+): [\d_]+,$/gm)].map((match) => match[1]!);
+  const unused = names.filter((name) => {
+    return !SHIPPED.some(({ path, text }) => {
+      return !tables.includes(path) && text.includes(`LIMITS.${name}`);
+    });
+  });
+  assert.equal(unused, []);
+});
+
+test('the seeds of past bugs are where npm run scenarios looks, each with its bug', () => {
+  const lines = readFileSync(join(ROOT, 'scenarios/bugs/seeds.txt'), 'utf8').split('\n');
+  const runs = lines.filter((line) => !/^(?:#|$)/.test(line));
+  assert.ok(runs.length > 20, `${runs.length} seeds`);
+  assert.equal(
+    runs.filter((line) => !/^--seed \d+ .*# \S/.test(line)),
+    [],
+  );
+});
+
+test('every scenario says why it exists', () => {
+  const scenarios = filesUnder(join(ROOT, 'scenarios'), '.toml');
+  const silent = scenarios.filter((file) => !/^why = "/m.test(readFileSync(file, 'utf8')));
+  assert.equal(silent, []);
+});
+
+function folderOf(path: string): Folder {
+  const folder = FOLDERS.find((name) => path.startsWith(`${name}/`));
+  assert.ok(folder, `${path} is in no folder of the house`);
+  return folder!;
+}
+
+/** How far down its room is, from 0; a room in a room may have a place of its own. */
+function levelOf(path: string): number {
+  const [top = '', ...rest] = dirname(path).split('/');
+  const rooms = ROOMS[top]!.split(' ');
+  const own = rooms.indexOf(rest.join('/') || '.');
+  const level = own === -1 ? rooms.indexOf(rest[0]!) : own;
+  assert.ok(level !== -1, `${path} is in no room`);
+  return level;
+}
+
+/** Lines of code with their numbers, without comments and the contents of strings. */
+function codeLines(text: string): [line: string, number: number][] {
+  const withoutBlocks = text.replace(/\/\*[\s\S]*?\*\//g, (block) => block.replace(/[^\n]/g, ' '));
+  return withoutBlocks.split('\n').map((line, index) => {
+    const code = line.replace(/\/\/.*$/, '');
+    const isImport = /^\s*(?:import|export)\b|^} from /.test(code);
+    return [
+      isImport ? code : code.replace(/'(?:[^'\\]|\\.)*'|`(?:[^`\\]|\\.)*`/g, "''"),
+      index + 1,
+    ];
+  });
+}
+
+function importsOf(text: string): string[] {
+  return [...text.matchAll(/(?:from |import |import\()'([^']+)'/g)].map((match) => match[1]!);
+}
+
+test.run();
