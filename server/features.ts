@@ -1,0 +1,22 @@
+// The list of the server's features. A feature imports only those that precede it.
+
+import { acmeFeature } from './features/acme/feature.ts';
+import { auditFeature } from './features/audit/feature.ts';
+import { caFeature } from './features/ca/feature.ts';
+import { clusterFeature } from './features/cluster/feature.ts';
+import { issuanceLogFeature } from './features/issuance-log/feature.ts';
+import { notificationsFeature } from './features/notifications/feature.ts';
+import { operatorsFeature } from './features/operators/feature.ts';
+import { revocationFeature } from './features/revocation/feature.ts';
+import type { Feature } from './node/feature.ts';
+
+export const FEATURES: readonly Feature[] = [
+  auditFeature,
+  operatorsFeature,
+  issuanceLogFeature,
+  caFeature,
+  acmeFeature,
+  revocationFeature,
+  clusterFeature,
+  notificationsFeature,
+];

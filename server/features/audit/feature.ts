@@ -1,0 +1,7 @@
+// Adds the audit log, its queries and its sinks to the server.
+
+import type { Feature } from '../../node/feature.ts';
+
+export const auditFeature: Feature = {
+  name: 'audit',
+};

@@ -1,0 +1,7 @@
+// Adds alerts, by webhook and by mail to the server.
+
+import type { Feature } from '../../node/feature.ts';
+
+export const notificationsFeature: Feature = {
+  name: 'notifications',
+};

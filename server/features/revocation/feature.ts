@@ -1,0 +1,7 @@
+// Adds revocation, CRLs and OCSP to the server.
+
+import type { Feature } from '../../node/feature.ts';
+
+export const revocationFeature: Feature = {
+  name: 'revocation',
+};

@@ -1,0 +1,8 @@
+// What a feature adds to the server. Each frame reads its own part from the list that it is given.
+// Invariant: every command loads every feature's `feature.ts`, so that file imports only types and
+// small tables. Everything else is loaded on demand, through a function that calls `import()`.
+
+export interface Feature {
+  /** The name of the feature's folder. */
+  readonly name: string;
+}
