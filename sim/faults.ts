@@ -2,6 +2,8 @@
 // up or when the simulation heals, whichever comes first. After healing, only the effects on disks
 // remain.
 
+import { reloaded } from './features/acme/profiles.ts';
+import { withoutLimits } from './features/acme/rules.ts';
 import type { Timer } from './lib/queue.ts';
 import type {
   CrashDecision,
@@ -17,9 +19,7 @@ import { withLog } from './world/build.ts';
 import { Disk, type DiskImage, damaged, poisoned } from './world/disk.ts';
 import type { Machine } from './world/machine.ts';
 import type { DiskExchange } from './world/observation.ts';
-import { reloaded } from './world/profiles.ts';
 import { Rebuilds } from './world/rebuilds.ts';
-import { withoutLimits } from './world/rules.ts';
 
 /** If a crash's boundary is not reached within this time, the crash happens between events. */
 const BOUNDARY_TIMEOUT_US = 2_000_000;

@@ -1,18 +1,18 @@
 // The default planners, actors and checkers of a run. Their order affects the trace, so only append
 // to these lists.
 
-import { clients } from './actor/client.ts';
-import { planClients } from './actor/client-plan.ts';
-import { planGrants } from './actor/grants.ts';
-import { planJobs } from './actor/jobs.ts';
-import { planManual } from './actor/manual.ts';
-import { operators, planOperators, planRotations } from './actor/operator.ts';
-import { planLogins, planStaff } from './actor/operator-accounts.ts';
-import { planRecalls } from './actor/recalls.ts';
-import { planTasks } from './actor/server-tasks.ts';
 import type { MarkName } from './check/marks.ts';
+import { clients } from './features/acme/client/client.ts';
+import { planClients } from './features/acme/client/plan.ts';
+import { planGrants } from './features/acme/grants.ts';
+import { planManual } from './features/acme/manual.ts';
+import { KV } from './features/kv/workload.ts';
+import { planJobs } from './features/notifications/jobs.ts';
+import { planLogins, planStaff } from './features/operators/accounts.ts';
+import { operators, planOperators, planRotations } from './features/operators/operator.ts';
+import { planTasks } from './features/operators/server-tasks.ts';
+import { planRecalls } from './features/revocation/recalls.ts';
 import { CHECKERS } from './invariant/all.ts';
-import { KV } from './kv/workload.ts';
 import { planDestruction } from './plan/destruction.ts';
 import { planFaults } from './plan/faults.ts';
 import { workloadFor } from './plan/focus.ts';

@@ -4,9 +4,9 @@
 
 import { assert } from '../core/lib/assert.ts';
 import type { CheckerFactory, Violation } from './check/checker.ts';
-import { canGrow, logReplicasOf } from './check/log-state.ts';
 import type { Result, Verdict } from './check/verdict.ts';
 import { Faults } from './faults.ts';
+import { canGrow, logReplicasOf } from './features/issuance-log/state.ts';
 import { SECOND } from './lib/clock.ts';
 import { cheapCrypto, type SimCrypto } from './lib/crypto.ts';
 import { type Decision, type Fault, happens, type Plan } from './plan/plan.ts';

@@ -3,7 +3,7 @@
 
 import type { Record } from '../../core/crdt/record.ts';
 import type { Command, ValueOf } from '../../core/modules.ts';
-import { bodyOf } from '../actor/exchange-facts.ts';
+import { bodyOf } from '../features/acme/client/exchange-metadata.ts';
 import { type Checker, type Finding, perProcess } from './checker.ts';
 
 type Lookup = (kind: 'certificate' | 'notice', id: string) => Record | undefined;

@@ -4,7 +4,7 @@
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { storedStatus } from '../../core/features/acme/records/records.ts';
-import { bodyOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
+import { bodyOf, headerOf, problemOf } from '../features/acme/client/exchange-metadata.ts';
 import type { Observation } from '../world/observation.ts';
 import type { Checker, Observed } from './checker.ts';
 import type { MarkName } from './marks.ts';

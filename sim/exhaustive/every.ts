@@ -1,8 +1,8 @@
 // All models for exhaustive search: replication and issuance log. Names must be unique.
 
+import { exploreLog } from '../features/issuance-log/exhaustive/search.ts';
+import { SMALL_LOGS } from '../features/issuance-log/exhaustive/table.ts';
 import { explore } from './exhaustive.ts';
-import { exploreLog } from './log.ts';
-import { SMALL_LOGS } from './log-table.ts';
 import { SMALL_WORLDS } from './table.ts';
 import type { Explored } from './visit.ts';
 

@@ -11,10 +11,10 @@ import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
 import { about, lostTombstone, nodeHistory, seenOf } from '../check/explanation.ts';
+import { bodyOf, headerOf, idOf } from '../features/acme/client/exchange-metadata.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 

@@ -14,11 +14,11 @@ import { keyText, type Record } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
 import type { Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
-import { bodyOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
 import { recordsIn } from '../check/deltas.ts';
 import { about, recordText } from '../check/explanation.ts';
+import { bodyOf } from '../features/acme/client/exchange-metadata.ts';
 import { asSeenBy } from '../release/release.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 

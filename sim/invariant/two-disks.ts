@@ -10,10 +10,13 @@ import type { Effect } from '../../core/contract/effect.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Input } from '../../core/modules.ts';
-import { acknowledgedByResponse, acknowledgedByResult } from '../check/acknowledged-records.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { nodeHistory, recordText, seenOf, storyOf } from '../check/explanation.ts';
+import {
+  acknowledgedByResponse,
+  acknowledgedByResult,
+} from '../features/acme/acknowledged-records.ts';
 import { durabilityOf } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';

@@ -1,30 +1,30 @@
 // All mutants (seeded defects), and the small base configuration in which they run.
 // Invariant: names are unique sentences.
 
+import { CLUSTER } from '../features/acme/mutants/cluster.ts';
+import { GRANTS } from '../features/acme/mutants/grants.ts';
+import { GUARDS } from '../features/acme/mutants/guards.ts';
+import { HISTORY } from '../features/acme/mutants/history.ts';
+import { ISSUING } from '../features/acme/mutants/issuing.ts';
+import { MANUAL_MUTANTS } from '../features/acme/mutants/manual.ts';
+import { PROTOCOL } from '../features/acme/mutants/protocol.ts';
+import { RULES } from '../features/acme/mutants/rules.ts';
+import { ROLLOVER } from '../features/ca/mutants.ts';
+import { ROTATION } from '../features/cluster/mutants.ts';
+import { LOG } from '../features/issuance-log/mutants.ts';
+import { KV_MUTANTS } from '../features/kv/mutants.ts';
+import { JOBS } from '../features/notifications/mutants.ts';
+import { CRL } from '../features/revocation/mutants.ts';
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
 import { ACKNOWLEDGEMENTS } from './acknowledgements.ts';
 import { CLOCK } from './clock.ts';
-import { CLUSTER } from './cluster.ts';
 import { COMMITS } from './commits.ts';
-import { CRL } from './crl.ts';
 import { EXCHANGE } from './exchange.ts';
-import { GRANTS } from './grants.ts';
-import { GUARDS } from './guards.ts';
-import { HISTORY } from './history.ts';
-import { ISSUING } from './issuing.ts';
-import { JOBS } from './jobs.ts';
-import { KV_MUTANTS } from './kv.ts';
 import { LEASES } from './leases.ts';
-import { LOG } from './log.ts';
-import { MANUAL_MUTANTS } from './manual.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
-import { PROTOCOL } from './protocol.ts';
 import { RELEASES } from './releases.ts';
-import { ROLLOVER } from './rollover.ts';
-import { ROTATION } from './rotation.ts';
-import { RULES } from './rules.ts';
 import { STORAGE } from './storage.ts';
 import { SUCCESSION } from './succession.ts';
 

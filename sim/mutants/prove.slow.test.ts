@@ -4,7 +4,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { KV } from '../kv/workload.ts';
+import { KV } from '../features/kv/workload.ts';
 import { CHECKERS } from '../registry.ts';
 import { MUTANTS } from './all.ts';
 import { prove } from './prove.ts';

@@ -1,6 +1,6 @@
 // Counts what clients achieved and what became of messages, from the observations of a run.
 
-import { shownBy } from '../check/seen.ts';
+import { shownBy } from '../features/acme/status-rank.ts';
 import type { WorkloadName } from '../plan/workload.ts';
 import type { Observation, Reply } from '../world/observation.ts';
 import { countText, numberText } from './layout.ts';

@@ -3,12 +3,12 @@
 // passes validation can be executed.
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import { MISTAKES } from '../actor/client-certificate.ts';
-import { KEYS } from '../actor/client-flow.ts';
-import { PREY_NAMES, RENEWED_NAMES } from '../actor/client-misuse.ts';
-import { WISH_NAMES } from '../actor/client-subscription.ts';
-import { BENDS } from '../actor/exchange-facts.ts';
-import { CHOICES, KEYED } from '../world/profiles.ts';
+import { MISTAKES } from '../features/acme/client/certificate.ts';
+import { BENDS } from '../features/acme/client/exchange-metadata.ts';
+import { KEYS } from '../features/acme/client/flow.ts';
+import { PREY_NAMES, RENEWED_NAMES } from '../features/acme/client/misuse.ts';
+import { WISH_NAMES } from '../features/acme/client/subscription.ts';
+import { CHOICES, KEYED } from '../features/acme/profiles.ts';
 import {
   COUNT,
   IDENTIFIERS,

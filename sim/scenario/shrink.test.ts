@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { planClients } from '../actor/client-plan.ts';
+import { planClients } from '../features/acme/client/plan.ts';
 import { SECOND } from '../lib/clock.ts';
 import { planFaults } from '../plan/faults.ts';
 import { type Decision, endUs, type Plan, planOf } from '../plan/plan.ts';

@@ -4,7 +4,7 @@
 import fc from 'fast-check';
 import { CHALLENGE_TYPES } from '../../core/features/acme/contract/validation.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { BENDS } from '../actor/exchange-facts.ts';
+import { BENDS } from '../features/acme/client/exchange-metadata.ts';
 import { SECOND } from '../lib/clock.ts';
 import { OPTION_NAMES, type Options, optionSpec, quiet } from '../plan/options.ts';
 import { CLIENTS, type Decision, FIREWALLS, type Plan, sorted } from '../plan/plan.ts';

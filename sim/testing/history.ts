@@ -9,12 +9,12 @@ import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import type { Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
+import { VoteFile } from '../features/issuance-log/key.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import { quiet } from '../plan/options.ts';
 import { POLICY } from '../world/build.ts';
 import { Disk } from '../world/disk.ts';
-import { VoteFile } from '../world/log-key.ts';
 import type { DiskExchange, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 

@@ -15,17 +15,17 @@ import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';
 import type { Result } from '../../core/runtime/result.ts';
+import { signingOf } from '../features/acme/signer.ts';
+import { ROLLOVER_CHECK_MS } from '../features/ca/rollover.ts';
+import { signLog } from '../features/issuance-log/key.ts';
 import { MS, type NodeClock } from '../lib/clock.ts';
 import type { Release } from '../release/description.ts';
 import { Alarm } from './alarm.ts';
 import { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
-import { signLog } from './log-key.ts';
 import { type Message, overTheWire } from './message.ts';
 import { changesOf, type NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
-import { ROLLOVER_CHECK_MS } from './rollover.ts';
-import { signingOf } from './signer.ts';
 import { type Hardware, Storage } from './storage.ts';
 
 /** The duration of one turn of the event loop. */

@@ -5,10 +5,10 @@
 import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
+import type { VoteFile } from '../features/issuance-log/key.ts';
 import { stream } from '../lib/prng.ts';
 import type { Disk } from './disk.ts';
 import type { Environment } from './environment.ts';
-import type { VoteFile } from './log-key.ts';
 import { momentKey } from './network.ts';
 
 const COMMIT_TIME = stream('disk.commit');

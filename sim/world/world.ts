@@ -12,13 +12,13 @@ import type {
 } from '../../core/features/acme/contract/validation.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Command } from '../../core/modules.ts';
+import type { VoteFile } from '../features/issuance-log/key.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Release } from '../release/description.ts';
-import type { VoteFile } from './log-key.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 
 /** A read-only view of one machine. */

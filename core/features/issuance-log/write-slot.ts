@@ -24,7 +24,7 @@
 //    it, so it knows them all. It records the index in the vote file: if it later loses votes, the
 //    removed voter knows nothing about them and must not be asked.
 //
-// `sim/exhaustive/log.ts` model-checks this for small clusters.
+// `sim/features/issuance-log/exhaustive/search.ts` model-checks this for small clusters.
 //
 // Usage: call `step` for each input. Its `keep` and `append` effects must become durable together,
 // before any other effect. `keep` also goes to the vote file, and if that and the database differ,

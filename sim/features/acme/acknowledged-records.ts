@@ -1,0 +1,86 @@
+// The records that a response acknowledges, judged from the request and the response alone, as a
+// client would. This does not use the core's own list of answers that wait.
+
+import type { WebResponse } from '../../../core/contract/effect.ts';
+import type { WebRequest } from '../../../core/contract/input.ts';
+import type { RecordKey } from '../../../core/crdt/record.ts';
+import { fromBase64Url } from '../../../core/lib/bytes.ts';
+import type { Command } from '../../../core/modules.ts';
+import type { SimCrypto } from '../../lib/crypto.ts';
+import { bodyOf, factsOf, headerOf, idOf, problemOf } from './client/exchange-metadata.ts';
+
+export function acknowledgedByResponse(
+  web: WebRequest,
+  response: WebResponse,
+  { primitives }: SimCrypto,
+): readonly RecordKey[] {
+  const { ids, payload, account } = factsOf(web);
+  const problem = problemOf(response);
+  if (problem === 'unauthorized' && response.status === 401) return keysOf('account', account);
+  if (problem !== undefined && problem !== 'alreadyRevoked') return [];
+  const body = bodyOf(response);
+  switch (response.route) {
+    case 'new-account':
+    case 'account':
+    case 'key-change':
+      return keysOf('account', idOf(headerOf(response, 'Location')));
+    case 'new-order':
+    case 'order':
+    case 'finalize': {
+      if (body['status'] === 'pending') return [];
+      const proofs = body['status'] === 'ready' ? (body['authorizations'] as string[]) : [];
+      return [
+        ...keysOf('order', idOf(headerOf(response, 'Location'))),
+        ...keysOf('certificate', idOf(body['certificate'])),
+        ...proofs.flatMap((url) => keysOf('authorization', idOf(url))),
+      ];
+    }
+    case 'new-authz':
+    case 'authz':
+    case 'challenge':
+      // `expired` is the clock's doing, not a write.
+      if (body['status'] === 'pending' || body['status'] === 'expired') return [];
+      return keysOf('authorization', ids[0] ?? idOf(headerOf(response, 'Location')));
+    case 'cert':
+    case 'cert-full':
+      return keysOf('certificate', ids[0]);
+    case 'revoke-cert': {
+      const der = fromBase64Url(String(payload?.['certificate']));
+      const reading = der && primitives.readCertificate(der);
+      return reading?.ok ? keysOf('certificate', reading.value.serial) : [];
+    }
+    default:
+      return [];
+  }
+}
+
+export function acknowledgedByResult(
+  command: Command,
+  response: WebResponse,
+): readonly RecordKey[] {
+  if (response.status !== 200) return [];
+  switch (command.kind) {
+    case 'revoke':
+      return keysOf('certificate', command.serial);
+    case 'issue-manually':
+      return keysOf('certificate', String(bodyOf(response)['serial']));
+    case 'deactivate':
+      return keysOf('account', command.account);
+    case 'create-eab':
+    case 'revoke-eab':
+      return keysOf('eab', command.kid);
+    case 'create-operator':
+    case 'change-operator':
+    case 'disable-operator':
+    case 'delete-operator':
+      return keysOf('operator', command.operator);
+    case 'remove':
+      return keysOf('node', command.node);
+    default:
+      return [];
+  }
+}
+
+function keysOf(kind: string, id: string | undefined): readonly RecordKey[] {
+  return id ? [{ kind, id }] : [];
+}

@@ -1,0 +1,39 @@
+// Fills a disk with certificates from before the run, so that a new issuance log has a backlog that
+// it must find in full.
+// Invariant: they are recorded as the server's own certificates, so no client ever requests one.
+// Their number is set in sim/plan/options.ts.
+
+import type { KeyedHash } from '../../../core/crdt/digest.ts';
+import { first } from '../../../core/crdt/lattice.ts';
+import { changedMetadata } from '../../../core/crdt/metadata.ts';
+import { type Change, emptyReplica, write } from '../../../core/crdt/replica.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { SCHEMA } from '../../../core/modules.ts';
+import { EPOCH_MS } from '../../lib/clock.ts';
+import type { SimCrypto } from '../../lib/crypto.ts';
+import type { Disk } from '../../world/disk.ts';
+
+const ORIGIN = 'archive.1';
+const STAMP = '000000000001-0000-archive';
+
+/** `hash` is given in a cluster, where nodes keep a digest. */
+export function fillArchive(
+  disk: Disk,
+  crypto: SimCrypto,
+  hash: KeyedHash | undefined,
+  count: number,
+): void {
+  const key = crypto.newKey('archive');
+  const changes = Array.from({ length: count }, (_, at): Change => {
+    const identifiers = [{ type: 'dns', value: `old-${at}.example` }] as const;
+    const csr = crypto.encodeCsr(identifiers, key);
+    const about = { ca: 'default', order: `archive-${at}`, identifiers };
+    const issued = crypto.issue({ ...about, csr, notBeforeMs: EPOCH_MS - DAY_MS });
+    if (!issued.ok) throw new Error(issued.detail);
+    const { serial: id, ...certificate } = issued.certificate;
+    const made = first(STAMP, { ...about, account: 'server', ...certificate });
+    return { kind: 'certificate', id, before: undefined, fields: { made, status: 'valid' } };
+  });
+  const { state, put } = write(emptyReplica(SCHEMA, ORIGIN, ORIGIN), hash, changes);
+  disk.apply({ records: put, forget: [], metadata: changedMetadata(undefined, state) });
+}

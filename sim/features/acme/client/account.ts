@@ -1,0 +1,238 @@
+// Client flows other than issuance: accounts (RFC 8555 §7.3), key change (§7.3.5), deactivation
+// (§7.3.6, §7.5.2), the three kinds of revocation (§7.6), and fetching existing resources.
+// Invariant: a client that lost a response finds out what happened before it continues.
+
+import type { JsonObject } from '../../../../core/lib/json.ts';
+import { SECOND } from '../../../lib/clock.ts';
+import type { SimKey } from '../../../lib/crypto.ts';
+import { stream } from '../../../lib/prng.ts';
+import { POLICY, SHARED_KID } from '../../../world/build.ts';
+import type { World } from '../../../world/world.ts';
+import { currentGrantKey } from '../grants.ts';
+import { MADE_KIDS, madeSecret } from '../rules.ts';
+import { headerOf, problemOf } from './exchange-metadata.ts';
+import { done, failure, go, keyFor, pathOf, pick, type Scene, type Stages } from './flow.ts';
+import { type Ask, externalBinding, keyChangePayload } from './request.ts';
+import { type ClientState, type HeldCertificate, keep, MAX_KEYS, startOver } from './state.ts';
+
+const KID = stream('client.external-key');
+const REGRANT = stream('client.new-grant');
+const FORGED = stream('client.forged-binding');
+
+export const ACCOUNT_STAGES: Stages = {
+  /** Every flow starts here, and creates an account if the client has none. */
+  account: {
+    ask: ({ client, flow, world }) => {
+      if (client.account !== undefined && wantsNewGrant(world, client)) startOver(world, client);
+      if (client.account !== undefined) return go(firstStage(flow.operation));
+      const contact = [`mailto:client-${client.index}@example.org`];
+      const payload = { termsOfServiceAgreed: true, contact };
+      const ask = { target: '/acme/new-account', payload, bareKey: client.key };
+      if (triesKey(world, client) && !flow.memory.isUnbound) return bound(world, client, ask);
+      return flow.memory.mustBind ? boundBy(world, client, ask, SHARED_KID, false) : ask;
+    },
+    take: ({ client, flow, world }, response) => {
+      if (response.status === 201 || response.status === 200) {
+        client.account = headerOf(response, 'Location');
+        return go(firstStage(flow.operation));
+      }
+      if (problemOf(response) === 'externalAccountRequired') {
+        flow.memory.mustBind = true;
+        world.mark('an account needed an external account key');
+        return go('account');
+      }
+      if (response.status === 403 && triesKey(world, client) && !flow.memory.isUnbound) {
+        flow.memory.isUnbound = true;
+        return go('account');
+      }
+      // The key was retired by deactivation or a key change, so a user would create a new one.
+      startOver(world, client);
+      if (!flow.mustSucceed) return failure(response);
+      const isUsedUp = response.status === 403 && flow.memory.mustBind && !sharesEabKeys(world);
+      return isUsedUp ? done('no EAB key left') : go('account');
+    },
+  },
+
+  contact: {
+    ask: ({ client, flow, world }) => {
+      const contact = flow.with['contact'] as readonly string[];
+      return { target: pathOf(world, client.account!), payload: { contact } };
+    },
+    take: (_, response) => (response.status === 200 ? go('look-account') : failure(response)),
+  },
+
+  'look-account': {
+    ask: ({ client, world }) => ({ target: pathOf(world, client.account!), payload: 'look' }),
+    take: (_, response) => (response.status === 200 ? done('account') : failure(response)),
+  },
+
+  orders: {
+    ask: ({ client, world }) => {
+      return { target: `${pathOf(world, client.account!)}/orders`, payload: 'look' };
+    },
+    take: (_, response) => (response.status === 200 ? done('orders') : failure(response)),
+  },
+
+  'key-change': {
+    ask: (scene) => {
+      const { client, flow, world } = scene;
+      const key = keyFor(scene);
+      flow.memory.newKey = key;
+      // If the response is lost, the account may have either key.
+      keep(client.otherKeys, key, MAX_KEYS);
+      const payload = keyChangePayload(world.baseUrl, client, key);
+      return { target: '/acme/key-change', payload, inner: { key } };
+    },
+    take: ({ client, flow }, response) => {
+      const key = flow.memory.newKey!;
+      if (response.status === 409) {
+        client.otherKeys = client.otherKeys.filter((other) => other !== key);
+      }
+      if (response.status !== 200) return failure(response);
+      keep(client.formerKeys, client.key, MAX_KEYS);
+      client.key = key;
+      client.otherKeys = [];
+      return go('look-account');
+    },
+  },
+
+  'deactivate-account': {
+    ask: ({ client, world }) => {
+      return { target: pathOf(world, client.account!), payload: { status: 'deactivated' } };
+    },
+    take: ({ client, world }, response) => {
+      // 401: an earlier request, whose response was lost, already deactivated it.
+      if (response.status !== 200 && response.status !== 401) return failure(response);
+      startOver(world, client);
+      return done('deactivated');
+    },
+  },
+
+  'deactivate-authorization': {
+    ask: (scene) => {
+      const { client, world } = scene;
+      const url = pick(scene, client.authorizations);
+      if (url === undefined) return done('nothing to deactivate');
+      return { target: pathOf(world, url), payload: { status: 'deactivated' } };
+    },
+    take: (_, response) => (response.status === 200 ? done('deactivated') : failure(response)),
+  },
+
+  'look-order': {
+    ask: (scene) => {
+      const url = pick(scene, scene.client.orders);
+      if (url === undefined) return done('nothing to look at');
+      return { target: pathOf(scene.world, url), payload: 'look' };
+    },
+    take: (_, response) => (response.status === 200 ? done('order') : failure(response)),
+  },
+
+  download: {
+    ask: (scene) => {
+      const held = pick(scene, scene.client.certificates);
+      if (held === undefined) return done('nothing to download');
+      const full = scene.flow.with['full'] === true ? '/full' : '';
+      // Insert the suffix before the query, which names the creator node.
+      const target = pathOf(scene.world, held.url).replace(/(?=\?)|$/, full);
+      return { target, payload: 'look' };
+    },
+    take: (_, response) => (response.status === 200 ? done('downloaded') : failure(response)),
+  },
+
+  revoke: {
+    ask: (scene) => {
+      const target = scene.flow.memory.target ?? toRevoke(scene);
+      if (target === undefined) return done('nothing to revoke');
+      scene.flow.memory.target = target;
+      const by = scene.flow.with['by'];
+      if (by === 'other' && scene.flow.memory.authorizations === undefined) {
+        scene.flow.memory.identifiers = target.identifiers;
+        return go('new-authorization');
+      }
+      const keys: { readonly [by: string]: SimKey } = {
+        key: target.key,
+        'wrong key': scene.client.key,
+      };
+      const bareKey = keys[String(by)];
+      const payload = { certificate: target.der, reason: 1 };
+      return { target: '/acme/revoke-cert', payload, ...(bareKey && { bareKey }) };
+    },
+    take: ({ flow }, response) => {
+      const isRevoked = response.status === 200 || problemOf(response) === 'alreadyRevoked';
+      if (!isRevoked) return failure(response);
+      // An account that only controls the names cannot report the key as compromised.
+      if (flow.with['by'] !== 'other') flow.memory.target!.isStolen = true;
+      return go('list');
+    },
+  },
+
+  /** Fetches the CRL, as a client does after revoking. */
+  list: {
+    ask: () => ({ target: '/ca/crl' }),
+    take: (_, response) => (response.status === 200 ? done('list') : failure(response)),
+  },
+
+  directory: {
+    ask: () => ({ target: '/acme/directory' }),
+    take: (_, response) => (response.status === 200 ? done('directory') : failure(response)),
+  },
+};
+
+/** A release without shared EAB keys accepts the key that all clients fall back on only once. */
+function sharesEabKeys({ cluster }: World): boolean {
+  return cluster.every(({ release }) => release?.settings.includes('sharedEabKeys') ?? true);
+}
+
+function triesKey({ options }: World, { habits }: ClientState): boolean {
+  return habits.isBound || options.grants === 1;
+}
+
+/** Now and then a client gives up its account for one with the newest key's grants. */
+function wantsNewGrant({ options, draws, nowUs }: World, { index }: ClientState): boolean {
+  return options.grants === 1 && draws.chance(150_000, REGRANT, index, Math.floor(nowUs / SECOND));
+}
+
+/** Adds an EAB key that other clients may also use, sometimes with the wrong secret. */
+function bound(world: World, client: ClientState, ask: Ask): Ask {
+  const { draws } = world;
+  const { index, keysMade } = client;
+  if (!client.habits.isBound) {
+    return boundBy(world, client, ask, currentGrantKey(world.options, world.nowUs), false);
+  }
+  const made = world.options.operatorsPerHour > 0 ? MADE_KIDS : [];
+  const kids = [...POLICY.eabKeys.keys(), 'kid-of-nobody', ...made];
+  const kid = kids[draws.below(kids.length, KID, index, keysMade)]!;
+  return boundBy(world, client, ask, kid, draws.chance(100_000, FORGED, index, keysMade));
+}
+
+function boundBy(
+  { crypto, baseUrl }: World,
+  { key }: ClientState,
+  ask: Ask,
+  kid: string,
+  isForged: boolean,
+): Ask {
+  const secret = kid.startsWith('made-') ? madeSecret(kid) : POLICY.eabKeys.get(kid);
+  const known = secret === undefined || isForged ? new Uint8Array(32) : secret;
+  const externalAccountBinding = externalBinding({ crypto, baseUrl }, key, kid, known);
+  const payload = { ...(ask.payload as JsonObject), externalAccountBinding };
+  return { ...ask, payload, inner: { kid, isForged } };
+}
+
+/** The stage that follows account creation. */
+function firstStage(operation: string): string {
+  return operation === 'certificate' ? 'order' : operation;
+}
+
+function toRevoke(scene: Scene): HeldCertificate | undefined {
+  const { client, others, flow } = scene;
+  const by = flow.with['by'] ?? 'account';
+  if (by === 'account' || by === 'key') return pick(scene, client.certificates);
+  const foreign = others.flatMap(({ certificates, index }) => {
+    return index === client.index ? [] : certificates;
+  });
+  const provable = foreign.filter(({ identifiers }) => {
+    return identifiers.every(({ value }) => !value.startsWith('*.'));
+  });
+  return pick(scene, provable);
+}

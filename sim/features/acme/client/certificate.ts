@@ -1,0 +1,366 @@
+// The issuance flow as real clients run it (RFC 8555 §7.4): order, each authorization in turn,
+// challenge, polling, finalize, polling, download. Pre-authorization reuses the first half.
+// Invariant: whatever responses it gets, a client sends only requests that a real one would.
+
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import {
+  isForDomains,
+  type OfferedType,
+} from '../../../../core/features/acme/contract/validation.ts';
+import { fromBase64, toBase64Url } from '../../../../core/lib/bytes.ts';
+import type { JsonObject } from '../../../../core/lib/json.ts';
+import type { Identifier } from '../../../../core/lib/names/identifier.ts';
+import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
+import { EPOCH_MS, MS } from '../../../lib/clock.ts';
+import { encodeToken, type SimKey } from '../../../lib/crypto.ts';
+import { PROPAGATION_US } from '../internet.ts';
+import { bodyOf, headerOf, problemOf } from './exchange-metadata.ts';
+import {
+  done,
+  failure,
+  go,
+  type Next,
+  pathOf,
+  pollUs,
+  refused,
+  type Scene,
+  type Stages,
+} from './flow.ts';
+import { type CertificateRequest, freshKey, keep } from './state.ts';
+import { renewalWish } from './subscription.ts';
+
+/** How often a client polls one resource before giving up. */
+const MAX_POLLS = 60;
+/** The lifetime of a dns-persist-01 record that has an expiry. */
+const RECORD_MS = 60_000;
+/** How many orders, authorizations and certificates a client remembers. */
+const KEPT = 20;
+
+/** Possible mistakes in the first CSR of a flow. */
+export const MISTAKES = ['none', 'a name too many', 'a name too few', 'the account key'] as const;
+
+interface Challenge {
+  readonly type: OfferedType;
+  readonly url: string;
+  readonly token: string;
+  /** Only for dns-persist-01. */
+  readonly accounturi?: string;
+}
+
+export const CERTIFICATE_STAGES: Stages = {
+  order: {
+    ask: (scene) => {
+      const { flow, client, world } = scene;
+      flow.memory.identifiers ??= wantedNames(scene);
+      const identifiers = flow.memory.identifiers.map((name) => ({ ...name }));
+      const extra = client.habits.isTalkative ? { comment: 'renewal' } : {};
+      const { replaces, profile = flow.with['profile'] ?? 'none' } = flow.memory;
+      flow.memory.profile = String(profile);
+      const choice = profile === 'none' ? {} : { profile };
+      const renewal = replaces === undefined ? {} : { replaces };
+      const days = Number(flow.with['days'] ?? 0);
+      const endMs = EPOCH_MS + Math.floor(world.nowUs / MS) + days * DAY_MS;
+      const isFree = days === 0 || profile !== 'none' || flow.with['follows'] === true;
+      const begins = flow.with['begins'] === true && { notBefore: formatTime(endMs - DAY_MS) };
+      const period = isFree ? {} : { notAfter: formatTime(endMs), ...begins };
+      const payload = {
+        identifiers,
+        ...renewal,
+        ...choice,
+        ...period,
+        ...renewalWish(scene),
+        ...extra,
+      };
+      return { target: '/acme/new-order', payload };
+    },
+    take: ({ flow, client }, response) => {
+      if (response.status !== 201 && flow.memory.replaces !== undefined) {
+        // RFC 9773 §5: a client that may not replace a certificate can still order a new one.
+        flow.memory.replaces = undefined;
+        return go('order');
+      }
+      if (response.status !== 201 && flow.memory.profile !== 'none') {
+        // Fall back to the default, like clients that prefer a profile but do not require it.
+        flow.memory.profile = 'none';
+        return go('order');
+      }
+      if (response.status !== 201) return failure(response);
+      takeOrder(flow.memory, bodyOf(response));
+      const url = headerOf(response, 'Location') ?? '';
+      flow.memory.order = url;
+      flow.memory.at = 0;
+      keep(client.orders, url, KEPT);
+      return go('authorization');
+    },
+  },
+
+  'new-authorization': {
+    ask: ({ flow }) => {
+      flow.memory.identifiers ??= flow.with['identifiers'] as unknown as readonly Identifier[];
+      const at = flow.memory.authorizations?.length ?? 0;
+      const name = flow.memory.identifiers[at];
+      if (name === undefined) return go('authorization');
+      const identifier = { ...name };
+      return { target: '/acme/new-authz', payload: { identifier } };
+    },
+    take: ({ flow }, response) => {
+      if (response.status !== 201 && response.status !== 200) return failure(response);
+      const url = headerOf(response, 'Location') ?? '';
+      flow.memory.authorizations = [...(flow.memory.authorizations ?? []), url];
+      flow.memory.at = 0;
+      return go('new-authorization');
+    },
+  },
+
+  /** Fetches the next authorization and publishes the response to its challenge. */
+  authorization: {
+    ask: ({ flow, world }) => {
+      const { authorizations = [], at = 0 } = flow.memory;
+      const url = authorizations[at];
+      if (url !== undefined) return { target: pathOf(world, url), payload: 'look' };
+      if (flow.memory.finalize !== undefined) return go('finalize');
+      return flow.memory.target === undefined ? done('authorized') : go('revoke');
+    },
+    take: (scene, response) => {
+      const { flow, client } = scene;
+      if (response.status !== 200) return failure(response);
+      const { status } = bodyOf(response);
+      keep(client.authorizations, flow.memory.authorizations![flow.memory.at!]!, KEPT);
+      if (status === 'valid') return nextAuthorization(scene);
+      return status === 'pending' ? prepare(scene, bodyOf(response)) : refused(`it is ${status}`);
+    },
+  },
+
+  challenge: {
+    ask: ({ flow: { memory }, world }) => {
+      const isAttested = memory.challenge!.endsWith('/device-attest-01');
+      const { above: ancestorDomain } = memory;
+      const place = ancestorDomain === undefined ? {} : { ancestorDomain };
+      const payload = isAttested ? { ...memory.attested } : place;
+      return { target: pathOf(world, memory.challenge!), payload };
+    },
+    take: (scene, response) => {
+      // An earlier request, whose response was lost, may already have decided it.
+      const isGone = response.status === 400 && problemOf(response) === 'malformed';
+      if (response.status !== 200 && !isGone) return failure(response);
+      if (scene.flow.memory.second !== undefined) return go('second-challenge');
+      return go('poll-authorization', pollUs(scene, response));
+    },
+  },
+
+  /** Some clients wrongly respond to a second challenge too, then continue with the first. */
+  'second-challenge': {
+    ask: ({ flow: { memory }, world }) => {
+      return { target: pathOf(world, memory.second!), payload: {} };
+    },
+    take: (scene, response) => {
+      scene.flow.memory.second = undefined;
+      return go('poll-authorization', pollUs(scene, response));
+    },
+  },
+
+  'poll-authorization': {
+    ask: ({ flow, world }) => {
+      const { authorizations = [], at = 0 } = flow.memory;
+      return { target: pathOf(world, authorizations[at]!), payload: 'look' };
+    },
+    take: (scene, response) => {
+      if (response.status !== 200) return failure(response);
+      const { status } = bodyOf(response);
+      if (status === 'pending') {
+        const { insists } = scene.client.habits;
+        return poll(scene, response, insists ? 'challenge' : 'poll-authorization');
+      }
+      withdraw(scene);
+      return status === 'valid' ? nextAuthorization(scene) : refused(`it became ${status}`);
+    },
+  },
+
+  finalize: {
+    ask: (scene) => {
+      const { memory } = scene.flow;
+      memory.request ??= memory.isCorrected ? rightRequest(scene) : firstRequest(scene);
+      const { csr, ...inner } = memory.request;
+      return { target: pathOf(scene.world, memory.finalize!), payload: { csr }, inner };
+    },
+    take: (scene, response) => {
+      const { memory } = scene.flow;
+      if (response.status === 200) return follow(scene, response);
+      if (problemOf(response) === 'badCSR' && !memory.isCorrected) {
+        memory.isCorrected = true;
+        if (memory.attested === undefined) memory.leaf = undefined;
+        memory.request = undefined;
+        return go('finalize');
+      }
+      return problemOf(response) === 'orderNotReady' ? go('poll-order') : failure(response);
+    },
+  },
+
+  'poll-order': {
+    ask: ({ flow, world }) => ({ target: pathOf(world, flow.memory.order!), payload: 'look' }),
+    take: (scene, response) => {
+      return response.status === 200 ? follow(scene, response) : failure(response);
+    },
+  },
+
+  certificate: {
+    ask: ({ flow, world }) => {
+      return { target: pathOf(world, flow.memory.certificate!), payload: 'look' };
+    },
+    take: ({ flow, client }, response) => {
+      if (response.status !== 200) return failure(response);
+      const der = derOf(response);
+      if (der === undefined) return refused('the answer is no certificate');
+      const { certificate, leaf, identifiers } = flow.memory;
+      const held = { url: certificate!, der, key: leaf!, identifiers: identifiers! };
+      if (!client.certificates.some(({ url }) => url === certificate)) {
+        keep(client.certificates, { ...held, isStolen: false }, KEPT);
+      }
+      return done('certificate');
+    },
+  },
+};
+
+function rightRequest({ flow: { memory }, world, client }: Scene): CertificateRequest {
+  memory.leaf ??= freshKey(world, client);
+  return requestOf(world, memory.identifiers!, memory.leaf);
+}
+
+/** The first CSR may have a name too many or too few, the account key, or another key type. */
+function firstRequest(scene: Scene): CertificateRequest {
+  const { flow, world, client } = scene;
+  const names = flow.memory.identifiers!;
+  const key = freshKey(world, client);
+  switch (flow.with['mistake']) {
+    case 'a name too many':
+      return requestOf(world, [...names, { type: 'dns', value: 'too-many.example' }], key);
+    case 'a name too few':
+      return requestOf(world, names.slice(1), key);
+    case 'the account key':
+      return requestOf(world, names, client.key);
+    case 'another kind of key':
+      // This key type is wrong only under the profile that restricts key types.
+      flow.memory.leaf = { ...key, keyType: 'rsa:2048' };
+      return requestOf(world, names, flow.memory.leaf);
+    default:
+      return rightRequest(scene);
+  }
+}
+
+function requestOf(
+  { crypto }: Scene['world'],
+  names: readonly Identifier[],
+  key: SimKey,
+): CertificateRequest {
+  return { csr: crypto.encodeCsr(names, key), names, key };
+}
+
+/** Some flows order for an email address, and some add their device's permanent identifier. */
+function wantedNames({ flow, client, world }: Scene): readonly Identifier[] {
+  const names = flow.with['identifiers'] as unknown as readonly Identifier[];
+  if (flow.with['mails'] === true) {
+    // With two mailboxes, an account can hit its own email limit before either mailbox's.
+    const box = world.options.rules === 1 && flow.number % 2 === 1 ? '-at-home' : '';
+    return [{ type: 'email', value: `Client-${client.index}${box}@mail.example` }];
+  }
+  if (flow.with['attests'] !== true) return names;
+  return [...names, { type: 'permanent-identifier', value: `device-${client.index}` }];
+}
+
+/** Tolerates a malformed order from a defective node: checkers report it, and the run continues. */
+function takeOrder(memory: Scene['flow']['memory'], body: JsonObject): void {
+  memory.authorizations = (body['authorizations'] ?? []) as readonly string[];
+  memory.finalize = String(body['finalize']);
+  memory.identifiers = (body['identifiers'] ?? []) as unknown as readonly Identifier[];
+}
+
+function nextAuthorization({ flow }: Scene): Next {
+  flow.memory.at = flow.memory.at! + 1;
+  return go('authorization');
+}
+
+/** Publishes the response to one of the challenges, unless this flow forgets to. */
+function prepare(scene: Scene, body: JsonObject): Next {
+  const { flow, client, internet } = scene;
+  const challenges = body['challenges'] as unknown as readonly Challenge[];
+  const usual = challenges.find(({ type }) => type === client.habits.challenge);
+  const { type, url, token, accounturi } = usual ?? challenges[0]!;
+  const { value: name } = body['identifier'] as unknown as Identifier;
+  const keyAuthorization =
+    type === 'dns-persist-01' ? accounturi! : `${token}.${client.key.thumbprint}`;
+  flow.memory.challenge = url;
+  const other = challenges.find((one) => one.type !== type && one.type !== 'dns-persist-01');
+  flow.memory.second = flow.with['doubles'] === true ? other?.url : undefined;
+  flow.memory.polls = 0;
+  if (type === 'device-attest-01') {
+    const { spkiHash } = (flow.memory.leaf ??= freshKey(scene.world, client));
+    const attObj = encodeToken({ device: name, spkiHash, keyAuthorization });
+    flow.memory.attested = { attObj };
+    return go('challenge');
+  }
+  if (type === 'email-reply-00') {
+    const { thumbprint } = client.key;
+    internet.post.tell(url.split('/').at(-2)!, { token, thumbprint });
+    return go('challenge');
+  }
+  // A dns-persist-01 record can be at the client's parent domain, and can have an expiry.
+  const isStaying = type === 'dns-persist-01' && scene.world.options.rules === 1;
+  const domain = `c${client.index}.example`;
+  const isBelow = isStaying && name.endsWith(`.${domain}`);
+  flow.memory.above = isBelow ? domain : undefined;
+  const place = isBelow ? domain : name;
+  flow.memory.published = { type, name: place, token, keyAuthorization };
+  // Forgetting is a fault, and ends with the others. Each one costs the CA's whole retry period, so
+  // a backlog of such flows could outlast the liveness phase.
+  const forgets = flow.with['forgets'] === true && scene.world.phase === 'safety';
+  const ends = isStaying && !flow.mustSucceed && flow.number % 3 === 0;
+  const untilMs = ends ? EPOCH_MS + Math.floor(scene.world.nowUs / MS) + RECORD_MS : undefined;
+  if (!forgets) internet.publish(type, place, token, keyAuthorization, untilMs);
+  // Some clients wait for DNS propagation; the others risk a failed validation.
+  const waits = isForDomains(type) && (flow.mustSucceed || flow.with['hastes'] !== true);
+  return go('challenge', waits ? PROPAGATION_US : 0);
+}
+
+function withdraw({ flow, internet }: Scene): void {
+  const { published } = flow.memory;
+  if (published === undefined) return;
+  const { type, name, token, keyAuthorization } = published;
+  // Persistent records stay published.
+  if (type === 'dns-persist-01') return;
+  internet.withdraw(type, name, token, keyAuthorization);
+}
+
+/** Chooses the next stage from an order's status. */
+function follow(scene: Scene, response: WebResponse): Next {
+  const { memory } = scene.flow;
+  const body = bodyOf(response);
+  switch (body['status']) {
+    case 'valid':
+      memory.certificate = String(body['star-certificate'] ?? body['certificate']);
+      return go(body['star-certificate'] === undefined ? 'certificate' : 'follow');
+    case 'ready':
+      return poll(scene, response, 'finalize');
+    case 'processing':
+      return poll(scene, response, scene.client.habits.insists ? 'finalize' : 'poll-order');
+    case 'pending':
+      memory.at = 0;
+      return poll(scene, response, 'authorization');
+    default:
+      return refused('the order is invalid');
+  }
+}
+
+function poll(scene: Scene, response: WebResponse, stage: string): Next {
+  const { memory } = scene.flow;
+  memory.polls = (memory.polls ?? 0) + 1;
+  if (memory.polls > MAX_POLLS) return { end: 'lost', why: 'it takes too long' };
+  return go(stage, pollUs(scene, response));
+}
+
+/** The leaf of a PEM chain, base64url. */
+function derOf({ body }: WebResponse): string | undefined {
+  if (typeof body !== 'string') return undefined;
+  const base64 = body.split('-----')[2]?.replaceAll('\n', '');
+  const der = base64 === undefined ? undefined : fromBase64(base64);
+  return der && toBase64Url(der);
+}

@@ -1,0 +1,173 @@
+// The actor for ACME clients. It starts the planned flows and runs them stage by stage, a few at a
+// time per client. After faults have stopped, clients each order one last certificate.
+// Invariant: every flow that starts ends as done, refused or lost.
+
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { ClientDecision, Decision } from '../../../plan/plan.ts';
+import type { Actor, ActorFactory, World } from '../../../world/world.ts';
+import { SimulatedInternet } from '../internet.ts';
+import { ACCOUNT_STAGES } from './account.ts';
+import { CERTIFICATE_STAGES } from './certificate.ts';
+import { problemOf } from './exchange-metadata.ts';
+import { isNext, type Next, type Scene, type Stage, type Stages } from './flow.ts';
+import { TRESPASS_STAGES } from './misuse.ts';
+import { RENEWAL_STAGES } from './renewal.ts';
+import { type ClientState, type Flow, newClient, newFlow, startOver } from './state.ts';
+import { SUBSCRIPTION_STAGES } from './subscription.ts';
+import { isWrongSignature, Transport } from './transport.ts';
+
+/** Concurrent flows per client; further ones are queued. */
+const MAX_RUNNING = 3;
+/** Queued flows per client; further ones are dropped. */
+const MAX_WAITING = 50;
+/** How many clients order a last certificate after faults have stopped. */
+const LAST_ONES = 8;
+/** Flows that change the client's identity run exclusively. */
+const ALONE: ReadonlySet<string> = new Set(['key-change', 'deactivate-account']);
+
+const STAGES: Stages = {
+  ...ACCOUNT_STAGES,
+  ...CERTIFICATE_STAGES,
+  ...RENEWAL_STAGES,
+  ...SUBSCRIPTION_STAGES,
+  ...TRESPASS_STAGES,
+};
+
+export const clients: ActorFactory = (world) => new Clients(world);
+
+class Clients implements Actor {
+  readonly name = 'clients';
+  readonly performs = ['client'] as const;
+  readonly internet: SimulatedInternet;
+  readonly #world: World;
+  readonly #transport: Transport;
+  readonly #clients: ClientState[] = [];
+  #flows = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.internet = new SimulatedInternet(world);
+    this.#transport = new Transport(world);
+  }
+
+  perform(decision: Decision): void {
+    const { client, operation, with: input } = decision as ClientDecision;
+    if (operation === 'connect') this.#client(client).node = Number(input['node']);
+    else this.#begin(this.#client(client), operation, input, false);
+  }
+
+  heal(): void {
+    this.internet.heal();
+    this.#transport.heal();
+    const { options } = this.#world;
+    for (let index = 0; index < Math.min(options.clients, LAST_ONES); index++) {
+      const identifiers = [{ type: 'dns', value: `last-${index}.example` }];
+      this.#begin(this.#client(index), 'certificate', { identifiers }, true);
+    }
+  }
+
+  unfinished(): string | undefined {
+    for (const client of this.#clients) {
+      const [flow = client.waiting[0]] = client.running;
+      if (flow === undefined) continue;
+      return `client ${client.index} is still at ${flow.operation} (${flow.stage})`;
+    }
+    return undefined;
+  }
+
+  #client(index: number): ClientState {
+    while (this.#clients.length <= index) {
+      this.#clients.push(newClient(this.#world, this.#clients.length));
+    }
+    return this.#clients[index]!;
+  }
+
+  #begin(client: ClientState, operation: string, input: Flow['with'], mustSucceed: boolean): void {
+    if (client.waiting.length >= MAX_WAITING && !mustSucceed) return;
+    client.waiting.push(newFlow(++this.#flows, operation, input, 'account', mustSucceed));
+    this.#startWaiting(client);
+  }
+
+  #startWaiting(client: ClientState): void {
+    for (let flow = client.waiting[0]; flow !== undefined; flow = client.waiting[0]) {
+      const [first] = client.running;
+      const mustWait = ALONE.has(flow.operation) || (first && ALONE.has(first.operation));
+      if (client.running.size >= (mustWait ? 1 : MAX_RUNNING)) return;
+      client.waiting.shift();
+      client.running.add(flow);
+      this.#enter(client, flow);
+    }
+  }
+
+  /** Sends the request of the flow's current stage, or follows its transition. */
+  #enter(client: ClientState, flow: Flow): void {
+    const scene = this.#scene(client, flow);
+    if (client.account === undefined && flow.stage !== 'account') {
+      this.#end(client, flow, { end: 'refused', why: 'the account is gone meanwhile' });
+      return;
+    }
+    const stage = stageOf(flow.stage);
+    const asked = stage.ask(scene);
+    if (isNext(asked)) {
+      this.#follow(scene, asked);
+      return;
+    }
+    this.#transport.ask(client, flow, asked, (response) => {
+      if (response === undefined) this.#follow(scene, { end: 'lost', why: 'no answer' });
+      else this.#follow(scene, this.#take(stage, scene, response));
+    });
+  }
+
+  #take(stage: Stage, scene: Scene, response: WebResponse): Next {
+    const { client, flow } = scene;
+    if (Object.hasOwn(TRESPASS_STAGES, flow.operation)) return stage.take(scene, response);
+    if (problemOf(response) === 'accountDoesNotExist') {
+      // The node does not know the account, so the client will register its key again.
+      client.account = undefined;
+      return { end: 'refused', why: 'the account is not known' };
+    }
+    if (response.status === 401 || isWrongSignature(response)) {
+      const next = stage.take(scene, response);
+      startOver(this.#world, client);
+      return next;
+    }
+    return stage.take(scene, response);
+  }
+
+  #follow(scene: Scene, next: Next): void {
+    const { client, flow } = scene;
+    if ('end' in next) {
+      this.#end(client, flow, next);
+      return;
+    }
+    flow.stage = next.go;
+    const { nowUs } = this.#world;
+    // Go through the queue even without a delay, so that a chain of stages cannot grow the stack.
+    this.#world.schedule(nowUs + (next.afterUs ?? 0), () => this.#enter(client, flow));
+  }
+
+  #end(client: ClientState, flow: Flow, { end, why }: Extract<Next, { end: string }>): void {
+    client.running.delete(flow);
+    this.#world.note(`${flow.operation} ${flow.number}: ${end}, ${why}`, { client: client.index });
+    if (end === 'done') this.#world.mark(`flow: ${flow.operation} was done`);
+    else if (flow.mustSucceed) {
+      // Earlier faults may have spoiled this attempt; a fresh one must succeed.
+      flow.memory = {};
+      flow.stage = 'account';
+      client.waiting.push(flow);
+      this.#world.schedule(this.#world.nowUs + 1_000_000, () => this.#startWaiting(client));
+      return;
+    }
+    this.#startWaiting(client);
+  }
+
+  #scene(client: ClientState, flow: Flow): Scene {
+    return { world: this.#world, internet: this.internet, client, flow, others: this.#clients };
+  }
+}
+
+function stageOf(name: string): Stage {
+  const stage = STAGES[name];
+  if (stage === undefined) throw new Error(`there is no stage ${name}`);
+  return stage;
+}

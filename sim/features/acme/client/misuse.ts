@@ -1,0 +1,102 @@
+// Misbehaving clients: malformed requests, requests for other accounts' resources or for missing
+// ones, requests for their own at the wrong time, and keys that are already in use.
+// Invariant: whatever the outcome, the client keeps its account and key.
+// The correct responses are defined in sim/features/acme/model/model.ts.
+
+import type { JsonObject } from '../../../../core/lib/json.ts';
+import type { Bend } from './exchange-metadata.ts';
+import { done, keyFor, type Next, pathOf, pick, refused, type Scene, type Stages } from './flow.ts';
+import type { Ask } from './request.ts';
+import type { ClientState } from './state.ts';
+
+/** A target: the URLs that a client knows, and the request to send there. */
+interface Target {
+  readonly of: (client: ClientState) => readonly string[];
+  readonly path?: (path: string) => string;
+  /** Absent for an unsigned GET. */
+  readonly payload?: JsonObject | 'look';
+}
+
+const PREY: { readonly [what: string]: Target } = {
+  order: { of: ({ orders }) => orders, payload: 'look' },
+  finalize: {
+    of: ({ orders }) => orders,
+    path: (path) => `${path}/finalize`,
+    payload: { csr: 'AAAA' },
+  },
+  authorization: { of: ({ authorizations }) => authorizations, payload: 'look' },
+  deactivation: { of: ({ authorizations }) => authorizations, payload: { status: 'deactivated' } },
+  challenge: {
+    of: ({ authorizations }) => authorizations,
+    path: (path) => `${path.replace('/authz/', '/chall/')}/http-01`,
+    payload: {},
+  },
+  certificate: { of: ({ certificates }) => certificates.map(({ url }) => url), payload: 'look' },
+  account: { of: accountOf, payload: { contact: [] } },
+  orders: { of: accountOf, path: (path) => `${path}/orders`, payload: 'look' },
+};
+
+export const PREY_NAMES: readonly string[] = Object.keys(PREY);
+
+/** Targets for STAR orders. */
+const RENEWED: { readonly [what: string]: Target } = {
+  'renewed certificate': { of: ({ orders }) => orders, path: certificateOf, payload: 'look' },
+  'open certificate': { of: ({ orders }) => orders, path: certificateOf },
+  cancellation: { of: ({ orders }) => orders, payload: { status: 'canceled' } },
+};
+export const RENEWED_NAMES: readonly string[] = Object.keys(RENEWED);
+
+export const TRESPASS_STAGES: Stages = {
+  wrong: {
+    ask: ({ client, flow, world }): Ask => {
+      const bend = flow.with['bend'] as Bend;
+      return { target: pathOf(world, client.account!), payload: 'look', bend };
+    },
+    take: outcomeOf,
+  },
+
+  trespass: {
+    ask: (scene): Ask | Next => {
+      const { client, others, flow, world } = scene;
+      const { what, whose } = flow.with;
+      const { of, path, payload } = (PREY[String(what)] ?? RENEWED[String(what)])!;
+      const owners = others.filter((other) => (other === client) === (whose === 'own'));
+      const url = pick(scene, owners.flatMap(of));
+      if (url === undefined) return done('there is nothing to reach for');
+      const there = whose === 'nobody' ? unknown(pathOf(world, url)) : pathOf(world, url);
+      return { target: path?.(there) ?? there, ...(payload !== undefined && { payload }) };
+    },
+    take: outcomeOf,
+  },
+
+  /** Sends new-account with a key that may be retired, in use or fresh. */
+  register: {
+    ask: (scene): Ask => {
+      const { existing, agrees } = scene.flow.with;
+      const onlyReturnExisting = existing === true;
+      const payload = {
+        termsOfServiceAgreed: agrees !== false,
+        ...(onlyReturnExisting && { onlyReturnExisting }),
+      };
+      return { target: '/acme/new-account', payload, bareKey: keyFor(scene) };
+    },
+    take: (_, { status }) => done(String(status)),
+  },
+};
+
+function certificateOf(path: string): string {
+  return `${path}/certificate`;
+}
+
+function accountOf({ account }: ClientState): readonly string[] {
+  return account === undefined ? [] : [account];
+}
+
+function outcomeOf(_: Scene, { status }: { readonly status: number }): Next {
+  return status >= 400 ? done('refused') : refused('it was accepted');
+}
+
+/** The same path with a nonexistent id that keeps the creator node's prefix. */
+function unknown(path: string): string {
+  return path.replace(/[^/?]+(?=\?|$)/, (id) => id.slice(0, 8).padEnd(id.length, '0'));
+}

@@ -1,0 +1,203 @@
+// Plans which flows the clients of a seed start, and when, from a table of operations with their
+// weights and random parameters.
+// Invariant: draws are keyed by client and count, so removing one flow does not shift the others.
+
+import type { Json } from '../../../../core/lib/json.ts';
+import { HOUR, SECOND } from '../../../lib/clock.ts';
+import { type Draws, type Sequence, stream } from '../../../lib/prng.ts';
+import type { Options } from '../../../plan/options.ts';
+import type { ClientDecision, Planner } from '../../../plan/plan.ts';
+import { CHOICES, KEYED } from '../profiles.ts';
+import { MISTAKES } from './certificate.ts';
+import { BENDS } from './exchange-metadata.ts';
+import { KEYS } from './flow.ts';
+import { PREY_NAMES, RENEWED_NAMES } from './misuse.ts';
+import { WISH_NAMES } from './subscription.ts';
+
+type With = { readonly [member: string]: Json };
+
+interface Operation {
+  readonly name: string;
+  readonly weight: number;
+  readonly draw: (sequence: Sequence, client: number) => With;
+}
+
+const GAP = stream('client.gap');
+const WHAT = stream('client.what');
+const FLOW = stream('client.flow');
+
+const RULED_FLOW = stream('client.ruled-flow');
+
+const some: Operation['draw'] = (sequence) => ({ pick: sequence.below(1000) });
+const none: Operation['draw'] = () => ({});
+
+const OPERATIONS: readonly Operation[] = [
+  { name: 'certificate', weight: 34, draw: drawCertificate },
+  { name: 'renew', weight: 8, draw: drawRenewal },
+  { name: 'new-authorization', weight: 8, draw: drawPreauthorization },
+  { name: 'revoke', weight: 12, draw: drawRevocation },
+  { name: 'download', weight: 6, draw: (s) => ({ pick: s.below(1000), full: s.below(2) === 1 }) },
+  { name: 'contact', weight: 6, draw: drawContact },
+  { name: 'look-account', weight: 3, draw: none },
+  { name: 'look-order', weight: 6, draw: some },
+  { name: 'orders', weight: 4, draw: none },
+  { name: 'key-change', weight: 6, draw: drawKey },
+  { name: 'register', weight: 3, draw: drawRegistration },
+  { name: 'deactivate-authorization', weight: 4, draw: some },
+  { name: 'deactivate-account', weight: 2, draw: none },
+  { name: 'list', weight: 3, draw: none },
+  { name: 'directory', weight: 1, draw: none },
+  { name: 'wrong', weight: 4, draw: (sequence) => ({ bend: sequence.pick(BENDS) }) },
+  { name: 'trespass', weight: 5, draw: drawTrespass },
+];
+
+/** Parameter overrides for runs with an issuance policy (`rules`). */
+const RULED: { readonly [operation: string]: Operation['draw'] } = {
+  certificate: drawRuled,
+  'new-authorization': (sequence, client) => {
+    if (sequence.below(2) === 0) return {};
+    const value = `c${client}.example`;
+    return { identifiers: [{ type: 'dns', value, subdomainAuthAllowed: true }] };
+  },
+  trespass: (sequence) => {
+    return sequence.below(2) === 0 ? { what: sequence.pick(RENEWED_NAMES) } : {};
+  },
+};
+
+const WEIGHT = OPERATIONS.reduce((sum, { weight }) => sum + weight, 0);
+
+/** Plans the flows of all clients for the safety phase. */
+export const planClients: Planner = (draws, options) => {
+  const decisions: ClientDecision[] = [];
+  for (let client = 0; client < options.clients; client++) {
+    decisions.push(...planClient(draws, options, client));
+  }
+  return decisions;
+};
+
+function planClient(draws: Draws, options: Options, client: number): readonly ClientDecision[] {
+  if (options.flowsPerHour === 0) return [];
+  const meanUs = Math.floor(HOUR / options.flowsPerHour);
+  const decisions: ClientDecision[] = [];
+  let atUs = 0;
+  for (let count = 0; ; count++) {
+    atUs += 1 + draws.exponential(meanUs, GAP, client, count);
+    if (atUs >= options.safetySecs * SECOND) return decisions;
+    // A client's first flow always orders a certificate.
+    const at = count === 0 ? 0 : draws.below(WEIGHT, WHAT, client, count);
+    const { name, draw } = operationAt(at);
+    const sequence = draws.sequence(FLOW, client * 65_536 + count);
+    const ruled = options.rules === 1 ? RULED[name] : undefined;
+    const other = ruled?.(draws.sequence(RULED_FLOW, client * 65_536 + count), client);
+    const what = { ...draw(sequence, client), ...other };
+    decisions.push({ kind: 'client', atUs, client, operation: name, with: what });
+  }
+}
+
+function operationAt(weight: number): Operation {
+  let rest = weight;
+  for (const operation of OPERATIONS) {
+    if (rest < operation.weight) return operation;
+    rest -= operation.weight;
+  }
+  return OPERATIONS[0]!;
+}
+
+/** One to four names, including wildcards, IP addresses and names shared with other clients. */
+function drawCertificate(sequence: Sequence, client: number): With {
+  const count = 1 + (sequence.below(2) === 0 ? 0 : sequence.below(4));
+  const names = new Map<string, With>();
+  for (let i = 0; i < count; i++) {
+    const name = drawName(sequence, client);
+    names.set(String(name['value']), name);
+  }
+  return {
+    identifiers: [...names.values()],
+    forgets: sequence.chance(60_000),
+    hastes: sequence.chance(300_000),
+    mistake: sequence.chance(100_000) ? sequence.pick(MISTAKES) : 'none',
+    days: sequence.chance(100_000) ? sequence.pick([1, 30, 89, 400]) : 0,
+    profile: sequence.chance(200_000) ? sequence.pick(CHOICES) : 'none',
+    follows: sequence.chance(80_000),
+    attests: sequence.chance(80_000),
+    mails: sequence.chance(60_000),
+    doubles: sequence.chance(40_000),
+  };
+}
+
+/** Subdomain orders, restricted key types, a requested notBefore, and unusual STAR terms. */
+function drawRuled(sequence: Sequence, client: number): With {
+  const count = 1 + sequence.below(3);
+  const domain = sequence.pick([undefined, `c${client}.example`, `c${client}.example`]);
+  const ancestorDomain = sequence.chance(50_000) ? 'elsewhere.example' : domain;
+  const hosts = Array.from({ length: count }, (_, at): With => {
+    const value = `h${at}-${sequence.below(3)}.d${sequence.below(2)}.c${client}.example`;
+    return { type: 'dns', value, ...(ancestorDomain !== undefined && { ancestorDomain }) };
+  });
+  const keyed = {
+    profile: KEYED,
+    follows: false,
+    mistake: sequence.pick(['none', 'another kind of key']),
+  };
+  return {
+    ...(sequence.below(2) === 0 && { identifiers: hosts }),
+    ...(sequence.below(4) === 0 && keyed),
+    ...(sequence.below(10) === 0 && { days: 30, begins: true, profile: 'none' }),
+    ...(sequence.below(6) === 0 && { follows: true, wish: sequence.pick(WISH_NAMES) }),
+  };
+}
+
+function drawPreauthorization(sequence: Sequence, client: number): With {
+  const name = drawName(sequence, client);
+  const value = String(name['value']).replace('*.', '');
+  return { identifiers: [{ type: name['type']!, value }], forgets: false };
+}
+
+function drawName(sequence: Sequence, client: number): With {
+  const kind = sequence.below(10);
+  const number = sequence.below(6);
+  if (kind === 0) return { type: 'ip', value: `192.0.2.${(client * 6 + number) % 256}` };
+  if (kind === 1) return { type: 'ip', value: `2001:db8::${client + 1}:${number + 1}` };
+  if (kind === 2) return { type: 'dns', value: `*.c${client}-${number}.example` };
+  if (kind < 5) return { type: 'dns', value: `shared-${number}.example` };
+  return { type: 'dns', value: `c${client}-${number}.example` };
+}
+
+function drawRenewal(sequence: Sequence): With {
+  const whose = sequence.pick(['own', 'own', 'own', 'own', 'other', 'nobody']);
+  return {
+    whose,
+    pick: sequence.below(1000),
+    keepsKey: sequence.below(2) === 1,
+    moves: sequence.below(8) === 0,
+  };
+}
+
+function drawRevocation(sequence: Sequence): With {
+  const by = sequence.pick(['account', 'account', 'key', 'other', 'stranger', 'wrong key']);
+  return { by, pick: sequence.below(1000) };
+}
+
+/** Usually a fresh key. */
+function drawKey(sequence: Sequence): With {
+  const key = sequence.below(2) === 0 ? 'new' : sequence.pick(KEYS);
+  return { key, pick: sequence.below(1000) };
+}
+
+function drawRegistration(sequence: Sequence): With {
+  const key = drawKey(sequence);
+  return { ...key, existing: sequence.below(2) === 1, agrees: sequence.below(4) > 0 };
+}
+
+function drawTrespass(sequence: Sequence): With {
+  const whose = sequence.pick(['other', 'other', 'nobody', 'own']);
+  return { what: sequence.pick(PREY_NAMES), whose, pick: sequence.below(1000) };
+}
+
+function drawContact(sequence: Sequence, client: number): With {
+  const count = sequence.below(3);
+  const contact: string[] = [];
+  for (let i = 0; i < count; i++)
+    contact.push(`mailto:c${client}-${sequence.below(1000)}@example.org`);
+  return { contact };
+}

@@ -1,0 +1,35 @@
+// Renewal with ARI (RFC 9773): a client fetches the renewal window, then orders with `replaces`.
+// Some clients name a certificate that belongs to another account, does not exist, or is for other
+// names.
+// Invariant: a client whose `replaces` is rejected orders again without it.
+
+import { fromBase64Url } from '../../../../core/lib/bytes.ts';
+import type { Identifier } from '../../../../core/lib/names/identifier.ts';
+import { renewalId, serialIn } from '../serial-number.ts';
+import { done, go, pick, type Scene, type Stages } from './flow.ts';
+import type { HeldCertificate } from './state.ts';
+
+export const RENEWAL_STAGES: Stages = {
+  renew: {
+    ask: (scene) => {
+      const { world, flow, client } = scene;
+      const held = pick(scene, certificatesOf(scene));
+      if (held === undefined) return done('nothing to renew');
+      const { keyId } = world.nodes[0]!.policy.cas[0]!;
+      const serial = serialIn(fromBase64Url(held.der)!)!;
+      const isKnown = flow.with['whose'] !== 'nobody';
+      flow.memory.replaces = renewalId(keyId, isKnown ? serial : serial.slice(2));
+      const other: Identifier = { type: 'dns', value: `other-${client.index}.example` };
+      flow.memory.identifiers = flow.with['moves'] === true ? [other] : held.identifiers;
+      if (flow.with['keepsKey'] === true) flow.memory.leaf = held.key;
+      return { target: `/acme/renewal-info/${flow.memory.replaces}` };
+    },
+    // Simulated certificates are never old enough, so renew whatever the window says.
+    take: () => go('order'),
+  },
+};
+
+function certificatesOf({ client, others, flow }: Scene): readonly HeldCertificate[] {
+  if (flow.with['whose'] !== 'other') return client.certificates;
+  return others.flatMap((other) => (other === client ? [] : other.certificates));
+}

@@ -1,0 +1,116 @@
+// Builds client requests: a JWS (RFC 8555 §6.2) signed with an account key, a bare key or a
+// certificate's key, and deliberately malformed on demand.
+// Invariant: every request is recorded with its parsed metadata (exchange-facts.ts).
+
+import type { WebRequest } from '../../../../core/contract/input.ts';
+import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
+import type { Json, JsonObject } from '../../../../core/lib/json.ts';
+import type { SimKey } from '../../../lib/crypto.ts';
+import type { World } from '../../../world/world.ts';
+import { type Bend, type Inner, noteRequest, routeOf } from './exchange-metadata.ts';
+import type { ClientState } from './state.ts';
+
+/** A request before it has a nonce and a signature. */
+export interface Ask {
+  readonly target: string;
+  /** Absent: a plain GET. `look`: POST-as-GET. */
+  readonly payload?: JsonObject | 'look';
+  /** Signs with `jwk` instead of `kid`: the client's key for new-account, or a certificate's. */
+  readonly bareKey?: SimKey;
+  readonly bend?: Bend;
+  /** The signed object nested in the payload. */
+  readonly inner?: Inner;
+  readonly method?: 'GET' | 'HEAD';
+}
+
+const FORGED_NONCE = 'Zm9yZ2Vk'.repeat(7);
+const BAD_NONCES: { readonly [B in Bend]?: (client: ClientState) => string } = {
+  nonce: () => FORGED_NONCE,
+  'used-nonce': ({ usedNonce }) => usedNonce ?? FORGED_NONCE,
+};
+
+/** An unsigned request. */
+export function plainRequest(target: string, method: 'GET' | 'HEAD' = 'GET'): WebRequest {
+  const web: WebRequest = { method, target, contentType: '', body: '' };
+  noteRequest(web, {
+    ...routeOf(target),
+    isGenuine: true,
+    nonce: undefined,
+    account: undefined,
+    thumbprint: undefined,
+    payload: undefined,
+    bend: undefined,
+  });
+  return web;
+}
+
+export function signedRequest(
+  baseUrl: string,
+  client: ClientState,
+  ask: Ask,
+  nonce: string,
+): WebRequest {
+  const { target, bend, bareKey } = ask;
+  const key = bareKey ?? client.key;
+  const kid = bend === 'kid' ? `${baseUrl}/acme/account/nobody` : client.account!;
+  const header: { [member: string]: Json } = {
+    alg: key.alg,
+    nonce: bend === undefined ? nonce : (BAD_NONCES[bend]?.(client) ?? nonce),
+    url: bend === 'url' ? `${baseUrl}/acme/elsewhere` : baseUrl + target,
+    ...(bareKey === undefined ? { kid } : { jwk: bareKey.jwk }),
+  };
+  const payload = ask.payload === 'look' ? undefined : ask.payload;
+  const jws = signedJws(key, header, payload === undefined ? '' : JSON.stringify(payload), bend);
+  const contentType = bend === 'content-type' ? 'application/json' : 'application/jose+json';
+  const from = client.address !== undefined && { client: client.address };
+  const body = JSON.stringify(jws);
+  const web: WebRequest = { method: 'POST', target, contentType, body, ...from };
+  noteRequest(web, {
+    ...routeOf(target),
+    isGenuine: true,
+    nonce: header['nonce'] as string,
+    account: bareKey === undefined ? kid.slice(kid.lastIndexOf('/') + 1) : undefined,
+    thumbprint: key.thumbprint,
+    spkiHash: key.spkiHash,
+    inner: ask.inner,
+    payload,
+    bend,
+  });
+  return web;
+}
+
+/** The payload of a key change (RFC 8555 §7.3.5): a JWS by the new key. */
+export function keyChangePayload(baseUrl: string, client: ClientState, newKey: SimKey): JsonObject {
+  const header = { alg: newKey.alg, jwk: newKey.jwk, url: `${baseUrl}/acme/key-change` };
+  const payload = { account: client.account!, oldKey: client.key.jwk };
+  return signedJws(newKey, header, JSON.stringify(payload), undefined);
+}
+
+/** An external account binding (RFC 8555 §7.3.4): the account key, MACed with the EAB secret. */
+export function externalBinding(
+  { baseUrl, crypto }: Pick<World, 'baseUrl' | 'crypto'>,
+  { jwk }: SimKey,
+  kid: string,
+  secret: Uint8Array,
+): JsonObject {
+  const header = { alg: 'HS256', kid, url: `${baseUrl}/acme/new-account` };
+  const sign = (message: string): Uint8Array => {
+    return crypto.primitives.hmac('sha256', secret, message);
+  };
+  return signedJws({ sign }, header, JSON.stringify(jwk), undefined);
+}
+
+function signedJws(
+  key: Pick<SimKey, 'sign'>,
+  header: JsonObject,
+  payload: string,
+  bend: Bend | undefined,
+): JsonObject {
+  const parts = {
+    protected: toBase64Url(toUtf8(JSON.stringify(header))),
+    payload: toBase64Url(toUtf8(payload)),
+  };
+  const message = `${parts.protected}.${parts.payload}`;
+  const signature = key.sign(bend === 'signature' ? `${message}.` : message);
+  return { ...parts, signature: toBase64Url(signature) };
+}

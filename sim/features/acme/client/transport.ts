@@ -1,0 +1,221 @@
+// The client's HTTP layer: nonce pooling, timeouts, and retries after a lost response, a dead node,
+// badNonce or 503. It occasionally replays a request byte for byte.
+// Invariant: each call of `ask` ends in exactly one `done`, whichever messages are lost.
+
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { WebRequest } from '../../../../core/contract/input.ts';
+import { MS, SECOND } from '../../../lib/clock.ts';
+import { stream } from '../../../lib/prng.ts';
+import type { Reply } from '../../../world/observation.ts';
+import type { World } from '../../../world/world.ts';
+import { bodyOf, headerOf, problemOf } from './exchange-metadata.ts';
+import { type Ask, plainRequest, signedRequest } from './request.ts';
+import type { ClientState, Flow } from './state.ts';
+
+const BACK_OFF = stream('client.back-off');
+const BALANCE = stream('client.balance');
+const REPLAY = stream('client.replay');
+const REPLAY_LATE = stream('client.replay-late');
+
+/** Retries of one request before a client abandons its flow. */
+const MAX_FAILURES = 12;
+/** Consecutive badNonce responses before a client gives up; random load balancing causes many. */
+const MAX_BAD_NONCES = 40;
+const FIRST_BACK_OFF_US = 500 * MS;
+const LONGEST_BACK_OFF_US = 10 * SECOND;
+/** A pool holds at most this many nonces. */
+const POOL = 10;
+/** The share of signed requests that are replayed unchanged. */
+const REPLAY_PPM = 10_000;
+/** The mean delay of a late replay. */
+const LATE_US = 200 * SECOND;
+
+export class Transport {
+  readonly #world: World;
+  #isHealed = false;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  heal(): void {
+    this.#isHealed = true;
+  }
+
+  /** Retries until there is a response; `done` gets undefined if the client gives up. */
+  ask(
+    client: ClientState,
+    flow: Flow,
+    ask: Ask,
+    done: (response: WebResponse | undefined) => void,
+  ): void {
+    if (ask.payload === undefined) {
+      this.#send(client, plainRequest(ask.target, ask.method), (reply) => {
+        this.#judge(client, flow, ask, reply, done);
+      });
+      return;
+    }
+    this.#withNonce(client, flow, done, (nonce) => {
+      // Another flow may have found in the meantime that the account is gone.
+      const hasAccount = client.account !== undefined || ask.bareKey !== undefined;
+      if (!hasAccount) {
+        done(undefined);
+        return;
+      }
+      const web = signedRequest(this.#world.baseUrl, client, ask, nonce);
+      this.#send(client, web, (reply) => {
+        if (reply?.kind === 'response' && reply.response.status < 300) client.usedNonce = nonce;
+        this.#replay(client, web);
+        this.#judge(client, flow, ask, reply, done);
+      });
+    });
+  }
+
+  /** Uses the newest pooled nonce, which is the likeliest to be valid, or fetches one. */
+  #withNonce(
+    client: ClientState,
+    flow: Flow,
+    done: (response: undefined) => void,
+    use: (nonce: string) => void,
+  ): void {
+    const pooled = client.nonces.pop();
+    if (pooled !== undefined) {
+      use(pooled);
+      return;
+    }
+    const method = client.index % 2 === 0 ? 'HEAD' : 'GET';
+    this.#send(client, plainRequest('/acme/new-nonce', method), (reply) => {
+      const nonce = reply?.kind === 'response' && headerOf(reply.response, 'Replay-Nonce');
+      if (nonce) use(nonce);
+      else
+        this.#again(client, flow, undefined, done, () => this.#withNonce(client, flow, done, use));
+    });
+  }
+
+  /** Sends one request; `replied` gets undefined on timeout. */
+  #send(client: ClientState, web: WebRequest, replied: (reply: Reply | undefined) => void): void {
+    const world = this.#world;
+    const timeoutUs = world.options.clientTimeoutMs * MS;
+    let isOver = false;
+    const timer = world.schedule(world.nowUs + timeoutUs, () => {
+      if (isOver) return;
+      isOver = true;
+      call.abandon();
+      world.mark('a client gave up waiting for an answer');
+      replied(undefined);
+    });
+    const call = world.send(client.index, this.#nodeFor(client), web, (reply) => {
+      if (isOver) return;
+      isOver = true;
+      timer.cancel();
+      this.#pool(client, reply);
+      replied(reply);
+    });
+  }
+
+  #nodeFor(client: ClientState): number {
+    const { options, cluster, draws } = this.#world;
+    const request = client.requests++;
+    const isThere = cluster.some(({ index }) => index === client.node);
+    if (options.sticky === 1 && isThere) return client.node;
+    return cluster[draws.below(cluster.length, BALANCE, client.index, request)]!.index;
+  }
+
+  #pool(client: ClientState, reply: Reply): void {
+    if (reply.kind !== 'response') return;
+    const nonce = headerOf(reply.response, 'Replay-Nonce');
+    // A nonce from new-nonce is used at once, so it never enters the pool.
+    if (nonce === undefined || reply.response.route === 'new-nonce') return;
+    if (!client.habits.poolsNonces) client.nonces.length = 0;
+    client.nonces.push(nonce);
+    if (client.nonces.length > POOL) client.nonces.shift();
+  }
+
+  /** Accepts the response, or retries where a real client would. */
+  #judge(
+    client: ClientState,
+    flow: Flow,
+    ask: Ask,
+    reply: Reply | undefined,
+    done: (response: WebResponse | undefined) => void,
+  ): void {
+    const again = (): void => this.ask(client, flow, ask, done);
+    if (reply?.kind !== 'response') {
+      if (reply?.kind !== 'refused') this.#world.mark('a client retried after a lost answer');
+      this.#again(client, flow, undefined, done, again);
+      return;
+    }
+    const { response } = reply;
+    const isMeant = ask.bend === 'nonce' || ask.bend === 'used-nonce';
+    const isBadNonce = problemOf(response) === 'badNonce' && !isMeant;
+    flow.badNonces = isBadNonce ? flow.badNonces + 1 : 0;
+    if (isBadNonce && flow.badNonces > MAX_BAD_NONCES && !this.#isHealed) done(undefined);
+    else if (isBadNonce) again();
+    else if (response.status >= 500) this.#again(client, flow, response, done, again);
+    else if (isWrongSignature(response) && this.#tryOtherKey(client, flow, ask)) again();
+    else {
+      flow.keysTried = 0;
+      flow.failures = 0;
+      done(response);
+    }
+  }
+
+  #again(
+    client: ClientState,
+    flow: Flow,
+    response: WebResponse | undefined,
+    done: (response: undefined) => void,
+    again: () => void,
+  ): void {
+    const failures = ++flow.failures;
+    if (failures > MAX_FAILURES && !flow.mustSucceed && !this.#isHealed) {
+      done(undefined);
+      return;
+    }
+    const doubled = FIRST_BACK_OFF_US * 2 ** Math.min(failures - 1, 6);
+    const pauseUs = Math.min(doubled, LONGEST_BACK_OFF_US);
+    const { draws, nowUs } = this.#world;
+    const jitterUs = draws.below(pauseUs, BACK_OFF, client.index, client.requests);
+    const afterUs = Math.max(retryAfterUs(response), Math.floor(pauseUs / 2) + jitterUs);
+    this.#world.schedule(nowUs + afterUs, again);
+  }
+
+  /** Tries another key: a key change whose response was lost may have succeeded. */
+  #tryOtherKey(client: ClientState, flow: Flow, ask: Ask): boolean {
+    const [other, ...rest] = client.otherKeys;
+    const isOwn = ask.bareKey === undefined && ask.bend === undefined;
+    if (other === undefined || !isOwn || flow.keysTried++ > client.otherKeys.length) return false;
+    client.otherKeys = [...rest, client.key];
+    client.key = other;
+    this.#world.mark('a client found out which key its account has');
+    return true;
+  }
+
+  /** Simulates a middlebox that resends the same bytes, at once or much later. */
+  #replay(client: ClientState, web: WebRequest): void {
+    const { draws, nowUs } = this.#world;
+    const [entity, index] = [client.index, client.requests];
+    if (this.#isHealed || !draws.chance(REPLAY_PPM, REPLAY, entity, index)) return;
+    const isLate = draws.chance(500_000, REPLAY_LATE, entity, index);
+    const afterUs = isLate ? draws.exponential(LATE_US, REPLAY_LATE, entity, index + 1) : 0;
+    this.#world.schedule(nowUs + afterUs, () => {
+      if (this.#isHealed) return;
+      this.#world.mark('a request was replayed');
+      this.#world.send(client.index, this.#nodeFor(client), web, () => {});
+    });
+  }
+}
+
+/** The response's Retry-After, or 0. */
+export function retryAfterUs(response: WebResponse | undefined): number {
+  const secs = response && headerOf(response, 'Retry-After');
+  return secs === undefined ? 0 : Number(secs) * SECOND;
+}
+
+/** Whether the request was signed with a key that is not the account's. */
+export function isWrongSignature(response: WebResponse): boolean {
+  const { detail } = bodyOf(response);
+  return (
+    response.status === 400 && typeof detail === 'string' && detail.includes('does not verify')
+  );
+}

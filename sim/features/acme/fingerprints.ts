@@ -1,0 +1,13 @@
+// Stands in for server/config/fingerprints.ts, for the settings that simulated reloads change.
+
+import type { Policy } from '../../../core/contract/policy.ts';
+
+export function withFingerprints(policy: Policy): Policy {
+  const fingerprints = {
+    'mtc.enabled': String(policy.log !== undefined),
+    'server.challenge_types': policy.challengeTypes.map((type) => type.length).join(),
+    'server.external_account_required': String(policy.externalAccountRequired),
+    policy: String(JSON.stringify(policy.rules ?? null).length),
+  };
+  return { ...policy, fingerprints };
+}

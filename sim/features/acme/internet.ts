@@ -1,0 +1,211 @@
+// The internet as validators see it: web servers, DNS and TLS endpoints on which clients publish
+// challenge responses (RFC 8555 §8, RFC 8737). Validations take time, servers fail or stall, and
+// name servers return stale answers.
+// Invariant: a validation succeeds only if the correct response is published when it arrives.
+// Clients decide what to publish, and the core decides what a result means.
+
+import {
+  type AttemptedType,
+  type ChallengeType,
+  isForDomains,
+  type ValidationFailure,
+  type ValidationRequest,
+  type ValidationResult,
+} from '../../../core/features/acme/contract/validation.ts';
+import { MANUAL } from '../../../core/features/acme/records/records.ts';
+import { MS, SECOND } from '../../lib/clock.ts';
+import { stream } from '../../lib/prng.ts';
+import type { Internet, World } from '../../world/world.ts';
+import { Post } from './mail.ts';
+
+const TRAVEL = stream('internet.travel');
+const FAIL = stream('internet.fail');
+const HOW = stream('internet.how');
+const PERMIT = stream('internet.permit');
+const STALL = stream('internet.stall');
+
+/** The mean duration of a validation attempt. */
+const TRAVEL_US = 40 * MS;
+/** The validator's timeout. */
+const TIMEOUT_US = 10 * SECOND;
+/** The longest time that name servers take to serve a new record. */
+export const PROPAGATION_US: number = 2 * SECOND;
+
+interface Published {
+  /** For dns-persist-01 this is the account URL, which is what its records contain. */
+  readonly keyAuthorization: string;
+  /** When it becomes visible on all servers. */
+  readonly shownUs: number;
+  /** The expiry stated in the record, in Unix ms. */
+  readonly untilMs?: number;
+}
+
+/** The errors that the validator can report for a failing server, by challenge type. */
+const FAILURES: { readonly [T in AttemptedType]: readonly [ValidationFailure, string][] } = {
+  'http-01': [
+    ['connection', 'connection refused'],
+    ['dns', 'the name server answered SERVFAIL'],
+    ['unauthorized', 'the server answered 500'],
+  ],
+  'dns-01': [['dns', 'the name server answered SERVFAIL']],
+  'dns-account-01': [['dns', 'the name server answered SERVFAIL']],
+  'dns-persist-01': [['dns', 'the name server answered SERVFAIL']],
+  'email-reply-00': [['connection', 'the mail server is away']],
+  'tls-alpn-01': [
+    ['connection', 'connection reset'],
+    ['tls', 'the handshake failed'],
+  ],
+};
+
+/** The possible faults of a CAA check or of signing, each with its delay. */
+const PERMITS: readonly (readonly [afterUs: number, refusal?: ValidationResult])[] = [
+  [TRAVEL_US, { ok: false, problem: 'caa', detail: 'the records allow another CA only' }],
+  [TIMEOUT_US, { ok: false, problem: 'dns', detail: 'no answer within ten seconds' }],
+  [TRAVEL_US, { ok: false, problem: 'serverInternal', detail: 'the key of the CA is away' }],
+  // Succeeds, but later than any request waits.
+  [2 * TIMEOUT_US],
+];
+
+export class SimulatedInternet implements Internet {
+  readonly #world: World;
+  readonly #published = new Map<string, Published[]>();
+  /** The simulated mail system. */
+  readonly post: Post;
+  #isHealed = false;
+  #underWay = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.post = new Post(world);
+  }
+
+  /** Validations in flight, plus email replies that no node has accepted yet. */
+  get underWay(): number {
+    return this.#underWay + this.post.underWay;
+  }
+
+  /** Stops injecting server failures. */
+  heal(): void {
+    this.#isHealed = true;
+  }
+
+  /** Publishes a challenge response where validators look for it, optionally with an expiry. */
+  publish(
+    type: ChallengeType,
+    name: string,
+    token: string,
+    keyAuthorization: string,
+    untilMs?: number,
+  ): void {
+    const delayUs = isForDomains(type) ? PROPAGATION_US : 0;
+    const place = placeOf(type, name, token);
+    const entries = this.#published.get(place) ?? [];
+    const known = entries.find((entry) => entry.keyAuthorization === keyAuthorization);
+    if (known !== undefined && known.untilMs === untilMs) return;
+    const others = entries.filter((entry) => entry !== known);
+    const shownUs = this.#world.nowUs + delayUs;
+    const entry = { keyAuthorization, shownUs, ...(untilMs !== undefined && { untilMs }) };
+    this.#published.set(place, [...others, entry]);
+  }
+
+  /** Removes a published challenge response. */
+  withdraw(type: ChallengeType, name: string, token: string, keyAuthorization: string): void {
+    const place = placeOf(type, name, token);
+    const entries = this.#published.get(place)?.filter((entry) => {
+      return entry.keyAuthorization !== keyAuthorization;
+    });
+    if (entries === undefined || entries.length === 0) this.#published.delete(place);
+    else this.#published.set(place, entries);
+  }
+
+  validate(
+    node: number,
+    request: ValidationRequest,
+    answer: (result: ValidationResult) => void,
+  ): void {
+    this.#underWay++;
+    this.#world.schedule(this.#world.nowUs + request.afterMs * MS, () => {
+      this.#probe(node, request, answer);
+    });
+  }
+
+  permit(node: number, order: string, answer: (refusal?: ValidationResult) => void): void {
+    const { draws, options, nowUs } = this.#world;
+    const which = stream(order);
+    // No validation has checked CAA for these, so the lookup takes time, and the policy can change.
+    const isManual = order.startsWith(`${MANUAL}/`);
+    const isFaulty = !this.#isHealed && draws.chance(options.serverFailPpm, PERMIT, which, nowUs);
+    if (!isFaulty && !isManual) {
+      answer();
+      return;
+    }
+    const [afterUs, refusal] = isFaulty
+      ? PERMITS[draws.below(PERMITS.length, HOW, which, nowUs)]!
+      : [draws.below(TIMEOUT_US / 4, HOW, which, nowUs)];
+    this.#underWay++;
+    this.#world.mark('a certificate had to wait for name servers', node);
+    this.#world.schedule(nowUs + afterUs, () => {
+      this.#underWay--;
+      answer(refusal);
+    });
+  }
+
+  #probe(
+    node: number,
+    request: ValidationRequest,
+    answer: (result: ValidationResult) => void,
+  ): void {
+    const { draws, options, nowUs } = this.#world;
+    // Keyed by challenge and time, so that adding or removing a validation affects no other.
+    const probe = stream(`${request.type}/${request.token}`);
+    const fails = !this.#isHealed && draws.chance(options.serverFailPpm, FAIL, probe, nowUs);
+    const stalls = fails && draws.below(4, STALL, probe, nowUs) === 0;
+    const travelUs = 1 + draws.exponential(TRAVEL_US, TRAVEL, probe, nowUs);
+    if (stalls) this.#world.mark('a validation stalled', node);
+    this.#world.schedule(nowUs + (stalls ? TIMEOUT_US : travelUs), () => {
+      this.#underWay--;
+      if (!fails) answer(this.#look(request));
+      else answer(stalls ? TIMED_OUT : this.#failure(request, probe));
+    });
+  }
+
+  #failure({ type }: ValidationRequest, probe: number): ValidationResult {
+    const { draws, nowUs } = this.#world;
+    const ways = FAILURES[type];
+    const [problem, detail] = ways[draws.below(ways.length, HOW, probe, nowUs)]!;
+    return { ok: false, problem, detail, mayPass: true };
+  }
+
+  /** Validates against what is published right now. */
+  #look(request: ValidationRequest): ValidationResult {
+    const { type, identifier, token, accountUrl } = request;
+    if (type === 'email-reply-00') {
+      this.post.deliver(request);
+      return { ok: true };
+    }
+    const keyAuthorization = type === 'dns-persist-01' ? accountUrl : request.keyAuthorization;
+    // The record can be at an ancestor domain of the name.
+    const name = request.record?.domain ?? identifier.value;
+    const entries = this.#published.get(placeOf(type, name, token)) ?? [];
+    const shown = entries.filter(({ shownUs }) => shownUs <= this.#world.nowUs);
+    const right = shown.find((entry) => entry.keyAuthorization === keyAuthorization);
+    if (right !== undefined) {
+      return { ok: true, ...(right.untilMs !== undefined && { untilMs: right.untilMs }) };
+    }
+    if (entries.length > shown.length) this.#world.mark('a name server gave a stale answer');
+    const detail = `${identifier.value} does not show the answer`;
+    return { ok: false, problem: 'unauthorized', detail, mayPass: true };
+  }
+}
+
+const TIMED_OUT: ValidationResult = {
+  ok: false,
+  problem: 'connection',
+  detail: 'no answer within ten seconds',
+  mayPass: true,
+};
+
+/** Web servers keep a file per token; a name has one TXT set and one TLS endpoint. */
+function placeOf(type: AttemptedType, name: string, token: string): string {
+  return type === 'http-01' ? `${type}/${name}/${token}` : `${type}/${name}`;
+}

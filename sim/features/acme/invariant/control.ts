@@ -1,0 +1,100 @@
+// Checks that no authorization becomes valid without proof of control (RFC 8555 §8): a successful
+// validation on any node, a device attestation or an email reply. Authorizations that cover more
+// than one host must be validated by DNS. Granted names are checked in grants.ts.
+// Detects: authorizations that become valid unvalidated; failed validations counted as passed.
+// Misses: bugs in the validator itself (sim/features/acme/internet.ts plays both sides).
+
+import type { Record } from '../../../../core/crdt/record.ts';
+import { isForDomains, OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
+import {
+  authorizationSpec,
+  registerMember,
+  storedStatus,
+} from '../../../../core/features/acme/records/records.ts';
+import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
+import type { Checker, Finding, Observed } from '../../../check/checker.ts';
+import { about, recordText } from '../../../check/explanation.ts';
+import type { DeviceToken } from '../../../lib/crypto.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { factsOf } from '../client/exchange-metadata.ts';
+import { authorizationIn } from '../mail.ts';
+
+const PROMISE = 'authorizations follow from probes';
+
+export function control(): Checker {
+  /** The authorization and challenge type of every successful validation. */
+  const proven = new Set<string>();
+  return {
+    name: 'control',
+    believesPeers: true,
+    watches: ['step'],
+    observe: (observation, world) => {
+      return observation.kind === 'step' ? judge(proven, observation, world) : undefined;
+    },
+  };
+}
+
+function judge(
+  proven: Set<string>,
+  { input, effects, node }: Observed<'step'>,
+  world: WorldView,
+): Finding | undefined {
+  // Sending the challenge email proves nothing.
+  const isMail = input.kind === 'validated' && input.attempt.type === 'email-reply-00';
+  if (input.kind === 'command' && input.command.kind === 'mail-reply') {
+    proven.add(`${authorizationIn(input.command.token)} email-reply-00`);
+  }
+  if (input.kind === 'validated' && input.result.ok && !isMail) {
+    proven.add(`${input.authorization} ${input.attempt.type}`);
+  }
+  if (input.kind === 'request') {
+    const { isGenuine, ids, payload } = factsOf(input.web);
+    const object = payload?.['attObj'];
+    if (isGenuine && typeof object === 'string') {
+      const token = JSON.parse(fromUtf8(fromBase64Url(object)!)!) as DeviceToken;
+      proven.add(`${ids[0]} ${attested(token)}`);
+    }
+  }
+  for (const effect of effects) {
+    if (effect.kind === 'persist') {
+      const record = effect.records.find((candidate) => isUnproven(proven, candidate));
+      if (record !== undefined) {
+        const end = `n${node} writes ${recordText(record)}, but no probe had shown it`;
+        return found(world, node, record.id, end);
+      }
+    }
+    if (effect.kind !== 'validate') continue;
+    const { wildcard, type, identifier } = effect.request;
+    if (!wildcard || isForDomains(type)) continue;
+    const end = `n${node} probes the wildcard of ${identifier.value} by ${type}`;
+    return found(world, node, effect.authorization, end);
+  }
+  return undefined;
+}
+
+function isUnproven(proven: ReadonlySet<string>, record: Record): boolean {
+  if (record.kind !== 'authorization') return false;
+  const passed = OFFERED_TYPES.filter((type) => storedStatus(record, type) === 'valid');
+  const isGranted = authorizationSpec(record)?.grantedBy !== undefined;
+  if (storedStatus(record, 'status') === 'valid' && passed.length === 0) return !isGranted;
+  // RFC 9444 §4.1: a response from a host proves control of that host only.
+  const isWide = authorizationSpec(record)?.subdomains === true;
+  if (isWide && !passed.every((type) => type.startsWith('dns-'))) return true;
+  return passed.some((type) => {
+    return !proven.has(`${record.id} ${type === 'device-attest-01' ? wanted(record) : type}`);
+  });
+}
+
+/** The device, key and token that were attested; must equal `wanted` of the authorization. */
+function attested({ device, spkiHash, keyAuthorization }: DeviceToken): string {
+  return [device, spkiHash, keyAuthorization.split('.')[0]].join();
+}
+
+function wanted(record: Record): string {
+  const { identifier, token } = authorizationSpec(record);
+  return [identifier.value, registerMember(record, 'validated', 'spkiHash'), token].join();
+}
+
+function found(world: WorldView, node: number, id: string, end: string): Finding {
+  return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
+}

@@ -1,0 +1,94 @@
+// Checks that an authorization skips its challenge only if the account's EAB key grants the name, and
+// that a node stops granting and signing once it has stored the key's revocation.
+// Detects: grants for other names or other accounts; new authorizations, finalizations and STAR
+// renewals after a revocation. Allows: both on a node that the revocation has not reached yet.
+
+import type { Record } from '../../../../core/crdt/record.ts';
+import { grantCovers } from '../../../../core/features/acme/contract/grant.ts';
+import {
+  authorizationSpec,
+  orderSpec,
+  registerMember,
+  storedStatus,
+} from '../../../../core/features/acme/records/records.ts';
+import { type Checker, type Finding, perProcess } from '../../../check/checker.ts';
+import { about, recordText } from '../../../check/explanation.ts';
+import { GRANTS } from '../grants.ts';
+
+const PROMISE = 'names are granted only by an active EAB key of the account';
+
+/** What any node has written so far. */
+interface Written {
+  /** Each account with each key that it registered with. Two sides of a partition may differ. */
+  readonly bindings: Set<string>;
+  /** The granting key of each authorization, and of each order that has such an authorization. */
+  readonly grantedBy: Map<string, string>;
+}
+
+export function grants(): Checker {
+  const written: Written = { bindings: new Set(), grantedBy: new Map() };
+  return {
+    name: 'grants',
+    believesPeers: true,
+    ...perProcess(
+      ({ disk }) => {
+        const keys = [...GRANTS.keys()].flatMap((kid) => disk.get('eab', kid) ?? []);
+        return new Set(keys.filter(isRevoked).map(({ id }) => id));
+      },
+      (revoked, { node, effects }, world) => {
+        if (world.options.grants === 0) return undefined;
+        const found = (id: string, end: string): Finding => {
+          return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
+        };
+        const records = effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
+        for (const record of records) {
+          const fault = note(written, record, revoked);
+          if (fault) return found(record.id, `n${node} writes ${recordText(record)}: ${fault}`);
+        }
+        for (const effect of effects) {
+          if (effect.kind !== 'issue') continue;
+          const { order } = effect.request;
+          const kid = written.grantedBy.get(order);
+          if (kid !== undefined && revoked.has(kid)) {
+            return found(order, `n${node} signs for order ${order}, but ${kid} is revoked`);
+          }
+        }
+        // Last, because a step may sign before it stores the revocation.
+        for (const key of records.filter(({ kind }) => kind === 'eab')) {
+          if (isRevoked(key)) revoked.add(key.id);
+          else revoked.delete(key.id);
+        }
+        return undefined;
+      },
+    ),
+  };
+}
+
+/** Remembers a record. Returns why it should not exist, if it is a new granted authorization. */
+function note(
+  { bindings, grantedBy }: Written,
+  record: Record,
+  revoked: ReadonlySet<string>,
+): string | undefined {
+  const { kind, id } = record;
+  if (kind === 'account') bindings.add(`${id} ${String(registerMember(record, 'eab', 'kid'))}`);
+  if (kind === 'order') {
+    const kid = orderSpec(record)
+      .authorizations.map((each) => grantedBy.get(each))
+      .find(Boolean);
+    if (kid !== undefined) grantedBy.set(id, kid);
+  }
+  if (kind !== 'authorization' || grantedBy.has(id)) return undefined;
+  const { account, identifier, wildcard, subdomains, grantedBy: kid } = authorizationSpec(record);
+  if (kid === undefined) return undefined;
+  grantedBy.set(id, kid);
+  if (!bindings.has(`${account} ${kid}`)) return `its account did not register with ${kid}`;
+  if (revoked.has(kid)) return `${kid} is revoked`;
+  const name = { ...identifier, value: (wildcard ? '*.' : '') + identifier.value };
+  const isCovered = !subdomains && GRANTS.get(kid)?.some((grant) => grantCovers(grant, name));
+  return isCovered ? undefined : `${kid} does not grant ${name.value}`;
+}
+
+function isRevoked(key: Record): boolean {
+  return storedStatus(key, 'status') === 'revoked';
+}

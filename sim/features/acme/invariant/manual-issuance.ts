@@ -1,0 +1,153 @@
+// Checks manual issuance against docs/manual-issuance.md: an operator gets a certificate exactly when
+// the policy in force at that moment allows it, with the requested names and key and after a CAA
+// check, and no manual certificate is stored that was not handed to an operator.
+// Other checkers cover its audit line, its second disk, the issuance log and CRLs.
+
+import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
+import type { Policy } from '../../../../core/contract/policy.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import { certificateSpec, MANUAL } from '../../../../core/features/acme/records/records.ts';
+import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
+import { identifierKey } from '../../../../core/lib/names/identifier.ts';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
+import { nodeHistory } from '../../../check/explanation.ts';
+import { bodyOf } from '../client/exchange-metadata.ts';
+import type { ManualCommand } from '../manual.ts';
+import { mayOrder } from '../model/rules.ts';
+import { KEYED } from '../profiles.ts';
+
+const PROMISE = 'manual issuance follows the policy';
+/** An account without an EAB key. */
+const ACCOUNT = { kind: 'account', id: MANUAL, fields: {} } as Record;
+
+interface Open {
+  readonly command: ManualCommand;
+  /** The policies in force since it arrived. As for an order, an early one fixes the terms. */
+  readonly policies: Policy[];
+}
+
+/** One process. */
+interface AtNode {
+  policy: Policy;
+  readonly open: Map<number, Open>;
+  readonly reported: Set<string>;
+  /** The reasons that the signer or a CAA check has given for a refusal. */
+  readonly excuses: Set<string>;
+}
+
+export function manualIssuance(): Checker {
+  /** The serial numbers of the manual certificates that any node has written. */
+  const known = new Set<string>();
+  return {
+    name: 'manual-issuance',
+    believesPeers: true,
+    ...perProcess(
+      ({ node, disk }, world): AtNode => {
+        const reports = disk.select({ kind: 'compromised-key', limit: Infinity });
+        const reported = new Set(reports.map(({ id }) => id));
+        return { policy: world.nodes[node]!.policy, open: new Map(), reported, excuses: new Set() };
+      },
+      (at, step, world) => {
+        const wrong = follow(at, known, step);
+        if (wrong === undefined) return undefined;
+        const { node } = step;
+        const explanation = nodeHistory(world, node, `n${node} ${wrong}`);
+        return { promise: PROMISE, nodes: [node], explanation };
+      },
+    ),
+  };
+}
+
+function follow(at: AtNode, known: Set<string>, { input, effects }: Observed<'step'>) {
+  if (input.kind === 'configure') {
+    at.policy = input.policy;
+    for (const { policies } of at.open.values()) policies.push(input.policy);
+  }
+  if (input.kind === 'issued' && !input.result.ok) at.excuses.add(input.result.detail);
+  if (input.kind === 'command' && input.command.kind === 'issue-manually') {
+    at.open.set(input.request, { command: input.command, policies: [at.policy] });
+  }
+  let fresh: Record | undefined;
+  for (const effect of effects) {
+    if (effect.kind === 'issue' && lacksCaa(effect)) return 'signs without checking CAA';
+    for (const record of effect.kind === 'persist' ? effect.records : []) {
+      if (record.kind === 'compromised-key') at.reported.add(record.id);
+      if (!isManual(record) || known.has(record.id)) continue;
+      known.add(record.id);
+      fresh = record;
+    }
+    const open = effect.kind === 'respond' ? at.open.get(effect.request) : undefined;
+    if (effect.kind !== 'respond' || open === undefined) continue;
+    at.open.delete(effect.request);
+    const wrong = wrongAnswer(at, open, effect.response, fresh);
+    if (wrong !== undefined) return wrong;
+    fresh = undefined;
+  }
+  return fresh && `stores the certificate ${fresh.id}, which no operator gets`;
+}
+
+function wrongAnswer(
+  at: AtNode,
+  { command, policies }: Open,
+  response: WebResponse,
+  stored: Record | undefined,
+): string | undefined {
+  const { serial, code, error } = bodyOf(response);
+  const denial = denialOf(at, command);
+  const hadTerms = policies.map((policy) => hasTerms(policy, command));
+  if (response.status !== 200) {
+    if (stored !== undefined) return `answers ${code}, but stores the certificate ${stored.id}`;
+    // An earlier release has no such command.
+    if (code === 'unavailable' || code === 'unknown_route') return undefined;
+    const isJustified =
+      denial !== undefined || hadTerms.includes(false) || at.excuses.has(String(error));
+    return code === 'issuance_denied' && isJustified ? undefined : `refuses with "${error}"`;
+  }
+  if (stored === undefined || stored.id !== serial) return `hands out ${serial} without storing it`;
+  if (denial !== undefined) return `issues ${serial}, although ${denial}`;
+  if (!hadTerms.includes(true)) return `issues ${serial} on terms that were never offered`;
+  const { identifiers, spkiHash, profile, notBeforeMs, notAfterMs } = certificateSpec(stored);
+  const [got, asked] = [identifiers, command.identifiers].map((names) => {
+    return names.map(identifierKey).sort().join();
+  });
+  const isAsAsked =
+    got === asked &&
+    spkiHash === command.key.spkiHash &&
+    profile === command.profile &&
+    notAfterMs - notBeforeMs <= (command.days ?? Infinity) * DAY_MS;
+  return isAsAsked ? undefined : `issues ${serial} for ${got}, which is not what was requested`;
+}
+
+/** Why the request must be denied now; undefined if it must not. */
+function denialOf({ policy, reported }: AtNode, command: ManualCommand): string | undefined {
+  const { identifiers, key, profile: name } = command;
+  const closed = identifiers.find((one) => !mayOrder({ policy, get: () => ACCOUNT }, MANUAL, one));
+  if (closed !== undefined) return `the name policy denies ${closed.value}`;
+  if (reported.has(key.spkiHash)) return 'its key was reported as compromised';
+  if (name === undefined) return undefined;
+  const profile = policy.profiles?.get(name);
+  const isUnfit =
+    profile === undefined ||
+    profile.allowedBindings.length > 0 ||
+    profile.terms.keyTypes?.includes(key.keyType) === false ||
+    (name === KEYED && identifiers.some(({ type }) => type !== 'dns'));
+  return isUnfit ? `the profile ${name} does not allow it` : undefined;
+}
+
+/** Whether the validity is allowed, and the certificate is not a Merkle Tree certificate. */
+function hasTerms({ profiles, cas }: Policy, { profile, days = 0 }: ManualCommand): boolean {
+  const terms = profiles?.get(profile ?? '')?.terms;
+  return terms?.ca !== LOG_CA && days * DAY_MS <= (terms ?? cas[0]).validityMs;
+}
+
+/** Every simulated CA has a CAA identity. */
+function lacksCaa({ request, caa }: Extract<Effect, { kind: 'issue' }>): boolean {
+  const hosts = request.identifiers.filter(({ type }) => type === 'dns');
+  return request.isManual === true && caa.length !== hosts.length;
+}
+
+function isManual(record: Record): boolean {
+  const isIssued = record.kind === 'certificate' && record.fields['made'] !== undefined;
+  return isIssued && certificateSpec(record).account === MANUAL;
+}

@@ -1,0 +1,182 @@
+// Checks that a nonce is accepted at most once, and rejected only with cause (RFC 8555 §6.5).
+// Detects: a second acceptance on any node; acceptance of a nonce that neither this process nor
+// another node issued; badNonce for a fresh, unspent local nonce.
+// A request forwarded to its object's creator carries a spent nonce. That nonce is good once on the
+// creator, and once more on the forwarding node if the creator does not respond.
+// Misses: which error was meant when a request has several; whether a peer could have been asked.
+// Allows: rejecting a nonce that another request also carries, that comes from an earlier process
+// or another node, or that is forged, expired or outside the window.
+
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import { LIMITS } from '../../../../core/contract/limits.ts';
+import type { Now } from '../../../../core/lib/time.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
+import { storyOf } from '../../../check/explanation.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { factsOf, headerOf, problemOf } from '../client/exchange-metadata.ts';
+
+const PROMISE = 'a nonce is good exactly once';
+const AGAIN = 'was accepted a second time';
+/** Timestamps in nonces are whole seconds. */
+const SECOND_MS = 1000;
+
+/** Problems that only a handler reports, so they imply that the nonce was spent. */
+const OF_HANDLERS: ReadonlySet<string> = new Set([
+  'alreadyRevoked',
+  'badCSR',
+  'badRevocationReason',
+  'invalidContact',
+  'invalidProfile',
+  'orderNotReady',
+  'rejectedIdentifier',
+  'unsupportedContact',
+  'unsupportedIdentifier',
+]);
+
+interface Issued {
+  /** How many were issued before it. */
+  readonly number: number;
+  readonly monoMs: number;
+}
+
+/** Cluster-wide nonce state. */
+interface Ledger {
+  /** How many requests have carried each nonce so far, in whatever order they are decided. */
+  readonly used: Map<string, number>;
+  readonly accepted: Set<string>;
+  /** Nonces accepted on forwarded requests, after the forwarding node had spent them. */
+  readonly taken: Set<string>;
+  /** The node that issued each nonce, across its restarts. */
+  readonly issuers: Map<string, number>;
+}
+
+/** Per-process nonce state. */
+interface Book {
+  issued: number;
+  readonly fresh: Map<string, Issued>;
+  /** Requests that have no answer yet. */
+  readonly open: Map<number, Open>;
+}
+
+interface Open {
+  readonly nonce: string;
+  /** As of the request's arrival: a request may wait until its nonce is far outside the window. */
+  readonly issued: Issued | undefined;
+  /** The forwarding node says that it has spent the nonce. */
+  readonly isSpent: boolean;
+  /** The nonce was spent here and the request was forwarded. */
+  hasGone: boolean;
+}
+
+export function nonceSingleUse(): Checker {
+  const ledger: Ledger = {
+    used: new Map(),
+    accepted: new Set(),
+    taken: new Set(),
+    issuers: new Map(),
+  };
+  return {
+    name: 'nonce-single-use',
+    ...perProcess(newBook, (book, step, world) => judge(ledger, book, step, world)),
+  };
+}
+
+function newBook(): Book {
+  return { issued: 0, fresh: new Map(), open: new Map() };
+}
+
+function judge(
+  ledger: Ledger,
+  book: Book,
+  { node, input, effects, now }: Observed<'step'>,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind === 'request' && input.web.method === 'POST') {
+    const { nonce } = factsOf(input.web);
+    if (nonce !== undefined) {
+      const isSpent = input.via?.isSpent === true;
+      book.open.set(input.request, {
+        nonce,
+        issued: book.fresh.get(nonce),
+        isSpent,
+        hasGone: false,
+      });
+      const isFirst = input.via === undefined;
+      if (isFirst) ledger.used.set(nonce, (ledger.used.get(nonce) ?? 0) + 1);
+    }
+  }
+  if (input.kind === 'abandon') book.open.delete(input.request);
+  const give = (response: WebResponse): void => {
+    issue(ledger, book, node, response, now, world.options.nonceWindow);
+  };
+  let finding: Finding | undefined;
+  for (const effect of effects) {
+    if (effect.kind === 'relay' && effect.isSpent) {
+      const open = book.open.get(effect.request)!;
+      open.hasGone = true;
+      if (ledger.accepted.has(open.nonce)) finding ??= found(world, node, open.nonce, AGAIN);
+      ledger.accepted.add(open.nonce);
+    }
+    if (effect.kind !== 'respond') continue;
+    const open = book.open.get(effect.request);
+    book.open.delete(effect.request);
+    // A forwarded response was checked on the node that produced it.
+    if (effect.response.from !== undefined) continue;
+    if (open !== undefined && !open.hasGone) {
+      const wrong = wrongWith(ledger, book, node, open, effect.response, now, world);
+      if (wrong !== undefined) finding ??= found(world, node, open.nonce, wrong);
+    }
+    give(effect.response);
+  }
+  return finding;
+}
+
+function wrongWith(
+  { used, accepted, taken, issuers }: Ledger,
+  book: Book,
+  node: number,
+  { nonce, issued, isSpent }: Open,
+  response: WebResponse,
+  now: Now,
+  world: WorldView,
+): string | undefined {
+  const problem = problemOf(response);
+  if (problem === undefined || OF_HANDLERS.has(problem)) {
+    const isForeign = issuers.has(nonce) && issuers.get(nonce) !== node;
+    if (issued === undefined && !isForeign) return 'was accepted, but this process never issued it';
+    const before = isSpent ? taken : accepted;
+    if (before.has(nonce)) return AGAIN;
+    before.add(nonce);
+    return undefined;
+  }
+  if (problem !== 'badNonce' || issued === undefined) return undefined;
+  if ((used.get(nonce) ?? 0) > 1) return undefined;
+  const isOut = issued.number + world.options.nonceWindow <= book.issued;
+  const isOld = now.monoMs - issued.monoMs + SECOND_MS > LIMITS.nonceLifetimeMs;
+  return isOut || isOld ? undefined : 'was refused, although it is fresh and was never used';
+}
+
+function issue(
+  ledger: Ledger,
+  book: Book,
+  node: number,
+  response: WebResponse,
+  now: Now,
+  window: number,
+): void {
+  const nonce = headerOf(response, 'Replay-Nonce');
+  if (nonce === undefined) return;
+  book.issued++;
+  ledger.issuers.set(nonce, node);
+  book.fresh.set(nonce, { number: book.issued, monoMs: now.monoMs });
+  if (book.fresh.size <= 2 * window) return;
+  // Far outside the window, so treat it as never issued.
+  const [oldest] = book.fresh.keys();
+  book.fresh.delete(oldest!);
+  ledger.used.delete(oldest!);
+}
+
+function found(world: WorldView, node: number, nonce: string, wrong: string): Finding {
+  const explanation = storyOf(world, nonce, `n${node}: the nonce ${nonce} ${wrong}`);
+  return { promise: PROMISE, nodes: [node], explanation };
+}

@@ -1,0 +1,40 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Effect } from '../../../../core/contract/effect.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import { History } from '../../../testing/history.ts';
+import { reportedKeys } from './reported-keys.ts';
+
+const REPORT = record('compromised-key', 'stolen', 'n1.1', {});
+
+function record(kind: string, id: string, origin: string, fields: Record['fields']): Record {
+  return { kind, id, dot: { origin, seq: 1 }, fields };
+}
+
+function made(id: string, spkiHash: string, origin = 'n0.1'): Record {
+  return record('certificate', id, origin, { made: { at: '', value: { spkiHash } } });
+}
+
+function persist(...records: readonly Record[]): Effect {
+  return { kind: 'persist', records, forget: [], metadata: new Map() };
+}
+
+test('a certificate for a key that this node knows to be stolen is found', () => {
+  const history = new History(reportedKeys());
+  history.step(0, { kind: 'tick' }, [persist(REPORT)]);
+  history.step(0, { kind: 'tick' }, [persist(made('01', 'good'))]);
+  assert.equal(history.promises, []);
+  history.step(0, { kind: 'tick' }, [persist(made('02', 'stolen'))]);
+  assert.equal(history.promises, ['a reported key is certified never again']);
+});
+
+test('what was there before the report, and what others have made, may change', () => {
+  const history = new History(reportedKeys());
+  history.step(0, { kind: 'tick' }, [persist(made('01', 'stolen'))]);
+  history.step(0, { kind: 'tick' }, [persist(REPORT)]);
+  history.step(0, { kind: 'tick' }, [persist(made('01', 'stolen'))]);
+  history.step(0, { kind: 'tick' }, [persist(made('02', 'stolen', 'n1.1'))]);
+  assert.equal(history.promises, []);
+});
+
+test.run();

@@ -1,0 +1,84 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { WebRequest } from '../../../../core/contract/input.ts';
+import { EPOCH_MS } from '../../../lib/clock.ts';
+import { History, record, refusal } from '../../../testing/history.ts';
+import { POLICY } from '../../../world/build.ts';
+import { noteRequest } from '../client/exchange-metadata.ts';
+import { withClosedNames, withoutLimits, withRules } from '../rules.ts';
+import { rules } from './rules.ts';
+
+const MOST = 8;
+const HOUR_MS = 3_600_000;
+const BOUND = { at: 'x', value: { kid: 'kid-shared', isShared: true } } as never;
+
+/** A node with rules, where an account may have eight orders in an hour. */
+function ruled(policy = withRules(POLICY)): History {
+  const history = new History(rules());
+  history.commit(0, [record('account/a', { status: 'valid', eab: BOUND })]);
+  history.step(0, { kind: 'configure', policy });
+  return history;
+}
+
+function order(seq: number, name = `${seq}.example`): ReturnType<typeof record> {
+  const identifiers = [{ type: 'dns', value: name }];
+  const value = { account: 'a', identifiers, authorizations: [], createdMs: EPOCH_MS };
+  return record(
+    `order/${seq}`,
+    { status: 'pending', made: { at: 'x', value } as never },
+    'n0.1',
+    seq,
+  );
+}
+
+test('an order for a name that is closed is found, also where no account is known for it', () => {
+  const history = ruled();
+  history.writes(0, [order(1)], 1);
+  assert.equal(history.promises, []);
+  history.writes(0, [order(2, 'a.shared-0.example')], 2);
+  assert.is(history.promises.length, 1);
+});
+
+test('a signature for a name that was closed after the order was placed is found', () => {
+  const history = ruled();
+  history.writes(0, [order(1, 'shared-1.example')], 1);
+  const identifiers = [{ type: 'dns', value: 'shared-1.example' }] as const;
+  const request = { ca: 'default', order: '1', identifiers, csr: '', notBeforeMs: 0 };
+  const sign = () => history.step(0, { kind: 'tick' }, [{ kind: 'issue', request, caa: [] }]);
+  sign();
+  assert.equal(history.promises, []);
+  history.step(0, { kind: 'configure', policy: withClosedNames(withRules(POLICY), 2) });
+  sign();
+  assert.match(history.findings[0]!.explanation.at(-1)!, /signs for shared-1.example/);
+});
+
+test('one order too many within an hour is found, and the next one after it is none', () => {
+  const history = ruled();
+  for (let seq = 1; seq <= MOST; seq++) history.writes(0, [order(seq)], seq);
+  // What changes is not counted again.
+  history.writes(0, [order(1)], MOST + 1);
+  history.writes(0, [order(MOST + 1)], HOUR_MS + MOST + 2);
+  assert.equal(history.promises, []);
+  for (let seq = 1; seq <= MOST; seq++) history.writes(0, [order(20 + seq)], HOUR_MS + 20 + seq);
+  assert.match(history.findings[0]!.explanation.at(-1)!, /account a has had 8/);
+});
+
+test('who is turned away although there is room is told of', () => {
+  const history = ruled();
+  const web: WebRequest = { method: 'POST', target: '/x', contentType: '', body: '' };
+  const facts = { isGenuine: true, nonce: 'n', thumbprint: 't', payload: {}, bend: undefined };
+  noteRequest(web, { route: 'new-order', ids: [], account: 'a', ...facts });
+  const ask = (request: number): void => {
+    const response = refusal('new-order', 429, 'rateLimited');
+    const answer = { kind: 'respond', request, response } as const;
+    history.step(0, { kind: 'request', request, web, entropy: new Uint8Array(32) }, [answer]);
+  };
+  for (let seq = 1; seq <= MOST; seq++) history.writes(0, [order(seq)], 0.5);
+  ask(1);
+  assert.equal(history.promises, []);
+  history.step(0, { kind: 'configure', policy: withoutLimits(withRules(POLICY)) });
+  ask(2);
+  assert.is(history.promises.length, 1);
+});
+
+test.run();

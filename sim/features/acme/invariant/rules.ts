@@ -1,0 +1,231 @@
+// Checks that every node enforces the name policy and rate limits, wherever the account was
+// created. No order is created or certificate signed for a forbidden name, and hourly limits are
+// neither exceeded nor applied early.
+// Detects: orders and signatures for forbidden names; one order, account or email too many; rate
+// limit errors below the limit. Misses: usage on nodes that have not synced yet.
+// Allows: usage from before the process started, which does not count; orders that replace a
+// certificate, which may be exempt.
+
+import type { Policy } from '../../../../core/contract/policy.ts';
+import { valueOf } from '../../../../core/crdt/lattice.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
+import {
+  authorizationSpec,
+  certificateSpec,
+  issuedMsOf,
+  orderSpec,
+  registerMember,
+} from '../../../../core/features/acme/records/records.ts';
+import type { Now } from '../../../../core/lib/time.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
+import { about, originOf, recordText } from '../../../check/explanation.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { factsOf, problemOf } from '../client/exchange-metadata.ts';
+import { isClosedNow, mayOrder } from '../model/rules.ts';
+
+const HOUR_MS = 3_600_000;
+/** The most by which a rate limit may outlast its hour. */
+const SLOT_MS = 300_000;
+const COUNTED = new Set(['order', 'account', 'authorization', 'certificate']);
+const ROUTES = new Set(['new-order', 'new-account', 'new-authz']);
+
+/** Per-process state. */
+interface AtNode {
+  policy: Policy;
+  readonly known: Set<string>;
+  /** The account of each order that it has written, durably or not. */
+  readonly accounts: Map<string, string>;
+  /** Event times on the node's clock, by rate limit key (account, name, client and so on). */
+  readonly moments: Map<string, number[]>;
+  readonly open: Map<number, { readonly account: string | undefined; readonly client: string }>;
+}
+
+export function rules(): Checker {
+  return {
+    name: 'rules',
+    ...perProcess(({ node, disk }, world): AtNode => {
+      const { policy } = world.nodes[node]!;
+      const records = policy.rules === undefined ? [] : [...disk.records()];
+      const known = new Set(records.filter(({ kind }) => COUNTED.has(kind)).map(({ id }) => id));
+      return { policy, known, accounts: new Map(), moments: new Map(), open: new Map() };
+    }, follow),
+  };
+}
+
+function follow(
+  at: AtNode,
+  { node, now, input, effects }: Observed<'step'>,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind === 'configure') at.policy = input.policy;
+  if (at.policy.rules === undefined) return undefined;
+  if (input.kind === 'request') {
+    const { route, account } = factsOf(input.web);
+    if (ROUTES.has(route)) at.open.set(input.request, { account, client: input.web.client ?? '' });
+  }
+  let finding: Finding | undefined;
+  for (const effect of effects) {
+    if (effect.kind === 'persist') {
+      for (const record of effect.records) {
+        if (record.kind === 'order') at.accounts.set(record.id, orderSpec(record).account);
+        if (!COUNTED.has(record.kind) || at.known.has(record.id)) continue;
+        at.known.add(record.id);
+        const isOwn = record.dot.origin === originOf(world.nodes[node]!.disk);
+        const fault =
+          isOwn && record.kind !== 'certificate'
+            ? faultOf(at, record, now, world, node)
+            : undefined;
+        count(at, record, now);
+        if (fault === undefined) continue;
+        const end = `n${node} writes ${recordText(record)}: ${fault}`;
+        finding ??= found(world, node, record.id, end);
+      }
+    }
+    if (effect.kind === 'issue') finding ??= signing(at, effect.request, world, node);
+    if (effect.kind !== 'respond') continue;
+    const asked = at.open.get(effect.request);
+    at.open.delete(effect.request);
+    const { response } = effect;
+    if (asked === undefined || response.from !== undefined) continue;
+    if (problemOf(response) !== 'rateLimited' || isFull(at, asked, now)) continue;
+    const who = asked.account ?? asked.client;
+    finding ??= found(world, node, who, `n${node} turns ${who} away, and there was room`);
+  }
+  return finding;
+}
+
+/** The policy at signing time applies, whenever the order was placed. */
+function signing(
+  { policy, accounts }: AtNode,
+  { order, identifiers }: IssueRequest,
+  world: WorldView,
+  node: number,
+): Finding | undefined {
+  const { disk } = world.nodes[node]!;
+  const stored = disk.get('order', order);
+  const account = accounts.get(order) ?? (stored && orderSpec(stored).account);
+  const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
+  const closed = identifiers.find((name) => !mayOrder(model, account ?? '', name));
+  return closed && found(world, node, order, `n${node} signs for ${closed.value}, which is closed`);
+}
+
+/** Why the node should not have created this record, if it should not. */
+function faultOf(
+  { policy, moments }: AtNode,
+  record: Record,
+  { monoMs }: Now,
+  world: WorldView,
+  node: number,
+): string | undefined {
+  if (record.kind === 'order') {
+    const { disk } = world.nodes[node]!;
+    const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
+    if (isClosedNow(model, record)) return 'a name of it is closed for this account';
+    if (orderSpec(record).replaced !== undefined) return undefined;
+  }
+  const full = limitsOf(policy, record, accountOf(record, world, node)).find(([key, most]) => {
+    return since(moments.get(key), monoMs - HOUR_MS) >= most;
+  });
+  return full && `${full[0]} has had ${full[1]}`;
+}
+
+function accountOf(record: Record, { nodes }: WorldView, node: number): Record | undefined {
+  if (record.kind === 'account') return undefined;
+  const { account } = record.kind === 'order' ? orderSpec(record) : authorizationSpec(record);
+  return nodes[node]!.disk.get('account', account);
+}
+
+/** The hourly limits that apply to a record. */
+function limitsOf(
+  { rules: all, mail }: Policy,
+  record: Record,
+  account: Record | undefined,
+): readonly (readonly [key: string, most: number])[] {
+  const kid = String(account && registerMember(account, 'eab', 'kid'));
+  const mosts: { readonly [what: string]: number | undefined } = {
+    account: [all?.accounts.get(account?.id ?? ''), all?.bindings.get(kid), all].find((one) => {
+      return one?.ordersPerHour !== undefined;
+    })?.ordersPerHour,
+    name: all?.nameOrdersPerHour,
+    client: all?.clientOrdersPerHour,
+    registrar: all?.clientAccountsPerHour,
+    mails: mail?.mailsPerAccountHour,
+    mailbox: mail?.mailsPerMailboxHour,
+  };
+  return keysOf(record).flatMap((key) => {
+    const most = mosts[key.split(' ')[0]!];
+    return most === undefined ? [] : [[key, most] as const];
+  });
+}
+
+function count({ moments }: AtNode, record: Record, { wallMs, monoMs }: Now): void {
+  const made = valueOf(record.fields['made']) as { readonly createdMs?: number } | undefined;
+  if (made === undefined) return;
+  const createdMs = made.createdMs ?? issuedMsOf(record);
+  // A record that arrives more than an hour late no longer counts.
+  if (createdMs < wallMs - HOUR_MS) return;
+  for (const key of keysOf(record)) moments.set(key, [...(moments.get(key) ?? []), monoMs]);
+}
+
+/** The rate limit keys that a record counts against. STAR renewals count against none. */
+function keysOf(record: Record): readonly string[] {
+  if (record.kind === 'account') {
+    return [`registrar ${String(registerMember(record, 'made', 'client'))}`];
+  }
+  if (record.kind === 'certificate') {
+    return certificateSpec(record).identifiers.map(({ value }) => `issued ${value}`);
+  }
+  if (record.kind === 'authorization') {
+    const { account, identifier, alone } = authorizationSpec(record);
+    if (identifier.type === 'email') return [`mails ${account}`, `mailbox ${identifier.value}`];
+    if (alone === undefined) return [];
+    return keysFor(account, [identifier], alone.client).map((key) => `${key} alone`);
+  }
+  const { account, identifiers, client, renewalOf } = orderSpec(record);
+  return renewalOf === undefined ? keysFor(account, identifiers, client) : [];
+}
+
+function keysFor(
+  account: string,
+  names: readonly { readonly value: string }[],
+  client: string | undefined,
+): readonly string[] {
+  return [
+    `account ${account}`,
+    ...names.map(({ value }) => `name ${account} ${value}`),
+    `client ${client}`,
+  ];
+}
+
+/** Whether any limit that applies to this request may have been reached. */
+function isFull(
+  { policy: { rules: all, mail }, moments }: AtNode,
+  { account, client }: { readonly account: string | undefined; readonly client: string },
+  { monoMs }: Now,
+): boolean {
+  if (all === undefined) return false;
+  const mosts = [all, ...all.bindings.values(), ...all.accounts.values()].flatMap((one) => {
+    return one.ordersPerHour ?? [];
+  });
+  return [...moments].some(([key, times]) => {
+    const [what, who] = key.split(' ');
+    const recent = since(times, monoMs - HOUR_MS - SLOT_MS);
+    if (what === 'account') return who === account && recent >= Math.min(...mosts);
+    if (what === 'mails') return who === account && recent >= mail!.mailsPerAccountHour;
+    if (what === 'mailbox') return recent >= mail!.mailsPerMailboxHour;
+    if (what === 'name') return who === account && recent >= all.nameOrdersPerHour!;
+    if (what === 'issued') return recent >= all.nameOrdersPerHour!;
+    if (what === 'client') return who === client && recent >= all.clientOrdersPerHour!;
+    return who === client && recent >= all.clientAccountsPerHour!;
+  });
+}
+
+function since(times: readonly number[] | undefined, fromMs: number): number {
+  return times?.filter((atMs) => atMs > fromMs).length ?? 0;
+}
+
+function found(world: WorldView, node: number, id: string, end: string): Finding {
+  const promise = 'the rules for accounts are kept on every node';
+  return { promise, nodes: [node], ...about(world, id, end) };
+}

@@ -1,0 +1,25 @@
+// Checks that an order survives a signer that is unavailable.
+// Detects: an order that becomes invalid because its signature failed.
+// Misses: orders that are never retried (the run asks the clients), and stale CRLs (crl.ts).
+
+import { storedStatus } from '../../../../core/features/acme/records/records.ts';
+import type { Checker } from '../../../check/checker.ts';
+import { about } from '../../../check/explanation.ts';
+
+const PROMISE = 'an unavailable signer never fails an order';
+
+export function signerOutages(): Checker {
+  return {
+    name: 'signer-outages',
+    watches: ['step'],
+    observe: (seen, world) => {
+      if (seen.kind !== 'step' || seen.input.kind !== 'unsigned') return undefined;
+      const { order } = seen.input;
+      const records = seen.effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
+      const record = records.find(({ kind, id }) => kind === 'order' && id === order);
+      if (record === undefined || storedStatus(record, 'status') !== 'invalid') return undefined;
+      const end = `n${seen.node} makes order ${order} invalid because its signer is unavailable`;
+      return { promise: PROMISE, nodes: [seen.node], ...about(world, record, end) };
+    },
+  };
+}

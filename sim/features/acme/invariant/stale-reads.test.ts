@@ -1,0 +1,77 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { WebRequest } from '../../../../core/contract/input.ts';
+import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
+import { quiet } from '../../../plan/options.ts';
+import { planOf } from '../../../plan/plan.ts';
+import { ACTORS, CHECKERS, PLANNERS } from '../../../registry.ts';
+import { run } from '../../../run.ts';
+import { History, refusal, response } from '../../../testing/history.ts';
+import { oldStates } from './stale-reads.ts';
+
+const LATER_US = 60_000_000;
+
+let nonces = 0;
+function asks(nonce: string = `nonce-${++nonces}`): WebRequest {
+  const encoded = toBase64Url(toUtf8(JSON.stringify({ nonce })));
+  const body = JSON.stringify({ protected: encoded, payload: '' });
+  return { method: 'POST', target: '/acme/order/o', contentType: '', body };
+}
+
+const order = (rung: string) => {
+  return response('order', 200, { finalize: 'https://ca.sim/acme/order/o/finalize', status: rung });
+};
+
+function started(): History {
+  const history = new History(oldStates());
+  history.pass(LATER_US);
+  return history;
+}
+
+test('an order that one node shows as valid and another one as ready is seen', () => {
+  const history = started();
+  history.exchangeOf(0, asks(), order('valid'));
+  history.exchangeOf(1, asks(), order('ready'));
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n1 shows order\/o as ready/);
+});
+
+test('a status must not go backwards after one machine fails, but may after two', () => {
+  for (const [failed, findings] of [
+    [[0], 1],
+    [[0, 2], 0],
+  ] as const) {
+    const history = started();
+    history.exchangeOf(0, asks(), order('valid'));
+    for (const node of failed)
+      history.see({ kind: 'stop', atUs: LATER_US, node, reason: 'killed', lost: [] });
+    history.exchangeOf(1, asks(), order('ready'));
+    assert.is(history.findings.length, findings);
+  }
+});
+
+test('an order that was shown and is not there is seen', () => {
+  const history = started();
+  history.exchangeOf(0, asks(), order('pending'));
+  history.exchangeOf(1, asks(), refusal('order', 404, 'malformed'));
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n1 knows nothing of order\/o/);
+});
+
+test('a good nonce that is refused is seen, one that was used is not good', () => {
+  const history = started();
+  const web = asks();
+  history.exchangeOf(0, web, order('pending'));
+  history.exchangeOf(1, web, refusal('order', 400, 'badNonce'));
+  assert.equal(history.findings, []);
+  history.exchangeOf(1, asks(), refusal('order', 400, 'badNonce'));
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /refuses a good nonce/);
+});
+
+test('clients of any node with nonces of any other notice nothing', () => {
+  const options = { nodes: 3, sticky: 0, clients: 6, flowsPerHour: 600, safetySecs: 60 };
+  const plan = planOf(1, quiet(options), PLANNERS);
+  const { verdict, marks } = run(plan, { actors: ACTORS, checkers: CHECKERS });
+  assert.is(verdict, 'pass');
+  assert.ok(marks['the maker of an object answered']! > 0);
+});
+
+test.run();

@@ -1,0 +1,123 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Lease } from '../../../../core/crdt/lattice.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
+import { EPOCH_MS } from '../../../lib/clock.ts';
+import type { Options } from '../../../plan/options.ts';
+import { History, record, stamp } from '../../../testing/history.ts';
+import { takeovers } from './takeovers.ts';
+
+const LATE = ['work is taken over once its lease has expired'];
+/** The TTL of 10 s plus 5%, and one step of two gossip intervals. */
+const LIMIT_MS = 12_500;
+const LOAD = { kind: 'load', load: 1, keys: [], selections: [], ranges: [] } as const;
+const LOADED = {
+  kind: 'loaded',
+  load: 1,
+  loaded: { records: [], selections: [], ranges: [] },
+} as const;
+
+function order(lease: Partial<Lease> = {}, ca = 'default'): Record {
+  const owner = { node: 'n0', epoch: 1, claimedAt: stamp(0), renewals: 0, released: false };
+  const made = { at: stamp(0), value: { ca, expiresMs: EPOCH_MS + 1000 } };
+  return record('order/o', { status: 'processing', made, owner: { ...owner, ...lease } });
+}
+
+/** Two nodes, of which n1 stores these records at time 0. */
+function seeing(records: readonly Record[], options: Partial<Options> = {}): History {
+  const history = new History(takeovers());
+  Object.assign(history.world.options, { ownershipTtlSecs: 10, gossipIntervalMs: 1000 }, options);
+  history.writes(1, records, 0);
+  return history;
+}
+
+function ticks(history: History, ...times: readonly number[]): readonly string[] {
+  for (const monoMs of times) history.step(1, { kind: 'tick' }, [], monoMs);
+  return history.promises;
+}
+
+test('a takeover is late once the last candidate has had its turn', () => {
+  for (const [released, limitMs] of [
+    [false, LIMIT_MS],
+    [true, 1000],
+  ] as const) {
+    const history = seeing([order({ released })]);
+    assert.equal(ticks(history, limitMs - 1), []);
+    assert.equal(ticks(history, limitMs), LATE);
+  }
+});
+
+test('a renewal restarts the wait, and another write to the record does not', () => {
+  const history = seeing([order()]);
+  history.writes(1, [order({ renewals: 1 })], 5000);
+  history.writes(1, [order({ renewals: 1 })], 9000);
+  assert.equal(ticks(history, 4999 + LIMIT_MS), []);
+  assert.equal(ticks(history, 5000 + LIMIT_MS), LATE);
+});
+
+test('a paused node is on time if it takes over at its next tick', () => {
+  const history = seeing([order()]);
+  history.step(1, { kind: 'abandon', request: 1 }, [], 60_000);
+  history.writes(1, [order({ node: 'n1', epoch: 2 })], 60_000);
+  assert.equal(ticks(history, 60_001), []);
+});
+
+test('a takeover may wait for a load', () => {
+  const history = seeing([order()]);
+  history.step(1, { kind: 'tick' }, [LOAD], LIMIT_MS);
+  assert.equal(ticks(history, 60_000), []);
+  history.step(1, LOADED, [], 60_001);
+  assert.equal(history.promises, LATE);
+});
+
+test('a lease on the disk counts from when a new process has read it', () => {
+  const history = seeing([]);
+  history.commit(1, [order()]);
+  history.start(1);
+  history.step(1, { kind: 'boot' }, [LOAD], 0);
+  history.step(1, LOADED, [], 7000);
+  assert.equal(ticks(history, 6999 + LIMIT_MS), []);
+  assert.equal(ticks(history, 7000 + LIMIT_MS), LATE);
+});
+
+test('a takeover may wait for earlier batches', () => {
+  const history = seeing([record('lease/duty', {}), order()], { takeoversPerTick: 1 });
+  assert.equal(ticks(history, LIMIT_MS, LIMIT_MS + 1, LIMIT_MS + 100), []);
+  assert.equal(ticks(history, LIMIT_MS + 200), LATE);
+});
+
+test('finished work, exhausted epochs and a full watch list need no takeover', () => {
+  const histories = [
+    seeing([order(), record('order/o', { status: 'valid' })]),
+    seeing([order({ epoch: Number.MAX_SAFE_INTEGER })]),
+    seeing([record('lease/duty', {}), order()], { watchedLeases: 1 }),
+  ];
+  for (const history of histories) assert.equal(ticks(history, 60_000), []);
+});
+
+test('after an overflow, leases are watched again once there is room, until a rescan', () => {
+  const rescan = { ...LOAD, selections: [{ kind: 'order', state: 'processing', limit: 1 }] };
+  for (const [load, promises] of [
+    [LOAD, LATE],
+    [rescan, []],
+  ] as const) {
+    const other = (status: string): Record =>
+      record('order/other', { status, made: order().fields['made']! });
+    const history = seeing([other('processing'), order(), other('valid')], { watchedLeases: 1 });
+    history.step(1, { kind: 'tick' }, [load], 0);
+    history.step(1, LOADED, [], 0);
+    history.writes(1, [order({ renewals: 1 })], 0);
+    assert.equal(ticks(history, LIMIT_MS), promises);
+  }
+});
+
+test("a node without the issuance log takes over the log's orders only once they expire", () => {
+  const history = seeing([order({}, LOG_CA)]);
+  assert.equal(ticks(history, 60_000), []);
+  history.pass(1_000_000);
+  assert.equal(ticks(history, 61_999), []);
+  assert.equal(ticks(history, 62_000), LATE);
+});
+
+test.run();

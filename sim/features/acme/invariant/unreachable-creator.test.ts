@@ -1,0 +1,70 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
+import { LIMITS } from '../../../../core/contract/limits.ts';
+import type { Input } from '../../../../core/modules.ts';
+import { History, refusal, status } from '../../../testing/history.ts';
+import { noteRequest } from '../client/exchange-metadata.ts';
+import { lastWords } from './unreachable-creator.ts';
+
+const FOUND = ['what a node took with it is not said not to exist'];
+const ORDER = `n0--${'A'.repeat(22)}`;
+const HEARD: Input = { kind: 'sync-response', from: 'n0', page: null };
+const ASK: Effect = { kind: 'send-sync', peer: 'n0', url: '', ask: {}, push: null, isBrief: false };
+const NOBODY = refusal('order', 400, 'accountDoesNotExist');
+
+/** Node 1 has heard node 0, which has an account and an order since. */
+function parted(): History {
+  const history = new History(lastWords());
+  history.commit(1, [status('node/n0', 'member')]);
+  history.step(1, HEARD);
+  history.commit(0, [status('account/a', 'valid'), status(`order/${ORDER}`, 'pending')]);
+  return history;
+}
+
+/** Node 1 is asked for the order, and gives this answer when `input` comes. */
+function answer(
+  history: History,
+  response: WebResponse,
+  input: Input = { kind: 'tick' },
+  monoMs = 2,
+  meanwhile: readonly Effect[] = [],
+): readonly string[] {
+  const web = { method: 'POST', target: `/acme/order/${ORDER}`, contentType: '', body: '' };
+  const facts = { route: 'order', ids: [ORDER], isGenuine: true, nonce: 'n', account: 'a' };
+  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, bend: undefined });
+  const request = history.take(1, web);
+  history.step(1, { kind: 'tick' }, meanwhile);
+  history.step(1, input, [{ kind: 'respond', request, response }], monoMs);
+  return history.promises;
+}
+
+test('an account that a silent node has is said not to exist', () => {
+  assert.equal(answer(parted(), NOBODY), FOUND);
+});
+
+test('an order that a silent node has made is said not to exist', () => {
+  const history = parted();
+  history.commit(1, [status('account/a', 'valid')]);
+  assert.equal(answer(history, refusal('order', 404, 'malformed')), FOUND);
+});
+
+test('503 is right, and so is a refusal when the node has answered, or is long gone', () => {
+  assert.equal(answer(parted(), refusal('order', 503, 'serverInternal')), []);
+  assert.equal(answer(parted(), NOBODY, HEARD, 2, [ASK]), []);
+  assert.equal(answer(parted(), NOBODY, undefined, 1 + LIMITS.recentlyGoneMs), []);
+});
+
+test('the response to a sync that began before the request does not count', () => {
+  const history = parted();
+  history.step(1, { kind: 'tick' }, [ASK]);
+  assert.equal(answer(history, NOBODY, HEARD), FOUND);
+});
+
+test('a node that is no member is not waited for', () => {
+  const history = parted();
+  history.commit(1, [status('node/n0', 'removed')]);
+  assert.equal(answer(history, NOBODY), []);
+});
+
+test.run();

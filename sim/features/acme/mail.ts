@@ -1,0 +1,101 @@
+// Simulated email (RFC 8823). A node sends a challenge email, and the user replies once the client
+// has supplied the other part of the token. The mail server tries node after node with the reply.
+// Invariant: a reply needs both token parts. An email may arrive twice and then gets two replies.
+// Delivery failures are simulated in internet.ts.
+
+import type { ValidationRequest } from '../../../core/features/acme/contract/validation.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
+import type { Command } from '../../../core/modules.ts';
+import { SECOND } from '../../lib/clock.ts';
+import { stream } from '../../lib/prng.ts';
+import { talk } from '../../world/command.ts';
+import type { World } from '../../world/world.ts';
+
+const READING = stream('post.reading');
+const WHERE = stream('post.where');
+/** The mean time until a user reads an email. */
+const READING_US = 3 * SECOND;
+/** The mail server's retry delay. */
+const AGAIN_US = 5 * SECOND;
+
+/** The client's share of a challenge: the other token part and its key thumbprint. */
+export interface Half {
+  readonly token: string;
+  readonly thumbprint: string;
+}
+
+export class Post {
+  readonly #world: World;
+  /** By authorization. */
+  readonly #mails = new Map<string, Pick<ValidationRequest, 'mailToken' | 'identifier'>>();
+  readonly #halves = new Map<string, Half>();
+  #underWay = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Replies that no node has accepted yet. */
+  get underWay(): number {
+    return this.#underWay;
+  }
+
+  /** Delivers a node's challenge email. */
+  deliver(mail: ValidationRequest): void {
+    const authorization = authorizationIn(mail.mailToken!);
+    if (this.#mails.has(authorization)) this.#world.mark('a mail came twice');
+    this.#mails.set(authorization, mail);
+    this.#answer(authorization);
+  }
+
+  /** A client gives its user the data needed to reply. */
+  tell(authorization: string, half: Half): void {
+    if (this.#halves.has(authorization)) return;
+    this.#halves.set(authorization, half);
+    this.#answer(authorization);
+  }
+
+  #answer(authorization: string): void {
+    const [mail, half] = [this.#mails.get(authorization), this.#halves.get(authorization)];
+    if (mail === undefined || half === undefined) return;
+    const { draws, nowUs, crypto, cluster } = this.#world;
+    const token = mail.mailToken!;
+    const which = stream(token);
+    const digest = crypto.primitives.sha256(`${token}${half.token}.${half.thumbprint}`);
+    const response = toBase64Url(digest);
+    const reply = { kind: 'mail-reply', token, from: mail.identifier.value, response } as const;
+    const at = draws.below(cluster.length, WHERE, which, nowUs);
+    this.#later(draws.exponential(READING_US, READING, which, nowUs), () => {
+      this.#handOver(at, reply);
+    });
+  }
+
+  #handOver(at: number, reply: Extract<Command, { kind: 'mail-reply' }>): void {
+    const world = this.#world;
+    const { index } = world.cluster[at % world.cluster.length]!;
+    this.#underWay++;
+    talk(
+      world,
+      (end) => world.command(world.options.clients, index, reply, end),
+      (answer) => {
+        this.#underWay--;
+        const isTaken = answer?.kind === 'response' && answer.response.status === 200;
+        if (isTaken) world.mark('an answer came by mail', index);
+        else this.#later(AGAIN_US, () => this.#handOver(at + 1, reply));
+      },
+    );
+  }
+
+  #later(afterUs: number, act: () => void): void {
+    this.#underWay++;
+    this.#world.schedule(this.#world.nowUs + afterUs, () => {
+      this.#underWay--;
+      act();
+    });
+  }
+}
+
+/** A mail token is the authorization id followed by 22 secret characters. */
+export function authorizationIn(mailToken: string): string {
+  return mailToken.slice(0, -22);
+}

@@ -1,0 +1,255 @@
+// The reference model for response bodies and headers: RFC 8555 §6.5 (nonces), §6.7 (problems) and
+// §7.1 (links and objects), checked against the node's records at response time.
+// Read-only. The expected status is decided in model.ts.
+
+import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { WebRequest } from '../../../../core/contract/input.ts';
+import { sameJson } from '../../../../core/crdt/canonical.ts';
+import { valueOf } from '../../../../core/crdt/lattice.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import type { ChallengeType } from '../../../../core/features/acme/contract/validation.ts';
+import { recallOf } from '../../../../core/features/acme/records/recall.ts';
+import {
+  authorizationSpec,
+  authorizationStatus,
+  certificateSpec,
+  challengeStatus,
+  orderSpec,
+  registerMember,
+  storedStatus,
+} from '../../../../core/features/acme/records/records.ts';
+import type { Json, JsonObject } from '../../../../core/lib/json.ts';
+import {
+  type Identifier,
+  identifierKey,
+  sortIdentifiers,
+} from '../../../../core/lib/names/identifier.ts';
+import { formatTime } from '../../../../core/lib/time.ts';
+import { POLICY } from '../../../world/build.ts';
+import { bodyOf, headerOf, idOf, type RequestFacts } from '../client/exchange-metadata.ts';
+import { serialOfRenewal } from '../serial-number.ts';
+import { accountStatusOf, isCertifiable } from './model.ts';
+import { statusOf } from './order.ts';
+import { wrongCurrent, wrongRenewal, wrongWish } from './renewal.ts';
+import { speaksFor } from './rules.ts';
+import type { ModelStore } from './types.ts';
+
+/** Describes a defect in the form of any response; undefined if there is none. */
+export function wrongForm(web: WebRequest, response: WebResponse): string | undefined {
+  const isBusy = response.status === 503;
+  const nonce = headerOf(response, 'Replay-Nonce');
+  if (web.method === 'POST' && nonce === undefined && !isBusy) return 'a POST without Replay-Nonce';
+  if (nonce !== undefined && headerOf(response, 'Cache-Control') !== 'no-store') {
+    return 'a nonce that caches may keep';
+  }
+  if (response.status === 201 && headerOf(response, 'Location') === undefined) {
+    return '201 without Location';
+  }
+  return response.status >= 400 ? wrongProblem(response) : undefined;
+}
+
+/** Describes a defect in the body of a successful response; undefined if there is none. */
+export function wrongBody(
+  facts: RequestFacts,
+  response: WebResponse,
+  model: ModelStore,
+  nowMs: number,
+): string | undefined {
+  const body = bodyOf(response);
+  switch (facts.route) {
+    case 'new-account':
+    case 'account':
+      return wrongAccount(body, idOf(headerOf(response, 'Location')), model);
+    case 'new-order':
+      return wrongNewOrder(facts, body, model) ?? wrongOrder(body, model, nowMs);
+    case 'finalize':
+      return wrongFinalization(facts, model) ?? wrongOrder(body, model, nowMs);
+    case 'order':
+      return wrongOrder(body, model, nowMs);
+    case 'authz':
+      return wrongAuthorization(body, facts.ids[0]!, model, nowMs);
+    case 'new-authz':
+      return wrongAuthorization(body, idOf(headerOf(response, 'Location')), model, nowMs);
+    case 'challenge':
+      return wrongChallenge(body, facts, model);
+    case 'cert':
+    case 'cert-full':
+      return wrongCertificate(response, facts.ids[0]!, model);
+    case 'star-certificate':
+      return wrongCurrent(String(response.body), facts.ids[0]!, model, nowMs);
+    case 'orders':
+      return wrongList(body, facts, model);
+    case 'renewal-info':
+      return wrongWindow(body, facts, model, nowMs);
+    default:
+      return undefined;
+  }
+}
+
+/** RFC 7807 §3, RFC 8555 §6.7. */
+function wrongProblem(response: WebResponse): string | undefined {
+  const { type, status, detail } = bodyOf(response);
+  if (headerOf(response, 'Content-Type') !== 'application/problem+json') return 'no problem type';
+  if (typeof type !== 'string' || !type.startsWith('urn:ietf:params:acme:error:')) return 'no URN';
+  if (status !== response.status) return `status ${status} in the body`;
+  return typeof detail === 'string' && detail !== '' ? undefined : 'no detail';
+}
+
+function wrongAccount(body: JsonObject, id: string, model: ModelStore): string | undefined {
+  const account = model.get('account', id);
+  if (account === undefined) return `account ${id} is not there`;
+  if (body['status'] !== accountStatusOf(model, account)) return `status ${body['status']}`;
+  const contact = valueOf(account.fields['contact']) ?? [];
+  return sameJson(body['contact'] ?? [], contact) ? undefined : 'other contacts';
+}
+
+/** §7.4: an order lists the requested names, each with an authorization of the same account. */
+function wrongNewOrder(
+  facts: RequestFacts,
+  body: JsonObject,
+  model: ModelStore,
+): string | undefined {
+  const asked = facts.payload!['identifiers'] as unknown as readonly Identifier[];
+  const { notAfter, notBefore, profile } = facts.payload!;
+  if (body['notBefore'] !== notBefore) return `notBefore ${body['notBefore']}`;
+  if (body['profile'] !== profile) return `the profile ${body['profile']}`;
+  if (notAfter !== undefined && body['notAfter'] !== notAfter)
+    return `notAfter ${body['notAfter']}`;
+  const wish = wrongWish(facts.payload!, body);
+  if (wish !== undefined) return wish;
+  const wanted = sortIdentifiers(asked).map(identifierKey);
+  const named = (body['identifiers'] as unknown as readonly Identifier[]).map(identifierKey);
+  if (wanted.join() !== named.join()) return `names ${named.join()}`;
+  const proofs = (body['authorizations'] as readonly string[]).map((url) => {
+    const record = model.get('authorization', idOf(url));
+    return record && authorizationSpec(record).account === facts.account ? record : undefined;
+  });
+  const isIdle = proofs.some((proof) => !asked.some((name) => proof && speaksFor(proof, name)));
+  if (isIdle) return 'an authorization for none of the names, or of another account';
+  const bare = asked.find((name) => !proofs.some((proof) => speaksFor(proof!, name)));
+  return bare && `no authorization for ${bare.value}`;
+}
+
+/** Checks the accepted CSR, which may have arrived long before this response. */
+function wrongFinalization({ ids, inner }: RequestFacts, model: ModelStore): string | undefined {
+  const order = model.get('order', ids[0]!);
+  const isRight = order !== undefined && isCertifiable(inner, order, model);
+  return isRight ? undefined : 'a CSR with other names than the order, or the key of an account';
+}
+
+function wrongOrder(body: JsonObject, model: ModelStore, nowMs: number): string | undefined {
+  const order = model.get('order', idOf(body['finalize']));
+  if (order === undefined) return 'an order that is not there';
+  const status = statusOf(model, order, nowMs);
+  const shownStatus = order.fields['canceled'] === undefined ? status : 'canceled';
+  if (body['status'] !== shownStatus) return `status ${body['status']} instead of ${status}`;
+  const ids = (body['authorizations'] as readonly string[]).map(idOf);
+  // One authorization can cover several names.
+  if (ids.join() !== [...new Set(orderSpec(order).authorizations)].join())
+    return 'other authorizations';
+  if (body['replaces'] !== orderSpec(order).replaces) return `replaces ${body['replaces']}`;
+  if (body['profile'] !== orderSpec(order).profile) return `the profile ${body['profile']}`;
+  const { autoRenewal } = orderSpec(order);
+  if (autoRenewal !== undefined) return wrongRenewal(body, order, status);
+  const serial = registerMember(order, 'certificate', 'serial');
+  const shown = body['certificate'] === undefined ? undefined : idOf(body['certificate']);
+  if (shown !== serial) return `certificate ${shown} instead of ${String(serial)}`;
+  if (status === 'valid' && serial === undefined) return 'valid without certificate';
+  return status === 'valid' ? wrongTerms(order, model) : undefined;
+}
+
+/** A certificate has the validity that its profile had at order time, or one second less. */
+function wrongTerms(order: Record, model: ModelStore): string | undefined {
+  const { terms, profile } = orderSpec(order);
+  const serial = String(registerMember(order, 'certificate', 'serial'));
+  const certificate = model.get('certificate', serial);
+  // Email orders have terms too, but no profile, and expire at the requested time.
+  if (profile === undefined || certificate?.fields['made'] === undefined) return undefined;
+  const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
+  const missingMs = terms!.validityMs - (notAfterMs - notBeforeMs);
+  return missingMs === 0 || missingMs === 1000 ? undefined : 'a certificate of other terms';
+}
+
+function wrongAuthorization(
+  body: JsonObject,
+  id: string,
+  model: ModelStore,
+  nowMs: number,
+): string | undefined {
+  const record = model.get('authorization', id);
+  if (record === undefined) return 'an authorization that is not there';
+  const status = authorizationStatus(record, nowMs);
+  if (body['status'] !== status) return `status ${body['status']} instead of ${status}`;
+  const { identifier, wildcard, subdomains = false } = authorizationSpec(record);
+  if (!sameJson(body['identifier'] as Json, { ...identifier })) return 'another identifier';
+  // §7.1.4: `wildcard` is absent or true.
+  if ((body['wildcard'] === true) !== wildcard) return 'a wrong wildcard member';
+  // RFC 9444 §4.1.
+  if ((body['subdomainAuthAllowed'] === true) !== subdomains) return 'a wrong word of subdomains';
+  const shown = body['challenges'] as readonly JsonObject[];
+  const odd = shown.find((challenge) => {
+    return challenge['status'] !== shownStatus(record, challenge['type'] as ChallengeType);
+  });
+  return odd && `challenge ${odd['type']} as ${odd['status']}`;
+}
+
+function wrongChallenge(
+  body: JsonObject,
+  facts: RequestFacts,
+  model: ModelStore,
+): string | undefined {
+  const record = model.get('authorization', facts.ids[0]!)!;
+  const status = shownStatus(record, facts.ids[1] as ChallengeType);
+  if (body['token'] !== authorizationSpec(record).token) return 'another token';
+  return body['status'] === status ? undefined : `${body['status']} instead of ${status}`;
+}
+
+/** Clients poll while a challenge is pending, so it is shown as pending until it is decided. */
+function shownStatus(record: Record, type: ChallengeType): string {
+  const status = challengeStatus(record, type);
+  return status === 'processing' ? 'pending' : status;
+}
+
+function wrongCertificate(
+  { body }: WebResponse,
+  serial: string,
+  model: ModelStore,
+): string | undefined {
+  const { der } = certificateSpec(model.get('certificate', serial)!);
+  const pem = typeof body === 'string' ? body.replaceAll('\n', '') : '';
+  return pem.startsWith(`-----BEGIN CERTIFICATE-----${der}-----END`) ? undefined : 'another leaf';
+}
+
+/** §7.1.2.1: only the account's own orders. */
+function wrongList(body: JsonObject, facts: RequestFacts, model: ModelStore): string | undefined {
+  const ids = (body['orders'] as readonly string[]).map(idOf);
+  const odd = ids.find((id) => {
+    const order = model.get('order', id);
+    return order === undefined || orderSpec(order).account !== facts.account;
+  });
+  return odd && `order ${odd}, which is not the account's`;
+}
+
+/** RFC 9773 §4.2: the window is within the validity, or in the past if revoked or recalled. */
+function wrongWindow(
+  body: JsonObject,
+  facts: RequestFacts,
+  model: ModelStore,
+  nowMs: number,
+): string | undefined {
+  const { start, end } = body['suggestedWindow'] as {
+    readonly start: string;
+    readonly end: string;
+  };
+  const record = model.get('certificate', serialOfRenewal(facts.ids[0]!)!)!;
+  const { notBeforeMs, notAfterMs } = certificateSpec(record);
+  if (start >= end) return `a window from ${start} to ${end}`;
+  const recall = recallOf(record);
+  if (storedStatus(record, 'status') === 'revoked' || recall !== undefined) {
+    const why = recall?.explanationUrl ?? POLICY.renewalExplanationUrl;
+    if (body['explanationURL'] !== why) return `${body['explanationURL']} to explain it`;
+    return end <= formatTime(nowMs) ? undefined : 'a window to come for what has no future';
+  }
+  const isWithin = start >= formatTime(notBeforeMs) && end <= formatTime(notAfterMs);
+  return isWithin ? undefined : `a window from ${start}, outside the lifetime`;
+}

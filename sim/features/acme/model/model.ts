@@ -1,0 +1,409 @@
+// The reference model: the outcomes that RFC 8555 allows for a request, given its node's records.
+// It is written from the RFC, independently of the core: it reads records and never calls handlers.
+// Invariant: a request and a state determine the set of valid outcomes.
+// Nonces are checked in sim/features/acme/invariant/nonce-single-use.ts and bodies in model-body.ts. Where the
+// records come from is not the model's concern.
+
+import { sameJson } from '../../../../core/crdt/canonical.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
+import {
+  agreedFingerprint,
+  entriesOf,
+  REMOVED,
+} from '../../../../core/features/acme/records/eab-listing.ts';
+import {
+  accountKey,
+  activeChallenge,
+  authorizationSpec,
+  authorizationStatus,
+  certificateSpec,
+  challengeStatus,
+  orderSpec,
+  registerMember,
+  SERVER,
+  storedStatus,
+} from '../../../../core/features/acme/records/records.ts';
+import { fromBase64Url, fromUtf8, toBase64 } from '../../../../core/lib/bytes.ts';
+import type { Json } from '../../../../core/lib/json.ts';
+import {
+  type Identifier,
+  identifierKey,
+  sortIdentifiers,
+} from '../../../../core/lib/names/identifier.ts';
+import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
+import { POLICY } from '../../../world/build.ts';
+import type { Bend, Inner, RequestFacts } from '../client/exchange-metadata.ts';
+import { ADMITTED } from '../profiles.ts';
+import { serialIn, serialOfRenewal } from '../serial-number.ts';
+import { resultsOf, statusOf } from './order.ts';
+import { cancellation, isRenewable, subscription } from './renewal.ts';
+import {
+  crowded,
+  hasLostGrant,
+  isClosedNow,
+  isTooMuchMail,
+  isWantedKey,
+  mayOrder,
+  refusedNames,
+  speaksFor,
+  type Wish,
+} from './rules.ts';
+import type { ModelStore, StatusText } from './types.ts';
+
+export const ANY: readonly StatusText[] = ['*'];
+
+const BENT: { readonly [B in Bend]: StatusText } = {
+  url: '403 unauthorized',
+  signature: '400 malformed',
+  nonce: '400 badNonce',
+  'used-nonce': '400 badNonce',
+  'content-type': '415 malformed',
+  kid: '400 accountDoesNotExist',
+};
+
+/** The valid outcomes, given the state before the request. badNonce is checked elsewhere. */
+export function outcomesOf(
+  facts: RequestFacts,
+  model: ModelStore,
+  nowMs: number,
+): readonly StatusText[] {
+  if (!facts.isGenuine) return ['4xx'];
+  const refusals = refusalsOf(facts, model);
+  if (refusals.length > 0) return refusals;
+  const rule = RULES[facts.route];
+  return rule === undefined ? ANY : rule(facts, model, nowMs);
+}
+
+/** Errors found before a request reaches its resource (§6.2–6.5). Any of them is valid. */
+function refusalsOf(facts: RequestFacts, model: ModelStore): readonly StatusText[] {
+  const { bend, account, thumbprint } = facts;
+  const holder = account === undefined ? undefined : model.get('account', account);
+  // A signature can only be checked with a key, and this node may not know the account yet.
+  const isUnknown = account !== undefined && holder === undefined;
+  if (bend === 'signature' && isUnknown) return ['400 accountDoesNotExist'];
+  // §7.3.6: a deactivated account authorizes nothing.
+  const isGone = holder !== undefined && accountStatusOf(model, holder) !== 'valid';
+  if (bend !== undefined) return isGone ? [BENT[bend], '401 unauthorized'] : [BENT[bend]];
+  if (account === undefined) return [];
+  if (holder === undefined) return ['400 accountDoesNotExist'];
+  if (isGone) return ['401 unauthorized'];
+  return accountKey(holder).thumbprint === thumbprint ? [] : ['400 malformed'];
+}
+
+type Rule = (facts: RequestFacts, model: ModelStore, nowMs: number) => readonly StatusText[];
+
+const RULES: { readonly [route: string]: Rule } = {
+  directory: () => ['200'],
+  'new-nonce': () => ['200', '204'],
+  'new-account': registration,
+  account: (facts) => (facts.ids[0] === facts.account ? ['200'] : ['403 unauthorized']),
+  orders: (facts) => (facts.ids[0] === facts.account ? ['200'] : ['403 unauthorized']),
+  'new-order': ordering,
+  order: (facts, model) => owned(facts, model, 'order', (order) => [cancellation(facts, order)]),
+  'star-certificate': (facts, model, nowMs) => {
+    const order = model.get('order', facts.ids[0]!);
+    const holder = order && model.get('account', orderSpec(order).account);
+    const isGone = holder !== undefined && accountStatusOf(model, holder) !== 'valid';
+    const right = subscription(facts, order, isGone, nowMs);
+    // A name may have been forbidden since; the existing certificate may still be served.
+    const isClosed = order !== undefined && isClosedNow(model, order);
+    if (!right.includes('200')) return right;
+    // An earlier renewal may have failed while the granting key was missing.
+    const ended = orderSpec(order!).grantedBy === undefined ? [] : ['403 unauthorized'];
+    return [...right, ...ended, ...(isClosed ? ['403 rejectedIdentifier'] : [])];
+  },
+  finalize: (facts, model, nowMs) => {
+    return owned(facts, model, 'order', (order) => finalization(facts, model, order, nowMs));
+  },
+  // §7.4.1, even if the server returns an existing authorization.
+  'new-authz': ({ payload, account }, model) => {
+    const name = payload!['identifier'] as unknown as Identifier;
+    const isWildcard = name.value.startsWith('*.');
+    if (isWildcard || !mayOrder(model, account!, name)) return ['403 rejectedIdentifier'];
+    return [...crowded(model), '201'];
+  },
+  authz: (facts, model, nowMs) => {
+    return owned(facts, model, 'authorization', (record) => {
+      if (facts.payload === undefined) return ['200'];
+      const status = authorizationStatus(record, nowMs);
+      const mayEnd = status === 'pending' || status === 'valid' || status === 'deactivated';
+      return mayEnd ? ['200'] : ['400 malformed'];
+    });
+  },
+  challenge: (facts, model, nowMs) => {
+    return owned(facts, model, 'authorization', (record) => challenge(facts, model, record, nowMs));
+  },
+  cert: (facts, model) => owned(facts, model, 'certificate', () => ['200']),
+  'cert-full': (facts, model) => owned(facts, model, 'certificate', () => ['200']),
+  'revoke-cert': revocation,
+  'key-change': keyChange,
+  'renewal-info': ({ ids }, model) => {
+    return [renewed(model, ids[0]!) === undefined ? '404 malformed' : '200'];
+  },
+  crl: () => ['200'],
+  'crl-of': () => ['200', '404 malformed'],
+};
+
+/** §7.3, §7.3.1: one key, one account. */
+function registration(
+  { thumbprint, spkiHash = '', payload, inner }: RequestFacts,
+  model: ModelStore,
+): readonly StatusText[] {
+  const known = model.accountsOf(thumbprint!).map((id) => model.get('account', id)!);
+  // In a partition, one account can change to a key while another registers with it.
+  const holders = known.filter((account) => accountKey(account).thumbprint === thumbprint);
+  if (holders.length > 0) {
+    return holders.map((one) =>
+      accountStatusOf(model, one) === 'valid' ? '200' : '401 unauthorized',
+    );
+  }
+  if (payload?.['onlyReturnExisting'] === true) return ['400 accountDoesNotExist'];
+  if (known.length > 0) return ['403 unauthorized'];
+  if (model.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
+  if (payload?.['termsOfServiceAgreed'] !== true) return ['403 userActionRequired'];
+  const full = crowded(model);
+  if (inner?.kid !== undefined) {
+    return [...full, ...binding(inner.kid, inner.isForged === true, model)];
+  }
+  return [...full, model.policy.externalAccountRequired ? '403 externalAccountRequired' : '201'];
+}
+
+/** §7.3.4: an EAB key binds one account, unless it is shared. */
+function binding(kid: string, isForged: boolean, model: ModelStore): readonly StatusText[] {
+  const record = model.get('eab', kid);
+  const isWithdrawn = record !== undefined && storedStatus(record, 'status') === 'revoked';
+  const isKnown = POLICY.eabKeys.has(kid) || record?.fields['secret'] !== undefined;
+  // Clients have the original secrets, so a key whose secret changed in any config is unusable.
+  const isChanged = String(model.policy.eabKeys.get(kid)) !== String(POLICY.eabKeys.get(kid));
+  const isDisabled = isChanged || agreedFingerprint(entriesOf(record)) === REMOVED;
+  if (!isKnown || isForged || isWithdrawn || isDisabled) return ['403 unauthorized'];
+  if (POLICY.sharedEabKeys?.has(kid) || isForMany(record)) return ['201'];
+  if (model.accountsBoundTo(kid).length > 0) return ['403 unauthorized'];
+  // The key is known to be used, but its account is missing and may be this very one.
+  return record?.fields['used'] === undefined ? ['201'] : ['201', '403 unauthorized'];
+}
+
+/** Whether this is a shared EAB key created at runtime. */
+function isForMany(key: Record | undefined): boolean {
+  return key !== undefined && registerMember(key, 'made', 'isShared') === true;
+}
+
+/** If two accounts used the same single-use EAB key, the later one counts as revoked. */
+export function accountStatusOf(model: Pick<ModelStore, 'get'>, account: Record): string {
+  const kid = registerMember(account, 'eab', 'kid');
+  const isShared = registerMember(account, 'eab', 'isShared') === true;
+  const key = kid === undefined || isShared ? undefined : model.get('eab', String(kid));
+  const user = key && registerMember(key, 'used', 'account');
+  return user === undefined || user === account.id ? storedStatus(account, 'status') : 'revoked';
+}
+
+/** RFC 9773 §5: a certificate is replaced by one order, with its account and a shared name. */
+function ordering(
+  { payload, account }: RequestFacts,
+  model: ModelStore,
+  nowMs: number,
+): readonly StatusText[] {
+  const profile = payload?.['profile'];
+  if (profile !== undefined && !model.policy.profiles!.has(String(profile)))
+    return ['400 invalidProfile'];
+  if (profile === 'closed' && !isAdmitted(model, account!)) return ['400 invalidProfile'];
+  const names = payload!['identifiers'] as unknown as readonly Wish[];
+  const refusal = refusedNames(model, account!, profile, names);
+  if (refusal !== undefined) return refusal;
+  if (isTooMuchMail(model, names)) return [...crowded(model), '400 malformed'];
+  return [...crowded(model), ...replacing({ payload, account }, names, model, nowMs)];
+}
+
+function replacing(
+  { payload, account }: Pick<RequestFacts, 'payload' | 'account'>,
+  names: readonly Identifier[],
+  model: ModelStore,
+  nowMs: number,
+): readonly StatusText[] {
+  if (!isPeriod(payload?.['notAfter'], nowMs)) return ['400 malformed'];
+  if (!isRenewable(payload?.['auto-renewal'], nowMs)) return ['400 malformed'];
+  const replaces = payload?.['replaces'];
+  if (replaces === undefined) return ['201'];
+  const record = renewed(model, String(replaces));
+  const made = record && certificateSpec(record);
+  const held = new Set(made?.identifiers.map(identifierKey));
+  const isShared = sortIdentifiers(names).some((name) => held.has(identifierKey(name)));
+  if (made?.account !== account || !isShared) return ['400 malformed'];
+  const orders = model.ordersReplacing(record!.id);
+  // A new order takes the place of one that was not finalized.
+  const open = orders.filter((order) =>
+    ['processing', 'valid'].includes(statusOf(model, order, nowMs)),
+  );
+  // The replacing order may have been swept by now.
+  if (record!.fields['replaced'] !== undefined) return ['409 alreadyReplaced'];
+  if (open.length === 0) return ['201'];
+  // Of two concurrent orders, only the later one counts until one of them is issued.
+  return orders.length === 1 ? ['409 alreadyReplaced'] : ['409 alreadyReplaced', '201'];
+}
+
+/** A profile can be restricted to certain EAB keys. */
+function isAdmitted(model: ModelStore, account: string): boolean {
+  return ADMITTED.includes(String(registerMember(model.get('account', account)!, 'eab', 'kid')));
+}
+
+/** §7.4: the CA must honor the requested notAfter or reject the order. */
+function isPeriod(notAfter: Json | undefined, nowMs: number): boolean {
+  const endMs = parseTime(String(notAfter));
+  const maxMs = nowMs + POLICY.cas[0].validityMs + CLOCK_GRACE_MS;
+  return endMs === undefined || (endMs > nowMs && endMs <= maxMs);
+}
+
+/** The certificate that a renewal identifier names. */
+function renewed(model: ModelStore, id: string): Record | undefined {
+  const record = model.get('certificate', serialOfRenewal(id) ?? '');
+  return record?.fields['made'] === undefined ? undefined : record;
+}
+
+/** A resource that only its account may see. */
+function owned(
+  { ids, account }: RequestFacts,
+  model: ModelStore,
+  kind: 'order' | 'authorization' | 'certificate',
+  then: (record: Record) => readonly StatusText[],
+): readonly StatusText[] {
+  const record = model.get(kind, ids[0]!);
+  if (record === undefined) return ['404 malformed'];
+  const { account: owner } = MADE[kind](record);
+  return owner === account ? then(record) : ['403 unauthorized'];
+}
+
+const MADE = {
+  order: orderSpec,
+  authorization: authorizationSpec,
+  certificate: certificateSpec,
+} as const;
+
+/** §7.4: only a ready order accepts a CSR, and only one. */
+function finalization(
+  { payload, inner }: RequestFacts,
+  model: ModelStore,
+  order: Record,
+  nowMs: number,
+): readonly StatusText[] {
+  const status = statusOf(model, order, nowMs);
+  if (registerMember(order, 'csr', 'csr') === payload?.['csr']) return resultsOf(order);
+  if (status !== 'ready') return ['403 orderNotReady'];
+  if (!isLasting(model, order)) return ['403 unauthorized'];
+  // A ready order accepts a good CSR and responds later, when issuance has a result.
+  const isStolen = model.get('compromised-key', inner?.key?.spkiHash ?? '') !== undefined;
+  const badCsr = isCertifiable(inner, order, model) && !isStolen ? [] : ['400 badCSR'];
+  // The current policy applies, not the one at order time.
+  const closed = isClosedNow(model, order) ? ['403 rejectedIdentifier'] : [];
+  return [...badCsr, ...closed, ...(hasLostGrant(model, order) ? ['403 unauthorized'] : [])];
+}
+
+/** dns-persist-01 §4.1: a STAR order must not outlast the DNS records that validated it. */
+function isLasting(model: ModelStore, order: Record): boolean {
+  const { authorizations, autoRenewal } = orderSpec(order);
+  return authorizations.every((id) => {
+    const proof = model.get('authorization', id);
+    const untilMs = proof && registerMember(proof, 'validated', 'untilMs');
+    return untilMs === undefined || Number(untilMs) >= (autoRenewal?.endMs ?? 0);
+  });
+}
+
+/** §7.4, §11.1: a CSR has the names of its order, and a key that no account has. */
+export function isCertifiable(inner: Inner | undefined, order: Record, model: ModelStore): boolean {
+  const { names, key } = inner ?? {};
+  if (names === undefined || key === undefined) return false;
+  const { thumbprint } = key;
+  const holders = model.accountsOf(thumbprint).map((id) => model.get('account', id)!);
+  const wanted = orderSpec(order).identifiers.map(identifierKey);
+  const isAccountKey = holders.some((holder) => accountKey(holder).thumbprint === thumbprint);
+  if (!isWantedKey(order, key.keyType)) return false;
+  if (isAccountKey || !isAttested(order, key.spkiHash, model)) return false;
+  return sortIdentifiers(names).map(identifierKey).join() === wanted.join();
+}
+
+/** Whether the order's device attested this key, as far as the remaining authorizations show. */
+function isAttested(order: Record, spkiHash: string, model: ModelStore): boolean {
+  return orderSpec(order).authorizations.every((id) => {
+    const proof = model.get('authorization', id);
+    const isDevice = proof?.fields['device-attest-01'] === 'valid';
+    return !isDevice || registerMember(proof, 'validated', 'spkiHash') === spkiHash;
+  });
+}
+
+/** §7.5.1: a decided challenge is only returned. An authorization runs one challenge at a time. */
+function challenge(
+  facts: RequestFacts,
+  { policy }: ModelStore,
+  record: Record,
+  nowMs: number,
+): readonly StatusText[] {
+  const type = authorizationSpec(record).challenges.find((one) => one === facts.ids[1]);
+  if (type === undefined) return ['404 malformed'];
+  if (facts.payload === undefined) return ['200'];
+  const status = authorizationStatus(record, nowMs);
+  if (status === 'valid' || challengeStatus(record, type) !== 'pending') return ['200'];
+  const isFree = status === 'pending' && activeChallenge(record) === undefined;
+  if (!isFree) return ['400 malformed'];
+  const isSwitchedOff = CHALLENGE_TYPES.some(
+    (one) => one === type && !policy.challengeTypes.includes(one),
+  );
+  return [isSwitchedOff ? '403 unauthorized' : '200'];
+}
+
+/** §7.6: by the ordering account, the certificate's key, or an account that controls all names. */
+function revocation(
+  { payload, account, spkiHash }: RequestFacts,
+  model: ModelStore,
+  nowMs: number,
+): readonly StatusText[] {
+  const record = certificateOf(model, String(payload?.['certificate']));
+  if (record === undefined) return ['404 malformed'];
+  const made = certificateSpec(record);
+  const isOwner = account === made.account;
+  // No account ordered the CA's own certificates, so none may revoke them.
+  const isOrdered = made.account !== SERVER && made.identifiers.length > 0;
+  const holdsAll =
+    account !== undefined &&
+    isOrdered &&
+    made.identifiers.every((name) => holds(model, account, name, nowMs));
+  const mayRevoke = account === undefined ? spkiHash === made.spkiHash : isOwner || holdsAll;
+  if (!mayRevoke) return ['403 unauthorized'];
+  if (storedStatus(record, 'status') !== 'revoked') return ['200'];
+  // The owner or key holder can later upgrade the reason to keyCompromise (1).
+  const isCompromise = payload?.['reason'] === 1 && (account === undefined || isOwner);
+  const isNews = isCompromise && record.fields['compromise'] === undefined;
+  return [isNews ? '200' : '400 alreadyRevoked'];
+}
+
+function certificateOf(model: ModelStore, text: string): Record | undefined {
+  const der = fromBase64Url(text);
+  const serial = der && serialIn(der);
+  const record = serial === undefined ? undefined : model.get('certificate', serial);
+  return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;
+}
+
+/** §7.3.5: the new key must not belong to any account. */
+function keyChange(
+  { account, inner, payload }: RequestFacts,
+  model: ModelStore,
+): readonly StatusText[] {
+  const { thumbprint, spkiHash } = inner!.key!;
+  if (model.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
+  const text = fromUtf8(fromBase64Url(String(payload!['payload']))!)!;
+  const { oldKey } = JSON.parse(text) as { readonly oldKey: Json };
+  if (!sameJson(oldKey, accountKey(model.get('account', account!)!).jwk)) return ['400 malformed'];
+  const known = model.accountsOf(thumbprint);
+  const isHeld = known.some(
+    (id) => accountKey(model.get('account', id)!).thumbprint === thumbprint,
+  );
+  // An account may return to one of its own earlier keys.
+  return [isHeld || known.some((id) => id !== account) ? '409 malformed' : '200'];
+}
+
+/** Whether an account has proven control of this name. A grant is no proof. */
+function holds(model: ModelStore, account: string, name: Identifier, nowMs: number): boolean {
+  return model.authorizationsOf(account).some((record) => {
+    const isProof = authorizationSpec(record).grantedBy === undefined;
+    return isProof && speaksFor(record, name) && authorizationStatus(record, nowMs) === 'valid';
+  });
+}

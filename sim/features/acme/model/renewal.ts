@@ -1,0 +1,107 @@
+// The reference model for STAR (auto-renewal) orders, written from RFC 8739.
+// The rules in model.ts apply.
+
+import { sameJson } from '../../../../core/crdt/canonical.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import {
+  certificateSpec,
+  orderSpec,
+  storedStatus,
+} from '../../../../core/features/acme/records/records.ts';
+import { fromBase64 } from '../../../../core/lib/bytes.ts';
+import type { Json, JsonObject } from '../../../../core/lib/json.ts';
+import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
+import { POLICY } from '../../../world/build.ts';
+import type { RequestFacts } from '../client/exchange-metadata.ts';
+import { serialIn } from '../serial-number.ts';
+import type { ModelStore, StatusText } from './types.ts';
+
+/** §3.1.1, §3.2: checks auto-renewal terms against the node's clock and the CA's max validity. */
+export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
+  if (wish === undefined) return true;
+  const { lifetime, ...times } = wish as JsonObject;
+  const lifetimeMs = Number(lifetime) * 1000;
+  const startMs = parseTime(String(times['start-date'])) ?? nowMs;
+  const endMs = parseTime(String(times['end-date']));
+  const { minLifetimeMs, maxDurationMs } = POLICY.autoRenewal!;
+  const { validityMs } = POLICY.cas[0];
+  // §3.3: the next certificate must be available halfway through the lifetime.
+  const isLong = lifetimeMs * 1.5 > validityMs || startMs > nowMs + validityMs;
+  if (endMs === undefined || lifetimeMs < minLifetimeMs || isLong) return false;
+  return endMs > Math.max(startMs, nowMs) && endMs <= startMs + maxDurationMs + CLOCK_GRACE_MS;
+}
+
+/** The outcome of fetching or canceling an order (§3.1.2). */
+export function cancellation({ payload }: RequestFacts, order: Record): StatusText {
+  if (payload === undefined) return '200';
+  if (orderSpec(order).autoRenewal === undefined) return '400 malformed';
+  const isOpen =
+    storedStatus(order, 'status') === 'valid' && order.fields['canceled'] === undefined;
+  return isOpen ? '200' : '400 autoRenewalCancellationInvalid';
+}
+
+/** Fetching a STAR certificate (§3.3, §3.4). `isGone`: the order's account is no longer valid. */
+export function subscription(
+  { account, nonce }: RequestFacts,
+  order: Record | undefined,
+  isGone: boolean,
+  nowMs: number,
+): readonly StatusText[] {
+  const made = order && orderSpec(order);
+  if (order === undefined || made?.autoRenewal === undefined) return ['404 malformed'];
+  const isClosed = !made.autoRenewal.allowsGet && account !== made.account;
+  const isSigned = nonce !== undefined;
+  if (isClosed && isSigned) return ['403 unauthorized'];
+  if (order.fields['canceled'] !== undefined) return ['403 autoRenewalCanceled'];
+  if (made.autoRenewal.endMs <= nowMs) return ['403 autoRenewalExpired'];
+  if (isClosed) return ['405 malformed'];
+  if (storedStatus(order, 'status') !== 'valid') return ['403 orderNotReady'];
+  if (isGone) return ['403 autoRenewalCanceled'];
+  // Renewal may have failed because of CAA, a compromised key or a name that is now forbidden.
+  // A node that lacks the order's profile may also have taken the renewal over.
+  return [
+    ...(made.profile === undefined ? [] : (['400 invalidProfile'] as const)),
+    '200',
+    '403 caa',
+    '400 dns',
+    '400 badCSR',
+    '400 rejectedIdentifier',
+    '403 rejectedIdentifier',
+  ];
+}
+
+/** Checks the auto-renewal members of an order. */
+export function wrongRenewal(body: JsonObject, order: Record, status: string): string | undefined {
+  const { autoRenewal } = orderSpec(order);
+  const isShown = body['auto-renewal'] !== undefined;
+  if (isShown !== (autoRenewal !== undefined)) return 'auto-renewal that was not ordered, or none';
+  const hasPlace = body['star-certificate'] !== undefined;
+  return hasPlace === (isShown && status === 'valid') ? undefined : 'a wrong star-certificate';
+}
+
+/** Checks that a new order echoes the requested auto-renewal terms. */
+export function wrongWish(payload: JsonObject, body: JsonObject): string | undefined {
+  const [asked, shown] = [payload['auto-renewal'] ?? null, body['auto-renewal'] ?? null];
+  return sameJson(asked, shown) ? undefined : 'another auto-renewal than was asked for';
+}
+
+/**
+ * §3.3: the certificate belongs to this order and is currently valid. The first one, or its
+ * replacement, may start in the future if it came from a node whose clock is ahead.
+ */
+export function wrongCurrent(
+  body: string,
+  id: string,
+  model: ModelStore,
+  nowMs: number,
+): string | undefined {
+  const der = fromBase64(body.split('-----')[2]?.replaceAll('\n', '') ?? '');
+  const record = model.get('certificate', (der && serialIn(der)) ?? '');
+  if (record?.fields['made'] === undefined) return 'a certificate that is not there';
+  const { renewalOf, order, notBeforeMs, notAfterMs } = certificateSpec(record);
+  if (renewalOf !== id) return 'a certificate of another order';
+  if (storedStatus(record, 'status') === 'revoked') return 'a certificate that was revoked';
+  const isFirst = order === id || order.startsWith(`${id}.0.`);
+  if (notBeforeMs > nowMs && !isFirst) return 'a certificate that has yet to begin';
+  return notAfterMs > nowMs ? undefined : 'a certificate that is over';
+}

@@ -1,0 +1,22 @@
+// The types that all parts of the reference model share.
+
+import type { Policy } from '../../../../core/contract/policy.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+
+/** One node's records at a point in time. */
+export interface ModelStore {
+  /** The node's current policy. */
+  readonly policy: Policy;
+  get(kind: string, id: string): Record | undefined;
+  /** Accounts that have or had a key, by its thumbprint. */
+  accountsOf(thumbprint: string): readonly string[];
+  /** Accounts registered with an EAB key. */
+  accountsBoundTo(kid: string): readonly string[];
+  /** Valid authorizations of an account. */
+  authorizationsOf(account: string): readonly Record[];
+  /** Orders that claim to replace the certificate with this serial number. */
+  ordersReplacing(serial: string): readonly Record[];
+}
+
+/** A status, or a problem type with its status: `200`, `401 unauthorized`. */
+export type StatusText = string;

@@ -1,0 +1,342 @@
+// Mutants of cluster cooperation beyond anti-entropy: other nodes' nonces, lease takeovers, sync
+// barriers before an error, and the expiry of old records.
+// The rules in mutant.ts apply.
+
+import type { EffectOf, Relayed } from '../../../../core/contract/effect.ts';
+import { LIMITS } from '../../../../core/contract/limits.ts';
+import { progressOf } from '../../../../core/features/acme/forwarding/forwarding.ts';
+import { signedOf } from '../../../../core/features/acme/routes.ts';
+import { NonceBook } from '../../../../core/features/acme/web/nonce.ts';
+import { Barrier } from '../../../../core/gossip/barrier.ts';
+import { ClockVotes } from '../../../../core/gossip/expiry-clock.ts';
+import { Peers } from '../../../../core/gossip/peers.ts';
+import { Leases } from '../../../../core/lease/leases.ts';
+import type { Json } from '../../../../core/lib/json.ts';
+import type { Loaded } from '../../../../core/runtime/contract.ts';
+import { Transaction } from '../../../../core/runtime/transaction.ts';
+import {
+  AS_IT_IS,
+  type Members,
+  type Mutant,
+  membersOf,
+  onEffect,
+  onInput,
+  onStep,
+  type Patch,
+  patch,
+  type Step,
+} from '../../../mutants/mutant.ts';
+
+/** Clients use any node, so they often bring another node's nonce. */
+const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
+/** All nodes are legacy peers, which redeem nonces with their issuer instead of forwarding. */
+const OLDER = { ...ANYWHERE, older: 32 } as const;
+/** Nodes are partitioned for a while, with writes that they have just acknowledged. */
+const PARTING = {
+  ...ANYWHERE,
+  clients: 16,
+  partitionsPerHour: 240,
+  faultSecs: 20,
+  livenessSecs: 900,
+} as const;
+/** Clients are faster than gossip. */
+const HASTY = {
+  sticky: 0,
+  nodes: 4,
+  clients: 2,
+  flowsPerHour: 20_000,
+  safetySecs: 20,
+  livenessSecs: 900,
+  delayUs: 20_000,
+  fanOut: 1,
+  gossipIntervalMs: 5000,
+} as const;
+const USED = 'this nonce has already been used';
+
+export const CLUSTER: readonly Mutant[] = [
+  {
+    name: 'a redeemed nonce is not marked spent',
+    what: 'whoever asks the issuer for a nonce that was used before gets it again',
+    catchers: ['nonce-single-use'],
+    seeds: 2,
+    options: { ...OLDER, duplicatePpm: 100_000 },
+    build: onEffect(() => (effect) => {
+      if (effect.kind !== 'reply') return [effect];
+      const { verdicts, ...page } = effect.page as Members;
+      if (!Array.isArray(verdicts)) return [effect];
+      const lenient = verdicts.map((each) => {
+        return each.verdict === USED ? { verdict: 'spent', upTo: null } : each;
+      });
+      return [{ ...effect, page: { ...page, verdicts: lenient } }];
+    }),
+  },
+  {
+    name: 'nonces of other nodes are accepted unasked',
+    what: 'a node takes every genuine nonce of another one, and asks nobody',
+    catchers: ['nonce-single-use', 'sessions'],
+    seeds: 2,
+    failure: 17,
+    options: { ...OLDER, duplicatePpm: 100_000 },
+    build: onStep(redeemsAlone),
+  },
+  {
+    name: 'a redemption brings no records',
+    what: 'of the answer about a nonce a node keeps the verdict and throws the page away',
+    catchers: ['sessions'],
+    seeds: 2,
+    options: OLDER,
+    build: onInput((input) => {
+      if (input.kind !== 'redeemed' || membersOf(input.answer) === undefined) return input;
+      const answer = input.answer as Members;
+      const verdicts = (answer['verdicts'] as readonly Members[]).map((each) => {
+        return { ...each, upTo: null };
+      });
+      return { ...input, answer: { ...answer, verdicts, page: null } };
+    }),
+  },
+  {
+    name: 'the answers of other nodes are mixed up',
+    what: 'a client gets what another node has answered to the request before',
+    catchers: ['answers'],
+    seeds: 4,
+    options: { ...ANYWHERE, clients: 60, flowsPerHour: 1500 },
+    build: onStep((step) => {
+      let last: Relayed | undefined;
+      return (now, input) => {
+        if (input.kind !== 'relayed') return step(now, input);
+        const answer = last ?? input.answer;
+        last = input.answer;
+        return step(now, { ...input, answer });
+      };
+    }),
+  },
+  {
+    name: 'requests do not go to the maker',
+    what: 'the node that has spent a nonce serves whatever it is asked, though the maker is there',
+    catchers: ['old-states'],
+    seeds: 4,
+    options: { ...ANYWHERE, clients: 20 },
+    build: onStep(servesItself),
+  },
+  {
+    name: 'nobody is asked before a refusal',
+    what: 'a wave of asks is over as soon as a request waits for it, and asks nobody',
+    catchers: ['barriers', 'last-words', 'sessions'],
+    seeds: 32,
+    options: HASTY,
+    build: AS_IT_IS,
+    patches: emptyBarriers(),
+  },
+  {
+    name: 'beside an older node nobody is asked before a refusal',
+    what: 'as above, where requests cannot be handed on to the maker of an object',
+    catchers: ['barriers', 'refusals'],
+    seeds: 32,
+    options: { ...HASTY, older: 1 },
+    build: AS_IT_IS,
+    patches: emptyBarriers(),
+  },
+  {
+    name: 'an account is unknown as soon as its node is away',
+    what: 'before a refusal only those members count that can be reached',
+    catchers: ['last-words'],
+    seeds: 8,
+    options: PARTING,
+    build: AS_IT_IS,
+    patches: [
+      patch(Transaction, 'syncBarrier', (real) => {
+        return function (this: Transaction, before) {
+          return real.call(this, before);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'an order is unknown as soon as its maker is away',
+    what: 'a node forgets that it serves in the place of the maker, and says 404 for what it lacks',
+    catchers: ['last-words'],
+    seeds: 8,
+    options: PARTING,
+    build: AS_IT_IS,
+    patches: [answersForCreator],
+  },
+  {
+    name: 'a nonce is good again after its request went to the maker',
+    what: 'the node that made a nonce says that it is spent, and does not note that',
+    catchers: ['nonce-single-use'],
+    seeds: 8,
+    options: { ...ANYWHERE, duplicatePpm: 100_000 },
+    build: AS_IT_IS,
+    patches: spendingOnlyHere(),
+  },
+  {
+    name: 'the late result of a lost lease is believed',
+    what: 'a node writes what came of its work although another one has taken it over',
+    catchers: ['leases'],
+    seeds: 24,
+    options: { ...ANYWHERE, ownershipTtlSecs: 7, serverFailPpm: 950_000 },
+    build: AS_IT_IS,
+    patches: [
+      patch(Leases, 'stateOf', (real) => {
+        return function (this: Leases, record, monoMs) {
+          const state = real.call(this, record, monoMs);
+          return state === 'foreign' ? 'seized' : state === 'overdue' ? 'held' : state;
+        };
+      }),
+    ],
+  },
+  {
+    name: 'what expires goes by one clock',
+    what: 'a node asks no other clock before it lets go of what has expired by its own',
+    catchers: ['expiry-votes', 'durability'],
+    seeds: 4,
+    options: {
+      nodes: 3,
+      clients: 3,
+      safetySecs: 200_000,
+      livenessSecs: 7200,
+      flowsPerHour: 1,
+      gossipIntervalMs: 600_000,
+      skewMs: 250_000_000,
+    },
+    build: AS_IT_IS,
+    patches: [patch(ClockVotes, 'agreedMs', () => (ownMs) => ownMs)],
+  },
+  {
+    name: 'what is handed over counts as seen whatever it builds on',
+    what: 'a page that a peer hands over moves the vector though its base is not covered',
+    catchers: ['vector'],
+    seeds: 16,
+    options: {
+      livenessSecs: 900,
+      nodes: 5,
+      restoresPerHour: 400,
+      faultSecs: 1,
+      delayUs: 150_000,
+      reorderPpm: 500_000,
+      ownershipTtlSecs: 10,
+    },
+    build: onInput((input) => {
+      if (input.kind !== 'sync-request' || input.push === null) return input;
+      return { ...input, push: { ...(input.push as Members), base: [] } };
+    }),
+  },
+  {
+    name: 'counting skips a page',
+    what: 'of a database without a digest the records of one origin are left out of it',
+    catchers: ['digests', 'convergence', 'answers', 'monotonicity-stored'],
+    seeds: 3,
+    options: { crashesPerHour: 600, faultSecs: 1 },
+    basis: (sound) => ({
+      ...sound,
+      createNode: (machine, env) => {
+        const kept = [...machine.disk.metadata.keys()].filter((name) =>
+          /^replica\/digest/.test(name),
+        );
+        const facts = new Map(kept.map((name) => [name, null] as const));
+        if (machine.boot > 1) machine.disk.apply({ records: [], forget: [], metadata: facts });
+        return sound.createNode(machine, env);
+      },
+    }),
+    build: onStep(countsShort),
+  },
+];
+
+function emptyBarriers(): readonly Patch[] {
+  const entered = new WeakSet<Barrier>();
+  return [
+    patch(Barrier, 'enter', () => {
+      return function (this: Barrier) {
+        entered.add(this);
+      };
+    }),
+    patch(Barrier, 'takeEnded', () => {
+      return function (this: Barrier) {
+        return entered.delete(this) ? { key: this.nextKey, coverage: 'all', late: [] } : undefined;
+      };
+    }),
+  ];
+}
+
+/** Affects only requests whose signature was verified: the account is known, the object is not. */
+function answersForCreator(): () => void {
+  return patch(Transaction, 'syncBarrier', (real) => {
+    return function (this: Transaction, before, circle) {
+      if (signedOf(this.memory).request === undefined) return real.call(this, before, circle);
+      progressOf(this.memory).forwarding &&= { isInstead: false };
+      return real.call(this, before);
+    };
+  })();
+}
+
+/** A nonce is not marked spent when its request is forwarded to the creator. */
+function spendingOnlyHere(): readonly Patch[] {
+  let isForCreator = false;
+  return [
+    patch(Peers, 'isAvailable', (real) => {
+      return function (this: Peers, peer) {
+        isForCreator = real.call(this, peer);
+        return isForCreator;
+      };
+    }),
+    patch(NonceBook, 'read', (real) => {
+      return function (this: NonceBook, nonce, monoMs) {
+        isForCreator = false;
+        return real.call(this, nonce, monoMs);
+      };
+    }),
+    patch(NonceBook, 'spend', (real) => {
+      return function (this: NonceBook, counter) {
+        if (!isForCreator) real.call(this, counter);
+      };
+    }),
+  ];
+}
+
+/** Fakes the issuer's response to each nonce redemption. */
+function redeemsAlone(step: Step): Step {
+  const alone: Step = (now, input) => {
+    return step(now, input).flatMap((effect) => {
+      if (effect.kind !== 'redeem') return [effect];
+      const answer: Json = { verdicts: [{ verdict: 'spent', upTo: null }], page: null };
+      const { request, peer: from } = effect;
+      return alone(now, { kind: 'redeemed', request, from, answer });
+    });
+  };
+  return alone;
+}
+
+/** Treats every creator as unreachable, so that requests are served locally. */
+function servesItself(step: Step): Step {
+  const alone: Step = (now, input) => {
+    return step(now, input).flatMap((effect) => {
+      if (effect.kind !== 'relay' || !effect.isSpent) return [effect];
+      const { request, peer } = effect;
+      return alone(now, { kind: 'unrelayed', request, peer, why: 'not taken' });
+    });
+  };
+  return alone;
+}
+
+/** Drops the first origin's rows from each load of a scrub. */
+function countsShort(step: Step): Step {
+  const counts = new Set<number>();
+  return (now, input) => {
+    const isCount = input.kind === 'loaded' && counts.delete(input.load);
+    const read = isCount ? { ...input, loaded: withoutFirst(input.loaded) } : input;
+    const effects = step(now, read);
+    for (const effect of effects) {
+      if (effect.kind === 'load' && isOfCount(effect)) counts.add(effect.load);
+    }
+    return effects;
+  };
+}
+
+function isOfCount({ keys, ranges }: EffectOf<'load'>): boolean {
+  const most = Math.ceil(LIMITS.selectionPage / Math.max(1, ranges.length));
+  return keys.length === 0 && ranges.length > 0 && ranges.every(({ limit }) => limit === most);
+}
+
+function withoutFirst(loaded: Loaded): Loaded {
+  return { ...loaded, ranges: loaded.ranges.map((rows, at) => (at === 0 ? [] : rows)) };
+}

@@ -1,0 +1,66 @@
+// Mutants of pre-authorized names: grants that cover too much, or outlast their EAB key.
+// The rules in mutant.ts apply.
+
+import type { Json } from '../../../../core/lib/json.ts';
+import {
+  AS_IT_IS,
+  type Members,
+  type Mutant,
+  membersOf,
+  reading,
+} from '../../../mutants/mutant.ts';
+
+const BUSY = { grants: 1, nodes: 1, clients: 10, flowsPerHour: 3600, safetySecs: 20 } as const;
+
+export const GRANTS: readonly Mutant[] = [
+  {
+    name: 'a grant covers every name',
+    what: 'an account with any grant gets all names and addresses without a challenge',
+    catchers: ['grants'],
+    seeds: 3,
+    options: BUSY,
+    build: AS_IT_IS,
+    patches: [
+      reading('account', (fields) => {
+        const { grants } = valueIn(fields['eab']);
+        if (grants === undefined) return fields;
+        return { ...fields, eab: edited(fields['eab']!, { grants: ['*.example', '0.0.0.0/0'] }) };
+      }),
+    ],
+  },
+  {
+    name: 'a grant outlasts its EAB key',
+    what: 'a key with grants is read as active after it has been revoked',
+    catchers: ['grants', 'answers'],
+    seeds: 3,
+    options: BUSY,
+    build: AS_IT_IS,
+    patches: [
+      reading('eab', (fields) => {
+        return 'grants' in valueIn(fields['made']) ? { ...fields, status: 'active' } : fields;
+      }),
+    ],
+  },
+  {
+    name: 'an open order outlasts its grant',
+    what: 'the gate does not see that an order relies on a grant',
+    catchers: ['grants', 'answers'],
+    seeds: 6,
+    options: { ...BUSY, clients: 20 },
+    build: AS_IT_IS,
+    patches: [
+      reading('order', (fields) => {
+        const { grantedBy: _, ...value } = valueIn(fields['made']);
+        return { ...fields, made: { ...membersOf(fields['made']), value } };
+      }),
+    ],
+  },
+];
+
+function valueIn(register: Json | undefined): Members {
+  return membersOf(membersOf(register)?.['value']) ?? {};
+}
+
+function edited(register: Json, changes: Members): Json {
+  return { ...membersOf(register), value: { ...valueIn(register), ...changes } };
+}

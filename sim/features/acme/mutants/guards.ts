@@ -1,0 +1,178 @@
+// Mutants of guards, most of which only show when a caller tries something forbidden.
+// The rules in mutant.ts apply.
+
+import { DeltaMerge } from '../../../../core/crdt/delta-merge.ts';
+import { Conflicts } from '../../../../core/gossip/conflicts.ts';
+import type { Json } from '../../../../core/lib/json.ts';
+import { SCHEMA } from '../../../../core/modules.ts';
+import { Transaction } from '../../../../core/runtime/transaction.ts';
+import {
+  AS_IT_IS,
+  type Members,
+  type Mutant,
+  membersOf,
+  onEffect,
+  onPrimitives,
+  onRecord,
+  pageIn,
+  patch,
+  reading,
+} from '../../../mutants/mutant.ts';
+
+/** A single node under heavy load. */
+const ALONE = { nodes: 1, flowsPerHour: 2400, livenessSecs: 600 } as const;
+
+export const GUARDS: readonly Mutant[] = [
+  {
+    name: 'two orders replace one certificate',
+    what: 'nobody sees that a certificate has been replaced, or is about to be',
+    catchers: ['answers'],
+    seeds: 10,
+    options: ALONE,
+    build: AS_IT_IS,
+    patches: [reading('certificate', ({ replaced: _, replacing: __, ...fields }) => fields)],
+  },
+  {
+    name: 'an external account key is good twice',
+    what: 'nobody sees that an external account key was used',
+    catchers: ['answers'],
+    seeds: 10,
+    options: ALONE,
+    build: AS_IT_IS,
+    patches: [
+      reading('eab', ({ used, ...fields }) => {
+        return { ...fields, ...(used !== undefined && { used: blank(used) }) };
+      }),
+    ],
+  },
+  {
+    name: 'a withdrawn external account key is good',
+    what: 'nobody sees that an external account key was revoked',
+    catchers: ['answers'],
+    seeds: 20,
+    options: { ...ALONE, operatorsPerHour: 1200 },
+    build: AS_IT_IS,
+    patches: [reading('eab', (fields) => ({ ...fields, status: 'active' }))],
+  },
+  {
+    name: 'a reported key is certified',
+    what: 'nobody sees that the key of a certificate request was reported as compromised',
+    catchers: ['reported-keys', 'answers'],
+    seeds: 8,
+    options: { ...ALONE, operatorsPerHour: 1200 },
+    build: AS_IT_IS,
+    patches: [
+      patch(Transaction, 'get', (real) => {
+        return function get(this: Transaction, kind, id) {
+          return kind === 'compromised-key' ? undefined : real.call(this, kind, id);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a disabled operator is let in',
+    what: 'nobody sees that an operator was disabled',
+    catchers: ['disabled-operators'],
+    seeds: 10,
+    options: { ...ALONE, operatorsPerHour: 1200 },
+    build: AS_IT_IS,
+    patches: [reading('operator', (fields) => ({ ...fields, status: 'active' }))],
+  },
+  {
+    name: 'whoever has no external account key gets an account',
+    what: 'the configuration that wants one is not heeded',
+    catchers: ['answers'],
+    seeds: 10,
+    options: { ...ALONE, bindings: 1 },
+    build: (sound) => ({
+      ...sound,
+      createNode: (machine, env) => {
+        machine.policy = { ...machine.policy, externalAccountRequired: false };
+        return sound.createNode(machine, env);
+      },
+    }),
+  },
+  {
+    name: 'a deleted operator lives on at other nodes',
+    what: 'a deletion that a peer tells of is not stored',
+    catchers: ['vector', 'convergence', 'durability'],
+    seeds: 10,
+    options: { operatorsPerHour: 1200 },
+    build: onRecord((record, input) => {
+      return SCHEMA.isTombstone(record) && pageIn(input) !== undefined ? undefined : record;
+    }),
+  },
+  {
+    name: 'a key that an account has changed to is free',
+    what: 'nobody sees to which account a changed key belongs',
+    catchers: ['answers'],
+    seeds: 20,
+    options: ALONE,
+    build: AS_IT_IS,
+    patches: [reading('key', ({ account }) => ({ account: blank(account!) }))],
+  },
+  {
+    name: 'certificates are issued for keys of accounts',
+    what: 'the key of a CSR is taken for nobody’s',
+    catchers: ['answers'],
+    seeds: 10,
+    options: ALONE,
+    build: onPrimitives((real) => ({
+      readCsr: (der) => {
+        const reading = real.readCsr(der);
+        return reading.ok ? { ok: true, value: { ...reading.value, thumbprint: '' } } : reading;
+      },
+    })),
+  },
+  {
+    name: 'an order belongs to whoever asks for it',
+    what: 'each order is read as if the account that signed last had made it',
+    catchers: ['answers'],
+    seeds: 10,
+    options: ALONE,
+    build: AS_IT_IS,
+    patches: [belongsToAll],
+  },
+  {
+    name: 'nodes that have drifted apart stay so',
+    what: 'digests that differ at equal vectors are no reason to compare everything',
+    catchers: ['liveness: convergence', 'convergence', 'durability'],
+    seeds: 10,
+    options: { damagesPerHour: 600, faultSecs: 1 },
+    build: AS_IT_IS,
+    patches: [patch(Conflicts, 'mayReconcile', () => () => false)],
+  },
+  {
+    name: 'a row that a peer has lost counts as deleted',
+    what: 'no manifest is stored, and a listing proves deletions whatever the floor of its sender',
+    catchers: ['deletions'],
+    seeds: 10,
+    options: { damagesPerHour: 900, operatorsPerHour: 3600, faultSecs: 1 },
+    build: onEffect(() => (effect) => {
+      if (effect.kind !== 'persist') return [effect];
+      const facts = [...effect.metadata].filter(([name]) => !name.startsWith('manifest/'));
+      return [{ ...effect, metadata: new Map(facts) }];
+    }),
+    patches: [patch(DeltaMerge, 'isBehind', () => () => true)],
+  },
+];
+
+/** The register with an empty value. */
+function blank(register: Json): Json {
+  return { ...membersOf(register), value: {} };
+}
+
+function belongsToAll(): () => void {
+  const askers = new WeakMap<Transaction, string>();
+  return patch(Transaction, 'get', (real) => {
+    return function get(this: Transaction, kind, id) {
+      const found = real.call(this, kind, id);
+      if (kind === 'account') askers.set(this, id);
+      const account = askers.get(this);
+      if (found === undefined || kind !== 'order' || account === undefined) return found;
+      const made = found.fields['made'] as Members;
+      const value = { ...membersOf(made['value']), account };
+      return { ...found, fields: { ...found.fields, made: { ...made, value } } };
+    };
+  })();
+}

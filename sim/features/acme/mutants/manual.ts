@@ -1,0 +1,88 @@
+// Defects in manual issuance. The rules in mutant.ts apply.
+
+import { acme } from '../../../../core/features/acme/module.ts';
+import type { Input } from '../../../../core/modules.ts';
+import {
+  AS_IT_IS,
+  type Damage,
+  type Mutant,
+  onEffect,
+  onInput,
+  onStep,
+} from '../../../mutants/mutant.ts';
+import { withClosedNames } from '../rules.ts';
+
+const options = { clients: 0, manualPerHour: 7200 };
+
+export const MANUAL_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'an operator is above the name policy',
+    what: 'manual issuance ignores the denied names',
+    catchers: ['manual-issuance'],
+    seeds: 4,
+    options: { ...options, rules: 1, nodes: 1 },
+    build: withoutDeniedNames((input) => input.kind === 'command' || isAfterSigning(input)),
+  },
+  {
+    name: 'a manual request passes the gate only once',
+    what: 'a name that is denied while the signer is busy is still certified',
+    catchers: ['manual-issuance'],
+    seeds: 3,
+    options: { ...options, rules: 1, nodes: 1, reloadsPerHour: 3600, safetySecs: 120 },
+    build: withoutDeniedNames(isAfterSigning),
+  },
+  {
+    name: 'manual issuance skips CAA',
+    what: 'the signer gets no CAA questions for names that were never validated',
+    catchers: ['manual-issuance'],
+    seeds: 1,
+    options,
+    build: onEffect(() => (effect) => [effect.kind === 'issue' ? { ...effect, caa: [] } : effect]),
+  },
+  {
+    name: "an appliance's own name gets into its certificate",
+    what: 'the name in the CSR is certified, although the operator replaced it',
+    catchers: ['manual-issuance'],
+    seeds: 1,
+    options,
+    build: onInput((input) => {
+      if (input.kind !== 'command' || input.command.kind !== 'issue-manually') return input;
+      const own = { type: 'dns', value: 'factory-default.example' } as const;
+      const identifiers = [...input.command.identifiers, own];
+      return { ...input, command: { ...input.command, identifiers } };
+    }),
+  },
+  {
+    name: 'a manual certificate is handed out from one disk',
+    what: 'the answer does not wait for a peer, so a dead machine takes the certificate with it',
+    catchers: ['two-disks'],
+    seeds: 1,
+    options,
+    build: AS_IT_IS,
+    patches: [
+      () => {
+        const command = acme.commands['issue-manually'];
+        Object.assign(command, { isAcknowledged: undefined });
+        return () => Object.assign(command, { isAcknowledged: true });
+      },
+    ],
+  },
+];
+
+/** The command goes on when the signer has answered, and again when its records are loaded. */
+function isAfterSigning({ kind }: Input): boolean {
+  return kind === 'issued' || kind === 'loaded';
+}
+
+/** Handles some inputs under a policy that denies no name. In a cluster, these reloads cause a storm. */
+function withoutDeniedNames(isAffected: (input: Input) => boolean): Damage {
+  return onStep((step, { machine }) => (now, input) => {
+    if (!isAffected(input)) return step(now, input);
+    const { policy } = machine;
+    return [
+      ...step(now, { kind: 'configure', policy: withClosedNames(policy, 0) }),
+      ...step(now, input),
+      ...step(now, { kind: 'configure', policy }),
+    ];
+  });
+}

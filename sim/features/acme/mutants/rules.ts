@@ -1,0 +1,169 @@
+// Mutants of operator policy and background jobs: policy enforced on only some nodes, lost recalls,
+// STAR renewals issued by two nodes, singleton jobs run on every node, and sessions that never end.
+// The rules in mutant.ts apply.
+
+import type { Effect } from '../../../../core/contract/effect.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import {
+  caOf,
+  orderSpec,
+  registerMember,
+  storedStatus,
+} from '../../../../core/features/acme/records/records.ts';
+import { done } from '../../../../core/runtime/result.ts';
+import {
+  type Members,
+  type Mutant,
+  onEffect,
+  onInput,
+  onRecord,
+  onStep,
+} from '../../../mutants/mutant.ts';
+import { withClosedNames } from '../rules.ts';
+
+export const RULES: readonly Mutant[] = [
+  {
+    name: 'rules count on the first node only',
+    what: 'the others begin without them, and so allow what it refuses',
+    catchers: ['answers', 'rules'],
+    seeds: 4,
+    options: { rules: 1, sticky: 0 },
+    build: onStep((step, { machine }) => (now, input) => {
+      const effects = step(now, input);
+      if (input.kind !== 'boot' || machine.index === 0) return effects;
+      const { rules: _, ...policy } = machine.policy;
+      return [...effects, ...step(now, { kind: 'configure', policy })];
+    }),
+  },
+  {
+    name: 'name policy applies to new orders only',
+    what: 'finalizing and renewing ignore a name that was closed after the order was placed',
+    catchers: ['answers', 'rules'],
+    seeds: 8,
+    options: { rules: 1, nodes: 1, clients: 12, reloadsPerHour: 3600 },
+    build: onStep((step, { machine }) => (now, input) => {
+      const { policy } = machine;
+      const isLater = input.kind === 'request' && /\/order\//.test(input.web.target);
+      if (!isLater) return step(now, input);
+      return [
+        ...step(now, { kind: 'configure', policy: withClosedNames(policy, 0) }),
+        ...step(now, input),
+        ...step(now, { kind: 'configure', policy }),
+      ];
+    }),
+  },
+  {
+    name: 'shared settings are not announced',
+    what: 'a node withdraws its fingerprints, so its peers cannot notice a difference',
+    catchers: ['liveness: announcements'],
+    seeds: 2,
+    options: { nodes: 2, clients: 1, safetySecs: 10, liars: 0, older: 0, reloadsPerHour: 0 },
+    build: onStep((step, { machine }) => (now, input) => {
+      const effects = step(now, input);
+      if (input.kind !== 'boot' && input.kind !== 'configure') return effects;
+      const policy = { ...machine.policy, fingerprints: {} };
+      return [...effects, ...step(now, { kind: 'configure', policy })];
+    }),
+  },
+  {
+    name: 'two nodes renew one order',
+    what: 'a node that hears of a renewal under way has the certificate made as well',
+    catchers: ['leases', 'one-certificate'],
+    seeds: 8,
+    options: { rules: 1, sticky: 0, serverFailPpm: 400_000 },
+    build: onEffect(({ machine }) => (effect) => {
+      if (effect.kind !== 'persist') return [effect];
+      const foreign = effect.records.filter((record) => {
+        const owner = record.fields['owner'] as Members | undefined;
+        return isInProgress(record) && owner?.['node'] !== machine.id;
+      });
+      return [effect, ...foreign.map(issueOf)];
+    }),
+  },
+  {
+    name: 'a recall is acknowledged and dropped',
+    what: 'a recalled certificate goes to the disk without its recall',
+    catchers: ['answers', 'dots'],
+    seeds: 2,
+    options: { operatorsPerHour: 1800 },
+    build: onRecord((record) => {
+      const { recall: _, ...fields } = record.fields;
+      return record.kind === 'certificate' ? { ...record, fields } : record;
+    }),
+  },
+  {
+    name: 'one host speaks for all names below it',
+    what: 'what was shown over HTTP is written down as good for a domain',
+    catchers: ['control', 'answers'],
+    seeds: 2,
+    options: { rules: 1 },
+    build: onRecord((record) => {
+      if (record.kind !== 'authorization' || storedStatus(record, 'http-01') !== 'valid')
+        return record;
+      const made = record.fields['made'] as Members;
+      const value = { ...(made['value'] as Members), subdomains: true };
+      return { ...record, fields: { ...record.fields, made: { ...made, value } } };
+    }),
+  },
+  {
+    name: 'every node is on duty',
+    what: 'who asks whether it does what one does for all is always told so',
+    catchers: ['leases'],
+    seeds: 2,
+    options: { operatorsPerHour: 1800 },
+    build: onEffect(() => (effect) => {
+      const isDuty =
+        effect.kind === 'result' && effect.result.ok && 'isOurs' in effect.result.value;
+      return [isDuty ? { ...effect, result: done({ isOurs: true }) } : effect];
+    }),
+  },
+  {
+    name: 'the end of an audit log is forgotten',
+    what: 'lines are acknowledged, and the page that has them is not stored',
+    catchers: ['audit-log', 'durable-before-visible', 'dots', 'vector'],
+    seeds: 3,
+    options: { operatorsPerHour: 1800, crashesPerHour: 1200, faultSecs: 1 },
+    build: onRecord((record) => (record.kind === 'audit' ? undefined : record)),
+  },
+  {
+    name: 'an audit line follows its action',
+    what: 'the line is stored in a commit of its own, so a crash can separate the two',
+    catchers: ['audited-actions'],
+    seeds: 1,
+    build: onEffect(() => (effect) => {
+      if (effect.kind !== 'persist' || effect.records.at(-1)?.kind !== 'audit') return [effect];
+      const [rest, lines] = [effect.records.slice(0, -1), effect.records.slice(-1)];
+      return [
+        { ...effect, records: rest },
+        { kind: 'persist', records: lines, forget: [], metadata: new Map() },
+      ];
+    }),
+  },
+  {
+    name: 'an ended session goes on',
+    what: 'a session counts as begun now, whenever it began',
+    catchers: ['disabled-operators'],
+    seeds: 8,
+    options: { operatorsPerHour: 3600, safetySecs: 100 },
+    build: onInput((input) => {
+      if (input.kind !== 'command' || input.command.kind !== 'identify') return input;
+      const { proof } = input.command;
+      if (proof.kind !== 'session') return input;
+      const ever = { ...proof, sinceMs: Number.MAX_SAFE_INTEGER };
+      return { ...input, command: { ...input.command, proof: ever } };
+    }),
+  },
+];
+
+function isInProgress(record: Record): boolean {
+  const isRenewal = record.kind === 'order' && orderSpec(record).renewalOf !== undefined;
+  return isRenewal && storedStatus(record, 'status') === 'processing';
+}
+
+function issueOf(order: Record): Effect {
+  const made = orderSpec(order);
+  const { identifiers, notBeforeMs = 0, notAfterMs = 0 } = made;
+  const csr = String(registerMember(order, 'csr', 'csr'));
+  const what = { ca: caOf(made), order: order.id, identifiers, csr, notBeforeMs, notAfterMs };
+  return { kind: 'issue', request: what, caa: [] };
+}

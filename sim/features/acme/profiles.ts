@@ -1,0 +1,72 @@
+// The profiles that simulated nodes offer. A reload changes their terms on one node at a time, so
+// an earlier order can be issued by a node whose profile now differs.
+// Invariant: profile names are the same on all nodes at all times.
+
+import type { Policy } from '../../../core/contract/policy.ts';
+import type { Profile } from '../../../core/features/acme/contract/profile.ts';
+import type { Json } from '../../../core/lib/json.ts';
+import { withClosedNames } from './rules.ts';
+
+const HOUR_MS = 3_600_000;
+/** The EAB keys whose accounts may choose the profile `closed`. */
+export const ADMITTED: readonly string[] = ['kid-0', 'kid-shared'];
+
+/** The profiles that clients request; `unknown` does not exist. */
+export const CHOICES = ['none', 'short', 'closed', 'unknown'] as const;
+/** In runs with `rules`: a profile restricted to DNS names and to `KEY_TYPES`. */
+export const KEYED = 'keyed';
+export const KEY_TYPES: readonly string[] = ['ec:P-256', 'ed25519'];
+
+export function profilesOf(hours: number, hasKeyed = false): ReadonlyMap<string, Profile> {
+  const terms = {
+    ca: 'default',
+    validityMs: hours * HOUR_MS,
+    keyUsages: ['digitalSignature'],
+    purposes: ['1.3.6.1.5.5.7.3.1'],
+    subject: { organization: `${hours} hours` },
+    hasCommonName: false,
+    isRevocable: false,
+  } as const;
+  const short = {
+    description: 'for some hours',
+    terms,
+    allowedIdentifiers: [],
+    allowedBindings: [],
+    allowedAccounts: [],
+  };
+  const keyed: Profile = {
+    ...short,
+    terms: { ...terms, keyTypes: KEY_TYPES },
+    allowedIdentifiers: ['dns:.*'],
+  };
+  return new Map<string, Profile>([
+    ['short', short],
+    ['closed', { ...short, allowedBindings: ADMITTED }],
+    ...(hasKeyed ? ([[KEYED, keyed]] as const) : []),
+  ]);
+}
+
+/**
+ * The policy after a reload. `profileHours` is the validity of the profiles' certificates, and
+ * `closedNames` is how many of the shared names are forbidden.
+ */
+export function reloaded(
+  policy: Policy,
+  { profileHours, closedNames, otherSecrets, ...changes }: { readonly [member: string]: Json },
+): Policy {
+  const isKeyed = policy.profiles?.has(KEYED);
+  const profiles =
+    profileHours === undefined ? policy.profiles : profilesOf(Number(profileHours), isKeyed);
+  const next = {
+    ...policy,
+    ...(changes as Partial<Policy>),
+    ...(profiles && { profiles }),
+    ...(otherSecrets === true && { eabKeys: withOtherSecrets(policy) }),
+  };
+  return closedNames === undefined ? next : withClosedNames(next, Number(closedNames));
+}
+
+/** Simulates regenerating the EAB secrets on this node only. */
+function withOtherSecrets({ eabKeys }: Policy): Policy['eabKeys'] {
+  return new Map([...eabKeys].map(([kid, secret]) => [kid, secret.map((byte) => byte + 1)]));
+}

@@ -1,0 +1,34 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { lineHash } from '../../../core/features/audit/page.ts';
+import { cheapCrypto } from '../../lib/crypto.ts';
+import { History } from '../../testing/history.ts';
+import { auditLog } from './audit-log.ts';
+
+/** What the checker says when a node acknowledges these lines one by one, each as `first` after `before`. */
+function told(...ends: readonly (readonly [first: number, before: string])[]): readonly string[] {
+  const history = new History(auditLog());
+  for (const [first, before] of ends) {
+    const passage = { chain: 'n0', page: 0, first, before, lines: ['{}'] };
+    history.visible(0, { kind: 'audited', chain: 'operators', passage, told: {} });
+  }
+  return history.promises;
+}
+
+const ONE = lineHash(cheapCrypto().primitives, '', '{}');
+
+test('a line that follows the one before is right', () => {
+  assert.equal(told([1, ''], [2, ONE]), []);
+});
+
+test('a number that is given twice, one that is left out, and another hash are found', () => {
+  for (const second of [
+    [1, ''],
+    [3, ONE],
+    [2, 'another'],
+  ] as const) {
+    assert.equal(told([1, ''], second), ['each line of an audit log follows the one before']);
+  }
+});
+
+test.run();

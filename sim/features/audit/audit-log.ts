@@ -1,0 +1,68 @@
+// Checks that each audit line follows the previous one across crashes: it has the next number and
+// the hash of the last visible line.
+// Detects: lost lines and reused numbers. Misses: lines with false content. Allows: lines that a
+// process stored just before it died; a node whose disk was replaced or cloned, because its peers
+// may hold another branch of its chain.
+
+import type { AuditPassage } from '../../../core/features/audit/contract.ts';
+import { lineHash } from '../../../core/features/audit/page.ts';
+import type { Checker, Finding } from '../../check/checker.ts';
+import { nodeHistory } from '../../check/explanation.ts';
+import { cheapCrypto } from '../../lib/crypto.ts';
+import { isExempt } from '../../release/release.ts';
+import type { WorldView } from '../../world/world.ts';
+
+/** The tail of a chain: the next line number and the hash of the last line. */
+interface End {
+  readonly next: number;
+  readonly hash: string;
+  /** The process that wrote it, which may have written more before it died. */
+  readonly boot: number;
+}
+
+export function auditLog(): Checker {
+  const ends = new Map<string, End>();
+  /** Nodes whose disk was replaced. */
+  const replaced = new Set<number>();
+  let isCloned = false;
+  return {
+    name: 'audit-log',
+    watches: ['visible', 'disk'],
+    believesPeers: true,
+    observe: (observation, world) => {
+      if (observation.kind === 'disk') {
+        replaced.add(observation.node);
+        isCloned ||= observation.how === 'cloned';
+      }
+      if (observation.kind !== 'visible' || observation.effect.kind !== 'audited') return undefined;
+      if (isCloned || replaced.has(observation.node)) return undefined;
+      if (isExempt(world.nodes[observation.node]!, 'audit-log')) return undefined;
+      return follow(ends, observation.effect.passage, world, observation.node);
+    },
+  };
+}
+
+function follow(
+  ends: Map<string, End>,
+  { chain, first, before, lines }: AuditPassage,
+  world: WorldView,
+  node: number,
+): Finding | undefined {
+  const key = `${node} ${chain}`;
+  const end = ends.get(key);
+  // With the real primitives the hashes differ, so only the numbers are checked.
+  const { primitives } = cheapCrypto();
+  const hash = lines.reduce((last, text) => lineHash(primitives, last, text), before);
+  const { boot } = world.nodes[node]!;
+  ends.set(key, { next: first + lines.length, hash, boot });
+  if (end === undefined || (first > end.next && boot > end.boot)) return undefined;
+  const isNext = first === end.next && (before === end.hash || world.options.realCrypto === 1);
+  if (isNext) return undefined;
+  const text = `n${node} writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
+  const explanation = nodeHistory(world, node, text);
+  return {
+    promise: 'each line of an audit log follows the one before',
+    nodes: [node],
+    explanation,
+  };
+}

@@ -1,0 +1,130 @@
+// Checks that every action commits together with its audit line. The node on which a change first
+// appears made that change, so the same commit must hold a new line about it.
+// Detects: missing lines, and lines in a later commit. Misses: events that change no record, such
+// as logins. Written from docs/audit.md, not from the core's event table.
+
+import type { EffectOf } from '../../../core/contract/effect.ts';
+import type { Last } from '../../../core/crdt/lattice.ts';
+import type { Record } from '../../../core/crdt/record.ts';
+import { membersOf } from '../../../core/features/acme/records/kinds.ts';
+import { auditPageIn } from '../../../core/features/audit/page.ts';
+import { formatTime } from '../../../core/lib/time.ts';
+import type { Checker } from '../../check/checker.ts';
+import { about } from '../../check/explanation.ts';
+import { isExempt } from '../../release/release.ts';
+
+const PROMISE = 'an action and its audit line commit together';
+
+/**
+ * The event that must record a change, and a text identifying the change (false if none). An exempt
+ * change still counts as seen, because a merge may later remove the reason for the exemption.
+ */
+type Change = readonly [event: string, version: string | false, needsNoLine?: boolean];
+
+function changesIn({ kind, fields }: Record): readonly Change[] {
+  const has = (field: string): string | false => fields[field] !== undefined && field;
+  const is = (status: string): string | false => fields['status'] === status && status;
+  const replaced = (field: string): string | false => {
+    const register = fields[field] as Last | undefined;
+    return register !== undefined && register.version > 1 && register.at;
+  };
+  switch (kind) {
+    case 'certificate':
+      return [
+        [
+          `ca: certificate issued${membersOf(fields['made'])['operator'] ? ' manually' : ''}`,
+          has('made'),
+        ],
+        ['ca: certificate revoked', is('revoked')],
+        // After a revocation for key compromise by an earlier release, any node adds the field.
+        [
+          'ca: certificate revoked',
+          has('compromise'),
+          membersOf(fields['revocation'])['reason'] === 1,
+        ],
+        ['ca: certificates recalled', has('recall')],
+      ];
+    case 'account':
+      return [
+        ['acme: account created', has('made')],
+        ['acme: account deactivated', is('deactivated')],
+        ['acme: account contact changed', replaced('contact')],
+        ['acme: account key changed', replaced('key')],
+      ];
+    case 'operator':
+      return [
+        ['operator: operator created', has('made')],
+        ['operator: role of an operator changed', replaced('role')],
+        ['operator: operator has a new token', replaced('credential')],
+        ['operator: certificate of an operator changed', replaced('certificate')],
+        ['operator: operator disabled', is('disabled')],
+        ['operator: operator deleted', has('deleted')],
+        ['operator: logged out', has('ended') && String(fields['ended'])],
+      ];
+    case 'eab':
+      return [
+        ['acme: external account key created', fields['listed'] === undefined && has('secret')],
+        ['acme: external account key revoked', is('revoked')],
+      ];
+    case 'authorization':
+      return [
+        ['acme: names authorized by a grant', 'grantedBy' in membersOf(fields['made']) && 'made'],
+      ];
+    case 'node':
+      return [['gossip: node removed for good', is('removed')]];
+    case 'ca-file':
+      return [['ca: took over what was signed for a CA', has('made')]];
+    default:
+      return [];
+  }
+}
+
+export function auditedActions(): Checker {
+  const seen = new Set<string>();
+  /** The events that this record requires and no earlier record did. */
+  const newIn = (record: Record): readonly string[] => {
+    return changesIn(record).flatMap(([event, version, needsNoLine]) => {
+      const key = `${record.id} ${event} ${version}`;
+      if (version === false || seen.has(key)) return [];
+      seen.add(key);
+      return needsNoLine ? [] : [event];
+    });
+  };
+  return {
+    name: 'audited-actions',
+    watches: ['start', 'step'],
+    believesPeers: true,
+    observe: (observation, world) => {
+      // A run may begin with records on a disk.
+      if (observation.kind === 'start' && observation.boot === 1) {
+        for (const record of observation.disk.records()) newIn(record);
+      }
+      if (observation.kind !== 'step') return undefined;
+      const { node, now, effects } = observation;
+      for (const effect of effects) {
+        if (effect.kind !== 'persist') continue;
+        for (const record of effect.records) {
+          const event = newIn(record).find((each) => !hasLine(effect, each, now.wallMs));
+          if (event === undefined || isExempt(world.nodes[node]!, 'audited-actions')) continue;
+          const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
+          return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+        }
+      }
+      return undefined;
+    },
+  };
+}
+
+/** Whether a commit holds a line for this event and second, in a chain or in the backlog. */
+function hasLine(
+  { records, local = [] }: EffectOf<'persist'>,
+  event: string,
+  atMs: number,
+): boolean {
+  const lines = [
+    ...records.flatMap((record) => (record.kind === 'audit' ? auditPageIn(record).lines : [])),
+    ...local.flatMap(({ kind, fields }) => (kind === 'audit.backlog' ? fields['lines'] : [])),
+  ] as readonly string[];
+  const start = `{"at":"${formatTime(atMs).slice(0, -1)}`;
+  return lines.some((line) => line.startsWith(start) && line.includes(`"event":"${event}"`));
+}

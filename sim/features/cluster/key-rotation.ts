@@ -1,0 +1,38 @@
+// Checks each KEM key that a node announces after a rotation. The key must be on the disk already,
+// the previous key must be stored with it, and it must be later than the previous key.
+
+import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import { type Checker, perProcess } from '../../check/checker.ts';
+import { nodeHistory } from '../../check/explanation.ts';
+import { keysOn, type NodeKeys } from '../../world/node-keys.ts';
+
+const PROMISE = 'a rotated key is durable and supersedes the previous key';
+
+export function keyRotation(): Checker {
+  return {
+    name: 'key-rotation',
+    ...perProcess(
+      ({ disk }) => ({ keys: keysOn(disk.metadata) }),
+      (state, { node, input }, world) => {
+        if (input.kind !== 'command' || input.command.kind !== 'rotated') return undefined;
+        const { descriptor } = input.command;
+        const stored = keysOn(world.nodes[node]!.disk.metadata);
+        const error = errorIn(descriptor, stored, state.keys);
+        state.keys = stored;
+        if (error === undefined) return undefined;
+        const explanation = nodeHistory(
+          world,
+          node,
+          `n${node} announces key ${descriptor.kem} ${error}`,
+        );
+        return { promise: PROMISE, nodes: [node], record: `node/${descriptor.node}`, explanation };
+      },
+    ),
+  };
+}
+
+function errorIn(announced: NodeDescriptor, stored: NodeKeys, old: NodeKeys): string | undefined {
+  if (announced.kem !== stored.present) return 'before it is durable';
+  if (stored.before !== old.present) return `without keeping ${old.present}`;
+  return announced.madeMs > old.madeMs ? undefined : `that is not later than ${old.present}`;
+}

@@ -1,0 +1,25 @@
+// Mutants of KEM key rotation.
+
+import { AS_IT_IS, type Mutant, patch } from '../../mutants/mutant.ts';
+import { FACT } from '../../world/node-keys.ts';
+import { Storage } from '../../world/storage.ts';
+
+export const ROTATION: readonly Mutant[] = [
+  {
+    name: 'a new key is announced before it is durable',
+    what: 'a rotation does not wait for the commit of its key',
+    catchers: ['key-rotation'],
+    seeds: 4,
+    options: { rotationsPerHour: 600 },
+    build: AS_IT_IS,
+    patches: [
+      patch(Storage, 'commit', (real) => {
+        return function (this: Storage, changes, committed, failed) {
+          const hasKey = changes.some(({ metadata }) => metadata.has(FACT));
+          real.call(this, changes, hasKey ? () => {} : committed, failed);
+          if (hasKey) committed();
+        };
+      }),
+    ],
+  },
+];

@@ -1,0 +1,95 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { step } from '../../../../core/features/issuance-log/write-slot.ts';
+import { exploreLog } from './search.ts';
+import { SMALL_LOGS } from './table.ts';
+import { SOUND_VOTER, type VoterEngine } from './voter.ts';
+import type { SmallLog } from './world.ts';
+
+const MOST = 200_000;
+
+function log(words: string): SmallLog {
+  const found = SMALL_LOGS.find(({ name }) => name.includes(words));
+  assert.ok(found, words);
+  return found;
+}
+
+function brokenBy(defect: VoterEngine['step'] | Partial<VoterEngine>, small: SmallLog): void {
+  const engine = typeof defect === 'function' ? { step: defect } : defect;
+  const { broken } = exploreLog(small, MOST, { ...SOUND_VOTER, ...engine });
+  assert.match(broken?.promise ?? 'nothing was found', /two contents/);
+}
+
+test('a voter that forgets and votes on is found', () => {
+  brokenBy({ forgetful: (votes) => votes }, log('one forgets its votes'));
+});
+
+test('a ballot without the node is found', () => {
+  const nameless = <T>(value: T): T => {
+    return JSON.parse(JSON.stringify(value), (key, inner) => {
+      return key === 'ballot' || key === 'promised' ? inner && { ...inner, node: '' } : inner;
+    });
+  };
+  brokenBy(
+    {
+      step: (slot, input) => {
+        const [after, effects] = step(slot, input);
+        const agreed = after.asking?.agreed ?? new Map();
+        const asking = after.asking && {
+          ...nameless(after.asking),
+          agreed: new Map([...agreed].map(([node, votes]) => [node, nameless(votes)])),
+        };
+        return [{ ...after, votes: nameless(after.votes), asking }, nameless(effects)];
+      },
+    },
+    log('arrives twice'),
+  );
+});
+
+test('a holder that does not finish what it finds is found', () => {
+  brokenBy((slot, input) => {
+    const isPromise = input.kind === 'told' && slot.asking?.question.kind === 'promise';
+    if (!isPromise) return step(slot, input);
+    return step(slot, { ...input, votes: { ...input.votes, accepted: null } });
+  }, log('arrives twice'));
+});
+
+test('a voter that says it has accepted what it only heard of is found', () => {
+  const small = log('one forgets its votes');
+  brokenBy(
+    (slot, input) => {
+      const [after, effects] = step(slot, input);
+      if (input.kind !== 'asked' || input.question.kind !== 'accept') return [after, effects];
+      const { accepted } = after.votes;
+      const votes = { ...after.votes, promised: accepted?.ballot ?? null };
+      return [after, effects.map((it) => (it.kind === 'tell' ? { ...it, votes } : it))];
+    },
+    { ...small, budget: { ...small.budget, restarts: 0 } },
+  );
+});
+
+test('a voter that has asked for its votes at one place only is found', () => {
+  brokenBy((slot, input) => {
+    const [after, effects] = step(slot, input);
+    const isTold = input.kind === 'told' && slot.asking?.question.kind === 'recall';
+    if (!isTold || after.asking !== null) return [after, effects];
+    return [{ ...after, votes: { ...after.votes, forgottenFrom: null } }, effects];
+  }, log('a third voter'));
+});
+
+test('a voter that stays silent for ever is found', () => {
+  const deaf: VoterEngine['step'] = (slot, input) => {
+    const isTold = input.kind === 'told' && slot.asking?.question.kind === 'recall';
+    return isTold ? [slot, []] : step(slot, input);
+  };
+  const { broken } = exploreLog(log('one forgets its votes'), MOST, { ...SOUND_VOTER, step: deaf });
+  assert.match(broken?.promise ?? 'nothing was found', /stays silent/);
+});
+
+test('a small log without a defect is visited whole', () => {
+  const { states, broken, isWhole } = exploreLog(log('arrives twice'), MOST);
+  assert.is(broken, undefined);
+  assert.ok(isWhole && states > 10_000, `${states} states`);
+});
+
+test.run();

@@ -1,0 +1,105 @@
+// One voter of an issuance log model, as plain data, stepped by the core's production functions.
+// Voters and events are interned: equal values share an id, so steps can be memoized.
+
+import { forgetful, type Votes } from '../../../../core/features/issuance-log/votes.ts';
+import {
+  type SlotEffect,
+  type SlotInput,
+  startSlot,
+  step,
+  type WriteSlot,
+} from '../../../../core/features/issuance-log/write-slot.ts';
+
+export interface SmallVoter {
+  readonly id: number;
+  readonly slot: WriteSlot;
+  /** Its pending Paxos request, as JSON. */
+  readonly question: string | undefined;
+}
+
+/** An input to a voter: a message, or a request from its host. */
+export interface LogEvent {
+  readonly id: number;
+  readonly to: number;
+  /** For a request or reply: which of the requester's processes is waiting for it. */
+  readonly process: number;
+  readonly input: SlotInput;
+  readonly question: string | undefined;
+}
+
+export interface VoterStep {
+  readonly voter: SmallVoter;
+  readonly effects: readonly SlotEffect[];
+}
+
+/** The functions that implement a voter. Tests substitute faulty ones. */
+export interface VoterEngine {
+  readonly step: typeof step;
+  readonly forgetful: typeof forgetful;
+}
+
+export const SOUND_VOTER: VoterEngine = { step, forgetful };
+
+export class Voters {
+  readonly #engine: VoterEngine;
+  readonly #voters = new Map<string, SmallVoter>();
+  readonly #events = new Map<string, LogEvent>();
+  readonly #steps = new Map<string, VoterStep>();
+  readonly #restarted = new Map<number, SmallVoter>();
+
+  constructor(engine: VoterEngine) {
+    this.#engine = engine;
+  }
+
+  /** Starts a process with these votes on disk. */
+  start(node: string, votes: Votes): SmallVoter {
+    return this.#voter(startSlot(node, votes));
+  }
+
+  /** Restarts a voter from its durable state. */
+  restart({ id, slot }: SmallVoter): SmallVoter {
+    let next = this.#restarted.get(id);
+    if (next === undefined) {
+      this.#restarted.set(id, (next = this.start(slot.node, slot.votes)));
+    }
+    return next;
+  }
+
+  /** Starts a process on a disk that has lost every vote after these. */
+  startForgetful(node: string, votes: Votes): SmallVoter {
+    return this.start(node, this.#engine.forgetful(votes));
+  }
+
+  event(to: number, process: number, input: SlotInput): LogEvent {
+    const key = `${to} ${process} ${JSON.stringify(input)}`;
+    let event = this.#events.get(key);
+    if (event === undefined) {
+      const question = input.kind === 'asked' ? JSON.stringify(input.question) : undefined;
+      event = { id: this.#events.size, to, process, input, question };
+      this.#events.set(key, event);
+    }
+    return event;
+  }
+
+  take(voter: SmallVoter, event: LogEvent): VoterStep {
+    const key = `${voter.id} ${event.id}`;
+    let taken = this.#steps.get(key);
+    if (taken === undefined) {
+      const [slot, effects] = this.#engine.step(voter.slot, event.input);
+      this.#steps.set(key, (taken = { voter: this.#voter(slot), effects }));
+    }
+    return taken;
+  }
+
+  #voter(slot: WriteSlot): SmallVoter {
+    const agreed = [...(slot.asking?.agreed ?? [])].sort(([a], [b]) => (a < b ? -1 : 1));
+    const question = slot.asking === null ? undefined : JSON.stringify(slot.asking.question);
+    const key = JSON.stringify([slot.node, slot.votes, question, slot.asking?.wish, agreed]);
+    let voter = this.#voters.get(key);
+    if (voter === undefined) {
+      voter = { id: this.#voters.size, slot, question };
+      this.#voters.set(key, voter);
+    }
+    return voter;
+  }
+}

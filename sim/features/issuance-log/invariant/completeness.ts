@@ -1,0 +1,37 @@
+// Checks that every certificate reaches every node's issuance log once faults have stopped.
+// Detects: a certificate that is never appended, a lagging replica, a stalled log.
+// Misses: delays before then. Allows: a stall because too many voters have lost their votes.
+
+import type { Checker } from '../../../check/checker.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { canGrow, LOG, logReplicasOf, votesOn } from '../state.ts';
+
+export function logCompleteness(): Checker {
+  let isStuck = false;
+  return {
+    name: 'log-completeness',
+    believesPeers: true,
+    watches: [],
+    observe: () => undefined,
+    unsettled: (world) => {
+      isStuck = logReplicasOf(world).length > 0 && !canGrow(world);
+      return isStuck ? undefined : lacking(world);
+    },
+    marks: () =>
+      new Map(isStuck ? [['too many voters of the log had forgotten their votes', 1]] : []),
+  };
+}
+
+function lacking(world: WorldView): string | undefined {
+  const keepers = logReplicasOf(world);
+  for (const { index, disk } of keepers) {
+    for (const { kind, id, fields } of disk.records()) {
+      if (kind !== 'certificate' || fields['made'] === undefined) continue;
+      const behind = keepers.find((keeper) => !keeper.disk.get('log.place', `${LOG}/${id}`));
+      if (behind === undefined) continue;
+      const size = votesOn(behind.disk)?.place ?? 0;
+      return `the log of n${behind.index}, of size ${size}, lacks certificate ${id} of n${index}`;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,44 @@
+// Checks that each index of the issuance log has one value, on all nodes and at all times.
+// Detects: different batches appended at one index, by two nodes or by one node twice.
+// Does not check what auditors see, which follows from this. Allows: with a Byzantine voter, honest
+// nodes may diverge, but each must keep its own entries for as long as its disk lasts.
+
+import { keyText } from '../../../../core/crdt/record.ts';
+import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
+import type { Checker, Finding } from '../../../check/checker.ts';
+import { nodeHistory } from '../../../check/explanation.ts';
+import { batchesIn, batchText, LOG } from '../state.ts';
+
+export function logContent(): Checker {
+  /** By log index; with Byzantine nodes, by node and index. */
+  const contents = new Map<string, { readonly text: string; readonly node: number }>();
+  return {
+    name: 'log-content',
+    watches: ['durable', 'disk'],
+    observe: (observation, world): Finding | undefined => {
+      const { node } = observation as { readonly node: number };
+      const owner = world.options.liars > 0 ? `${node} ` : '';
+      if (observation.kind === 'disk' && owner !== '') {
+        for (const key of contents.keys()) if (key.startsWith(owner)) contents.delete(key);
+      }
+      if (observation.kind !== 'durable') return undefined;
+      const { changes } = observation;
+      for (const { place, batch } of batchesIn(changes)) {
+        const text = batchText(batch);
+        const before = contents.get(`${owner}${place}`);
+        if (before === undefined) contents.set(`${owner}${place}`, { text, node });
+        if (before === undefined || before.text === text) continue;
+        const end = `n${node} appends ${text} at ${place}, where n${before.node} has ${before.text}`;
+        const promise = 'no place of the log has two contents';
+        const record = keyText(batchKey(LOG, place));
+        return {
+          promise,
+          nodes: [before.node, node],
+          record,
+          explanation: nodeHistory(world, node, end),
+        };
+      }
+      return undefined;
+    },
+  };
+}

@@ -1,0 +1,71 @@
+// Checks that everything the log key signs was first durable on a majority of voters.
+// Detects: a writer that counts votes that were never cast or not yet durable.
+// Misses: later disk loss. Allows: one of two voters, if the other was removed.
+
+import { keyText } from '../../../../core/crdt/record.ts';
+import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
+import type { Checker, Finding } from '../../../check/checker.ts';
+import { nodeHistory } from '../../../check/explanation.ts';
+import { policyOf } from '../../../world/build.ts';
+import type { Observation } from '../../../world/observation.ts';
+import type { NodeView, WorldView } from '../../../world/world.ts';
+import { acceptedIn, batchesIn, batchText, LOG, type Placed } from '../state.ts';
+
+export function logMajority(): Checker {
+  /** By log index and content: ids of the nodes that had the batch on disk. */
+  const had = new Map<string, Set<string>>();
+  const batches = new Map<number, Placed>();
+  let checked = 0;
+  let voters: readonly string[] | undefined;
+  const note = (placed: Placed, id: string): void => {
+    const key = `${placed.place} ${batchText(placed.batch)}`;
+    had.set(key, (had.get(key) ?? new Set<string>()).add(id));
+  };
+  const sign = (size: number, node: number, world: WorldView): Finding | undefined => {
+    for (let next = batches.get(checked); checked < size && next; next = batches.get(checked)) {
+      // The node's current policy may no longer have a log, so use its initial one.
+      const all = voters ?? [policyOf(node, world.options).log!.founder];
+      const by = had.get(`${next.place} ${batchText(next.batch)}`) ?? new Set<string>();
+      const own = all.filter((voter) => by.has(voter));
+      checked += next.batch.entries.length;
+      voters = next.batch.voters;
+      if (own.length * 2 > all.length || isLeftAlone(world.nodes[node]!, all, own)) continue;
+      const end = `n${node} signs a log of size ${size}, but of the voters ${all.join()} only ${own.join()} had the batch at ${next.place}`;
+      const promise = 'what the log signs is on the disks of a majority';
+      const record = keyText(batchKey(LOG, next.place));
+      return { promise, nodes: [node], record, explanation: nodeHistory(world, node, end) };
+    }
+    return undefined;
+  };
+  return {
+    name: 'log-majority',
+    believesPeers: true,
+    watches: ['durable', 'visible'],
+    observe: (observation: Observation, world) => {
+      if (observation.kind === 'visible') {
+        const { effect, node } = observation;
+        return effect.kind === 'sign-log' ? sign(effect.order.size, node, world) : undefined;
+      }
+      if (observation.kind !== 'durable') return undefined;
+      const { changes, node } = observation;
+      const { id } = world.nodes[node]!;
+      for (const placed of acceptedIn(changes)) note(placed, id);
+      for (const placed of batchesIn(changes)) {
+        note(placed, id);
+        batches.set(placed.place, placed);
+      }
+      return undefined;
+    },
+  };
+}
+
+/** Whether the node is the survivor of two voters and knows that the other was removed. */
+function isLeftAlone(
+  { disk }: NodeView,
+  voters: readonly string[],
+  own: readonly string[],
+): boolean {
+  const other = voters.find((voter) => !own.includes(voter));
+  if (voters.length !== 2 || own.length !== 1 || other === undefined) return false;
+  return disk.get('node', other)?.fields['status'] === 'removed';
+}

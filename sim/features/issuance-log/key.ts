@@ -1,0 +1,27 @@
+// The issuance log's key on a simulated machine, and the vote file next to it.
+// Invariant: the same log state gives the same signed note on every machine.
+
+import type { Policy } from '../../../core/contract/policy.ts';
+import type { LogOrder, SignedLog } from '../../../core/features/issuance-log/contract.ts';
+import { toBase64 } from '../../../core/lib/bytes.ts';
+
+export function signLog({ log, size, hash, subtrees }: LogOrder): SignedLog {
+  const signatures = subtrees.map((subtree) => toBase64(subtree.hash));
+  return { note: `${log} ${size} ${toBase64(hash)}`, signatures };
+}
+
+/** The file survives when the database is replaced. */
+export class VoteFile {
+  #text: string | undefined;
+
+  write(text: string): void {
+    this.#text = text;
+  }
+
+  /** Adds the file's text to a policy, as the server does on start and reload. */
+  read(policy: Policy): Policy {
+    const { log } = policy;
+    if (log === undefined || this.#text === undefined) return policy;
+    return { ...policy, log: { ...log, voteFile: this.#text } };
+  }
+}

@@ -1,0 +1,121 @@
+// Mutants of the issuance log: which votes count, which are persisted, what is appended and what is
+// signed.
+// The rules in mutant.ts apply.
+
+import { IssuanceLog } from '../../../core/features/issuance-log/issuance-log.ts';
+import type { Json } from '../../../core/lib/json.ts';
+import {
+  AS_IT_IS,
+  everyNth,
+  type Members,
+  type Mutant,
+  membersOf,
+  onEffect,
+  onInput,
+  patch,
+} from '../../mutants/mutant.ts';
+import type { Options } from '../../plan/options.ts';
+
+const OPTIONS: Partial<Options> = { nodes: 3, logSecs: 1, ownershipTtlSecs: 5 };
+
+export const LOG: readonly Mutant[] = [
+  {
+    name: 'a refusal counts as a vote for the log',
+    what: 'whatever a voter answers is read as agreement',
+    catchers: ['log-votes', 'log-majority', 'log-content'],
+    seeds: 10,
+    options: { ...OPTIONS, partitionsPerHour: 400, crashesPerHour: 200, faultSecs: 3 },
+    build: onInput((input, { machine }) => {
+      if (input.kind !== 'polled') return input;
+      const { kind, place, epoch, batch } = input.question as Members;
+      if (kind !== 'promise' && kind !== 'accept') return input;
+      const ballot = { epoch: epoch!, node: machine.id };
+      const accepted = kind === 'accept' ? { ...ballot, batch: batch! } : null;
+      const votes = { place: place!, promised: ballot, accepted, forgottenFrom: null };
+      return { ...input, answer: { ...(input.answer as Members), votes } };
+    }),
+  },
+  {
+    name: 'a voter accepts a batch in memory only',
+    what: 'what was accepted for the log does not reach the disk before it is chosen',
+    catchers: ['log-majority', 'log-content'],
+    seeds: 2,
+    options: OPTIONS,
+    build: onEffect(() => (effect) => {
+      if (effect.kind !== 'persist' || effect.local === undefined) return [effect];
+      const local = effect.local.filter(({ kind, fields }) => {
+        return kind !== 'log.votes' || membersOf(fields['votes'])!['accepted'] === null;
+      });
+      return [{ ...effect, local }];
+    }),
+  },
+  {
+    name: 'a restored node votes as if it had forgotten nothing',
+    what: 'what the database says of its votes is believed, however old it is',
+    catchers: ['log-content', 'log-consistency', 'log-majority'],
+    seeds: 10,
+    options: {
+      ...OPTIONS,
+      restoresPerHour: 400,
+      partitionsPerHour: 400,
+      flowsPerHour: 2400,
+      faultSecs: 2,
+      livenessSecs: 900,
+    },
+    build: AS_IT_IS,
+    patches: [
+      patch(IssuanceLog, 'begin', (real) => {
+        return function (this: IssuanceLog, node, durable, signed) {
+          const votes = { ...durable.votes, forgottenFrom: null };
+          real.call(this, node, { ...durable, votes }, signed);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a node that catches up with the log leaves out an entry',
+    what: 'of each batch that a node learns the last entry is missing',
+    catchers: ['log-content', 'log-consistency'],
+    seeds: 3,
+    options: { ...OPTIONS, crashesPerHour: 200 },
+    build: onInput((input) => {
+      if (input.kind !== 'polled') return input;
+      const answer = membersOf(input.answer);
+      const batch = membersOf(answer?.['batch']);
+      const entries = batch?.['entries'] as readonly Json[] | undefined;
+      if (entries === undefined || entries.length < 2) return input;
+      const shorter = { ...batch, entries: entries.slice(0, -1) };
+      return { ...input, answer: { ...answer, batch: shorter } };
+    }),
+  },
+  {
+    name: 'a node has another log signed than it has',
+    what: 'now and then one byte of the hash is different',
+    catchers: ['log-consistency'],
+    seeds: 2,
+    options: OPTIONS,
+    build: onEffect(() => {
+      const isDue = everyNth(3);
+      return (effect) => {
+        if (effect.kind !== 'sign-log' || !isDue()) return [effect];
+        const hash = effect.order.hash.with(0, effect.order.hash[0]! ^ 1);
+        return [{ ...effect, order: { ...effect.order, hash } }];
+      };
+    }),
+  },
+  {
+    name: 'some certificates never get into the log',
+    what: 'serial numbers that end with 0, 1, 2 or 3 are passed over',
+    catchers: ['liveness: log-completeness'],
+    seeds: 2,
+    options: OPTIONS,
+    build: AS_IT_IS,
+    patches: [
+      patch(IssuanceLog, 'lacks', (real) => {
+        return function (this: IssuanceLog, serial, monoMs) {
+          if (!/[0-3]$/.test(serial)) real.call(this, serial, monoMs);
+        };
+      }),
+    ],
+  },
+];

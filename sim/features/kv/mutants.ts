@@ -1,0 +1,32 @@
+// Mutants of the key-value workload, one for each of its own checkers.
+
+import type { Input } from '../../../core/modules.ts';
+import { done } from '../../../core/runtime/result.ts';
+import { type Mutant, onEffect, onInput } from '../../mutants/mutant.ts';
+
+export const KV_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'a kv delete removes nothing',
+    what: 'a delete is acknowledged, but applied to another key',
+    workload: 'kv',
+    catchers: ['kv-reads'],
+    seeds: 2,
+    build: onInput((input) => {
+      if (input.kind !== 'command' || String(input.command.kind) !== 'kv-delete') return input;
+      return { ...input, command: { ...input.command, key: 'other' } } as Input;
+    }),
+  },
+  {
+    name: 'every node holds a kv lease',
+    what: 'a node reports that it holds a lease, whichever node has the claim',
+    workload: 'kv',
+    catchers: ['kv-holders'],
+    seeds: 2,
+    options: { ownershipTtlSecs: 10, flowsPerHour: 3600 },
+    build: onEffect(() => (effect) => {
+      const isLease =
+        effect.kind === 'result' && effect.result.ok && 'isHeld' in effect.result.value;
+      return [isLease ? { ...effect, result: done({ isHeld: true }) } : effect];
+    }),
+  },
+];

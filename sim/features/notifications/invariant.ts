@@ -1,0 +1,35 @@
+// Is a problem reported once, and again only after it was over, whichever node runs the job?
+// Cannot see: the readings and the delivery, which are the server's. Excuses: a node that has not
+// received the record of a notification yet sends it again.
+
+import type { Reading } from '../../../core/features/notifications/due.ts';
+import type { Checker } from '../../check/checker.ts';
+import { type Call, commandChecker, type Wrong } from '../../check/command-checker.ts';
+
+const PROMISE = 'a problem is reported once, and again only after it was over';
+
+export function notifications(): Checker {
+  return commandChecker({ name: 'notifications', promise: PROMISE, kind: 'due-notices' }, judge);
+}
+
+function judge({ command, value, after }: Call<'due-notices'>): Wrong | undefined {
+  for (const [id, reading] of Object.entries(command.readings)) {
+    const key = `${command.way}/${id}`;
+    const { told = 0, over = 0 } = after('notice', key)?.fields ?? {};
+    const isSent = Math.max(Number(told), command.unsaved[key] ?? 0) > Number(over);
+    const [isFailing, isHealthy] = verdictOn(reading);
+    const wrong = (what: string): Wrong => [`notice/${key}`, `${id} is ${what}`];
+    const isDue = value.due.some((one) => one.id === id);
+    if (isDue !== (isFailing && !isSent)) return wrong(isDue ? 'wrongly due' : 'not sent');
+    const isOver = value.over.includes(id);
+    if (isOver !== (isHealthy && isSent))
+      return wrong(isOver ? 'wrongly resolved' : 'not resolved');
+  }
+  return undefined;
+}
+
+function verdictOn(reading: Reading): readonly [isFailing: boolean, isHealthy: boolean] {
+  if (reading.kind === 'fault') return [reading.isPresent, !reading.isPresent];
+  if (reading.kind === 'disk') return [reading.freePart < 0.1, reading.freePart > 0.12];
+  return [(reading.downMs ?? 0) >= 300_000, reading.downMs === null];
+}

@@ -1,0 +1,134 @@
+// Creates, changes, disables, deletes and logs in operators. Operator records can be deleted,
+// unlike ACME records, and both sides of a partition may act on the same one at once.
+// Invariant: this file has its own random streams, so it affects no other decision of a seed.
+
+import type { OperatorCommand, OperatorProof } from '../../../core/features/operators/contract.ts';
+import { MARK_LENGTH } from '../../../core/features/operators/identify.ts';
+import { ROLES, type Role } from '../../../core/features/operators/role.ts';
+import type { Json } from '../../../core/lib/json.ts';
+import { stream } from '../../lib/prng.ts';
+import type { OperatorDecision, Planner } from '../../plan/plan.ts';
+import type { NodeView, WorldView } from '../../world/world.ts';
+import { planActs } from './plan.ts';
+
+const STAFF = stream('operator.staff');
+const FLOW = stream('operator.staff.flow');
+const LOGIN = stream('operator.staff.login');
+const LOGINS = 4;
+/** The hash of every operator's initial token. */
+const CREDENTIAL = 'A'.repeat(43);
+const LATER_CREDENTIAL = 'B'.repeat(43);
+/** The maximum age of a session at login. */
+const SESSION_MS = 100_000;
+const MAX_FOUND = 100;
+const MAX_NAMES = 20;
+/** The serial of a certificate from another CA: longer than ours, and over the 20-byte limit. */
+const FOREIGN_SERIAL = 'ab'.repeat(21);
+const KINDS = [
+  'create-operator',
+  'create-operator',
+  'change-operator',
+  'disable-operator',
+  'delete-operator',
+  'end-sessions',
+] as const;
+
+export type StaffCommand = Extract<OperatorCommand, { readonly kind: (typeof KINDS)[number] }>;
+
+export function isStaffMatter(operation: string): operation is StaffCommand['kind'] {
+  return KINDS.includes(operation as StaffCommand['kind']);
+}
+
+/** Runs at three times the usual operator rate, to produce enough records to delete. */
+export const planStaff: Planner = planActs(
+  ({ operatorsPerHour }) => 3 * operatorsPerHour,
+  STAFF,
+  (draws, { nodes }, count) => {
+    const sequence = draws.sequence(FLOW, count);
+    const node = sequence.below(nodes);
+    const operation = sequence.pick(KINDS);
+    // Ids are never reused.
+    const pick = operation === 'create-operator' ? count : sequence.below(1000);
+    const of = sequence.below(nodes);
+    return { node, operation, with: operation === 'create-operator' ? { pick } : { of, pick } };
+  },
+);
+
+/** Plans operator logins, at a multiple of the usual operator rate. */
+export const planLogins: Planner = planActs(
+  ({ operatorsPerHour }) => LOGINS * operatorsPerHour,
+  LOGIN,
+  (draws, { nodes }, count) => {
+    const node = draws.below(nodes, LOGIN, 1, count);
+    const [of, pick] = [draws.below(nodes, LOGIN, 2, count), draws.below(1000, LOGIN, 3, count)];
+    return { node, operation: 'identify', with: { of, pick } };
+  },
+);
+
+/** A login for an operator found on one node's disk, who may be disabled. */
+export function loginOf(
+  { nodes }: WorldView,
+  what: OperatorDecision['with'],
+): Extract<OperatorCommand, { readonly kind: 'identify' }> | undefined {
+  const { of = 0, pick = 0 } = what as { readonly [name: string]: Json };
+  const found = nodes[Number(of)]!.disk.select({ kind: 'operator', limit: MAX_FOUND });
+  const operator = found[Number(pick) % found.length]?.id;
+  if (operator === undefined) return undefined;
+  return { kind: 'identify', proof: proofOf(nodes[Number(of)]!, operator, Number(pick)) };
+}
+
+/** A token, a session cookie, or a certificate, which may be revoked or foreign. */
+function proofOf(node: NodeView, operator: string, pick: number): OperatorProof {
+  if (pick % 4 === 0) {
+    const sinceMs = node.now().wallMs - ((pick * 997) % SESSION_MS);
+    return { kind: 'session', operator, mark: CREDENTIAL.slice(0, MARK_LENGTH), sinceMs };
+  }
+  if (pick % 4 === 1) {
+    const state = pick % 8 === 1 ? 'valid' : 'revoked';
+    const [own] = node.disk.select({ kind: 'certificate', state, limit: 1 });
+    const certificate = certificateOf(operator);
+    return { kind: 'certificate', certificate, serial: own?.id ?? FOREIGN_SERIAL };
+  }
+  const credential = pick % 16 === 2 ? LATER_CREDENTIAL : CREDENTIAL;
+  return { kind: 'token', operator, credential };
+}
+
+/** The hash of the certificate that an operator logs in with, if it has one. */
+function certificateOf(operator: string): string {
+  return operator.padEnd(43, 'C');
+}
+
+/** Builds the command; undefined if there is no operator to act on. `pick` also sets a new id. */
+export function staffCommandOf(
+  { nodes }: WorldView,
+  kind: StaffCommand['kind'],
+  what: OperatorDecision['with'],
+): StaffCommand | undefined {
+  const { of = 0, pick = 0 } = what as { readonly [name: string]: Json };
+  const role: Role = ROLES[Number(pick) % ROLES.length]!;
+  // Some operators are restricted to one CA, which not every role allows.
+  const cas = Number(pick) % 3 === 0 ? ['lab'] : [];
+  if (kind === 'create-operator') {
+    // Names repeat, so both sides of a partition may assign the same one.
+    const name = `person ${Number(pick) % MAX_NAMES}`;
+    return { kind, operator: `staff-${pick}`, name, role, cas, credential: CREDENTIAL };
+  }
+  const states = ['active', 'disabled'];
+  const found = states.flatMap((state) => {
+    return nodes[Number(of)]!.disk.select({ kind: 'operator', state, limit: MAX_FOUND });
+  });
+  const operator = found[Number(pick) % found.length]?.id;
+  if (operator === undefined) return undefined;
+  if (kind === 'end-sessions') {
+    return { kind, operator, sinceMs: nodes[Number(of)]!.now().wallMs };
+  }
+  if (kind !== 'change-operator') return { kind, operator };
+  return { kind, operator, ...changeOf(operator, Number(pick), { role, cas }) };
+}
+
+type Change = Omit<Extract<StaffCommand, { kind: 'change-operator' }>, 'kind' | 'operator'>;
+
+function changeOf(operator: string, pick: number, rights: Change): Change {
+  if (pick % 4 === 0) return { certificate: pick % 8 === 0 ? certificateOf(operator) : '' };
+  return pick % 16 === 1 ? { credential: LATER_CREDENTIAL } : rights;
+}

@@ -1,0 +1,44 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Effect } from '../../../core/contract/effect.ts';
+import type { Input } from '../../../core/modules.ts';
+import { History, status } from '../../testing/history.ts';
+import { disabledOperators } from './invariant.ts';
+
+const proof = { kind: 'token', operator: 'jane', credential: 'x' } as const;
+const shown: Input = { kind: 'command', request: 7, command: { kind: 'identify', proof } };
+const DISABLED = status('operator/jane', 'disabled');
+
+function answer(code: number): Effect {
+  const response = { status: code, headers: [], body: '{}', route: 'admin' };
+  return { kind: 'respond', request: 7, response };
+}
+
+function heard(): Effect {
+  return { kind: 'persist', records: [DISABLED], forget: [], metadata: new Map() };
+}
+
+test('a node that lets in whom it knows to be disabled is found', () => {
+  const history = new History(disabledOperators());
+  history.step(0, { kind: 'tick' }, [heard()]);
+  history.step(0, shown, [answer(200)]);
+  assert.equal(history.promises, ['a disabled operator is refused']);
+});
+
+test('what was on the disk at the start is known', () => {
+  const history = new History(disabledOperators());
+  history.commit(0, [DISABLED]);
+  history.start(0);
+  history.step(0, shown, [answer(200)]);
+  assert.is(history.promises.length, 1);
+});
+
+test('a node that refuses him, and one that has yet to hear of it, are fine', () => {
+  const history = new History(disabledOperators());
+  history.step(0, { kind: 'tick' }, [heard()]);
+  history.step(0, shown, [answer(401)]);
+  history.step(1, shown, [answer(200)]);
+  assert.equal(history.promises, []);
+});
+
+test.run();

@@ -1,0 +1,96 @@
+// Compares each CRL with the disk that it was built from. It must list exactly the revoked
+// certificates of its CA, with their times and reasons, but may omit those that expired long ago.
+// CRLs in real DER are not checked.
+
+import type { EffectOf } from '../../../../core/contract/effect.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import { certificateSpec, registerMember } from '../../../../core/features/acme/records/records.ts';
+import {
+  isRevocationReason,
+  REVOCATION_REASONS,
+} from '../../../../core/features/acme/records/revocation-reason.ts';
+import type { CrlEntry } from '../../../../core/features/revocation/crl-entries.ts';
+import { fromUtf8 } from '../../../../core/lib/bytes.ts';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { Checker } from '../../../check/checker.ts';
+import { nodeHistory } from '../../../check/explanation.ts';
+import type { ListOrder } from '../../../lib/crypto.ts';
+
+interface Ordered {
+  readonly order: EffectOf<'build-crl'>;
+  readonly revoked: readonly Record[];
+}
+
+const PROMISE = 'a CRL lists exactly the revoked certificates of its CA';
+const REVOKED = { kind: 'certificate', state: 'revoked', limit: Number.MAX_SAFE_INTEGER };
+
+export function crlEntries(): Checker {
+  /** By node, CA and CRL number. */
+  const pending = new Map<string, Ordered>();
+  return {
+    name: 'crl-entries',
+    watches: ['visible', 'step'],
+    observe: (seen, world) => {
+      if (seen.kind === 'visible' && seen.effect.kind === 'build-crl') {
+        const { node, effect: order } = seen;
+        const revoked = world.nodes[node]!.disk.select(REVOKED);
+        pending.set(`${node} ${order.ca} ${order.number}`, { order, revoked });
+      }
+      if (seen.kind !== 'step' || seen.input.kind !== 'crl-built') return undefined;
+      const { node, input } = seen;
+      const key = `${node} ${input.ca} ${input.number}`;
+      const ordered = pending.get(key);
+      pending.delete(key);
+      const crl = readCrl(input.der);
+      const error = ordered && crl && errorIn(crl.revoked, ordered);
+      if (error === undefined) return undefined;
+      const [serial, what] = error;
+      const explanation = nodeHistory(world, node, `n${node}: CRL ${input.number} ${what}`);
+      return { promise: PROMISE, nodes: [node], record: `certificate/${serial}`, explanation };
+    },
+  };
+}
+
+/** Undefined for real DER. */
+export function readCrl(der: Uint8Array): ListOrder | undefined {
+  const text = fromUtf8(der);
+  return text?.startsWith('{') ? JSON.parse(text) : undefined;
+}
+
+/** True if the certificate expired at least two days before `thisUpdateMs`. */
+export function isLongExpired(certificate: Record | undefined, thisUpdateMs: number): boolean {
+  const notAfterMs = certificate && registerMember(certificate, 'made', 'notAfterMs');
+  return typeof notAfterMs === 'number' && notAfterMs + 2 * DAY_MS <= thisUpdateMs;
+}
+
+function errorIn(
+  entries: readonly CrlEntry[],
+  { order, revoked }: Ordered,
+): readonly [serial: string, what: string] | undefined {
+  const unmatched = new Map<string, CrlEntry>();
+  for (const entry of entries) {
+    if (unmatched.has(entry.serial)) return [entry.serial, 'lists a certificate twice'];
+    unmatched.set(entry.serial, entry);
+  }
+  for (const certificate of revoked) {
+    const { id } = certificate;
+    if (registerMember(certificate, 'made', 'ca') !== order.ca) continue;
+    const entry = unmatched.get(id);
+    unmatched.delete(id);
+    if (entry === undefined) {
+      const wasShown = certificateSpec(certificate).notAfterMs <= order.shownMs;
+      if (!wasShown || !isLongExpired(certificate, order.thisUpdateMs)) return [id, `omits ${id}`];
+    } else if (!matches(entry, certificate)) return [id, `has the wrong time or reason for ${id}`];
+  }
+  const [extra] = unmatched.keys();
+  if (extra === undefined) return undefined;
+  return [extra, `lists ${extra}, which is not a revoked certificate of CA ${order.ca}`];
+}
+
+function matches({ atMs, reason }: CrlEntry, certificate: Record): boolean {
+  const storedMs = registerMember(certificate, 'revocation', 'atMs');
+  if (typeof storedMs === 'number' && atMs !== storedMs) return false;
+  if ('compromise' in certificate.fields) return reason === REVOCATION_REASONS.keyCompromise;
+  const stored = registerMember(certificate, 'revocation', 'reason');
+  return reason === (isRevocationReason(stored) ? stored : REVOCATION_REASONS.unspecified);
+}

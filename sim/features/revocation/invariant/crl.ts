@@ -1,0 +1,232 @@
+// Checks CRLs (RFC 5280 §5). CRL numbers increase per node and CA, and no two nodes share one. A
+// CRL lists every revocation that was durable when it was requested. An acknowledged revocation is
+// in every later CRL from the node that wrote it (for a forwarded request, the target node).
+// Detects: CRLs built too early, repeated numbers, stale CRLs. Misses: real DER CRLs, and the CRL
+// of the log's CA. Allows: replaced disks, and an older CRL between a failed signature and the
+// next signed CRL.
+
+import { registerMember, storedStatus } from '../../../../core/features/acme/records/records.ts';
+import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
+import { fromBase64Url } from '../../../../core/lib/bytes.ts';
+import type { Checker, Finding, Observed } from '../../../check/checker.ts';
+import { CommandAnswers } from '../../../check/command-answers.ts';
+import { nodeHistory } from '../../../check/explanation.ts';
+import type { ListOrder } from '../../../lib/crypto.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { bodyOf, factsOf, problemOf } from '../../acme/client/exchange-metadata.ts';
+import { serialIn } from '../../acme/serial-number.ts';
+import { isLongExpired, readCrl } from './crl-entries.ts';
+
+interface AtNode {
+  /** The highest CRL number requested, by CA. */
+  readonly numbers: Map<string, number>;
+  /** Serials revoked on its disk, in the order they became durable. */
+  readonly revoked: Set<string>;
+  /** By CA and CRL number: how many of `revoked` that CRL must list. */
+  readonly ordered: Map<string, number>;
+  /** Serials whose revocation it acknowledged, in order. */
+  readonly acknowledged: Set<string>;
+  /** Set when a signature fails: the CAs that have had a CRL signed since. */
+  recovered?: ReadonlySet<string>;
+  failures: number;
+}
+
+/**
+ * A call whose response is checked: a revocation, or a CRL fetch with the number of serials that it
+ * must list. `acknowledged` belongs to the disk that the node had at the time of the call.
+ */
+type Awaited = { readonly acknowledged: Set<string> } & (
+  | { readonly serial: string }
+  | { readonly count: number; readonly recovered: AtNode['recovered']; readonly failures: number }
+);
+
+export function crl(): Checker {
+  const nodes: AtNode[] = [];
+  const awaited = new Map<number, Awaited>();
+  /** The node that built each CRL, by CA, number and tag. */
+  const creators = new Map<string, number>();
+  const operators = new CommandAnswers();
+  const at = (node: number): AtNode => (nodes[node] ??= nothingKnown());
+  return {
+    name: 'crl',
+    watches: ['start', 'step', 'visible', 'durable', 'disk', 'call', 'reply'],
+    observe: (observation, world) => {
+      const told = operators.see(observation);
+      // If the recall was canceled in the meantime, nothing was revoked.
+      if (told?.command.kind === 'revoke' && bodyOf(told.response)['status'] === 'revoked') {
+        const { node } = observation as Observed<'visible'>;
+        const { serial } = told.command;
+        if (!isLogged(serial)) at(node).acknowledged.add(serial);
+      }
+      switch (observation.kind) {
+        case 'disk':
+          nodes[observation.node] = nothingKnown();
+          for (const record of observation.disk.records()) {
+            if (isRevoked(record)) at(observation.node).revoked.add(record.id);
+          }
+          return undefined;
+        case 'durable':
+          for (const { records } of observation.changes) {
+            for (const record of records) {
+              if (isRevoked(record)) at(observation.node).revoked.add(record.id);
+            }
+          }
+          return undefined;
+        case 'visible':
+          return orders(at(observation.node), creators, observation, world);
+        case 'step':
+          followSigner(at(observation.node), observation);
+          return isBuilt(at(observation.node), observation, world);
+        case 'call':
+          asks(at(observation.node), awaited, observation);
+          return undefined;
+        case 'reply':
+          return tells(at, awaited, observation, world);
+        default:
+          return undefined;
+      }
+    },
+  };
+}
+
+function nothingKnown(): AtNode {
+  return {
+    numbers: new Map(),
+    revoked: new Set(),
+    ordered: new Map(),
+    acknowledged: new Set(),
+    failures: 0,
+  };
+}
+
+function isRevoked(record: Parameters<typeof storedStatus>[0]): boolean {
+  const isOnList = record.kind === 'certificate' && !isLogged(record.id);
+  return isOnList && storedStatus(record, 'status') === 'revoked';
+}
+
+/** Certificates issued from the log have their own CRL, which simulated clients never fetch. */
+function isLogged(serial: string): boolean {
+  return serial.length === serialAt(0).length;
+}
+
+function orders(
+  { numbers, revoked, ordered }: AtNode,
+  creators: Map<string, number>,
+  { node, effect }: Observed<'visible'>,
+  world: WorldView,
+): Finding | undefined {
+  if (effect.kind !== 'build-crl') return undefined;
+  const { ca, number } = effect;
+  const before = numbers.get(ca) ?? 0;
+  numbers.set(ca, number);
+  ordered.set(`${ca} ${number}`, revoked.size);
+  const whole = `${ca} ${number} ${effect.tag}`;
+  const creator = creators.get(whole);
+  creators.set(whole, node);
+  if (creator !== undefined && creator !== node) {
+    const end = `n${node} builds CRL ${number} of CA ${ca}, a number that n${creator} has used`;
+    const explanation = nodeHistory(world, node, end);
+    return { promise: 'no two lists have one number', nodes: [node, creator], explanation };
+  }
+  if (number > before) return undefined;
+  const end = `n${node} builds CRL ${number} of CA ${ca} after CRL ${before}`;
+  return {
+    promise: 'list numbers only grow',
+    nodes: [node],
+    explanation: nodeHistory(world, node, end),
+  };
+}
+
+function followSigner(node: AtNode, { input }: Observed<'step'>): void {
+  if (input.kind === 'unsigned' || input.kind === 'crl-unsigned') {
+    node.failures++;
+    node.recovered = new Set();
+  } else if (input.kind === 'crl-built' && node.recovered !== undefined) {
+    node.recovered = new Set([...node.recovered, input.ca]);
+  }
+}
+
+function isBuilt(
+  { revoked, ordered }: AtNode,
+  { node, input }: Observed<'step'>,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind !== 'crl-built') return undefined;
+  const key = `${input.ca} ${input.number}`;
+  const count = ordered.get(key);
+  ordered.delete(key);
+  const listed = readCrl(input.der);
+  if (count === undefined || listed === undefined) return undefined;
+  return missing(revoked, count, listed, node, `list ${input.number}`, world);
+}
+
+function asks(
+  { acknowledged, recovered, failures }: AtNode,
+  awaited: Map<number, Awaited>,
+  { call, web }: Observed<'call'>,
+): void {
+  const { route, payload } = factsOf(web);
+  if (route === 'crl')
+    awaited.set(call, { acknowledged, count: acknowledged.size, recovered, failures });
+  if (route !== 'revoke-cert') return;
+  const der = fromBase64Url(String(payload?.['certificate']));
+  const serial = der && serialIn(der);
+  if (serial !== undefined && !isLogged(serial)) awaited.set(call, { acknowledged, serial });
+}
+
+function tells(
+  at: (node: number) => AtNode,
+  awaited: Map<number, Awaited>,
+  { call, node, reply }: Observed<'reply'>,
+  world: WorldView,
+): Finding | undefined {
+  const waits = awaited.get(call);
+  awaited.delete(call);
+  if (waits === undefined || reply.kind !== 'response') return undefined;
+  const { response } = reply;
+  if ('serial' in waits) {
+    const isRevoked = response.status === 200 || problemOf(response) === 'alreadyRevoked';
+    const writer = world.nodes.find(({ id }) => id === response.from);
+    const { acknowledged } = writer === undefined ? waits : at(writer.index);
+    if (isRevoked) acknowledged.add(waits.serial);
+    return undefined;
+  }
+  const { body } = response;
+  const listed = typeof body === 'string' ? undefined : readCrl(body);
+  if (response.status !== 200 || listed === undefined) return undefined;
+  const { acknowledged, failures } = at(node);
+  if (failures > waits.failures || waits.recovered?.has(listed.ca) === false) return undefined;
+  // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
+  if (waits.acknowledged !== acknowledged) return undefined;
+  return missing(acknowledged, waits.count, listed, node, 'the list it shows', world);
+}
+
+/** Reports the first of the leading `count` serials that the CRL omits. */
+function missing(
+  serials: ReadonlySet<string>,
+  count: number,
+  { ca, revoked, thisUpdateMs }: ListOrder,
+  node: number,
+  what: string,
+  world: WorldView,
+): Finding | undefined {
+  const listed = new Set(revoked.map(({ serial }) => serial));
+  let left = count;
+  for (const serial of serials) {
+    if (left-- === 0) return undefined;
+    if (listed.has(serial)) continue;
+    const stored = world.nodes[node]!.disk.get('certificate', serial);
+    const issuer = (stored && registerMember(stored, 'made', 'ca')) ?? ca;
+    if (issuer !== ca || isLongExpired(stored, thisUpdateMs)) continue;
+    const end = `n${node}: ${what} lacks ${serial}, whose revocation came before it was ordered`;
+    const explanation = nodeHistory(world, node, end);
+    const record = `certificate/${serial}`;
+    return {
+      promise: 'a list holds every revocation before it',
+      nodes: [node],
+      record,
+      explanation,
+    };
+  }
+  return undefined;
+}

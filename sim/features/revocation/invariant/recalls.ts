@@ -1,0 +1,74 @@
+// Does the recall job revoke exactly the certificates that are due, finish ended recalls, and count
+// a certificate as replaced only if it has a successor of its own?
+// Cannot see: a replacement that is overlooked, unless the client named the old certificate.
+
+import type { Record } from '../../../../core/crdt/record.ts';
+import { recallOf, replacedMsOf } from '../../../../core/features/acme/records/recall.ts';
+import { certificateSpec, issuedMsOf } from '../../../../core/features/acme/records/records.ts';
+import type { Checker } from '../../../check/checker.ts';
+import { type Call, commandChecker, type Wrong } from '../../../check/command-checker.ts';
+
+type Advance = Call<'advance-recalls'>;
+
+const GRACE_MS = 3_600_000;
+const PROMISE = 'a recall revokes a certificate when it is due, and not before';
+
+export function recalls(): Checker {
+  /** Every version of a certificate on any node: the job may have read an older one. */
+  const versions = new Set<Record>();
+  return commandChecker(
+    { name: 'recalls', promise: PROMISE, kind: 'advance-recalls' },
+    (call) => {
+      for (const serial of call.command.serials) {
+        const what = wrongOutcome(call, serial);
+        if (what !== undefined) return [`certificate/${serial}`, what];
+      }
+      return wrongReplacement(call, versions);
+    },
+    (record) => {
+      if (record.kind === 'certificate' && record.fields['made']) versions.add(record);
+    },
+  );
+}
+
+function wrongOutcome(call: Advance, serial: string): string | undefined {
+  const [was, is] = [call.before('certificate', serial), call.after('certificate', serial)];
+  if (!was?.fields['made'] || !is || was.fields['status'] === 'revoked') return undefined;
+  const isRevoked = is.fields['status'] === 'revoked';
+  const recall = certificateSpec(was).notAfterMs > call.wallMs ? recallOf(was) : undefined;
+  if (recall === undefined) return isRevoked ? `${serial} is revoked without a recall` : undefined;
+  if (recall.atMs <= Number(call.before('notice', `recall/${recall.id}`)?.fields['over'] ?? -1)) {
+    return isRevoked || recallOf(is) ? `the ended recall still applies to ${serial}` : undefined;
+  }
+  if (was.fields['replaced'] !== undefined && replacedMsOf(is) === undefined) {
+    return `the named successor of ${serial} is overlooked`;
+  }
+  const replacedMs = (recall.revokesReplaced ? replacedMsOf(was) : undefined) ?? Infinity;
+  const isDue = call.command.atMs >= Math.min(recall.revokeMs ?? Infinity, replacedMs + GRACE_MS);
+  if (isRevoked === isDue || (isDue && call.value.remaining.includes(serial))) return undefined;
+  return isDue ? `${serial} is due and stays valid` : `${serial} is revoked early`;
+}
+
+function wrongReplacement(call: Advance, versions: ReadonlySet<Record>): Wrong | undefined {
+  const noted = call.command.serials.flatMap((serial) => {
+    const [was, is] = [call.before('certificate', serial), call.after('certificate', serial)];
+    const isNoted = was && is && replacedMsOf(was) === undefined && replacedMsOf(is) !== undefined;
+    return isNoted && is.fields['replaced'] === undefined ? [is] : [];
+  });
+  for (const fleet of new Set(noted.map(fleetOf))) {
+    const old = new Set(noted.filter((one) => fleetOf(one) === fleet).map(({ id }) => id));
+    const all = [...versions].filter((one) => fleetOf(one) === fleet);
+    const sinceMs = Math.min(...all.map((one) => recallOf(one)?.atMs ?? Infinity));
+    const later = all.filter((one) => !old.has(one.id) && issuedMsOf(one) >= sinceMs);
+    const { size } = new Set(later.map(({ id }) => id));
+    if (size >= old.size) continue;
+    const what = `${[...old].join(', ')} count as replaced by ${size} certificates`;
+    return [`certificate/${[...old][0]}`, what];
+  }
+  return undefined;
+}
+
+function fleetOf(record: Record): string {
+  const { account, identifiers } = certificateSpec(record);
+  return JSON.stringify([account, identifiers.map(({ value }) => value).sort()]);
+}
