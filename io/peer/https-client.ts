@@ -40,7 +40,7 @@ export interface Addresses {
 const CONNECTIONS = 32;
 /** Connect timeout, so that a stuck attempt does not hold a pool slot for long. */
 const CONNECT_MS = 5_000;
-/** Shorter than the server's idle timeout (server/features/acme/http/listener.ts), so that we close first. */
+/** Shorter than the server's idle timeout (server/features/acme/http/edge.ts), so that we close first. */
 export const KEEP_MS = 20_000;
 
 const BROKEN: readonly string[] = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];

@@ -3,6 +3,7 @@
 // change neither the exit code nor the last line.
 
 import { parseListenAddress } from '../../io/address.ts';
+import { isLoopbackHost } from '../../io/own-addresses.ts';
 import {
   type ConfigError,
   effectiveConfig,
@@ -12,7 +13,6 @@ import {
 } from '../config/index.ts';
 import { sharesAdminPort } from '../config/peer-address.ts';
 import type { Config } from '../config/setting/config.ts';
-import { isLoopbackHost } from '../features/acme/validate/own-addresses.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 
 export async function checkConfig(values: OptionValues, context: Context): Promise<ExitCode> {

@@ -18,13 +18,13 @@ import { logKeyFile } from '../config/log-settings.ts';
 import { Places } from '../config/places.ts';
 import type { CaConfig } from '../config/setting/config.ts';
 import { rootFiles } from '../features/acme/attestation.ts';
-import { fromFiles, listenerDoubts } from '../features/acme/http/tls.ts';
 import type { Doubt } from '../features/ca/authority/chain-warnings.ts';
 import { checkIssuing, openKey, readCertFile } from '../features/ca/authority/checks.ts';
 import { caPaths } from '../features/ca/authority/config.ts';
 import { loadIfPresent } from '../features/ca/authority/files.ts';
 import { cosignerIn } from '../features/issuance-log/cosigners.ts';
 import { readLogKey } from '../features/issuance-log/key-file.ts';
+import { certificateFileWarnings, fromFiles } from '../http/tls.ts';
 
 export interface FileFaults {
   /** Errors that would prevent the server from starting. */
@@ -107,7 +107,7 @@ function listenerCheck({ config: { tls, baseUrl } }: LoadedConfig, nowMs: number
     [['tls', 'cert_file'], certFile],
     [['tls', 'key_file'], keyFile],
   ];
-  return [{ settings, run: () => listenerDoubts(certFile, keyFile, baseUrl, nowMs) }];
+  return [{ settings, run: () => certificateFileWarnings(certFile, keyFile, baseUrl, nowMs) }];
 }
 
 function outboundCheck({ config: { outbound } }: LoadedConfig, nowMs: number): Check[] {

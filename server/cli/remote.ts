@@ -5,8 +5,8 @@
 import { hostname } from 'node:os';
 import { readTextFile } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
+import { isLoopbackHost, ownAddresses } from '../../io/own-addresses.ts';
 import { readTlsTrust } from '../../io/pki/trust-anchors.ts';
-import { isLoopbackHost, ownAddresses } from '../features/acme/validate/own-addresses.ts';
 import { type Context, type OptionValues, textOption } from './command.ts';
 
 export interface Remote {

@@ -4,7 +4,7 @@
 // Settings are commented out as `#key`, and prose is written as `# text`.
 
 import { listenText } from '../../io/address.ts';
-import { isLoopbackHost } from '../features/acme/validate/own-addresses.ts';
+import { isLoopbackHost } from '../../io/own-addresses.ts';
 
 export interface Answers {
   /** A DNS name or an IP address by which clients reach the server. */

@@ -14,13 +14,13 @@ import { type Answer, rendered } from '../api/answer.ts';
 import { OperatorRoutes } from '../api/handler.ts';
 import type { Refusals } from '../api/refusals.ts';
 import type { ServerSide } from '../api/route.ts';
-import { send } from '../features/acme/http/listener.ts';
 import { Endpoints, type PeerView } from '../features/cluster/endpoints.ts';
 import {
   Authentication,
   type AuthenticationOptions,
 } from '../features/operators/authentication.ts';
 import type { OperatorView } from '../node/engine.ts';
+import { send } from './server.ts';
 
 /** The dependencies of the listener. */
 export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report'> {

@@ -9,10 +9,10 @@ import type { Log } from '../../io/log.ts';
 import { METRICS_CONTENT_TYPE } from '../../io/metrics.ts';
 import { isPeerPath } from '../../io/peer/paths.ts';
 import { isOverLoopback } from '../api/caller.ts';
-import { createServer, send } from '../features/acme/http/listener.ts';
+import { acceptMux, MuxMessage } from '../features/cluster/mux-server.ts';
 import type { Engine } from '../node/engine.ts';
 import type { GossipListener } from './admin-listener.ts';
-import { acceptMux, MuxMessage } from './mux-server.ts';
+import { createServer, send } from './server.ts';
 
 interface Page {
   readonly status: number;

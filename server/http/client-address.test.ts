@@ -5,9 +5,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../io/http/listen.ts';
 import { readConfig } from '../config/index.ts';
-import { createServer, edge } from '../features/acme/http/listener.ts';
+import { edge } from '../features/acme/http/edge.ts';
 import type { Answerer } from '../node/engine.ts';
 import { clientAddress, clientsBy } from './client-address.ts';
+import { createServer } from './server.ts';
 
 function message(remoteAddress: string | undefined, forwarded?: string): IncomingMessage {
   const headers = forwarded === undefined ? {} : { 'x-forwarded-for': forwarded };

@@ -9,8 +9,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../io/http/listen.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
-import { createServer } from '../features/acme/http/listener.ts';
 import { speakTlsToo } from './dual-protocol.ts';
+import { createServer } from './server.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-tls-too-'));
 const files = makeTlsIdentity(directory, Date.now());

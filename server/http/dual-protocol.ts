@@ -6,7 +6,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Server as TlsServer } from 'node:tls';
-import { HTTP_LIMITS } from '../features/acme/http/listener.ts';
+import { HTTP_LIMITS } from './server.ts';
 
 /** The TLS handshake record type (RFC 8446 §5.1). No HTTP method starts with this byte. */
 const HANDSHAKE = 0x16;

@@ -15,9 +15,9 @@ import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { ChannelStats } from '../../io/peer/channel/channel.ts';
 import type { StoreStats } from '../../io/store/store.ts';
-import type { Observer } from '../features/acme/http/listener.ts';
 import { tellRefusal } from '../features/acme/http/refusal-log.ts';
 import type { Engine } from '../node/engine.ts';
+import type { Observer } from './server.ts';
 
 /** Counts the core's inputs and effects. */
 export function watchCore(metrics: Metrics): Watch {

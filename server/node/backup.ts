@@ -6,6 +6,7 @@ import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
 import { parseDatabaseUrl } from '../../io/address.ts';
 import { seal, unseal } from '../../io/crypto/sealing.ts';
+import { readIfPresent, settle, writePending } from '../../io/files/durable-files.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { encryptedKeyText } from '../../io/pki/signer/key-file.ts';
 import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
@@ -24,7 +25,6 @@ import {
   encryptedSecretText,
   portableSecretFile,
 } from '../features/ca/authority/cluster-secret-file.ts';
-import { readIfPresent, settle, writePending } from '../features/ca/authority/durable-files.ts';
 import { databasePlace, openSnapshot, openStore } from './store.ts';
 
 /** RFC 7914: 128 MiB and some tenths of a second for each guess. */

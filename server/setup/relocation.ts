@@ -14,13 +14,13 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { dropPending, pendingPath, settle } from '../../io/files/durable-files.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { type Change, withSettings } from '../config/edit.ts';
 import { type FileSetting, fileSettings } from '../config/file-settings.ts';
 import type { LoadedConfig } from '../config/index.ts';
 import { indexToml } from '../config/locate.ts';
 import { SECRET_FILE_NAME } from '../config/secret-file.ts';
-import { dropPending, pendingPath, settle } from '../features/ca/authority/durable-files.ts';
 import { votesFile } from '../features/issuance-log/vote-file.ts';
 import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
 

@@ -4,18 +4,18 @@
 
 import { chmodSync, existsSync, lstatSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { OperatorError } from '../../io/operator-error.ts';
-import { shellWord } from '../../io/printable.ts';
-import type { FileSetting } from '../config/file-settings.ts';
-import { type LoadedConfig, parseListenAddress } from '../config/index.ts';
-import type { Config } from '../config/setting/config.ts';
 import {
   dropPending,
   pendingPath,
   readIfPresent,
   settle,
   writePending,
-} from '../features/ca/authority/durable-files.ts';
+} from '../../io/files/durable-files.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { shellWord } from '../../io/printable.ts';
+import type { FileSetting } from '../config/file-settings.ts';
+import { type LoadedConfig, parseListenAddress } from '../config/index.ts';
+import type { Config } from '../config/setting/config.ts';
 import { requireFree } from '../http/listeners.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation } from './relocation.ts';

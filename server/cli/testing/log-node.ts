@@ -20,10 +20,10 @@ import { rendered } from '../../api/answer.ts';
 import type { Asked } from '../../api/route.ts';
 import { routesAt } from '../../api/routes.ts';
 import { readQuery } from '../../api/shape.ts';
-import { send } from '../../features/acme/http/listener.ts';
 import { entryOf } from '../../features/issuance-log/certificate-proof.ts';
 import { withLog } from '../../features/issuance-log/route.ts';
 import { ServedLog } from '../../features/issuance-log/testing/served-log.ts';
+import { send } from '../../http/server.ts';
 
 const key = generateCaKey('ec:P-256', (length) => new Uint8Array(length));
 

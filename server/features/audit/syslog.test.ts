@@ -13,9 +13,10 @@ import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
 import { createLog, type Log } from '../../../io/log.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
+import type { TlsIdentity } from '../../http/tls.ts';
 import { until } from '../../testing/member.ts';
 import { openCa } from '../ca/authority/ca.ts';
-import { issueToServer, type TlsIdentity } from '../ca/own-certificate.ts';
+import { issueToServer } from '../ca/own-certificate.ts';
 import type { PlacedLine } from './feed.ts';
 import { frameOf, Syslog } from './syslog.ts';
 

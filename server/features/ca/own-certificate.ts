@@ -19,16 +19,11 @@ import { basicConstraintsLeaf } from '../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
+import type { TlsIdentity } from '../../http/tls.ts';
 import type { CertificateAuthority } from './authority/ca.ts';
 import { positiveSerial, wholeSecond } from './authority/profile.ts';
 
 const LIFETIME_MS = 30 * DAY_MS;
-
-/** A certificate chain and its key, in PEM. */
-export interface TlsIdentity {
-  readonly cert: string;
-  readonly key: string;
-}
 
 /** The data to store about such a certificate. */
 export type OwnCertificate = Omit<OwnCertificateCommand, 'kind'>;

@@ -5,10 +5,15 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { voteFileText } from '../../../core/features/issuance-log/vote-file.ts';
+import {
+  dropPending,
+  readIfPresent,
+  settle,
+  writePending,
+} from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type CaKey, generateCaKey, type RandomBytes } from '../../../io/pki/x509/keys.ts';
 import { readKeyFile } from '../ca/authority/checks.ts';
-import { dropPending, readIfPresent, settle, writePending } from '../ca/authority/durable-files.ts';
 import { votesFile } from './vote-file.ts';
 
 export interface LogKey {

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { WebResponse } from '../../../core/contract/effect.ts';
 import { USE_GET } from '../../http/admin.ts';
-import { type Observer, send } from '../acme/http/listener.ts';
+import { type Observer, send } from '../../http/server.ts';
 import { AWAY, answerTo, isLogPath, type LogView } from './endpoints.ts';
 
 /** Maximum concurrent requests. Further ones are told to retry in a second. */

@@ -17,7 +17,7 @@ import { dirname, join } from 'node:path';
 import type { Policy } from '../../../core/contract/policy.ts';
 import { errorCode } from '../../../core/lib/errors.ts';
 import type { LogKey } from '../../../io/driver/driver.ts';
-import { replaceFile } from '../ca/authority/durable-files.ts';
+import { replaceFile } from '../../../io/files/durable-files.ts';
 
 const NAME = 'log-votes';
 /** Far longer than any valid content. */

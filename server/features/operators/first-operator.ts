@@ -8,16 +8,16 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseListenAddress } from '../../../io/address.ts';
+import { dropPending, settle, writePending } from '../../../io/files/durable-files.ts';
 import { accountOf } from '../../../io/operator-error.ts';
+import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { readCertificates } from '../../../io/pki/credentials.ts';
 import type { Config } from '../../config/setting/config.ts';
 import type { Engine } from '../../node/engine.ts';
-import { isLoopbackHost } from '../acme/validate/own-addresses.ts';
 import type { Report } from '../audit/audit-log.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
-import { dropPending, settle, writePending } from '../ca/authority/durable-files.ts';
+import { issueToOperator } from '../ca/operator-certificate.ts';
 import type { FirstLogin } from './first-login.ts';
-import { issueToOperator } from './operator-certificate.ts';
 import { newToken } from './token.ts';
 
 export interface FirstOperatorOptions {

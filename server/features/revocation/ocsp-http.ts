@@ -8,7 +8,7 @@ import { CA_PATHS } from '../../../core/features/acme/contract/ca-paths.ts';
 import type { Log } from '../../../io/log.ts';
 import { Intake } from '../../../io/peer/intake.ts';
 import { type OcspFailure, ocspFailure } from '../../../io/pki/x509/ocsp-response.ts';
-import { type Observer, send } from '../acme/http/listener.ts';
+import { type Observer, send } from '../../http/server.ts';
 import type { OcspAnswer, OcspResponses } from './ocsp.ts';
 
 type Responses = Pick<OcspResponses, 'answer'>;

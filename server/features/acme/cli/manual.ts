@@ -6,6 +6,13 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { newPassphrase } from '../../../../io/crypto/random-passphrase.ts';
+import {
+  dropPending,
+  type NewFile,
+  pendingPath,
+  settle,
+  writePending,
+} from '../../../../io/files/durable-files.ts';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { readPassphrase } from '../../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
@@ -23,13 +30,6 @@ import {
 } from '../../../cli/command.ts';
 import { facts, misused, momentOf } from '../../../cli/search-results.ts';
 import { read, show, withConfig } from '../../../cli/server-command.ts';
-import {
-  dropPending,
-  type NewFile,
-  pendingPath,
-  settle,
-  writePending,
-} from '../../ca/authority/durable-files.ts';
 import { newKey, passwordFault, toPkcs12 } from '../../ca/authority/key-bundle.ts';
 import { KEY_FORMATS } from '../../ca/authority/key-formats.ts';
 import type { Previewed, Signed } from '../api/manual.ts';

@@ -14,12 +14,13 @@ import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { readConfig } from '../../../config/index.ts';
+import { createServer } from '../../../http/server.ts';
+import type { TlsIdentity } from '../../../http/tls.ts';
+import { ListenerTls } from '../../../http/tls.ts';
 import { type OpenedCa, openCa } from '../../ca/authority/ca.ts';
-import type { TlsIdentity } from '../../ca/own-certificate.ts';
-import { issueToOperator } from '../../operators/operator-certificate.ts';
+import { issueToOperator } from '../../ca/operator-certificate.ts';
+import { identitySource } from '../../ca/server-identity.ts';
 import { admitClients, clientTrust } from './client-certificates.ts';
-import { createServer } from './listener.ts';
-import { identitySource, ListenerTls } from './tls.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-clients-'));
 test.after(() => rmSync(directory, { recursive: true }));

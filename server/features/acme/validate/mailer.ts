@@ -5,7 +5,7 @@ import type { SendMailOptions } from 'nodemailer';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { connectionError } from '../../../../io/connection-error.ts';
 import type { ClientTls } from '../../../../io/files/client-tls.ts';
-import { isLoopbackHost } from './own-addresses.ts';
+import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 
 const TIMEOUT_MS = 15_000;
 

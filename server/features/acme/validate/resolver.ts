@@ -8,13 +8,13 @@
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { ownValue } from '../../../../core/lib/json.ts';
 import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
+import { isLoopbackHost, ownAddresses } from '../../../../io/own-addresses.ts';
 import { firstOf } from '../../../../io/printable.ts';
 import type { CaaProperty, DnsResponse } from './dns-response.ts';
 import { DnsServers } from './dns-servers.ts';
 import { cleaned, failed, ProbeFailure } from './failure.ts';
 import { FileStamp, HOSTS_FILE, HostsFile } from './hosts-file.ts';
 import type { ValidationLimits } from './limits.ts';
-import { isLoopbackHost, ownAddresses } from './own-addresses.ts';
 
 /** The server answered that no such record exists. */
 export class NoSuchRecord extends ProbeFailure {}

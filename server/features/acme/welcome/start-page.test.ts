@@ -11,8 +11,8 @@ import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { readConfig } from '../../../config/index.ts';
 import type { Config } from '../../../config/setting/config.ts';
+import { createServer } from '../../../http/server.ts';
 import { planRoot } from '../../ca/authority/profile.ts';
-import { createServer } from '../http/listener.ts';
 import { forPeople, forPrograms, type Subject, withStartPage } from './start-page.ts';
 
 const NAME = `証明書 <script>alert("هيئة")</script> & 'Söhne'`;

@@ -13,7 +13,7 @@ import type { Config } from '../../../config/setting/config.ts';
 import { CONTENT_SECURITY_POLICY, STYLE } from '../../../console/base-style.ts';
 import { type Html, html, styleElement } from '../../../console/html.ts';
 import { LOGO } from '../../../console/logo.ts';
-import { send } from '../http/listener.ts';
+import { send } from '../../../http/server.ts';
 import { BLANKS, directoryUrl } from './client-commands.ts';
 import { type Advice, clients, NAME } from './clients.ts';
 import { fetchLines, languageAdvice, systemAdvice } from './trust.ts';

@@ -19,6 +19,7 @@ import * as assert from 'uvu/assert';
 import { AssertionFailure } from '../../../../core/lib/assert.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import { pendingPath } from '../../../../io/files/durable-files.ts';
 import { integer } from '../../../../io/pki/der.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
@@ -29,7 +30,6 @@ import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { type CertificateAuthority, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';
-import { pendingPath } from './durable-files.ts';
 import { planIntermediate, planRoot } from './profile.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);

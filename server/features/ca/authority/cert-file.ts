@@ -4,10 +4,15 @@
 import { existsSync } from 'node:fs';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { scanPem } from '../../../../core/lib/pem.ts';
+import {
+  dropPending,
+  replaceFile,
+  settle,
+  writePending,
+} from '../../../../io/files/durable-files.ts';
 import { decodeText, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { knownDer, valuesIn } from '../../../../io/pki/der-kind.ts';
 import { CaError } from './config.ts';
-import { dropPending, replaceFile, settle, writePending } from './durable-files.ts';
 
 /** Replaces the certificates and CRLs in a file, or creates it. Throws CaError with `remedy`. */
 export function saveCertificates(path: string, pem: string, remedy: string): void {

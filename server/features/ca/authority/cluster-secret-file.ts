@@ -6,6 +6,13 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { fromUtf8, toUtf8 } from '../../../../core/lib/bytes.ts';
+import {
+  dropPending,
+  readIfPresent,
+  replaceFile,
+  settle,
+  writePending,
+} from '../../../../io/files/durable-files.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
@@ -19,7 +26,6 @@ import {
 } from '../../../../io/pki/signer/sealed-secret.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { CaError } from './config.ts';
-import { dropPending, readIfPresent, replaceFile, settle, writePending } from './durable-files.ts';
 
 export interface SavedSecret {
   readonly secret: ClusterSecret;

@@ -4,6 +4,14 @@
 
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
+import {
+  dropPending,
+  type NewFile,
+  pendingPath,
+  readIfPresent,
+  settle,
+  writePending,
+} from '../../../../io/files/durable-files.ts';
 import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { createSigner } from '../../../../io/pki/signer/open.ts';
@@ -19,14 +27,6 @@ import type { Chain } from './chain.ts';
 import { checkIssuing, issuerOf, openKey, readCertFile } from './checks.ts';
 import { type CaConfig, CaError, type CaPaths } from './config.ts';
 import { type Lineage, requireUnused } from './database-match.ts';
-import {
-  dropPending,
-  type NewFile,
-  pendingPath,
-  readIfPresent,
-  settle,
-  writePending,
-} from './durable-files.ts';
 import type { Addresses } from './leaf-policy.ts';
 import {
   type CaPlanParts,

@@ -2,6 +2,7 @@
 // Invariant: files left by an interrupted start are completed, reused or rejected, never mistaken
 // for another CA's.
 
+import { pendingPath, readIfPresent, settle } from '../../../../io/files/durable-files.ts';
 import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
@@ -19,7 +20,6 @@ import {
 import { type CaConfig, CaError, type CaPaths, caPaths } from './config.ts';
 import { type CaDoor, type CaFiles, createCa, lockOf } from './create.ts';
 import { requireSame } from './database-match.ts';
-import { pendingPath, readIfPresent, settle } from './durable-files.ts';
 import { latestOf, type Succession } from './issuers.ts';
 import { withHistory } from './replaced-key.ts';
 import { rootListIn } from './root-list.ts';

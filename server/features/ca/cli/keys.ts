@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { replaceFile } from '../../../../io/files/durable-files.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { readCertificates } from '../../../../io/pki/credentials.ts';
@@ -35,7 +36,6 @@ import {
 } from '../authority/checks.ts';
 import { readSecretFile, writeSecretFile } from '../authority/cluster-secret-file.ts';
 import { caPaths } from '../authority/config.ts';
-import { replaceFile } from '../authority/durable-files.ts';
 import { type CaCommand, laterFiles, withCa } from './session.ts';
 
 export function encryptKeys(values: OptionValues, context: Context): Promise<ExitCode> {

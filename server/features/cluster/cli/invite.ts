@@ -6,9 +6,11 @@ import { realpathSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
 import { newPassphrase } from '../../../../io/crypto/random-passphrase.ts';
+import { replaceFile } from '../../../../io/files/durable-files.ts';
 import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { AdminFailure } from '../../../cli/admin-client.ts';
 import {
@@ -26,8 +28,6 @@ import { type LoadedConfig, loadConfig, readConfig, renderErrors } from '../../.
 import type { Config } from '../../../config/setting/config.ts';
 import { GOSSIP_PORT } from '../../../config/starter.ts';
 import { machineName, thisMachine } from '../../../host/machine.ts';
-import { isLoopbackHost } from '../../acme/validate/own-addresses.ts';
-import { replaceFile } from '../../ca/authority/durable-files.ts';
 import { advertisedUrl } from '../options.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { sealBundle, timeOf } from '../setup/invitation-file.ts';

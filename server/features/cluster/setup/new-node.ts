@@ -11,19 +11,19 @@ import {
   parseListenAddress,
   urlOf,
 } from '../../../../io/address.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
-import { printable } from '../../../../io/printable.ts';
-import { setAt, tableOf } from '../../../config/edit.ts';
-import { readConfig, renderErrors } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
-import { GOSSIP_PORT } from '../../../config/starter.ts';
 import {
   dropPending,
   type NewFile,
   readIfPresent,
   settle,
   writePending,
-} from '../../ca/authority/durable-files.ts';
+} from '../../../../io/files/durable-files.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { printable } from '../../../../io/printable.ts';
+import { setAt, tableOf } from '../../../config/edit.ts';
+import { readConfig, renderErrors } from '../../../config/index.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { GOSSIP_PORT } from '../../../config/starter.ts';
 import type { Invitation } from './invitation-file.ts';
 
 /** The host that joins. */

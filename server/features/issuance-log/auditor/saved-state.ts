@@ -7,14 +7,14 @@ import { subtreeHash } from '../../../../core/features/issuance-log/tiles.ts';
 import { isHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { equalBytes, fromBase64, toBase64 } from '../../../../core/lib/bytes.ts';
 import { sha256 } from '../../../../io/crypto/primitives.ts';
-import { decodeText } from '../../../../io/files/operator-file.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
 import {
   dropPending,
   readIfPresent,
   settle,
   writePending,
-} from '../../ca/authority/durable-files.ts';
+} from '../../../../io/files/durable-files.ts';
+import { decodeText } from '../../../../io/files/operator-file.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
 import { readCheckpoint } from '../checkpoint.ts';
 import { readNote } from '../note.ts';
 import { widthIn } from '../resources.ts';

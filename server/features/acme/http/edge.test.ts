@@ -8,8 +8,9 @@ import type { WebResponse } from '../../../../core/contract/effect.ts';
 import type { WebRequest } from '../../../../core/contract/input.ts';
 import { drain, listen } from '../../../../io/http/listen.ts';
 import { createLog } from '../../../../io/log.ts';
+import { createServer, HTTP_LIMITS, send } from '../../../http/server.ts';
 import type { Answerer } from '../../../node/engine.ts';
-import { createServer, edge, HTTP_LIMITS, send } from './listener.ts';
+import { edge } from './edge.ts';
 
 const MAX_BODY_BYTES = 100;
 

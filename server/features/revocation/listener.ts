@@ -7,10 +7,10 @@ import type { RequestListener, Server } from 'node:http';
 import type { Log } from '../../../io/log.ts';
 import type { Config } from '../../config/setting/config.ts';
 import { NOT_FOUND, USE_GET, withHealth } from '../../http/admin.ts';
+import { createServer, send } from '../../http/server.ts';
 import type { Engine } from '../../node/engine.ts';
 import { underBasePath } from '../acme/http/base-path.ts';
-import { createServer, send } from '../acme/http/listener.ts';
-import { isOcspPost } from '../revocation/ocsp-http.ts';
+import { isOcspPost } from './ocsp-http.ts';
 
 /** Creates a server that answers health checks and passes /ca/ reads and OCSP to `next`. */
 export function caServer(config: Config, engine: Engine, next: RequestListener, log: Log): Server {

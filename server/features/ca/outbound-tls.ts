@@ -5,19 +5,16 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { SecureContext } from 'node:tls';
-import { type ClientTls, trustingContext } from '../../io/files/client-tls.ts';
-import type { Log } from '../../io/log.ts';
-import { accountOf } from '../../io/operator-error.ts';
-import { tlsTrust } from '../../io/pki/trust-anchors.ts';
-import type { Config, Destination } from '../config/setting/config.ts';
-import {
-  fromFiles,
-  type IdentitySource,
-  identitySource,
-  type Withdrawn,
-} from '../features/acme/http/tls.ts';
-import type { CertificateAuthority, OpenedCa } from '../features/ca/authority/ca.ts';
-import type { OwnCertificate, TlsIdentity } from '../features/ca/own-certificate.ts';
+import { type ClientTls, trustingContext } from '../../../io/files/client-tls.ts';
+import type { Log } from '../../../io/log.ts';
+import { accountOf } from '../../../io/operator-error.ts';
+import { tlsTrust } from '../../../io/pki/trust-anchors.ts';
+import type { Config, Destination } from '../../config/setting/config.ts';
+import type { TlsIdentity } from '../../http/tls.ts';
+import { fromFiles, type IdentitySource, type Withdrawn } from '../../http/tls.ts';
+import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import type { OwnCertificate } from './own-certificate.ts';
+import { identitySource } from './server-identity.ts';
 
 export interface OutboundOptions {
   readonly config: Config;

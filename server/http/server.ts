@@ -1,5 +1,4 @@
-// The HTTP edge: parses requests into WebRequests and writes WebResponses. It limits bodies as they
-// arrive, closes slow and idle connections, and abandons requests whose client has disconnected.
+// What every HTTP listener shares: timeouts, reading a body and writing a response.
 // Invariant: no body bytes beyond the limit are kept.
 
 import {
@@ -10,14 +9,10 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { createServer as createTlsServer, type ServerOptions } from 'node:https';
-import type { WebResponse } from '../../../../core/contract/effect.ts';
-import type { BodyFault, WebRequest } from '../../../../core/contract/input.ts';
-import type { Log } from '../../../../io/log.ts';
-import { Notices } from '../../../../io/peer/peer-log.ts';
-import { isGone } from '../../../api/caller.ts';
-import type { ClientAddress } from '../../../http/client-address.ts';
-import type { Answerer } from '../../../node/engine.ts';
-import { chainAsAsked } from './chain-format.ts';
+import type { WebResponse } from '../../core/contract/effect.ts';
+import type { BodyFault } from '../../core/contract/input.ts';
+import type { Log } from '../../io/log.ts';
+import { Notices } from '../../io/peer/peer-log.ts';
 
 /** A listener's timeouts and size limits, in milliseconds and bytes. */
 export const HTTP_LIMITS = {
@@ -36,11 +31,6 @@ export const HTTP_LIMITS = {
   targetLength: 2_048,
   connections: 10_000,
 } as const;
-
-export interface EdgeOptions {
-  readonly maxBodyBytes: number;
-  readonly client?: ClientAddress;
-}
 
 /** Called for every answered request. */
 export type Observer = (
@@ -95,24 +85,6 @@ function guarded(listener: RequestListener, log: Log | undefined): RequestListen
   };
 }
 
-/** A request listener in front of the core. */
-export function edge(options: EdgeOptions, answerer: Answerer, observe: Observer): RequestListener {
-  return (message, reply) => {
-    const startedMs = performance.now();
-    readBody(message, options.maxBodyBytes, (body) => {
-      if (reply.destroyed || isGone(message)) return;
-      const web = toWebRequest(message, body, options.client?.(message));
-      let isOpen = true;
-      const abandon = answerer(web, (answer = STOPPED) => {
-        isOpen = false;
-        observe(web, answer, (performance.now() - startedMs) / 1000);
-        send(message, reply, chainAsAsked(message.headers.accept, answer));
-      });
-      if (isOpen) reply.once('close', abandon);
-    });
-  };
-}
-
 /** Writes a response. For HEAD, it omits the body but keeps its Content-Length. */
 export function send(message: IncomingMessage, reply: ServerResponse, response: WebResponse): void {
   if (reply.destroyed) return;
@@ -123,7 +95,7 @@ export function send(message: IncomingMessage, reply: ServerResponse, response: 
   for (const [name, value] of response.headers) {
     if (isCrossOrigin || !name.startsWith('Access-Control-')) headers.push(name, value);
   }
-  if (isKnown(message, response)) {
+  if (isNotModified(message, response)) {
     reply.writeHead(304, headers).end();
     return;
   }
@@ -140,7 +112,7 @@ export function send(message: IncomingMessage, reply: ServerResponse, response: 
     return;
   }
   reply.write(content, encoding);
-  passOver(message, () => {
+  discardBody(message, () => {
     reply.once('finish', () => message.destroy());
     reply.end();
   });
@@ -150,7 +122,7 @@ export function send(message: IncomingMessage, reply: ServerResponse, response: 
  * Reads and discards the rest of a rejected body. Many clients read the response only after they
  * have sent everything, and would lose it if the connection closed earlier.
  */
-function passOver(message: IncomingMessage, done: () => void): void {
+function discardBody(message: IncomingMessage, done: () => void): void {
   let length = 0;
   const timer = setTimeout(end, HTTP_LIMITS.restSilenceMs);
   function end(): void {
@@ -172,7 +144,7 @@ function hasBody({ headers }: IncomingMessage): boolean {
 }
 
 /** Whether If-None-Match shows that the client already has this body (RFC 9110 §13.1.2). */
-function isKnown({ method, headers }: IncomingMessage, response: WebResponse): boolean {
+function isNotModified({ method, headers }: IncomingMessage, response: WebResponse): boolean {
   const known = headers['if-none-match'];
   if (known === undefined || response.status !== 200 || method === 'POST') return false;
   const tag = response.headers.find(([name]) => name === 'ETag')?.[1];
@@ -208,24 +180,8 @@ export const STOPPED: WebResponse = {
   problem: 'serverInternal',
 };
 
-function toWebRequest(
-  message: IncomingMessage,
-  body: string | BodyFault,
-  client: string | undefined,
-): WebRequest {
-  const target = message.url ?? '/';
-  const contentType = message.headers['content-type'] ?? '';
-  return {
-    method: message.method ?? 'GET',
-    target: target.length > HTTP_LIMITS.targetLength ? '/' : target,
-    contentType: contentType.split(';', 1)[0]!.trim().toLowerCase(),
-    body,
-    ...(client !== undefined && { client }),
-  };
-}
-
 /** Reads a body and calls back once, even if it is rejected, but not if the client leaves. */
-function readBody(
+export function readBody(
   message: IncomingMessage,
   maxBytes: number,
   done: (body: string | BodyFault) => void,

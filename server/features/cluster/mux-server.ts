@@ -12,9 +12,9 @@ import {
   FrameReader,
   MUX_PATH,
   MUX_PROTOCOL,
-} from '../../io/peer/mux-frames.ts';
-import { HTTP_LIMITS } from '../features/acme/http/listener.ts';
-import type { Endpoints, MuxEndpoint } from '../features/cluster/endpoints.ts';
+} from '../../../io/peer/mux-frames.ts';
+import { HTTP_LIMITS } from '../../http/server.ts';
+import type { Endpoints, MuxEndpoint } from './endpoints.ts';
 
 /** A connection counts as busy for this long after a call. */
 const BUSY_MS = 1_000;

@@ -16,11 +16,12 @@ import {
 import { keyIdOf } from '../../../io/pki/x509/issuer.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { encodeName, MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
-import { serialText } from '../ca/authority/issue.ts';
-import { policyClaims } from '../ca/authority/leaf-policy.ts';
-import { positiveSerial, wholeSecond } from '../ca/authority/profile.ts';
-import { type OwnCertificate, requireApproval, type TlsIdentity } from '../ca/own-certificate.ts';
+import type { TlsIdentity } from '../../http/tls.ts';
+import type { CertificateAuthority } from './authority/ca.ts';
+import { serialText } from './authority/issue.ts';
+import { policyClaims } from './authority/leaf-policy.ts';
+import { positiveSerial, wholeSecond } from './authority/profile.ts';
+import { type OwnCertificate, requireApproval } from './own-certificate.ts';
 
 const LIFETIME_MS = 365 * DAY_MS;
 

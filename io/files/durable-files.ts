@@ -17,8 +17,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { errorCode } from '../../../../core/lib/errors.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
+import { errorCode } from '../../core/lib/errors.ts';
+import { OperatorError } from '../operator-error.ts';
 
 export interface NewFile {
   readonly path: string;

@@ -1,24 +1,22 @@
-// TLS on the ACME listener, with the operator's certificate files or a certificate that this CA
-// issues to itself. Either is checked every minute and reloaded without a restart. Invariant: the
-// listener keeps its last good certificate until there is a better one, and warns if clients will
-// reject the current one.
+// A listener's TLS certificate, which is checked every minute and replaced without a restart.
+// Invariant: the listener keeps its last good certificate until there is a better one, and warns if
+// clients will reject the current one.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { ServerOptions, Server as TlsServer } from 'node:https';
 import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
-import type { Log, LogFields } from '../../../../io/log.ts';
-import { accountOf, OperatorError } from '../../../../io/operator-error.ts';
-import { readCertificates, readPrivateKey } from '../../../../io/pki/credentials.ts';
-import { fromPem, toPem } from '../../../../io/pki/pem.ts';
-import type { Config, TlsConfig } from '../../../config/setting/config.ts';
-import type { CertificateAuthority } from '../../ca/authority/ca.ts';
-import {
-  issueToServer,
-  type OwnCertificate,
-  placeholderIdentity,
-  type TlsIdentity,
-} from '../../ca/own-certificate.ts';
+import type { Log, LogFields } from '../../io/log.ts';
+import { accountOf, OperatorError } from '../../io/operator-error.ts';
+import { readCertificates, readPrivateKey } from '../../io/pki/credentials.ts';
+import { fromPem, toPem } from '../../io/pki/pem.ts';
+import type { Config, TlsConfig } from '../config/setting/config.ts';
+
+/** A certificate chain and its key, in PEM. */
+export interface TlsIdentity {
+  readonly cert: string;
+  readonly key: string;
+}
 
 /**
  * Returns an identity if there is a newer one than last time, and throws if that one is unusable.
@@ -32,18 +30,6 @@ const CHECK_MS = 60_000;
 /** With less than this fraction of its lifetime left, a certificate is long overdue. */
 const NEGLECTED = 0.1;
 
-/** The configured identity source. `issuing` returns the default CA or its latest successor. */
-export function identitySource(
-  { tls, baseUrl, formerBaseUrls, ca }: Config,
-  issuing: () => CertificateAuthority,
-  issued: (own: OwnCertificate) => void = () => {},
-): IdentitySource {
-  const { certFile, keyFile } = tls;
-  if (certFile !== undefined && keyFile !== undefined) return fromFiles(certFile, keyFile);
-  const { validityDays } = ca.find(({ isDefault }) => isDefault)!;
-  return fromCa([baseUrl, ...formerBaseUrls], issuing, validityDays, issued);
-}
-
 /** Manages a listener's TLS settings and certificate for as long as it runs. */
 export class ListenerTls {
   readonly #config: Pick<Config, 'tls' | 'baseUrl'>;
@@ -51,9 +37,9 @@ export class ListenerTls {
   readonly #log: Log;
   readonly #trust: () => ServerOptions;
   readonly #isWithdrawn: Withdrawn;
-  #more: ServerOptions;
+  #clientAuth: ServerOptions;
   /** Messages already logged about the current certificate, so that they are not repeated. */
-  readonly #said = new Set<string>();
+  readonly #logged = new Set<string>();
   #identity: TlsIdentity;
   #server: TlsServer | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -69,15 +55,15 @@ export class ListenerTls {
     this.#isWithdrawn = isWithdrawn;
     this.#config = config;
     this.#trust = trust;
-    this.#more = trust();
+    this.#clientAuth = trust();
     this.#source = source;
     this.#log = log;
     this.#identity = source(Date.now())!;
-    this.#judge(Date.now());
+    this.#warnIfRejectable(Date.now());
   }
 
   get options(): ServerOptions {
-    return { ...this.#identity, ...versions(this.#config.tls), ...this.#more };
+    return { ...this.#identity, ...versions(this.#config.tls), ...this.#clientAuth };
   }
 
   /** Keeps this server's certificate up to date until `close`. */
@@ -100,7 +86,7 @@ export class ListenerTls {
 
   /** Switches to a new certificate if there is one. */
   refresh(nowMs: number = Date.now(), isWithdrawn: boolean = false): void {
-    const isTrustNew = this.#trustAnew();
+    const isTrustNew = this.#reloadTrust();
     try {
       const next = this.#source(nowMs, isWithdrawn);
       if (next === undefined && isTrustNew) this.#server?.setSecureContext(this.options);
@@ -108,59 +94,59 @@ export class ListenerTls {
         this.#identity = next;
         // A new context inherits nothing, so all options are passed again.
         this.#server?.setSecureContext(this.options);
-        this.#said.clear();
+        this.#logged.clear();
         this.#log.info('tls', 'renewed the server certificate', {
           ends: new X509Certificate(next.cert).validTo,
         });
       }
     } catch (error) {
       const reason = accountOf(error);
-      this.#say('error', 'cannot renew the server certificate', { reason });
+      this.#logOnce('error', 'cannot renew the server certificate', { reason });
     }
-    this.#judge(nowMs);
+    this.#warnIfRejectable(nowMs);
   }
 
   /** Reloads the client CA certificates, and returns whether they changed. */
-  #trustAnew(): boolean {
+  #reloadTrust(): boolean {
     try {
-      const before = this.#more.ca;
-      this.#more = this.#trust();
-      return this.#more.ca !== before;
+      const before = this.#clientAuth.ca;
+      this.#clientAuth = this.#trust();
+      return this.#clientAuth.ca !== before;
     } catch (error) {
       const reason = accountOf(error);
-      this.#say('error', 'cannot read the client CA certificates', { reason });
+      this.#logOnce('error', 'cannot read the client CA certificates', { reason });
       return false;
     }
   }
 
-  #judge(nowMs: number): void {
+  #warnIfRejectable(nowMs: number): void {
     const { baseUrl, tls } = this.#config;
     const file = tls.certFile;
     const certificate = new X509Certificate(this.#identity.cert);
-    for (const [fault, fields] of faultsOf(certificate, baseUrl, nowMs)) {
-      this.#say('warn', `the server certificate ${fault}`, { file, ...fields });
+    for (const [warning, fields] of warningsFor(certificate, baseUrl, nowMs)) {
+      this.#logOnce('warn', `the server certificate ${warning}`, { file, ...fields });
     }
   }
 
-  #say(level: 'error' | 'warn', message: string, fields: LogFields): void {
+  #logOnce(level: 'error' | 'warn', message: string, fields: LogFields): void {
     const text = JSON.stringify([message, fields]);
-    if (this.#said.has(text)) return;
-    this.#said.add(text);
+    if (this.#logged.has(text)) return;
+    this.#logged.add(text);
     this.#log[level]('tls', message, fields);
   }
 }
 
 /** Why clients would reject the certificate in these files. Throws if TLS cannot load it. */
-export function listenerDoubts(
+export function certificateFileWarnings(
   certFile: string,
   keyFile: string,
   baseUrl: string,
   nowMs: number,
 ): readonly { readonly message: string; readonly fix: string }[] {
   const { cert } = fromFiles(certFile, keyFile)(nowMs)!;
-  return faultsOf(new X509Certificate(cert), baseUrl, nowMs).map(([fault, fields]) => {
+  return warningsFor(new X509Certificate(cert), baseUrl, nowMs).map(([warning, fields]) => {
     const details = Object.entries(fields).map(([name, value]) => `${name} ${value}`);
-    const message = `the server certificate ${fault} (${details.join(', ')})`;
+    const message = `the server certificate ${warning} (${details.join(', ')})`;
     return { message, fix: 'replace the certificate, or correct base_url if that is wrong' };
   });
 }
@@ -191,44 +177,8 @@ function inOrder({ cert, key }: TlsIdentity): TlsIdentity {
     : { cert: own + all.filter((each) => each !== own).join(''), key };
 }
 
-/**
- * Yields certificates from this CA. Issues a new one after two thirds of the lifetime, after the
- * clock was set back, after a revocation or recall, and when the CA's chain changes.
- */
-function fromCa(
-  baseUrls: readonly string[],
-  issuing: () => CertificateAuthority,
-  validityDays: number,
-  issued: (own: OwnCertificate) => void,
-): IdentitySource {
-  let [beginsMs, renewAtMs] = [0, 0];
-  let chainPem: string | undefined;
-  return (nowMs, isWithdrawn = false) => {
-    const authority = issuing();
-    const isCurrent = chainPem === authority.chainPem && beginsMs <= nowMs && nowMs < renewAtMs;
-    if (isCurrent && !isWithdrawn) return undefined;
-    if (authority.revocation !== undefined || authority.expiresMs <= nowMs) {
-      const isStarting = chainPem === undefined;
-      chainPem ??= authority.chainPem;
-      return isStarting ? placeholderIdentity(nowMs) : undefined;
-    }
-    const identity = usable(
-      issueToServer(baseUrls, authority, validityDays, nowMs, issued),
-      `a server certificate signed by ${authority.keyType}`,
-      'set a certificate from another CA in [tls], or terminate TLS at a proxy',
-    );
-    const { validFrom, validTo } = new X509Certificate(identity.cert);
-    const endsMs = Date.parse(validTo);
-    beginsMs = Date.parse(validFrom);
-    chainPem = authority.chainPem;
-    // If it expires with the CA, renewing would not extend it.
-    renewAtMs = endsMs < authority.expiresMs ? beginsMs + ((endsMs - beginsMs) * 2) / 3 : endsMs;
-    return identity;
-  };
-}
-
 /** Returns the identity, or throws if TLS cannot load it. */
-function usable(identity: TlsIdentity, what: string, fix: string): TlsIdentity {
+export function usable(identity: TlsIdentity, what: string, fix: string): TlsIdentity {
   try {
     createSecureContext(identity);
   } catch (error) {
@@ -246,7 +196,7 @@ function versions({ protocols }: TlsConfig): Pick<ServerOptions, 'minVersion' | 
 }
 
 /** Why clients reject a certificate, or soon will. */
-function faultsOf(
+function warningsFor(
   certificate: X509Certificate,
   baseUrl: string,
   nowMs: number,
@@ -258,12 +208,12 @@ function faultsOf(
   const isForHost = isIP(host)
     ? certificate.checkIP(host)
     : certificate.checkHost(host, { subject: 'never' });
-  const faults: (readonly [string, LogFields])[] = [];
+  const warnings: (readonly [string, LogFields])[] = [];
   if (!isForHost)
-    faults.push(['does not match the host in base_url', { host, names: subjectAltName }]);
-  if (nowMs < beginsMs) faults.push(['is not valid yet', { begins: validFrom }]);
-  if (nowMs >= endsMs) faults.push(['has expired', { ended: validTo }]);
+    warnings.push(['does not match the host in base_url', { host, names: subjectAltName }]);
+  if (nowMs < beginsMs) warnings.push(['is not valid yet', { begins: validFrom }]);
+  if (nowMs >= endsMs) warnings.push(['has expired', { ended: validTo }]);
   else if (endsMs - nowMs < (endsMs - beginsMs) * NEGLECTED)
-    faults.push(['expires soon', { ends: validTo }]);
-  return faults;
+    warnings.push(['expires soon', { ends: validTo }]);
+  return warnings;
 }

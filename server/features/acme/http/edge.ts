@@ -1,0 +1,49 @@
+// The HTTP edge of the core: turns requests into WebRequests, and abandons those whose client has
+// disconnected.
+
+import type { IncomingMessage, RequestListener } from 'node:http';
+import type { BodyFault, WebRequest } from '../../../../core/contract/input.ts';
+import { isGone } from '../../../api/caller.ts';
+import type { ClientAddress } from '../../../http/client-address.ts';
+import { HTTP_LIMITS, type Observer, readBody, STOPPED, send } from '../../../http/server.ts';
+import type { Answerer } from '../../../node/engine.ts';
+import { chainAsAsked } from './chain-format.ts';
+
+export interface EdgeOptions {
+  readonly maxBodyBytes: number;
+  readonly client?: ClientAddress;
+}
+
+/** A request listener in front of the core. */
+export function edge(options: EdgeOptions, answerer: Answerer, observe: Observer): RequestListener {
+  return (message, reply) => {
+    const startedMs = performance.now();
+    readBody(message, options.maxBodyBytes, (body) => {
+      if (reply.destroyed || isGone(message)) return;
+      const web = toWebRequest(message, body, options.client?.(message));
+      let isOpen = true;
+      const abandon = answerer(web, (answer = STOPPED) => {
+        isOpen = false;
+        observe(web, answer, (performance.now() - startedMs) / 1000);
+        send(message, reply, chainAsAsked(message.headers.accept, answer));
+      });
+      if (isOpen) reply.once('close', abandon);
+    });
+  };
+}
+
+function toWebRequest(
+  message: IncomingMessage,
+  body: string | BodyFault,
+  client: string | undefined,
+): WebRequest {
+  const target = message.url ?? '/';
+  const contentType = message.headers['content-type'] ?? '';
+  return {
+    method: message.method ?? 'GET',
+    target: target.length > HTTP_LIMITS.targetLength ? '/' : target,
+    contentType: contentType.split(';', 1)[0]!.trim().toLowerCase(),
+    body,
+    ...(client !== undefined && { client }),
+  };
+}

@@ -1,0 +1,56 @@
+// The server's own TLS identity: the operator's certificate files, or a certificate that this CA
+// issues to itself.
+
+import { X509Certificate } from 'node:crypto';
+import type { Config } from '../../config/setting/config.ts';
+import { fromFiles, type IdentitySource, usable } from '../../http/tls.ts';
+import type { CertificateAuthority } from './authority/ca.ts';
+import { issueToServer, type OwnCertificate, placeholderIdentity } from './own-certificate.ts';
+
+/** The configured identity source. `issuing` returns the default CA or its latest successor. */
+export function identitySource(
+  { tls, baseUrl, formerBaseUrls, ca }: Config,
+  issuing: () => CertificateAuthority,
+  issued: (own: OwnCertificate) => void = () => {},
+): IdentitySource {
+  const { certFile, keyFile } = tls;
+  if (certFile !== undefined && keyFile !== undefined) return fromFiles(certFile, keyFile);
+  const { validityDays } = ca.find(({ isDefault }) => isDefault)!;
+  return fromCa([baseUrl, ...formerBaseUrls], issuing, validityDays, issued);
+}
+
+/**
+ * Yields certificates from this CA. Issues a new one after two thirds of the lifetime, after the
+ * clock was set back, after a revocation or recall, and when the CA's chain changes.
+ */
+function fromCa(
+  baseUrls: readonly string[],
+  issuing: () => CertificateAuthority,
+  validityDays: number,
+  issued: (own: OwnCertificate) => void,
+): IdentitySource {
+  let [beginsMs, renewAtMs] = [0, 0];
+  let chainPem: string | undefined;
+  return (nowMs, isWithdrawn = false) => {
+    const authority = issuing();
+    const isCurrent = chainPem === authority.chainPem && beginsMs <= nowMs && nowMs < renewAtMs;
+    if (isCurrent && !isWithdrawn) return undefined;
+    if (authority.revocation !== undefined || authority.expiresMs <= nowMs) {
+      const isStarting = chainPem === undefined;
+      chainPem ??= authority.chainPem;
+      return isStarting ? placeholderIdentity(nowMs) : undefined;
+    }
+    const identity = usable(
+      issueToServer(baseUrls, authority, validityDays, nowMs, issued),
+      `a server certificate signed by ${authority.keyType}`,
+      'set a certificate from another CA in [tls], or terminate TLS at a proxy',
+    );
+    const { validFrom, validTo } = new X509Certificate(identity.cert);
+    const endsMs = Date.parse(validTo);
+    beginsMs = Date.parse(validFrom);
+    chainPem = authority.chainPem;
+    // If it expires with the CA, renewing would not extend it.
+    renewAtMs = endsMs < authority.expiresMs ? beginsMs + ((endsMs - beginsMs) * 2) / 3 : endsMs;
+    return identity;
+  };
+}
