@@ -1,5 +1,5 @@
 // The first release: commit fdf05c6, database format 2. The sources are core/crdt/schema.ts,
-// core/crdt/page.ts, core/features/acme/contents.ts and io/peer/channel/fast-call.ts of that commit.
+// core/crdt/page.ts, core/acme/contents.ts and io/channel/fast-call.ts of that commit.
 
 import { field, kind } from '../../core/crdt/kind.ts';
 import {

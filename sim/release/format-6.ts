@@ -1,5 +1,5 @@
 // The second release, as what it added to the first: commit 06a60a9, database format 6. The sources
-// are core/record/schema.ts, core/object/contents.ts and io/peer/channel/fast-call.ts of that commit.
+// are core/record/schema.ts, core/object/contents.ts and io/channel/fast-call.ts of that commit.
 
 import { field, type Kind, kind } from '../../core/crdt/kind.ts';
 import type { Fields } from '../../core/crdt/record.ts';

@@ -36,10 +36,7 @@ async function load(archive: string, modules: string) {
   try {
     const path = fileURLToPath(new URL(`../../../.ci/released/${archive}`, import.meta.url));
     execFileSync('tar', ['xzf', path, '-C', folder]);
-    const files = [
-      ...modules.split(' ').map((name) => `core/${name}`),
-      'io/peer/channel/fast-call',
-    ];
+    const files = [...modules.split(' ').map((name) => `core/${name}`), 'io/channel/fast-call'];
     const urls = files.map((file) => pathToFileURL(join(folder, 'dist', `${file}.js`)).href);
     return Object.assign({}, ...(await Promise.all(urls.map((url) => import(url)))));
   } finally {

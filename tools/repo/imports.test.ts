@@ -1,5 +1,5 @@
-// The import graph of the shipped code: no cycles, and a core whose generic layers import no
-// feature. Type-only imports, re-exports and dynamic imports all count.
+// The import graph of the shipped code: no cycles between files or folders, and generic code that
+// imports no feature. Type-only imports, re-exports and dynamic imports all count.
 
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
@@ -8,9 +8,13 @@ import { SHIPPED } from './testing/sources.ts';
 
 type Graph = ReadonlyMap<string, readonly string[]>;
 
-const GENERIC = ['core/lib/', 'core/crdt/', 'core/lease/', 'core/gossip/', 'core/runtime/'];
-/** The key-value store, which is built from the generic layers alone. */
-const KV = 'core/features/kv/';
+/** The generic core, the ports, the server's frames and the simulator's engine. */
+const GENERIC = [
+  /^core\/(?!features\/)[^/]+\//,
+  /^io\//,
+  /^server\/(?!features\/)[^/]+\//,
+  /^sim\/(?:lib|world|trace|check|invariant)\//,
+];
 
 const IMPORTS: Graph = new Map(SHIPPED.map(({ path, text }) => [path, importsOf(path, text)]));
 
@@ -18,15 +22,35 @@ test('no files import each other in a cycle', () => {
   assert.equal(cyclesIn(IMPORTS), []);
 });
 
-test('the generic layers of the core, and the store built on them, import no feature', () => {
-  // Checking direct imports is enough: any path out of these folders has a first step out.
-  const found = [...IMPORTS].flatMap(([path, targets]) => {
-    const allowed = path.startsWith(KV) ? [...GENERIC, KV] : GENERIC;
-    const isAllowed = (file: string): boolean => allowed.some((folder) => file.startsWith(folder));
-    if (!isAllowed(path)) return [];
-    return targets.filter((to) => !isAllowed(to)).map((to) => `${path} imports ${to}`);
+test('no folders import each other in a cycle, and each feature counts as one folder', () => {
+  assert.equal(cyclesIn(groupBy(IMPORTS, folderOf)), []);
+});
+
+test('features build on each other in the same direction in core, server and sim', () => {
+  assert.equal(cyclesIn(groupBy(IMPORTS, featureOf)), []);
+});
+
+test('generic code imports no feature', () => {
+  const generic = [...IMPORTS.keys()].filter((path) => GENERIC.some((folder) => folder.test(path)));
+  assert.ok(generic.length > 200, `${generic.length} files`);
+  assert.equal(featureImportsFrom(generic), []);
+});
+
+test('the key-value example imports no other feature', () => {
+  const kv = [...IMPORTS.keys()].filter((path) => featureOf(path) === 'kv');
+  assert.ok(kv.length > 1, `${kv.length} files`);
+  assert.equal(featureImportsFrom(kv), []);
+});
+
+test('only the lists of features import notifications, so it can be deleted', () => {
+  const importers = [...IMPORTS].filter(([path, targets]) => {
+    const isInside = (file: string): boolean => featureOf(file) === 'notifications';
+    return !isInside(path) && targets.some(isInside);
   });
-  assert.equal(found, []);
+  assert.equal(
+    importers.map(([path]) => path),
+    ['core/modules.ts', 'sim/features.ts', 'server/features.ts'],
+  );
 });
 
 test('every form of import is found, and a cycle is named in full', () => {
@@ -41,6 +65,40 @@ test('every form of import is found, and a cycle is named in full', () => {
 function importsOf(path: string, text: string): string[] {
   const matches = text.matchAll(/\b(?:from|import)[\s(]+'(\.[^']+)'/g);
   return [...new Set([...matches].map((match) => join(dirname(path), match[1]!)))];
+}
+
+function featureOf(path: string): string | undefined {
+  return /^\w+\/features\/([^/]+)\//.exec(path)?.[1];
+}
+
+/** The feature's folder, or else the second-level folder. A file above those stands for itself. */
+function folderOf(path: string): string {
+  return path.split('/', featureOf(path) === undefined ? 2 : 3).join('/');
+}
+
+/** The graph between groups of files. Files without a group are left out. */
+function groupBy(graph: Graph, groupOf: (path: string) => string | undefined): Graph {
+  const groups = new Map<string, string[]>();
+  for (const [path, targets] of graph) {
+    const group = groupOf(path);
+    if (group === undefined) continue;
+    const others = targets.flatMap((to) => groupOf(to) ?? []).filter((to) => to !== group);
+    groups.set(group, [...new Set([...(groups.get(group) ?? []), ...others])]);
+  }
+  return groups;
+}
+
+/** The imports through which these files reach a feature other than their own, even indirectly. */
+function featureImportsFrom(files: readonly string[]): string[] {
+  const found: string[] = [];
+  const reached = new Set(files);
+  for (const path of reached) {
+    for (const to of IMPORTS.get(path) ?? []) {
+      if (featureOf(to) === undefined || reached.has(to)) reached.add(to);
+      else found.push(`${path} imports ${to}`);
+    }
+  }
+  return found;
 }
 
 /** One cycle for each back edge of a depth-first search. */

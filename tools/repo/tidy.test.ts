@@ -22,21 +22,8 @@ const MAY_IMPORT: { readonly [F in Folder]: readonly Folder[] } = {
   tools: ['core', 'io', 'server', 'sim'],
 };
 
-/**
- * The rooms of each folder, upper ones first: imports go down here as well. `.` is what lies in the
- * folder itself.
- */
-const ROOMS: { readonly [top: string]: string } = {
-  core: 'host . kv ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
-  io: 'driver store channel identity config validate config/setting files crypto .',
-  server:
-    '. cli setup console welcome http admin jobs records node peer issuance-log ca signer x509 host',
-  sim: 'cli hunt play viewer mutants report scenario . kv trace invariant check actor world release plan exhaustive lib',
-  tools: 'repo tests deploy benchmark interop drill chaos crash database load rig',
-};
-
-/** The program joins the server with the simulator, which it loads only when that is asked for. */
-const JOINT = { path: 'server/main.ts', specifier: '../sim/cli/simulator.ts' } as const;
+/** The server's only import of the simulator, which `akamu sim` loads on demand. */
+const SIM_ENTRY = { path: 'server/main.ts', specifier: '../sim/cli/simulator.ts' } as const;
 
 /** Where the same seed has to give the same trace, the host must not be seen. */
 const PURE: readonly Folder[] = ['core', 'sim'];
@@ -45,12 +32,12 @@ const BANNED =
 
 const TESTS = SOURCES.filter(({ path }) => path.endsWith('.test.ts'));
 
-test('the rules look at a real tree', () => {
+test('the source files were found', () => {
   assert.ok(SHIPPED.length > 50, `${SHIPPED.length} files`);
   assert.ok(TESTS.length > 30, `${TESTS.length} tests`);
 });
 
-test('core and sim never see clocks, chance, promises or the host', () => {
+test('core and sim use no clock, randomness, promise or Node.js API', () => {
   const found = SHIPPED.filter(({ path }) => PURE.includes(folderOf(path))).flatMap(
     ({ path, text }) => {
       return codeLines(text).flatMap(([line, number]) => {
@@ -69,39 +56,28 @@ test('imports go down the layers only', () => {
       const target = relative(ROOT, resolve(ROOT, dirname(path), specifier)).split(
         '/',
       )[0] as Folder;
-      const isJoint = path === JOINT.path && specifier === JOINT.specifier;
-      const isAllowed = target === folder || MAY_IMPORT[folder].includes(target) || isJoint;
+      const isSimEntry = path === SIM_ENTRY.path && specifier === SIM_ENTRY.specifier;
+      const isAllowed = target === folder || MAY_IMPORT[folder].includes(target) || isSimEntry;
       return isAllowed ? [] : [`${path} imports ${specifier}`];
     });
   });
   assert.equal(found, []);
 });
 
-test('every file is in a room, and imports go down the rooms only', () => {
-  const found = SHIPPED.flatMap(({ path, text }) => {
-    const [top] = path.split('/');
-    const targets = importsOf(text).map((name) => join(dirname(path), name));
-    const inside = targets.filter((target) => target.startsWith(`${top}/`));
-    const level = levelOf(path);
-    return inside.filter((to) => levelOf(to) < level).map((to) => `${path} imports ${to}`);
-  });
-  assert.equal(found, []);
-});
-
-test('the second opinion on the log shares no code with the first', () => {
+test('the independent verifier of the issuance log imports none of our code', () => {
   const names = ['mtc-certificate', 'tiled-log', 'x509-reader'];
   const paths = names.map((name) => `tools/interop/${name}.ts`);
-  const opinion = SHIPPED.filter(({ path }) => paths.includes(path));
-  assert.is(opinion.length, paths.length);
-  const shared = opinion
+  const verifier = SHIPPED.filter(({ path }) => paths.includes(path));
+  assert.is(verifier.length, paths.length);
+  const shared = verifier
     .flatMap(({ text }) => importsOf(text))
     .filter((name) => /^\.\.\//.test(name));
   assert.equal(shared, []);
 });
 
 test('the server starts without the simulator', () => {
-  const text = readFileSync(join(ROOT, JOINT.path), 'utf8');
-  assert.ok(text.includes(`await import('${JOINT.specifier}')`));
+  const text = readFileSync(join(ROOT, SIM_ENTRY.path), 'utf8');
+  assert.ok(text.includes(`await import('${SIM_ENTRY.specifier}')`));
   assert.not.match(text, /from '[^']*sim\//);
 });
 
@@ -195,18 +171,8 @@ test('every scenario says why it exists', () => {
 
 function folderOf(path: string): Folder {
   const folder = FOLDERS.find((name) => path.startsWith(`${name}/`));
-  assert.ok(folder, `${path} is in no folder of the house`);
+  assert.ok(folder, `${path} is in no known top-level folder`);
   return folder!;
-}
-
-/** How far down its room is, from 0; a room in a room may have a place of its own. */
-function levelOf(path: string): number {
-  const [top = '', ...rest] = dirname(path).split('/');
-  const rooms = ROOMS[top]!.split(' ');
-  const own = rooms.indexOf(rest.join('/') || '.');
-  const level = own === -1 ? rooms.indexOf(rest[0]!) : own;
-  assert.ok(level !== -1, `${path} is in no room`);
-  return level;
 }
 
 /** Lines of code with their numbers, without comments and the contents of strings. */
