@@ -5,10 +5,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../core/lib/json.ts';
+import { AKAMU, CHECKERS } from './features.ts';
 import { SECOND } from './lib/clock.ts';
 import { type Options, quiet } from './plan/options.ts';
 import type { Decision } from './plan/plan.ts';
-import { ACTORS, CHECKERS } from './registry.ts';
 import { run } from './run.ts';
 import type { Observation } from './world/observation.ts';
 
@@ -41,7 +41,7 @@ function watch(
     decisions: [...decisions, certificate],
   };
   const result = run(plan, {
-    actors: ACTORS,
+    ...AKAMU,
     checkers: CHECKERS,
     traceSink: (observation) => seen.push(observation),
   });

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { AKAMU } from './features.ts';
 import { MINUTE, SECOND } from './lib/clock.ts';
 import { Draws } from './lib/prng.ts';
 import { planFaults } from './plan/faults.ts';
@@ -18,6 +19,7 @@ function see(faults: readonly Fault[], options: Options = OPTIONS): readonly Obs
   const decisions = sorted([...faults, ...(flows as readonly Decision[])]);
   const plan = { seed: 1, options, decisions };
   const result = run(plan, {
+    ...AKAMU,
     actors: [firstClients],
     checkers: [],
     traceSink: (observation) => seen.push(observation),

@@ -6,17 +6,18 @@ import { waitsForDisk } from '../core/host/host.ts';
 import { CommitLog } from '../core/runtime/commit-log.ts';
 import type { Checker, Finding } from './check/checker.ts';
 import type { Result } from './check/verdict.ts';
+import { AKAMU } from './features.ts';
 import { patch } from './mutants/mutant.ts';
 import { planFaults } from './plan/faults.ts';
 import { quiet } from './plan/options.ts';
 import { type Decision, type Plan, planOf } from './plan/plan.ts';
 import { resolve } from './plan/resolve.ts';
-import { defaultPlan } from './registry.ts';
 import { run, type Setup } from './run.ts';
 import { firstClients, planFlows } from './testing/first-client.ts';
+import { defaultPlan } from './workloads.ts';
 import type { Changes, CrashPoint, Observation } from './world/observation.ts';
 
-const SETUP: Setup = { actors: [firstClients], checkers: [] };
+const SETUP: Setup = { ...AKAMU, actors: [firstClients], checkers: [] };
 /** Everything that stops and starts processes, and nothing else. */
 const ROUGH = quiet({
   nodes: 3,
@@ -72,7 +73,11 @@ test('what is set for the end of the safety phase or later never happens', () =>
 });
 
 test('a broken promise is a safety violation, with who, when and how', () => {
-  const finding: Finding = { promise: 'nothing happens', nodes: [1], explanation: ['it happened'] };
+  const finding: Finding = {
+    invariant: 'nothing happens',
+    nodes: [1],
+    explanation: ['it happened'],
+  };
   const strict = (): Checker => ({
     name: 'strict',
     watches: ['reply'],

@@ -9,10 +9,10 @@ import { Faults } from './faults.ts';
 import { canGrow, logReplicasOf } from './features/issuance-log/state.ts';
 import { SECOND } from './lib/clock.ts';
 import { cheapCrypto, type SimCrypto } from './lib/crypto.ts';
-import { type Decision, type Fault, happens, type Plan } from './plan/plan.ts';
+import { type Decision, type Fault, happens, type Plan, type Planner } from './plan/plan.ts';
 import { Simulation } from './simulation.ts';
 import { Recorder, type TraceSink } from './trace/recorder.ts';
-import { soundBuild } from './world/build.ts';
+import { correctBuild } from './world/build.ts';
 import type { Environment } from './world/environment.ts';
 import { withLimits } from './world/limits.ts';
 import type { Build } from './world/machine.ts';
@@ -35,6 +35,12 @@ export interface Setup {
   readonly maxViolations?: number;
 }
 
+/** A setup, with the planners that generate its runs and the marks that a swarm of them must hit. */
+export interface Workload extends Setup {
+  readonly planners: readonly Planner[];
+  readonly requiredMarks: readonly string[];
+}
+
 /** How often the liveness phase checks whether everything has settled. */
 const LOOK_US: number = SECOND / 2;
 const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
@@ -55,8 +61,8 @@ const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
   'return',
 ]);
 
-export function run(plan: Plan, cast: Setup): Result {
-  return withLimits(plan.options, () => new Run(plan, cast).finish());
+export function run(plan: Plan, setup: Setup): Result {
+  return withLimits(plan.options, () => new Run(plan, setup).finish());
 }
 
 /**
@@ -69,21 +75,27 @@ export class Run {
   readonly #faults: Faults;
   readonly #maxEvents: number;
 
-  constructor(plan: Plan, cast: Setup) {
+  constructor(plan: Plan, setup: Setup) {
     const { options, seed } = plan;
     const recorder = new Recorder(
-      options.liars > 0 ? cast.checkers.filter((make) => !make().believesPeers) : cast.checkers,
-      cast.traceSink,
-      cast.maxViolations,
+      options.liars > 0
+        ? setup.checkers.filter((make) => !make().assumesHonestPeers)
+        : setup.checkers,
+      setup.traceSink,
+      setup.maxViolations,
     );
-    const crypto = cryptoOf(plan, cast);
-    const build = cast.build?.(soundBuild(crypto)) ?? soundBuild(crypto);
-    const world = new Simulation(seed, options, recorder, { crypto, build, modules: cast.modules });
+    const crypto = cryptoOf(plan, setup);
+    const build = setup.build?.(correctBuild(crypto)) ?? correctBuild(crypto);
+    const world = new Simulation(seed, options, recorder, {
+      crypto,
+      build,
+      modules: setup.modules,
+    });
     this.world = world;
     this.recorder = recorder;
     this.#faults = new Faults(world);
-    this.#maxEvents = cast.maxEvents ?? Number.POSITIVE_INFINITY;
-    world.begin(cast.actors.map((make) => make(world)));
+    this.#maxEvents = setup.maxEvents ?? Number.POSITIVE_INFINITY;
+    world.begin(setup.actors.map((make) => make(world)));
     for (const decision of plan.decisions) {
       if (happens(decision, options)) this.schedule(decision);
     }
@@ -164,7 +176,7 @@ function settle(
     if (lookUs < boundUs && (isIdle || !isSettled(world, recorder))) continue;
     for (const { who, reason } of unsettled(world, recorder)) {
       recorder.report(`liveness: ${who}`, {
-        promise: 'once all faults are over, everything settles',
+        invariant: 'once all faults are over, everything settles',
         nodes: [],
         explanation: [`after ${world.options.livenessSecs} s without faults: ${reason}`],
         deadline: { stuck: recorder.lastActivity.stuckIn(reason) },

@@ -10,7 +10,7 @@ export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K
 /** A violation as a checker reports it. */
 export interface Finding {
   /** The violated invariant as a sentence: "nothing acknowledged is lost". */
-  readonly promise: string;
+  readonly invariant: string;
   readonly nodes: readonly number[];
   /** The record concerned, as `kind/id`. */
   readonly record?: string;
@@ -39,7 +39,7 @@ export interface Checker {
   /** The kinds of observation that `observe` receives. */
   readonly watches: readonly ObservationKind[];
   /** The checker assumes honest peers, so it is skipped in runs with Byzantine nodes. */
-  readonly believesPeers?: boolean;
+  readonly assumesHonestPeers?: boolean;
   observe(observation: Observation, world: WorldView): Finding | undefined;
   /**
    * Why the cluster has not settled yet, or undefined once it has. Polled about twice per virtual

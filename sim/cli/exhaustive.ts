@@ -34,7 +34,7 @@ export const runExhaustive: Command = async (session) => {
     const verdict = broken === undefined ? (isWhole ? 'all hold' : 'not visited whole') : 'broken';
     session.print(`${columns.join(' ')}  ${small.name}: ${verdict}`);
     if (broken !== undefined) {
-      session.print(`broken: ${broken.promise}`);
+      session.print(`broken: ${broken.invariant}`);
       for (const line of broken.explanation) session.print(`  ${line}`);
     }
     if (broken !== undefined || !isWhole) code = EXIT_CODES.safety;

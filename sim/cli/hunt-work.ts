@@ -5,14 +5,14 @@ import type { Checker } from '../check/checker.ts';
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
 import type { Trial } from '../hunt/tally.ts';
 import type { Plan } from '../plan/plan.ts';
-import { defaultPlan } from '../registry.ts';
 import { run, type Setup } from '../run.ts';
 import { outcomeOf } from '../scenario/run.ts';
 import { shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
 import type { Attempt } from '../scenario/shrink-search.ts';
+import { defaultPlan } from '../workloads.ts';
 import type { Arguments } from './arguments.ts';
 import { NOT_DETERMINISTIC } from './one.ts';
-import { setupOf } from './registry.ts';
+import { setupOf } from './setup.ts';
 
 export interface HuntTask extends Pick<Arguments, 'overrides' | 'workload'> {
   readonly seed: number;
@@ -90,7 +90,7 @@ export function causeOf({ failure, violations }: Pick<Result, 'failure' | 'viola
     // A safety violation must not hide in the group of a liveness violation that came before it.
     const safety = violations.find(({ checker }) => !checker.startsWith('liveness'));
     const shown = [...new Set([violations[0]!, safety ?? violations[0]!])];
-    return shown.map(({ checker, promise }) => `${checker}: ${promise}`).join('; then ');
+    return shown.map(({ checker, invariant }) => `${checker}: ${invariant}`).join('; then ');
   }
   const message = failure.split('\n')[0]!.replace(/^n\d+ threw at .*?: /, '');
   return `the core threw ${message.replace(/\d+/g, 'N')}`;

@@ -17,8 +17,8 @@ import { Hunt } from './hunt.ts';
 import { type HuntSettings, huntSettings } from './hunt-settings.ts';
 import { causeOf, runTrial, shrinkTrial } from './hunt-work.ts';
 import { HuntWorker } from './hunt-worker.ts';
-import { setupOf } from './registry.ts';
 import type { Command } from './session.ts';
+import { setupOf } from './setup.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 const SMALL = '--workload acme --nodes 2 --clients 1 --safety-secs 5';
@@ -114,7 +114,7 @@ test('errors of the core that differ only in numbers have one cause', () => {
 
 test('a safety violation is named even if a liveness violation came first', () => {
   const violations = ['liveness: nodes', 'liveness: clients', 'dots'].map((checker) => {
-    return { checker, promise: 'x', nodes: [], explanation: [], atUs: 0, event: 0 };
+    return { checker, invariant: 'x', nodes: [], explanation: [], atUs: 0, event: 0 };
   });
   assert.is(causeOf({ violations }), 'liveness: nodes: x; then dots: x');
   assert.is(causeOf({ violations: violations.slice(2) }), 'dots: x');

@@ -5,10 +5,10 @@
 import { wrap } from '../../io/printable.ts';
 import { WIDTH } from '../../server/cli/layout.ts';
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
+import { CHECKERS } from '../features.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 import type { Proof } from '../mutants/prove.ts';
-import { CHECKERS } from '../registry.ts';
 import { jobsOf } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { Command, Session } from './session.ts';

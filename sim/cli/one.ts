@@ -7,17 +7,17 @@ import { SECOND } from '../lib/clock.ts';
 import { optionsText } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
-import { defaultPlan } from '../registry.ts';
 import { failureLines } from '../report/failure-report.ts';
 import { bulletRow, row } from '../report/layout.ts';
 import { run, type Setup } from '../run.ts';
 import { checkDeterminism } from '../trace/compare.ts';
 import { failuresOf } from '../trace/failure.ts';
 import { timeText } from '../trace/line.ts';
+import { defaultPlan } from '../workloads.ts';
 import { debugLines, replayLines } from './command-lines.ts';
-import { setupOf } from './registry.ts';
 import { revisionText } from './revision.ts';
 import type { Command, Session } from './session.ts';
+import { setupOf } from './setup.ts';
 import { type Execute, watch } from './watch.ts';
 
 /** Exit code when two runs of one plan differ. */
@@ -109,7 +109,9 @@ export function check(plan: Plan, result: Result, isWhole = true): readonly stri
 function checkerNames({ options }: Plan, { checkers }: Setup): readonly string[] {
   return checkers
     .map((make) => make())
-    .filter((checker) => checksInvariant(checker) && !(checker.believesPeers && options.liars > 0))
+    .filter(
+      (checker) => checksInvariant(checker) && !(checker.assumesHonestPeers && options.liars > 0),
+    )
     .map(({ name }) => name);
 }
 

@@ -34,7 +34,7 @@ const longRun: Execute = ({ traceSink, maxEvents = EVENTS }) => {
       hash,
     );
   }
-  const found = { promise: 'planted', checker: 'test', nodes: [1], record: 'order/a1' };
+  const found = { invariant: 'planted', checker: 'test', nodes: [1], record: 'order/a1' };
   const violations = [{ ...found, explanation: [], atUs: (FAILING - 1) * SECOND, event: FAILING }];
   const empty = { counts: {}, marks: {}, figures: {}, traceHash: hash.hex() };
   return {

@@ -1,10 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ACTORS, CHECKERS, defaultPlan } from '../registry.ts';
+import { AKAMU } from '../features.ts';
 import { run } from '../run.ts';
+import { defaultPlan } from '../workloads.ts';
 import { realCrypto } from './real-crypto.ts';
 
-const SETUP = { actors: ACTORS, checkers: CHECKERS, realCrypto };
+const SETUP = { ...AKAMU, realCrypto };
 
 test('with real cryptography the promises hold, and the trace is the same again', () => {
   const plan = defaultPlan(5, { nodes: 3, realCrypto: 1 });

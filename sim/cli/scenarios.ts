@@ -6,9 +6,9 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
-import { workloadOf } from '../registry.ts';
 import { type Judged, judge } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
+import { workloadOf } from '../workloads.ts';
 import { readArguments } from './arguments.ts';
 import { printLine } from './output.ts';
 import { trySeed } from './seed.ts';
@@ -118,14 +118,14 @@ function replayScenario(file: string, isRewriting: boolean): Outcome {
   const startMs = performance.now();
   try {
     const scenario = readScenario(text, file);
-    const cast = workloadOf(scenario.plan);
-    let judged = judge(scenario, cast);
+    const setup = workloadOf(scenario.plan);
+    let judged = judge(scenario, setup);
     let isNew = false;
     if (isRewriting && judged.golden !== undefined) {
       const renewed = writeGolden(text, judged.golden);
       isNew = renewed !== text;
       if (isNew) writeFileSync(file, renewed);
-      judged = judge(readScenario(renewed, file), cast);
+      judged = judge(readScenario(renewed, file), setup);
     }
     return outcomeOf(judged, isNew, performance.now() - startMs);
   } catch (error) {

@@ -4,10 +4,10 @@
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
 import type { Options } from '../plan/options.ts';
 import type { WorkloadChoice } from '../plan/workload.ts';
-import { defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
+import { defaultPlan } from '../workloads.ts';
 import { check, NOT_DETERMINISTIC } from './one.ts';
-import { setupOf } from './registry.ts';
+import { setupOf } from './setup.ts';
 
 export interface SeedTask {
   readonly seed: number;
@@ -45,5 +45,5 @@ export function trySeed({ seed, overrides, workload, isChecked }: SeedTask): See
 function whyOf(result: Result): string {
   if (result.failure !== undefined) return result.failure.split('\n')[0]!;
   const [first] = result.violations;
-  return first === undefined ? result.verdict : `${first.checker}: ${first.promise}`;
+  return first === undefined ? result.verdict : `${first.checker}: ${first.invariant}`;
 }

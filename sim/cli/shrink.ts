@@ -4,17 +4,17 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { EXIT_CODES } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
-import { defaultPlan } from '../registry.ts';
 import { commandRow, row } from '../report/layout.ts';
 import { run } from '../run.ts';
 import { outcomeOf } from '../scenario/run.ts';
 import { shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
 import type { Attempt } from '../scenario/shrink-search.ts';
+import { defaultPlan } from '../workloads.ts';
 import { replayFile } from './command-lines.ts';
 import { headline, printOptions } from './one.ts';
 import { UsageError, writeOutput } from './output-file.ts';
-import { setupOf } from './registry.ts';
 import type { Command, Session } from './session.ts';
+import { setupOf } from './setup.ts';
 
 const MAX_RUNS = 600;
 
@@ -47,7 +47,7 @@ export function shrinkPlan(session: Session, plan: Plan): number {
   const text = shrunkScenario(shrunk);
   const { out } = session.arguments.values;
   if (out === undefined) session.print(`\n${text}`);
-  print([...row('Violated', shrunk.promise), ...row('Shrunk', shrunkText(shrunk))]);
+  print([...row('Violated', shrunk.invariant), ...row('Shrunk', shrunkText(shrunk))]);
   if (out !== undefined) {
     save(session, out, text);
     print(row('Scenario', `saved to ${out}; describe the bug in its "why"`));

@@ -4,7 +4,7 @@
 
 import { EXIT_CODES, VERDICTS } from '../check/verdict.ts';
 import { HOUR } from '../lib/clock.ts';
-import { REQUIRED_MARKS_SEEDS, workloadOf } from '../registry.ts';
+import { REQUIRED_MARKS_SEEDS, workloadOf } from '../workloads.ts';
 import { flagsText, jobsOf, overridesText } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { SeedOutcome, SeedTask } from './seed.ts';

@@ -21,11 +21,11 @@ function brokenBy(engine: Partial<Engine>, small: Small): string {
     broken.explanation.length > 0 && broken.explanation.length < 20,
     broken.explanation.join('; '),
   );
-  return broken.promise;
+  return broken.invariant;
 }
 
 test('a page that is not the last and moves the vector is found', () => {
-  const promise = brokenBy(
+  const invariant = brokenBy(
     {
       serve: (state, view, ask, limits) => {
         const page = SOUND.serve(state, view, ask, limits);
@@ -35,11 +35,11 @@ test('a page that is not the last and moves the vector is found', () => {
     },
     world('pages of one record'),
   );
-  assert.match(promise, /does not hold|settled nodes differ/);
+  assert.match(invariant, /does not hold|settled nodes differ/);
 });
 
 test('a complete page that lacks a record is found', () => {
-  const promise = brokenBy(
+  const invariant = brokenBy(
     {
       serve: (state, view, ask, limits) => {
         const page = SOUND.serve(state, view, ask, limits);
@@ -48,7 +48,7 @@ test('a complete page that lacks a record is found', () => {
     },
     world('pages of one record'),
   );
-  assert.match(promise, /digests differ|does not hold/);
+  assert.match(invariant, /digests differ|does not hold/);
 });
 
 test('a node that comes back empty under its old name is found', () => {
@@ -56,7 +56,7 @@ test('a node that comes back empty under its old name is found', () => {
 });
 
 test('a missed tombstone that nobody reconciles is found', () => {
-  const promise = brokenBy(
+  const invariant = brokenBy(
     {
       receive: (state, view, key, peer, page, expiredMs) => {
         const floorless = { ...page, gcWatermark: EMPTY_VECTOR };
@@ -65,11 +65,11 @@ test('a missed tombstone that nobody reconciles is found', () => {
     },
     world('purged before everybody'),
   );
-  assert.match(promise, /settled nodes differ|comes back|digests differ/);
+  assert.match(invariant, /settled nodes differ|comes back|digests differ/);
 });
 
 test('a tombstone that is purged without a trace is found', () => {
-  const promise = brokenBy(
+  const invariant = brokenBy(
     {
       purge: (state, records, nowMs, ttlMs) => {
         const purged = SOUND.purge(state, records, nowMs, ttlMs);
@@ -78,7 +78,7 @@ test('a tombstone that is purged without a trace is found', () => {
     },
     world('purged before everybody'),
   );
-  assert.match(promise, /settled nodes differ|comes back|digests differ|do not settle/);
+  assert.match(invariant, /settled nodes differ|comes back|digests differ|do not settle/);
 });
 
 test('a small world without a defect is visited whole', () => {

@@ -10,7 +10,7 @@ export interface Explored {
   readonly depth: number;
   /** False if the search stopped early, at the state limit or a violation. */
   readonly isWhole: boolean;
-  readonly broken?: { readonly promise: string; readonly explanation: readonly string[] };
+  readonly broken?: { readonly invariant: string; readonly explanation: readonly string[] };
 }
 
 export interface Step<World> {
@@ -50,9 +50,9 @@ export function visit<World, S extends Step<World>>(
       for (const step of stepsOf(world)) {
         steps++;
         const reached = { parent: visit, name: step.name };
-        const promise = judge(step);
-        if (promise !== undefined) {
-          const broken = { promise, explanation: storyOf(reached) };
+        const invariant = judge(step);
+        if (invariant !== undefined) {
+          const broken = { invariant, explanation: storyOf(reached) };
           return { states: visited.size, steps, depth: depth + 1, isWhole: false, broken };
         }
         const key = textOf(step.to);

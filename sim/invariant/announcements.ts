@@ -13,7 +13,7 @@ export function announcements(): Checker {
   return {
     name: 'announcements',
     watches: [],
-    believesPeers: true,
+    assumesHonestPeers: true,
     observe: () => undefined,
     unsettled: ({ cluster, options }) => {
       if (options.nodes === 1) return undefined;

@@ -16,7 +16,7 @@ test('other contents at equal vectors are seen', () => {
   history.commit(0, [RECORD]);
   history.commit(1, [], { 'replica/seen/n0.1': '1' });
   assert.is(history.unsettled(), undefined);
-  assert.is(history.end()[0]?.promise, 'everybody ends up the same');
+  assert.is(history.end()[0]?.invariant, 'everybody ends up the same');
 });
 
 test('equal nodes have settled', () => {

@@ -12,7 +12,7 @@ import { deletedMs, mayBeSwept, trueMs } from '../check/content.ts';
 import { about, recordText, vectorOfDisk } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
-const PROMISE = 'everybody ends up the same';
+const INVARIANT = 'everybody ends up the same';
 
 export function convergence(): Checker {
   /** A damaged disk, like a Byzantine node, can make records differ under equal vectors. */
@@ -86,7 +86,7 @@ function different(world: WorldView, node: NodeView): Finding | undefined {
   const has =
     other === undefined ? 'the other has no such record' : `the other ${recordText(other)}`;
   const end = `the vectors of n${first.index} and n${node.index} are equal, but one has ${recordText(record)} and ${has}`;
-  return { promise: PROMISE, nodes: [first.index, node.index], ...about(world, record, end) };
+  return { invariant: INVARIANT, nodes: [first.index, node.index], ...about(world, record, end) };
 }
 
 function oneWay(

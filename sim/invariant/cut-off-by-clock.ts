@@ -62,7 +62,7 @@ export function cutOffByClock(): Checker {
 }
 
 function finding(node: number, isServed: boolean, world: WorldView): Finding {
-  const promise = isServed
+  const invariant = isServed
     ? 'a node that its clock has cut off serves no clients'
     : 'a node with the right clock keeps serving';
   const what = `n${node} ${isServed ? 'serves' : 'rejects'} a client`;
@@ -71,7 +71,7 @@ function finding(node: number, isServed: boolean, world: WorldView): Finding {
     node,
     `${what}; peers are ${gapsMs(node, world)} ms ahead`,
   );
-  return { promise, nodes: [node], explanation };
+  return { invariant, nodes: [node], explanation };
 }
 
 /** How far each other node is ahead of `node`. */

@@ -10,7 +10,7 @@ test('removing a live record that was never deleted is a violation', () => {
   const history = new History(deletions());
   history.commit(0, [LIVE]);
   history.commit(0, [], {}, [KEY]);
-  assert.equal(history.promises, ['only deleted records are removed']);
+  assert.equal(history.invariants, ['only deleted records are removed']);
 });
 
 test('a node may remove a record that another node deleted', () => {
@@ -18,7 +18,7 @@ test('a node may remove a record that another node deleted', () => {
   history.commit(0, [LIVE]);
   history.commit(1, [record('operator/o', { deleted: { at: 'x', value: true } }, 'n1.1', 1)]);
   history.commit(0, [], {}, [KEY]);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test('a node may evict a record that its own disk has lost', () => {
@@ -26,7 +26,7 @@ test('a node may evict a record that its own disk has lost', () => {
   history.commit(0, [LIVE]);
   history.exchange(0);
   history.commit(0, [], {}, [KEY]);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test.run();

@@ -12,7 +12,7 @@ export function deletions(): Checker {
   const deleted = new Set<string>();
   return {
     name: 'deletions',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['durable', 'disk'],
     observe: (observation, world) => {
       if (observation.kind === 'disk') {
@@ -35,8 +35,8 @@ export function deletions(): Checker {
           own.delete(key);
           if (record === undefined || deleted.has(key)) continue;
           const end = `n${node} removes ${recordText(record)}, which was never deleted`;
-          const promise = 'only deleted records are removed';
-          finding ??= { promise, nodes: [node], ...about(world, record, end) };
+          const invariant = 'only deleted records are removed';
+          finding ??= { invariant, nodes: [node], ...about(world, record, end) };
         }
       }
       return finding;

@@ -30,7 +30,7 @@ test('a commit that does not update the digest is reported once, with its record
   history.commit(0, [VALID], digestOf(history, [VALID]));
   history.commit(0, [REVOKED]);
   history.commit(0, []);
-  assert.equal(history.promises, [WRONG]);
+  assert.equal(history.invariants, [WRONG]);
   assert.is(history.findings[0]!.record, 'certificate/a');
 });
 
@@ -44,7 +44,7 @@ test('a disk that arrives with a wrong digest must rebuild it, and is checked fr
   assert.is(history.unsettled(), undefined);
   assert.equal(history.findings, []);
   history.commit(0, [], digestOf(history, [VALID]));
-  assert.equal(history.promises, [WRONG]);
+  assert.equal(history.invariants, [WRONG]);
 });
 
 test('different records are reported by the commit that makes the vectors equal', () => {
@@ -53,7 +53,7 @@ test('different records are reported by the commit that makes the vectors equal'
   history.commit(1, [VALID], { ...digestOf(history, [VALID]), 'replica/seen/n0.1': '1' });
   assert.equal(history.findings, []);
   history.commit(1, [], { 'replica/seen/n0.1': '2' });
-  assert.equal(history.promises, ['nodes with equal vectors hold equal records']);
+  assert.equal(history.invariants, ['nodes with equal vectors hold equal records']);
   assert.equal(
     [history.findings[0]!.nodes, history.findings[0]!.record],
     [[1, 0], 'certificate/a'],

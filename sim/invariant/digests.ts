@@ -127,7 +127,7 @@ function miscounted(
   );
   const which = day === NEVER ? 'never expire' : `expire on day ${day}`;
   const sums = `n${node} stores the digest ${stored} for the records that ${which}, but they sum to ${expected}`;
-  const finding = { promise: 'the digest is that of the contents', nodes: [node] };
+  const finding = { invariant: 'the digest is that of the contents', nodes: [node] };
   if (suspects.length === 0) return { ...finding, explanation: nodeHistory(world, node, sums) };
   const changed = [...new Set(suspects.map(keyText))];
   const more = changed.length > 3 ? ` and ${changed.length - 3} more` : '';
@@ -174,7 +174,7 @@ function difference(a: Replica, b: Replica, day: number, world: WorldView): Find
       return `n${node} has ${record === undefined ? 'no such record' : recordText(record)}`;
     });
     return {
-      promise: 'nodes with equal vectors hold equal records',
+      invariant: 'nodes with equal vectors hold equal records',
       nodes: [a.node, b.node],
       ...about(world, term.record, `the vectors are equal, but ${left} and ${right}`),
     };

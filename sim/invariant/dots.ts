@@ -16,7 +16,7 @@ export function dots(): Checker {
   const counters: { origin: string | undefined; seq: number }[] = [];
   return {
     name: 'dots',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['durable', 'disk', 'start'],
     observe: (observation, world) => {
       if (observation.kind === 'disk') forgetUnseen(events, world);
@@ -56,7 +56,7 @@ function reused(
   if (keyText(before) === keyText(record) && sameContent(before, record)) return undefined;
   const end = `n${node} has ${recordText(record)}, but that event was ${recordText(before)}`;
   return {
-    promise: 'no dot is used twice',
+    invariant: 'no dot is used twice',
     nodes: [node],
     ...about(world, record, end),
   };
@@ -85,7 +85,7 @@ function uncounted(
   const end = `n${node} writes event ${seq} of ${own}, but the last one was ${counter.seq}`;
   counter.seq = seq;
   return {
-    promise: 'events have no gaps',
+    invariant: 'events have no gaps',
     nodes: [node],
     ...about(world, record, end),
   };

@@ -9,7 +9,7 @@ test('a record that was durable and is gone after a start is a loss', () => {
   history.commit(0, [status('order/a', 'valid')]);
   history.disks[0] = new Disk();
   history.start(0);
-  assert.equal(history.promises, ['nothing acknowledged is lost']);
+  assert.equal(history.invariants, ['nothing acknowledged is lost']);
   assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it is gone/);
 });
 
@@ -63,7 +63,7 @@ test('a record that is removed before its time is found', () => {
   const history = new History(durability());
   history.commit(0, [status('order/o', 'valid')]);
   history.commit(0, [], {}, [{ kind: 'order', id: 'o' }]);
-  assert.equal(history.promises, ['nothing acknowledged is lost']);
+  assert.equal(history.invariants, ['nothing acknowledged is lost']);
 });
 
 test.run();

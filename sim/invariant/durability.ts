@@ -12,7 +12,7 @@ import { about, recordText } from '../check/explanation.ts';
 import type { DiskView, Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'nothing acknowledged is lost';
+const INVARIANT = 'nothing acknowledged is lost';
 const WATCHES: readonly ObservationKind[] = ['durable', 'start', 'disk'];
 /** When many records are lost, only the first few are reported. */
 const MAX_FINDINGS = 3;
@@ -73,7 +73,7 @@ function goneEarly(
   if (record === undefined || world.schema.isDeletable(record.kind)) return undefined;
   if (mayBeSwept(record, world)) return undefined;
   const end = `n${node} removes ${recordText(record)} before its retention has ended`;
-  return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, record, end) };
 }
 
 function contentOf(disk: DiskView, { schema }: WorldView): Map<string, Record> {
@@ -97,7 +97,7 @@ function lossOf(
   if (now !== undefined && field === undefined) return undefined;
   const end = now === undefined ? 'it is gone' : `its ${field} is lower: ${recordText(now)}`;
   const had = `n${node} had ${recordText(record)}`;
-  return { promise: PROMISE, nodes: [node], ...about(world, record, `${had}; ${end}`) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, record, `${had}; ${end}`) };
 }
 
 /** Compares every live node with every record known to be on some disk. */

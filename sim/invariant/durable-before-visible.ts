@@ -18,7 +18,7 @@ import { bodyOf, headerOf, idOf } from '../features/acme/client/exchange-metadat
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'what is shown is durable';
+const INVARIANT = 'what is shown is durable';
 
 interface AtNode {
   /** How many persists the core has emitted, and how many are durable. */
@@ -117,7 +117,7 @@ function shows(
   at.waits.delete(effect);
   if (at.durable < needed) {
     const end = `n${node} shows a ${effect.kind} before ${needed - at.durable} changes are durable`;
-    return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+    return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
   }
   const { disk } = world.nodes[node]!;
   const seen: Seen = {
@@ -130,7 +130,7 @@ function shows(
     effect.kind === 'respond' ? answerAhead(effect.response, seen) : saidAhead(effect, seen);
   if (ahead === undefined) return undefined;
   const end = `n${node} shows ${ahead.what}, which its disk does not have`;
-  return { promise: PROMISE, nodes: [node], ...about(world, ahead.id, end) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, ahead.id, end) };
 }
 
 /** The state that a node's output is checked against. */

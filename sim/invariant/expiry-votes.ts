@@ -10,7 +10,7 @@ import { deletedMs, sweepDueMs } from '../check/content.ts';
 import { about, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'nothing is collected before it is due on the clock of every live member';
+const INVARIANT = 'nothing is collected before it is due on the clock of every live member';
 /** A peer must have been responding for this many sweep intervals, since a sweep takes time. */
 const SWEEPS = 4;
 
@@ -31,7 +31,7 @@ export function expiryVotes(): Checker {
   };
   return {
     name: 'expiry-votes',
-    believesPeers: true,
+    assumesHonestPeers: true,
     ...perProcess(() => new Map<string, Streak>(), follow),
   };
 }
@@ -72,7 +72,7 @@ function judge(
         const earlyMs = dueMs - latestMs.get(peer)!;
         if (earlyMs <= 0 || !isSteady || !isCurrent(streak, now.monoMs, world)) continue;
         const end = `n${node} removes ${recordText(record!)} ${earlyMs} ms before it is due on ${peer}`;
-        return { promise: PROMISE, nodes: [node], ...about(world, record!, end) };
+        return { invariant: INVARIANT, nodes: [node], ...about(world, record!, end) };
       }
     }
   }

@@ -15,20 +15,20 @@ function joined(seen: number): History {
 test('a new node that serves before it knows what others knew is found', () => {
   const history = joined(9);
   history.commit(1, [], { 'replica/established': '1' });
-  assert.equal(history.promises, ['a new node serves when it knows what others knew']);
+  assert.equal(history.invariants, ['a new node serves when it knows what others knew']);
 });
 
 test('a new node that knows what another one knew may serve', () => {
   const history = joined(10);
   history.commit(1, [], { 'replica/established': '1' });
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test('what another node had on a disk that was exchanged is not waited for', () => {
   const history = joined(9);
   history.exchange(0);
   history.commit(1, [], { 'replica/established': '1' });
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test.run();

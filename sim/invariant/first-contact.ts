@@ -10,7 +10,7 @@ import { nodeHistory, vectorOfDisk } from '../check/explanation.ts';
 import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'a new node serves when it knows what others knew';
+const INVARIANT = 'a new node serves when it knows what others knew';
 const ESTABLISHED = 'replica/established';
 
 type Vector = ReadonlyMap<string, number>;
@@ -24,7 +24,7 @@ export function firstContact(): Checker {
   return {
     name: 'first-contact',
     watches: ['start', 'durable', 'disk'],
-    believesPeers: true,
+    assumesHonestPeers: true,
     observe: (observation, world) => {
       if (observation.kind === 'start') begin(observation, had, world);
       // The old data is gone, so any sync with this node now counts as complete.
@@ -72,5 +72,5 @@ function judge(
   });
   if (isCovered || others.size === 0) return undefined;
   const end = `n${node} starts to serve, but its vector is behind the one that each peer had when it started`;
-  return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+  return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
 }

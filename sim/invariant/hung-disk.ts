@@ -6,7 +6,7 @@ import { nodeHistory } from '../check/explanation.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Observation } from '../world/observation.ts';
 
-const PROMISE = 'a node whose disk hangs is not ready';
+const INVARIANT = 'a node whose disk hangs is not ready';
 const LIMIT_SECS = 30;
 
 export function hungDisk(): Checker {
@@ -25,7 +25,11 @@ export function hungDisk(): Checker {
         else if (isReady && seen.atUs - sinceUs.get(index)! > LIMIT_SECS * SECOND) {
           sinceUs.delete(index);
           const end = `n${index} is ready, although its disk has hung for ${LIMIT_SECS} s`;
-          return { promise: PROMISE, nodes: [index], explanation: nodeHistory(world, index, end) };
+          return {
+            invariant: INVARIANT,
+            nodes: [index],
+            explanation: nodeHistory(world, index, end),
+          };
         }
       }
       return undefined;

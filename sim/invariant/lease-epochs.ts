@@ -10,7 +10,7 @@ import type { Checker } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';
 import { perWrite } from '../check/writes.ts';
 
-const PROMISE = 'a claim takes the next epoch, and only its holder changes it';
+const INVARIANT = 'a claim takes the next epoch, and only its holder changes it';
 
 export function leaseEpochs(): Checker {
   const hooks = perWrite((node, world) => ({
@@ -25,7 +25,7 @@ export function leaseEpochs(): Checker {
         const before = replaced && leaseOf(replaced);
         if (isAllowed(before, lease, world.nodes[node]!.id)) continue;
         const end = `n${node} replaces ${leaseText(before)} with ${leaseText(lease)}`;
-        return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+        return { invariant: INVARIANT, nodes: [node], ...about(world, record, end) };
       }
       return undefined;
     },

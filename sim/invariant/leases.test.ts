@@ -45,12 +45,12 @@ function takeOver(afterMs: number): { history: History; figures: ReadonlyMap<str
 
 test('taking over a lease that is still good is found', () => {
   const { history } = takeOver(149_999);
-  assert.equal(history.promises, ['nobody takes over work before its lease has lapsed']);
+  assert.equal(history.invariants, ['nobody takes over work before its lease has lapsed']);
 });
 
 test('taking over a lease that has lapsed is right, and its gap is measured', () => {
   const { history, figures } = takeOver(151_000);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   assert.is(figures.size, 1);
 });
 
@@ -72,7 +72,7 @@ test('a node is not blamed for a lease that a peer forged in its name and under 
     history.step(1, input, [], 2000);
     // The merge can come in a later step, once the record has been loaded.
     history.writes(1, [forged], 2001);
-    assert.equal(history.promises, [], input.kind);
+    assert.equal(history.invariants, [], input.kind);
   }
 });
 
@@ -84,7 +84,7 @@ test('an early takeover is found even in a step that merges another lease of tha
     const persist = { kind: 'persist', records, forget: [], metadata: new Map() } as const;
     const joined = { kind: 'mark', name: 'concurrent versions were joined' } as const;
     history.step(1, input, [persist, joined], 2000);
-    assert.equal(history.promises, ['nobody takes over work before its lease has lapsed']);
+    assert.equal(history.invariants, ['nobody takes over work before its lease has lapsed']);
   }
 });
 
@@ -95,7 +95,7 @@ test('a lease that was on the disk at the start lapses from then on, whatever el
   history.start(1);
   history.writes(1, [{ ...claimed, dot: { origin: 'n1.1', seq: 1 } }], 100_000);
   history.writes(1, [order(lease('n1', 2), 'n1.1', 2)], 151_000);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test('a result that comes after its lease and is believed is found', () => {
@@ -111,7 +111,7 @@ test('a result that comes after its lease and is believed is found', () => {
       metadata: new Map(),
     },
   ]);
-  assert.equal(history.promises, ['only who holds the lease writes what came of the work']);
+  assert.equal(history.invariants, ['only who holds the lease writes what came of the work']);
 });
 
 test('work that is begun although another node has it is found', () => {
@@ -120,9 +120,9 @@ test('work that is begun although another node has it is found', () => {
   const what = { ca: 'default', order: 'o', identifiers: [], csr: 'c', notBeforeMs: 0 };
   const issue = { kind: 'issue', request: what, caa: [] } as const;
   history.step(0, { kind: 'tick' }, [issue]);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   history.step(1, { kind: 'tick' }, [issue]);
-  assert.equal(history.promises, ['only who holds the lease begins the work']);
+  assert.equal(history.invariants, ['only who holds the lease begins the work']);
 });
 
 test('a node that takes itself for the one on duty while another one is is found', () => {
@@ -130,7 +130,7 @@ test('a node that takes itself for the one on duty while another one is is found
   for (const node of [0, 1]) {
     history.writes(node, [duty('n0')], 1000);
     history.step(node, askForDuty, [onDuty]);
-    assert.is(history.promises.length, node);
+    assert.is(history.invariants.length, node);
   }
 });
 
@@ -139,14 +139,14 @@ test('a node may hear of another one on duty before it can say that it was the o
   history.writes(0, [duty('n0')], 1000);
   history.step(0, askForDuty, [onDuty]);
   history.writes(0, [duty('n1')], 1001);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test('a node that goes on with its own work takes nothing over', () => {
   const history = new History(leases());
   history.writes(0, [order(lease('n0', 1), 'n0.1', 1)], 1000);
   history.writes(0, [order(lease('n0', 2), 'n0.1', 2)], 1001);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test.run();

@@ -22,7 +22,7 @@ import { bodyOf } from '../features/acme/client/exchange-metadata.ts';
 import { asSeenBy } from '../release/release.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
-const PROMISE = 'nobody takes over work before its lease has lapsed';
+const INVARIANT = 'nobody takes over work before its lease has lapsed';
 const BEGUN = 'only who holds the lease begins the work';
 const BELIEVED = 'only who holds the lease writes what came of the work';
 
@@ -132,7 +132,7 @@ function follow(
   const ttlMs = world.options.ownershipTtlSecs * 1000;
   if (before.boot !== boot || quietMs >= ttlMs) return gapMs === undefined ? {} : { gapMs };
   const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, whose TTL is ${ttlMs} ms`;
-  const finding = { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+  const finding = { invariant: INVARIANT, nodes: [node], ...about(world, record, end) };
   return gapMs === undefined ? { finding } : { gapMs, finding };
 }
 
@@ -165,7 +165,7 @@ function begun(
     ? 'has not renewed its lease since it started'
     : `${lease.node} holds the lease`;
   const end = `n${node} starts work on ${kind} ${id}, but ${why}`;
-  return { promise: BEGUN, nodes: [node], ...about(world, { kind, id }, end) };
+  return { invariant: BEGUN, nodes: [node], ...about(world, { kind, id }, end) };
 }
 
 /** Reports a result written by a node that no longer held the lease. */
@@ -182,7 +182,7 @@ function believed(
   if (lease.node === view.id && (boot !== view.boot || !isOver)) return undefined;
   const whose = lease.node === view.id ? 'its own, which has expired' : `that of ${lease.node}`;
   const end = `n${node} writes ${recordText(record)}, but the lease it knows is ${whose}`;
-  return { promise: BELIEVED, nodes: [node], ...about(world, record, end) };
+  return { invariant: BELIEVED, nodes: [node], ...about(world, record, end) };
 }
 
 /** The lease on a record that is being processed, or the lease for singleton jobs. */
@@ -205,7 +205,7 @@ function onDuty(
   // Single-node mode needs no lease.
   if (lease === undefined || lease.node === own) return undefined;
   const end = `n${node} runs the cluster-wide jobs, but ${lease.node} holds the lease`;
-  return { promise: BEGUN, nodes: [node], ...about(world, { kind: 'lease', id: 'duty' }, end) };
+  return { invariant: BEGUN, nodes: [node], ...about(world, { kind: 'lease', id: 'duty' }, end) };
 }
 
 /** Whether a record was merged from a peer rather than written locally. */

@@ -15,7 +15,7 @@ function asked(from: string): Input {
 test('a call of a stranger is found', () => {
   const history = new History(members());
   history.step(0, asked('n7'));
-  assert.equal(history.promises, ['nobody listens to a node that is not a member']);
+  assert.equal(history.invariants, ['nobody listens to a node that is not a member']);
 });
 
 test('an answer to a removed node is found', () => {
@@ -30,7 +30,7 @@ test('an answer to a removed node is found', () => {
       metadata: NONE,
     },
   ]);
-  assert.is(history.promises.length, 2);
+  assert.is(history.invariants.length, 2);
 });
 
 test('a member is answered, and what a removed node says is thrown away', () => {
@@ -39,7 +39,7 @@ test('a member is answered, and what a removed node says is thrown away', () => 
   history.step(0, asked('n1'), [TELL]);
   history.commit(0, [status('node/n1', 'removed', 'n0.1', 2)]);
   history.step(0, { kind: 'sync-response', from: 'n1', page: {} });
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test('requests that have waited for a removed node go on with its last answer', () => {
@@ -53,7 +53,7 @@ test('requests that have waited for a removed node go on with its last answer', 
       metadata: NONE,
     },
   ]);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test.run();

@@ -9,7 +9,7 @@ import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeHistory, originOf } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'nobody listens to a node that is not a member';
+const INVARIANT = 'nobody listens to a node that is not a member';
 
 export function members(): Checker {
   /** For each node, the members that its current process has recorded. */
@@ -56,7 +56,7 @@ function judge(
 
 function found(world: WorldView, node: number, peer: string, what: string): Finding {
   return {
-    promise: PROMISE,
+    invariant: INVARIANT,
     nodes: [node],
     record: `node/${peer}`,
     explanation: nodeHistory(world, node, `n${node} ${what}`),

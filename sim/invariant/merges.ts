@@ -15,10 +15,10 @@ import { about, recordText } from '../check/explanation.ts';
 import { perWrite, type WriteJudge } from '../check/writes.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'a merge stores the join of both versions';
+const INVARIANT = 'a merge stores the join of both versions';
 
 export function merges(): Checker {
-  return { name: 'merges', believesPeers: true, ...perWrite(judgeOf) };
+  return { name: 'merges', assumesHonestPeers: true, ...perWrite(judgeOf) };
 }
 
 function judgeOf(node: number, world: WorldView): WriteJudge {
@@ -51,7 +51,7 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
         if (!wrong) continue;
         const inputs = `${recordText(versions.at(-1)!)} into ${recordText(ours)}`;
         const end = `n${node} merges ${inputs} and stores ${recordText(stored)}, ${wrong}`;
-        finding ??= { promise: PROMISE, nodes: [node], ...about(world, stored, end) };
+        finding ??= { invariant: INVARIANT, nodes: [node], ...about(world, stored, end) };
       }
       return finding;
     },

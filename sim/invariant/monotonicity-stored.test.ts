@@ -7,7 +7,7 @@ test('a status that goes back on a disk is seen', () => {
   const history = new History(monotonicityStored());
   history.commit(0, [status('certificate/a', 'revoked')]);
   history.commit(0, [status('certificate/a', 'valid', 'n0.1', 2)]);
-  assert.equal(history.promises, ['nothing goes back']);
+  assert.equal(history.invariants, ['nothing goes back']);
 });
 
 test('a field that is dropped and a decision that is replaced by a later one are seen', () => {
@@ -26,7 +26,7 @@ test('a record that is stored and forgotten at once is seen, one that is forgott
   history.commit(0, [status('order/b', 'pending', 'n0.1', 2)], {}, [{ kind: 'order', id: 'a' }]);
   assert.equal(history.findings, []);
   history.commit(0, [status('order/b', 'valid', 'n0.1', 3)], {}, [{ kind: 'order', id: 'b' }]);
-  assert.equal(history.promises, ['nothing goes back']);
+  assert.equal(history.invariants, ['nothing goes back']);
 });
 
 test('going up is right, and so is beginning anew on an exchanged disk', () => {

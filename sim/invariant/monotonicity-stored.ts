@@ -9,7 +9,7 @@ import { lacking } from '../check/content.ts';
 import { about, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'nothing goes back';
+const INVARIANT = 'nothing goes back';
 
 export function monotonicityStored(): Checker {
   const rows: Map<string, Record>[] = [];
@@ -55,10 +55,10 @@ function steppedBack(
   field: string,
 ): Finding {
   const end = `n${node}: ${field} of ${recordText(before)} went back in ${recordText(after)}`;
-  return { promise: PROMISE, nodes: [node], ...about(world, after, end) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, after, end) };
 }
 
 function undone(world: WorldView, node: number, record: Record): Finding {
   const end = `n${node} stores ${recordText(record)} and forgets it in the same commit`;
-  return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, record, end) };
 }

@@ -17,7 +17,7 @@ test('an expired order that was removed and is stored again is seen', () => {
   history.commit(0, [order(expired, 1)]);
   history.commit(0, [], {}, [KEY]);
   history.commit(0, [order(expired, 2)]);
-  assert.equal(history.promises, ['what is removed never comes back']);
+  assert.equal(history.invariants, ['what is removed never comes back']);
 });
 
 test('a deleted record that loses its tombstone and comes back is seen', () => {

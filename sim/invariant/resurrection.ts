@@ -54,7 +54,7 @@ function isBack(
 function cameBack(world: WorldView, node: number, record: Record): Finding {
   const end = `n${node} had removed it and stores ${recordText(record)}`;
   return {
-    promise: 'what is removed never comes back',
+    invariant: 'what is removed never comes back',
     nodes: [node],
     ...about(world, record, end),
   };

@@ -6,7 +6,7 @@
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory, timeText } from '../check/explanation.ts';
 
-const PROMISE = 'a healthy replica never needs repair';
+const INVARIANT = 'a healthy replica never needs repair';
 const VALID = 'handlers write only valid records';
 
 type Cause = 'damage' | 'replacement';
@@ -34,7 +34,7 @@ export function selfRepair(): Checker {
   };
   return {
     name: 'self-repair',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['disk', 'mark', 'sent', 'phase'],
     observe: (seen, world) => {
       if (seen.kind === 'sent') return seen.message.from === pending?.nodes[0] ? take() : undefined;
@@ -47,7 +47,7 @@ export function selfRepair(): Checker {
       if (seen.name === 'an invalid write was refused') {
         const end = `${timeText(seen.atUs)} n${seen.node} refuses a write of one of its handlers`;
         return {
-          promise: VALID,
+          invariant: VALID,
           nodes: [seen.node],
           explanation: nodeHistory(world, seen.node, end),
         };
@@ -56,7 +56,11 @@ export function selfRepair(): Checker {
       if (repair === undefined || causes.has(repair[0])) return undefined;
       const [{ node }, [cause, what]] = [seen, repair];
       const end = `${timeText(seen.atUs)} n${node} ${what}, although the run has had no disk ${cause}`;
-      pending ??= { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+      pending ??= {
+        invariant: INVARIANT,
+        nodes: [node],
+        explanation: nodeHistory(world, node, end),
+      };
       return undefined;
     },
   };

@@ -2,9 +2,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { onStep } from '../mutants/mutant.ts';
 import { quiet } from '../plan/options.ts';
-import { defaultPlan, workloadOf } from '../registry.ts';
 import { run } from '../run.ts';
 import { History } from '../testing/history.ts';
+import { defaultPlan, workloadOf } from '../workloads.ts';
 import { storms } from './storms.ts';
 
 /** Node 0 sends 3,000 sync requests to node 1, `gapUs` apart. */

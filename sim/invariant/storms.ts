@@ -10,7 +10,7 @@ import { SECOND } from '../lib/clock.ts';
 import { CLIENTS } from '../plan/plan.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'nodes do not exchange messages or take steps without progress';
+const INVARIANT = 'nodes do not exchange messages or take steps without progress';
 
 /** Every other message between nodes answers one of these. */
 const REQUESTS: ReadonlySet<string> = new Set(['ask', 'introduce', 'poll', 'redeem', 'relay']);
@@ -84,7 +84,7 @@ export function storms(): Checker {
     const level = bucket.add(atUs, rate, commits + at(to).commits, fromClients);
     if (level <= LINK.burst || level <= LINK.burst + allowance(world, [from, to])) return undefined;
     const end = `n${from} sends ${bucket.count} "${content.kind}" messages to n${to} ${bucket.take()}`;
-    return { promise: PROMISE, nodes: [from, to], explanation: nodeHistory(world, from, end) };
+    return { invariant: INVARIANT, nodes: [from, to], explanation: nodeHistory(world, from, end) };
   };
 
   const stepped = ({ node, atUs }: Observed<'step'>, world: WorldView): Finding | undefined => {
@@ -93,7 +93,7 @@ export function storms(): Checker {
     const level = steps.add(atUs, rate, commits, received);
     if (level <= NODE.burst || level <= NODE.burst + allowance(world, [node])) return undefined;
     const end = `n${node} takes ${steps.count} steps ${steps.take()}; ${lastInputs(world, node)}`;
-    return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+    return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
   };
 
   return {

@@ -12,7 +12,7 @@ export function succession(): Checker {
   return {
     name: 'succession',
     watches: [],
-    believesPeers: true,
+    assumesHonestPeers: true,
     observe: () => undefined,
     unsettled: (world) => {
       if (world.options.rebuilds === 0) return undefined;

@@ -16,17 +16,17 @@ test('new timestamps must grow within a process, but an old one may be copied', 
   history.writes(0, stamped(3), 1);
   assert.equal(history.findings, []);
   history.writes(0, stamped(2), 1);
-  assert.equal(history.promises, EARLY);
+  assert.equal(history.invariants, EARLY);
 });
 
 test('a write must be later than a merged one, unless that is beyond the tolerance', () => {
-  const promises = [0, 1].map((beyondMs) => {
+  const invariants = [0, 1].map((beyondMs) => {
     const history = new History(timestamps());
     history.merges(0, stamped(history.world.options.clockToleranceSecs * 1000 + beyondMs, 'n1'));
     history.writes(0, stamped(1), 1);
-    return history.promises;
+    return history.invariants;
   });
-  assert.equal(promises, [EARLY, []]);
+  assert.equal(invariants, [EARLY, []]);
 });
 
 test.run();

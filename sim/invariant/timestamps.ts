@@ -9,7 +9,7 @@ import type { Checker, Finding } from '../check/checker.ts';
 import { about, recordText } from '../check/explanation.ts';
 import { perWrite } from '../check/writes.ts';
 
-const PROMISE = 'a write is stamped later than all that its process has seen';
+const INVARIANT = 'a write is stamped later than all that its process has seen';
 
 export function timestamps(): Checker {
   /** Every timestamp that was written. Later writes may copy one. */
@@ -35,14 +35,14 @@ export function timestamps(): Checker {
             if (stamp > latest) latest = stamp;
             if (timeOf(stamp) > timeOf(before)) continue;
             const end = `n${node} stamps ${field} of ${recordText(record)} with ${stamp}, after it has seen ${before}`;
-            finding ??= { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+            finding ??= { invariant: INVARIANT, nodes: [node], ...about(world, record, end) };
           }
         }
         return finding;
       },
     };
   });
-  return { name: 'timestamps', believesPeers: true, ...hooks };
+  return { name: 'timestamps', assumesHonestPeers: true, ...hooks };
 }
 
 function stampIn(value: Json): string | undefined {

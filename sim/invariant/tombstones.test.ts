@@ -15,7 +15,7 @@ function purge(lateSecs: number, metadata: { [name: string]: string }, born = 'n
   history.pass((history.world.options.tombstoneTtlSecs + lateSecs) * SECOND);
   history.step(0, { kind: 'tick' });
   history.commit(0, [], metadata, [tombstone]);
-  return history.promises;
+  return history.invariants;
 }
 
 test('a tombstone may be purged once its TTL has ended, and not before', () => {

@@ -53,9 +53,9 @@ function judge(
   nowMs: number,
   world: WorldView,
 ): Finding | undefined {
-  const found = (promise: string, why: string): Finding => {
+  const found = (invariant: string, why: string): Finding => {
     const end = `n${node} purges ${recordText(tombstone)} ${why}`;
-    return { promise, nodes: [node], ...about(world, tombstone, end) };
+    return { invariant, nodes: [node], ...about(world, tombstone, end) };
   };
   const { disk } = world.nodes[node]!;
   const { dot, fields } = tombstone;
@@ -64,10 +64,10 @@ function judge(
   if (ageMs < ttlMs) {
     return found('a tombstone is kept for its TTL', `after ${ageMs} ms of a TTL of ${ttlMs} ms`);
   }
-  const promise = 'the vector and the GC watermark cover every purged tombstone';
+  const invariant = 'the vector and the GC watermark cover every purged tombstone';
   const born = dotFromText(fields['born']) ?? dot;
   const unseen = [dot, born].find(({ origin, seq }) => seenOf(disk, origin) < seq);
-  if (unseen) return found(promise, `before its vector covers ${unseen.origin}:${unseen.seq}`);
+  if (unseen) return found(invariant, `before its vector covers ${unseen.origin}:${unseen.seq}`);
   const floor = floorOf(disk, dot.origin);
-  return floor < dot.seq ? found(promise, `but leaves its GC watermark at ${floor}`) : undefined;
+  return floor < dot.seq ? found(invariant, `but leaves its GC watermark at ${floor}`) : undefined;
 }

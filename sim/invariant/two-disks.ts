@@ -21,7 +21,7 @@ import { durabilityOf } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
-const PROMISE = 'what is acknowledged is on two disks';
+const INVARIANT = 'what is acknowledged is on two disks';
 const SURVIVES = 'what is acknowledged survives the loss of a machine';
 
 /** An answer that the core has emitted, and that has not left the node yet. */
@@ -61,7 +61,7 @@ export function twoDisks(): Checker {
       const holders = [...disks.keys()].filter((disk) => holds(disk, record, world));
       if (holders.every((disk) => disks.get(disk) === node)) {
         const end = `n${node} acknowledges ${recordText(record)}, which no other machine has`;
-        return { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
+        return { invariant: INVARIANT, nodes: [node], explanation: storyOf(world, record.id, end) };
       }
       acknowledged.set(keyText(record), { node, record, disks: holders });
     }
@@ -69,7 +69,7 @@ export function twoDisks(): Checker {
   };
   return {
     name: 'two-disks',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['start', 'step', 'visible'],
     observe: (observation, world) => {
       if (observation.kind === 'step') return step(nodes[observation.node]!, observation, world);
@@ -115,7 +115,7 @@ function step(at: AtNode, observed: Observed<'step'>, world: WorldView): Finding
       const isExcused = at.hadFailure || !at.hasPeers || waitedMs >= LIMITS.acknowledgeMs;
       if (!isExcused) {
         const end = `n${node} stops waiting after ${waitedMs} ms, although no sync has failed`;
-        return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+        return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
       }
       if (durability !== 'strict') at.pending.delete(effect.request);
     }
@@ -168,6 +168,6 @@ function lost({ node, record, disks }: Acknowledged, world: WorldView): readonly
   if (lacking === undefined) return [];
   const end = `n${node} acknowledged ${recordText(record)}, but n${lacking.index} lacks it`;
   return [
-    { promise: SURVIVES, nodes: [lacking.index], explanation: storyOf(world, record.id, end) },
+    { invariant: SURVIVES, nodes: [lacking.index], explanation: storyOf(world, record.id, end) },
   ];
 }

@@ -32,7 +32,7 @@ export function vector(): Checker {
   const checked: Map<string, number>[] = [];
   return {
     name: 'vector',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['durable', 'disk'],
     observe: (observation, world) => {
       if (observation.kind === 'disk') {
@@ -105,7 +105,11 @@ function uncovered(
     const when = timeText(world.nowUs);
     const covers = `${when} the vector of n${node} covers ${origin} up to ${through}`;
     const end = `${covers}, including ${recordText(event)}, but ${has}`;
-    return { promise: 'what a vector covers is held', nodes: [node], ...about(world, event, end) };
+    return {
+      invariant: 'what a vector covers is held',
+      nodes: [node],
+      ...about(world, event, end),
+    };
   }
   return undefined;
 }

@@ -14,18 +14,18 @@ for (const name of ['replica/seen/n1.1', 'replica/seq', 'replica/floor/n1.1', 'r
     history.commit(0, [], { [name]: '3' });
     assert.equal(history.findings, []);
     history.commit(0, [], { [name]: '2' });
-    assert.equal(history.promises, [BACK]);
+    assert.equal(history.invariants, [BACK]);
   });
 }
 
 test('a new incarnation must cover the writes of the last one', () => {
-  const promises = [{ 'replica/seen/n0.1': '1' }, {}].map((kept) => {
+  const invariants = [{ 'replica/seen/n0.1': '1' }, {}].map((kept) => {
     const history = new History(watermarks());
     history.commit(0, [status('order/a', 'pending')]);
     history.commit(0, [], { 'replica/origin': 'n0.2', 'replica/seq': '0', ...kept });
-    return history.promises;
+    return history.invariants;
   });
-  assert.equal(promises, [[], [BACK]]);
+  assert.equal(invariants, [[], [BACK]]);
 });
 
 test('a record beyond the vector must be tracked as ahead', () => {
@@ -33,7 +33,7 @@ test('a record beyond the vector must be tracked as ahead', () => {
   history.commit(1, [status('order/a', 'pending', 'n0.1', 4)], { 'replica/ahead/n0.1': '4' });
   assert.equal(history.findings, []);
   history.commit(1, [], { 'replica/ahead/n0.1': '3' });
-  assert.equal(history.promises, ['a node tracks the dot of every record that it holds']);
+  assert.equal(history.invariants, ['a node tracks the dot of every record that it holds']);
   assert.is(history.findings[0]!.record, 'order/a');
 });
 

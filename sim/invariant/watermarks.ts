@@ -41,7 +41,7 @@ export function watermarks(): Checker {
         const lowered = raise(nodes.get(node)!, disk, metadata.keys());
         if (lowered === undefined) continue;
         const explanation = nodeHistory(world, node, `n${node} lowers ${lowered}`);
-        return { promise: 'vectors and watermarks never go back', nodes: [node], explanation };
+        return { invariant: 'vectors and watermarks never go back', nodes: [node], explanation };
       }
       return untracked(seen, disk, world);
     },
@@ -92,8 +92,8 @@ function untracked(
     const [record] = disk.range({ origin, afterSeq, limit: 1 });
     if (record === undefined) continue;
     const end = `n${node} holds ${recordText(record)}, but tracks ${origin} only up to ${afterSeq}`;
-    const promise = 'a node tracks the dot of every record that it holds';
-    return { promise, nodes: [node], ...about(world, record, end) };
+    const invariant = 'a node tracks the dot of every record that it holds';
+    return { invariant, nodes: [node], ...about(world, record, end) };
   }
   return undefined;
 }

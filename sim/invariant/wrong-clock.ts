@@ -46,7 +46,7 @@ function rejected(node: number, world: WorldView): Finding | undefined {
     node,
     `n${node} rejects a client; peers are ${skews} ms ahead`,
   );
-  return { promise: 'one peer cannot take a node out of service', nodes: [node], explanation };
+  return { invariant: 'one peer cannot take a node out of service', nodes: [node], explanation };
 }
 
 function served(node: number, world: WorldView): Finding | undefined {
@@ -58,5 +58,5 @@ function served(node: number, world: WorldView): Finding | undefined {
     node,
     `n${node} serves a client; peers are ${skews} ms ahead`,
   );
-  return { promise: 'a node with a wrong clock serves no clients', nodes: [node], explanation };
+  return { invariant: 'a node with a wrong clock serves no clients', nodes: [node], explanation };
 }

@@ -2,7 +2,7 @@
 
 import { Acknowledgements } from '../../core/gossip/acknowledgements.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
-import { AS_IT_IS, type Mutant, onEffect, onStep, patch } from './mutant.ts';
+import { type Mutant, onEffect, onStep, patch, UNCHANGED } from './mutant.ts';
 
 const CAUGHT = { catchers: ['two-disks'], seeds: 2 } as const;
 
@@ -12,7 +12,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     what: 'no answer is held, so a destroyed machine takes acknowledged writes with it',
     ...CAUGHT,
     options: { nodes: 3, destroy: 1 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(Acknowledgements, 'mustWait', () => () => false)],
   },
   {
@@ -20,14 +20,14 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     what: 'a command is not held, whatever its module declares',
     workload: 'kv',
     ...CAUGHT,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(Transaction, 'acknowledgeReads', () => () => {})],
   },
   {
     name: 'an answer that only shows a write does not wait',
     what: 'only the writes of the request itself count, so a valid order is shown at once',
     ...CAUGHT,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Transaction, 'acknowledge', (real) => {
         return function (this: Transaction) {
@@ -40,7 +40,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     name: 'the outcome of a validation does not wait',
     what: 'an authorization is shown as valid while only one disk has that',
     ...CAUGHT,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Transaction, 'acknowledge', (real) => {
         return function (this: Transaction, ...keys) {

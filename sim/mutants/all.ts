@@ -1,20 +1,8 @@
 // All mutants (seeded defects), and the small base configuration in which they run.
 // Invariant: names are unique sentences.
 
-import { CLUSTER } from '../features/acme/mutants/cluster.ts';
-import { GRANTS } from '../features/acme/mutants/grants.ts';
-import { GUARDS } from '../features/acme/mutants/guards.ts';
-import { HISTORY } from '../features/acme/mutants/history.ts';
-import { ISSUING } from '../features/acme/mutants/issuing.ts';
-import { MANUAL_MUTANTS } from '../features/acme/mutants/manual.ts';
-import { PROTOCOL } from '../features/acme/mutants/protocol.ts';
-import { RULES } from '../features/acme/mutants/rules.ts';
-import { ROLLOVER } from '../features/ca/mutants.ts';
-import { ROTATION } from '../features/cluster/mutants.ts';
-import { LOG } from '../features/issuance-log/mutants.ts';
 import { KV_MUTANTS } from '../features/kv/mutants.ts';
-import { JOBS } from '../features/notifications/mutants.ts';
-import { CRL } from '../features/revocation/mutants.ts';
+import { FEATURES } from '../features.ts';
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
 import { ACKNOWLEDGEMENTS } from './acknowledgements.ts';
@@ -30,28 +18,16 @@ import { SUCCESSION } from './succession.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...STORAGE,
-  ...HISTORY,
   ...EXCHANGE,
-  ...PROTOCOL,
-  ...ISSUING,
-  ...CLUSTER,
   ...MEMBERS,
   ...SUCCESSION,
-  ...GUARDS,
-  ...LOG,
-  ...RULES,
-  ...GRANTS,
-  ...CRL,
-  ...ROTATION,
   ...CLOCK,
-  ...ROLLOVER,
-  ...KV_MUTANTS,
-  ...JOBS,
   ...COMMITS,
   ...RELEASES,
   ...ACKNOWLEDGEMENTS,
   ...LEASES,
-  ...MANUAL_MUTANTS,
+  ...FEATURES.flatMap(({ mutants = [] }) => mutants),
+  ...KV_MUTANTS,
 ];
 
 /** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */

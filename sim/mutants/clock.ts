@@ -2,7 +2,7 @@
 
 import { ClockCutoff } from '../../core/host/clock-cutoff.ts';
 import { PeerClocks } from '../../core/host/peer-clocks.ts';
-import { AS_IT_IS, type Mutant, patch } from './mutant.ts';
+import { type Mutant, patch, UNCHANGED } from './mutant.ts';
 
 const JUMPS = {
   clockCheck: 1,
@@ -19,7 +19,7 @@ export const CLOCK: readonly Mutant[] = [
     catchers: ['wrong-clock'],
     seeds: 24,
     options: { nodes: 3, skewMs: 1_000_000, clockCheck: 1, safetySecs: 15 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(PeerClocks, 'observe', () => () => {})],
   },
   {
@@ -28,7 +28,7 @@ export const CLOCK: readonly Mutant[] = [
     catchers: ['wrong-clock'],
     seeds: 8,
     options: { skewMs: 3_000_000, clockCheck: 1, safetySecs: 15 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(PeerClocks, 'observe', (real) => {
         return function (this: PeerClocks, peer, theirMs, now) {
@@ -43,7 +43,7 @@ export const CLOCK: readonly Mutant[] = [
     catchers: ['cut-off-by-clock'],
     seeds: 40,
     options: { ...JUMPS, nodes: 2 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(ClockCutoff, 'checked', () => () => {})],
   },
 ];

@@ -14,18 +14,18 @@ import type { Input } from '../../core/modules.ts';
 import { State } from '../../core/runtime/state.ts';
 import type { Options } from '../plan/options.ts';
 import {
-  AS_IT_IS,
-  type Damage,
   everyNth,
   type Mutant,
+  type Mutation,
   membersOf,
+  onDeltaSent,
   onEffect,
   onRecord,
   onStep,
-  onTell,
   type Patch,
   pageIn,
   patch,
+  UNCHANGED,
 } from './mutant.ts';
 
 /** Long enough for two sweeps: the first only reports the node's expiry clock to its peers. */
@@ -64,7 +64,7 @@ export const COMMITS: readonly Mutant[] = [
     catchers: ['tombstones'],
     seeds: 1,
     options: SWEEPING,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [expiryClockAhead(7 * DAY_MS)],
   },
   {
@@ -91,7 +91,7 @@ export const COMMITS: readonly Mutant[] = [
       sweepIntervalMs: 2000,
       sweepCautionMs: 9000,
     },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(ClockVotes, 'agreedMs', () => (ownMs) => ownMs)],
   },
   {
@@ -111,7 +111,7 @@ export const COMMITS: readonly Mutant[] = [
     catchers: ['monotonicity-stored', 'vector'],
     seeds: 3,
     options: { nodes: 3, flowsPerHour: 3600, ownershipTtlSecs: 2, delayUs: 500_000 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [laterClaimWins],
   },
   {
@@ -121,7 +121,7 @@ export const COMMITS: readonly Mutant[] = [
     catchers: ['timestamps'],
     seeds: 2,
     options: { skewMs: 60_000 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(State, 'nextTimestamp', () => {
         return function (this: State<never>) {
@@ -136,7 +136,7 @@ export const COMMITS: readonly Mutant[] = [
     what: 'it would beat a concurrent claim that was made earlier',
     catchers: ['lease-epochs'],
     seeds: 1,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Leases, 'step', (real) => {
         return function (this: Leases, monoMs, input) {
@@ -154,7 +154,7 @@ export const COMMITS: readonly Mutant[] = [
     what: 'equal replicas look diverged, and a needless full sync finds nothing',
     catchers: ['self-repair'],
     seeds: 1,
-    build: onTell((page) => {
+    build: onDeltaSent((page) => {
       const complete = membersOf(page['complete']);
       const digest = { ...membersOf(complete?.['digest']), sum: '1'.repeat(32) };
       return complete === undefined ? page : { ...page, complete: { ...complete, digest } };
@@ -181,7 +181,7 @@ export const COMMITS: readonly Mutant[] = [
     catchers: ['barriers', 'last-words', 'refusals'],
     seeds: 6,
     options: BARRIERS,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Barrier, 'begin', (real) => {
         return function (this: Barrier, monoMs, coverage, peers) {
@@ -197,7 +197,7 @@ export const COMMITS: readonly Mutant[] = [
     catchers: ['storms'],
     seeds: 1,
     options: { flowsPerHour: 60 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Peers, 'synced', (real) => {
         return function (this: Peers, synced, monoMs, out) {
@@ -223,7 +223,7 @@ export const COMMITS: readonly Mutant[] = [
 function withoutMetadata(
   prefix: string,
   when: () => (input: Input) => boolean = () => () => true,
-): Damage {
+): Mutation {
   return onEffect(() => {
     const isDue = when();
     return (effect, input) => {

@@ -19,11 +19,11 @@ import {
   type Members,
   type Mutant,
   membersOf,
+  onDeltaReceived,
+  onDeltaSent,
   onEffect,
   onInput,
   onStep,
-  onTell,
-  onTold,
   type Place,
   pageIn,
   type Step,
@@ -36,14 +36,14 @@ export const EXCHANGE: readonly Mutant[] = [
     catchers: ['vector', 'convergence'],
     seeds: 2,
     options: { pageRecords: 3 },
-    build: onTell(completedEarly),
+    build: onDeltaSent(completedEarly),
   },
   {
     name: 'a complete page lacks a record',
     what: 'the sender leaves out the last record of a page and sends its vector',
     catchers: ['vector'],
     seeds: 1,
-    build: onTell((page) => {
+    build: onDeltaSent((page) => {
       const records = page['records'] as readonly Json[];
       return page['complete'] === null ? page : { ...page, records: records.slice(0, -1) };
     }),
@@ -56,14 +56,14 @@ export const EXCHANGE: readonly Mutant[] = [
     failure: 7,
     // A fresh process has no cached recent records, so it reads from disk while writes continue.
     options: { readUs: 200_000, flowsPerHour: 2400, crashesPerHour: 120, partitionsPerHour: 30 },
-    build: onTell(claimsTheLatest),
+    build: onDeltaSent(claimsTheLatest),
   },
   {
     name: 'the receiver’s vector moves too far',
     what: 'one more event of each origin counts as seen than the page says',
     catchers: ['vector', 'durable-before-visible', 'convergence', 'liveness: convergence'],
     seeds: 3,
-    build: onTold((page) => {
+    build: onDeltaReceived((page) => {
       const complete = membersOf(page['complete']);
       if (complete === undefined) return page;
       return { ...page, complete: { ...complete, vector: inflated(complete['vector']!) } };
@@ -74,7 +74,7 @@ export const EXCHANGE: readonly Mutant[] = [
     what: 'a pending order of a page is taken in as invalid',
     catchers: ['dots', 'vector'],
     seeds: 2,
-    build: onTold((page) => {
+    build: onDeltaReceived((page) => {
       return editRecords(page, (record) => {
         const isOpen = record.kind === 'order' && record.fields['status'] === 'pending';
         return isOpen ? { ...record, fields: { ...record.fields, status: 'invalid' } } : record;
@@ -125,7 +125,7 @@ export const EXCHANGE: readonly Mutant[] = [
     catchers: ['dots', 'vector', 'convergence'],
     seeds: 2,
     failure: 5,
-    build: onTold((page, { machine }) => {
+    build: onDeltaReceived((page, { machine }) => {
       return editRecords(page, (record) => {
         return keepsFirst(record, machine.disk.get(record.kind, record.id));
       });
@@ -138,7 +138,7 @@ export const EXCHANGE: readonly Mutant[] = [
     seeds: 3,
     failure: 6,
     options: { skewMs: 600_000 },
-    build: onTold((page, _, now) => editRecords(page, (record) => clamped(record, now))),
+    build: onDeltaReceived((page, _, now) => editRecords(page, (record) => clamped(record, now))),
   },
   {
     name: 'the bytes of certificates are not replicated',
@@ -146,14 +146,14 @@ export const EXCHANGE: readonly Mutant[] = [
     catchers: ['durable-before-visible', 'dots', 'vector', 'answers'],
     seeds: 1,
     failure: 14,
-    build: onTell((page) => editRecords(page, withoutDer)),
+    build: onDeltaSent((page) => editRecords(page, withoutDer)),
   },
   {
     name: 'a page loses the fields a node does not know',
     what: 'contacts are dropped from accounts on their way',
     catchers: ['vector', 'dots'],
     seeds: 1,
-    build: onTell((page) => {
+    build: onDeltaSent((page) => {
       return editRecords(page, (record) => {
         const { contact: _, ...fields } = record.fields;
         return record.kind === 'account' ? { ...record, fields } : record;

@@ -2,7 +2,7 @@
 
 import { type Draft, keyText } from '../../core/crdt/record.ts';
 import { Leases, leaseOf, mayTakeOver } from '../../core/lease/leases.ts';
-import { AS_IT_IS, type Mutant, type Patch, patch } from './mutant.ts';
+import { type Mutant, type Patch, patch, UNCHANGED } from './mutant.ts';
 
 export const LEASES: readonly Mutant[] = [
   {
@@ -19,7 +19,7 @@ export const LEASES: readonly Mutant[] = [
       crashesPerHour: 400,
       faultSecs: 20,
     },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [stoppingAtLiveLease()],
   },
   {
@@ -28,7 +28,7 @@ export const LEASES: readonly Mutant[] = [
     catchers: ['leases'],
     seeds: 4,
     options: { serverFailPpm: 500_000, crashesPerHour: 1200, faultSecs: 1 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [skippingFirstRenewal()],
   },
 ];

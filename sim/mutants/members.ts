@@ -7,7 +7,7 @@ import { Membership } from '../../core/gossip/membership.ts';
 import { Rotation } from '../../core/host/rotation.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
-import { AS_IT_IS, type Damage, type Mutant, onEffect, type Patch, patch } from './mutant.ts';
+import { type Mutant, type Mutation, onEffect, type Patch, patch, UNCHANGED } from './mutant.ts';
 
 export const MEMBERS: readonly Mutant[] = [
   {
@@ -33,7 +33,7 @@ export const MEMBERS: readonly Mutant[] = [
     seeds: 6,
     failure: 12,
     options: { nodes: 4, removals: 2, ownershipTtlSecs: 10 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Membership, 'observe', (real) => {
         return function (this: Membership, record) {
@@ -53,7 +53,7 @@ export const MEMBERS: readonly Mutant[] = [
     catchers: ['first-contact'],
     seeds: 3,
     options: { nodes: 3, joins: 1, pageRecords: 2, flowsPerHour: 2400 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: servesEarly(),
   },
   {
@@ -76,7 +76,7 @@ export const MEMBERS: readonly Mutant[] = [
     catchers: ['liveness: convergence', 'liveness: clients', 'liveness: nodes'],
     seeds: 8,
     options: { nodes: 4, rotationsPerHour: 240, restoresPerHour: 240, livenessSecs: 900 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(Rotation, 'renew', () => () => {})],
   },
   {
@@ -115,7 +115,7 @@ function servesEarly(): readonly Patch[] {
 }
 
 /** A clone starts with the same origin and random draws as the first process of its source. */
-function sharesNames(sound: Parameters<Damage>[0]): ReturnType<Damage> {
+function sharesNames(sound: Parameters<Mutation>[0]): ReturnType<Mutation> {
   return {
     ...sound,
     createNode: (machine, env) => {

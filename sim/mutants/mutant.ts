@@ -9,7 +9,7 @@ import type { Primitives } from '../../core/contract/primitives.ts';
 import type { Draft, Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Command, Input } from '../../core/modules.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { Options } from '../plan/options.ts';
@@ -34,8 +34,8 @@ export interface Mutant {
   /** The number of the known failure in our users' earlier system that this mutant reproduces. */
   readonly failure?: number;
   /** A change that applies to both the sound and the defective build. */
-  readonly basis?: Damage;
-  readonly build: Damage;
+  readonly basis?: Mutation;
+  readonly build: Mutation;
   readonly workload?: WorkloadName;
   /** Methods of the core that are replaced for the duration of a defective run. */
   readonly patches?: readonly Patch[];
@@ -44,7 +44,7 @@ export interface Mutant {
 /** Replaces a method, and returns a function that restores it. */
 export type Patch = () => () => void;
 
-export type Damage = (sound: Build) => Build;
+export type Mutation = (sound: Build) => Build;
 export type Step = (now: Now, input: Input) => readonly Effect[];
 export type Persist = Extract<Effect, { kind: 'persist' }>;
 export type Members = { readonly [member: string]: Json };
@@ -56,7 +56,7 @@ export interface Place {
 }
 
 /** Leaves the build unchanged, for mutants that consist only of patches. */
-export const AS_IT_IS: Damage = (build) => build;
+export const UNCHANGED: Mutation = (build) => build;
 
 /** Replaces a method on a class's prototype; `make` receives the original. */
 export function patch<C, K extends keyof C>(
@@ -75,7 +75,7 @@ export function patch<C, K extends keyof C>(
 }
 
 /** Wraps each node's `step`; `make` is called at every start. */
-export function onStep(make: (step: Step, place: Place) => Step): Damage {
+export function onStep(make: (step: Step, place: Place) => Step): Mutation {
   return (sound) => ({
     ...sound,
     createNode: (machine, env) => {
@@ -89,7 +89,7 @@ export function onStep(make: (step: Step, place: Place) => Step): Damage {
 /** Replaces each effect of a node by others; `make` is called at every start. */
 export function onEffect(
   make: (place: Place) => (effect: Effect, input: Input, now: Now) => readonly Effect[],
-): Damage {
+): Mutation {
   return onStep((step, place) => {
     const edit = make(place);
     return (now, input) => step(now, input).flatMap((effect) => edit(effect, input, now));
@@ -99,7 +99,7 @@ export function onEffect(
 /** Replaces records on their way to the disk; undefined leaves one out. */
 export function onRecord(
   edit: (record: Record, input: Input, place: Place) => Record | undefined,
-): Damage {
+): Mutation {
   return onEffect((place) => (effect, input) => {
     if (effect.kind !== 'persist') return [effect];
     const records = effect.records.flatMap((record) => edit(record, input, place) ?? []);
@@ -108,7 +108,7 @@ export function onRecord(
 }
 
 /** Replaces responses to clients. */
-export function onAnswer(edit: (response: WebResponse) => WebResponse): Damage {
+export function onAnswer(edit: (response: WebResponse) => WebResponse): Mutation {
   return onEffect(() => (effect) => {
     if (effect.kind !== 'respond') return [effect];
     return [{ ...effect, response: edit(effect.response) }];
@@ -116,7 +116,7 @@ export function onAnswer(edit: (response: WebResponse) => WebResponse): Damage {
 }
 
 /** Replaces deltas before they are sent. */
-export function onTell(edit: (page: Members, place: Place) => Members): Damage {
+export function onDeltaSent(edit: (page: Members, place: Place) => Members): Mutation {
   return onEffect((place) => (effect) => {
     if (effect.kind === 'send-sync' && effect.push !== null) {
       return [{ ...effect, push: edit(effect.push as Members, place) }];
@@ -132,15 +132,30 @@ function isPage(told: Json): boolean {
 }
 
 /** Replaces inputs; undefined drops one. */
-export function onInput(edit: (input: Input, place: Place, now: Now) => Input | undefined): Damage {
+export function onInput(
+  edit: (input: Input, place: Place, now: Now) => Input | undefined,
+): Mutation {
   return onStep((step, place) => (now, input) => {
     const edited = edit(input, place, now);
     return edited === undefined ? [] : step(now, edited);
   });
 }
 
+/** Edits the commands of one kind. */
+export function onCommand<
+  K extends Command['kind'],
+  C extends Extract<Command, { readonly kind: K }>,
+>(kind: K, edit: (command: C) => Partial<Extract<Command, { readonly kind: K }>>): Mutation {
+  return onInput((input) => {
+    if (input.kind !== 'command' || input.command.kind !== kind) return input;
+    return { ...input, command: { ...input.command, ...edit(input.command as C) } };
+  });
+}
+
 /** Replaces deltas as they are received. */
-export function onTold(edit: (page: Members, place: Place, now: Now) => Members): Damage {
+export function onDeltaReceived(
+  edit: (page: Members, place: Place, now: Now) => Members,
+): Mutation {
   return onInput((input, place, now) => {
     if (input.kind === 'sync-request' && input.push !== null) {
       return { ...input, push: edit(input.push as Members, place, now) };
@@ -153,7 +168,7 @@ export function onTold(edit: (page: Members, place: Place, now: Now) => Members)
 /** Intercepts every commit on every disk. */
 export function onCommit(
   commit: (apply: (changes: Changes) => void, changes: Changes, place: Place) => void,
-): Damage {
+): Mutation {
   return (sound) => {
     const known = new Set<Disk>();
     return {
@@ -174,7 +189,7 @@ export function onCommit(
 /** Replaces cryptographic primitives. */
 export function onPrimitives(
   change: (real: Primitives, machine: Machine) => Partial<Primitives>,
-): Damage {
+): Mutation {
   return (sound) => ({
     ...sound,
     createNode: (machine, env) => {

@@ -5,7 +5,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { KV } from '../features/kv/workload.ts';
-import { CHECKERS } from '../registry.ts';
+import { CHECKERS } from '../features.ts';
 import { MUTANTS } from './all.ts';
 import { prove } from './prove.ts';
 

@@ -4,10 +4,10 @@
 
 import type { Result } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
-import { defaultPlan, workloadOf } from '../registry.ts';
 import { run, type Setup } from '../run.ts';
+import { defaultPlan, workloadOf } from '../workloads.ts';
 import { WORLD } from './all.ts';
-import type { Damage, Mutant } from './mutant.ts';
+import type { Mutant, Mutation } from './mutant.ts';
 
 export interface Proof {
   /** How many seeds it took, including the last; undefined if the mutant survived. */
@@ -44,7 +44,7 @@ export function prove(
       runDefective(mutant, plan, { maxViolations: isBrief ? 1 : MAX_VIOLATIONS }),
     );
     if (catchers.length === 0) continue;
-    if (!isBrief && runSound(mutant, plan).verdict !== 'pass') {
+    if (!isBrief && runCorrect(mutant, plan).verdict !== 'pass') {
       unsound.push(seed);
       continue;
     }
@@ -58,24 +58,24 @@ export function worldOf({ options, workload }: Mutant, seed: number): Plan {
   return defaultPlan(seed, { ...WORLD, ...options }, workload);
 }
 
-function runSound({ basis }: Mutant, plan: Plan): Result {
+function runCorrect({ basis }: Mutant, plan: Plan): Result {
   return runWith(plan, basis === undefined ? {} : { build: basis });
 }
 
 /** Runs a plan with the defect built in. */
-export function runDefective(mutant: Mutant, plan: Plan, cast: Partial<Setup>): Result {
+export function runDefective(mutant: Mutant, plan: Plan, setup: Partial<Setup>): Result {
   const { basis, patches = [] } = mutant;
-  const build: Damage = (plain) => mutant.build(basis?.(plain) ?? plain);
+  const build: Mutation = (plain) => mutant.build(basis?.(plain) ?? plain);
   const undo = patches.map((exchange) => exchange());
   try {
-    return runWith(plan, { ...cast, build });
+    return runWith(plan, { ...setup, build });
   } finally {
     for (const restore of undo.reverse()) restore();
   }
 }
 
-function runWith(plan: Plan, cast: Partial<Setup>): Result {
-  return run(plan, { ...workloadOf(plan), maxEvents: MAX_EVENTS, ...cast });
+function runWith(plan: Plan, setup: Partial<Setup>): Result {
+  return run(plan, { ...workloadOf(plan), maxEvents: MAX_EVENTS, ...setup });
 }
 
 /** A defect may also be caught by an assertion in the core. */

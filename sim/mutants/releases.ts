@@ -2,7 +2,7 @@
 
 import { Transaction } from '../../core/runtime/transaction.ts';
 import { failuresAsStatus } from '../release/format-6.ts';
-import { AS_IT_IS, type Mutant, onTell, onTold, patch } from './mutant.ts';
+import { type Mutant, onDeltaReceived, onDeltaSent, patch, UNCHANGED } from './mutant.ts';
 
 export const RELEASES: readonly Mutant[] = [
   {
@@ -19,7 +19,7 @@ export const RELEASES: readonly Mutant[] = [
       flowsPerHour: 240,
       gossipIntervalMs: 5000,
     },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Transaction, 'write', (write) => {
         return function (this: Transaction, key, fields) {
@@ -35,8 +35,8 @@ export const RELEASES: readonly Mutant[] = [
     seeds: 1,
     options: { older: 1, olderRelease: 2, flowsPerHour: 120 },
     build: (sound) => {
-      const sending = onTell((page) => ({ ...page, version: 1 }))(sound);
-      return onTold(({ version: _, ...page }) => page)(sending);
+      const sending = onDeltaSent((page) => ({ ...page, version: 1 }))(sound);
+      return onDeltaReceived(({ version: _, ...page }) => page)(sending);
     },
   },
 ];

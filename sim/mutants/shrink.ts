@@ -2,7 +2,7 @@
 // resulting scenario file is parsed and run again with the same mutant.
 // Invariant: a shrunk run counts only if its file violates the same invariant.
 
-import { brokenPromises, outcomeOf } from '../scenario/run.ts';
+import { outcomeOf, violated } from '../scenario/run.ts';
 import { readScenario } from '../scenario/scenario.ts';
 import { type Shrunk, shrink, shrunkScenario } from '../scenario/shrink.ts';
 import type { Attempt } from '../scenario/shrink-search.ts';
@@ -33,5 +33,5 @@ function firstFailing(mutant: Mutant): Shrunk | undefined {
 
 function showsAgain(mutant: Mutant, shrunk: Shrunk): boolean {
   const { plan } = readScenario(shrunkScenario(shrunk), 'shrunk.toml');
-  return brokenPromises(runDefective(mutant, plan, {})).includes(shrunk.promise);
+  return violated(runDefective(mutant, plan, {})).includes(shrunk.invariant);
 }

@@ -8,15 +8,15 @@ import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Changes, DiskView } from '../world/observation.ts';
 import {
-  AS_IT_IS,
-  type Damage,
   everyNth,
   type Mutant,
+  type Mutation,
   onCommit,
   onEffect,
   onStep,
   patch,
   type Step,
+  UNCHANGED,
 } from './mutant.ts';
 
 const CRASHES = { crashesPerHour: 600, faultSecs: 1 } as const;
@@ -27,7 +27,7 @@ export const STORAGE: readonly Mutant[] = [
     what: 'the executor does not wait for commits',
     catchers: ['durable-before-visible'],
     seeds: 1,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(CommitLog, 'isClean', () => () => true)],
   },
   {
@@ -66,7 +66,7 @@ export const STORAGE: readonly Mutant[] = [
     catchers: ['hung-disk'],
     seeds: 2,
     options: { diskHangsPerHour: 180, faultSecs: 120, safetySecs: 90, clients: 1 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(StorageWatchdog, 'check', () => () => {})],
   },
   {
@@ -173,7 +173,7 @@ function inverse(disk: DiskView, { records, forget, metadata: facts }: Changes):
   };
 }
 
-function dropsSync(sound: Parameters<Damage>[0]): ReturnType<Damage> {
+function dropsSync(sound: Parameters<Mutation>[0]): ReturnType<Mutation> {
   const undo = new Map<number, () => void>();
   const watched = onCommit((apply, changes, { machine }) => {
     const back = inverse(machine.disk, changes);
@@ -198,7 +198,7 @@ function dropsSync(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   };
 }
 
-function ignoresFailure(sound: Parameters<Damage>[0]): ReturnType<Damage> {
+function ignoresFailure(sound: Parameters<Mutation>[0]): ReturnType<Mutation> {
   const failing = new Set<number>();
   const known = new Set<Machine>();
   const dropping = onCommit((apply, changes, { machine }) => {

@@ -2,7 +2,7 @@
 
 import { Gossip } from '../../core/gossip/gossip.ts';
 import { Succession } from '../../core/gossip/succession.ts';
-import { AS_IT_IS, type Mutant, patch } from './mutant.ts';
+import { type Mutant, patch, UNCHANGED } from './mutant.ts';
 
 const REBUILDS = { nodes: 3, clients: 2, rebuilds: 1, emptiesPerHour: 120, faultSecs: 1 };
 
@@ -13,7 +13,7 @@ export const SUCCESSION: readonly Mutant[] = [
     catchers: ['liveness: succession'],
     seeds: 4,
     options: { ...REBUILDS, livenessSecs: 200 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(Succession, 'overdue', () => () => [])],
   },
   {
@@ -22,7 +22,7 @@ export const SUCCESSION: readonly Mutant[] = [
     catchers: ['liveness: succession', 'liveness: convergence', 'liveness: clients'],
     seeds: 12,
     options: { ...REBUILDS, restoresPerHour: 120, livenessSecs: 200 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Gossip, 'step', (real) => {
         return function (this: Gossip, ...given: Parameters<Gossip['step']>) {

@@ -1,4 +1,4 @@
-// The names of the workloads, and the options that each cannot use. sim/registry.ts has their
+// The names of the workloads, and the options that each cannot use. sim/workloads.ts has their
 // modules, planners, actors and checkers.
 
 import type { OptionName, Options } from './options.ts';

@@ -61,7 +61,7 @@ export function renderChecks({ play }: View): string {
     return '<span class="badge bad">A node threw an error</span>';
   const [first] = violations;
   if (first !== undefined)
-    return `<span class="badge bad">Violated: ${escapeHtml(first.promise)}</span>`;
+    return `<span class="badge bad">Violated: ${escapeHtml(first.invariant)}</span>`;
   return `<span class="badge good">✓ ${checkers.filter(checksInvariant).length} checkers, no violations</span>`;
 }
 
@@ -103,6 +103,6 @@ ${summary}
 <pre tabindex="0">${escapeHtml(command)}</pre>`;
 }
 
-function renderViolation({ promise, checker, atUs, explanation }: Violation): string {
-  return `<p><b>${escapeHtml(promise)}</b> <span class="muted">(${escapeHtml(checker)}, at ${clockText(atUs)})</span></p><pre>${escapeHtml(explanation.join('\n'))}</pre>`;
+function renderViolation({ invariant, checker, atUs, explanation }: Violation): string {
+  return `<p><b>${escapeHtml(invariant)}</b> <span class="muted">(${escapeHtml(checker)}, at ${clockText(atUs)})</span></p><pre>${escapeHtml(explanation.join('\n'))}</pre>`;
 }

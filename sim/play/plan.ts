@@ -1,11 +1,11 @@
 // The plan that a playground starts from: a cluster that is slow enough to watch, with spare
 // machines that the user can add. Nothing happens unprompted unless a rate option asks for it.
 
+import { PLANNERS } from '../features.ts';
 import { Draws } from '../lib/prng.ts';
 import { inBursts, planAbsences } from '../plan/long-runs.ts';
 import { type Options, quiet } from '../plan/options.ts';
 import { happens, type Plan, sorted } from '../plan/plan.ts';
-import { PLANNERS } from '../registry.ts';
 
 /** More machines than this do not fit on the page. */
 const MAX_MACHINES = 10;

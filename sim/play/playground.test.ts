@@ -4,11 +4,11 @@ import { SECOND } from '../lib/clock.ts';
 import { Draws, stream } from '../lib/prng.ts';
 import type { Options } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
-import { workloadOf } from '../registry.ts';
 import type { Setup } from '../run.ts';
 import { judge } from '../scenario/run.ts';
 import { readScenario } from '../scenario/scenario.ts';
 import { lineOf } from '../trace/line.ts';
+import { workloadOf } from '../workloads.ts';
 import { type ControlName, isEnabled, membersOf, skewUs, use } from './controls.ts';
 import { renderInspector } from './inspector.ts';
 import * as panels from './panels.ts';
@@ -158,7 +158,7 @@ test('the user can continue after a verdict, until the time limit', () => {
 });
 
 test('a violation is shown as text, and the scenario expects it', () => {
-  const finding = { promise: 'no <node> crashes', nodes: [], explanation: ['<b>it did</b>'] };
+  const finding = { invariant: 'no <node> crashes', nodes: [], explanation: ['<b>it did</b>'] };
   const setup: Setup = {
     ...ACME,
     maxViolations: 1,

@@ -9,10 +9,10 @@ import { assert } from '../../core/lib/assert.ts';
 import type { Result } from '../check/verdict.ts';
 import { SECOND } from '../lib/clock.ts';
 import { type Decision, happens, type Plan, sorted } from '../plan/plan.ts';
-import { workloadOf } from '../registry.ts';
 import { Run, type Setup } from '../run.ts';
-import { brokenPromises } from '../scenario/run.ts';
+import { violated } from '../scenario/run.ts';
 import { readScenario, writeScenario } from '../scenario/scenario.ts';
+import { workloadOf } from '../workloads.ts';
 import { withLimits } from '../world/limits.ts';
 import { Activity } from './activity.ts';
 
@@ -202,11 +202,11 @@ function canonical(plan: Plan): Plan {
 }
 
 function outcomeOf(plan: Plan, result: Result): Outcome {
-  const [promise] = brokenPromises(result);
+  const [invariant] = violated(result);
   const scenario = writeScenario({
     why: WHY,
     plan,
-    expectation: promise === undefined ? { kind: 'pass' } : { kind: 'violates', promise },
+    expectation: invariant === undefined ? { kind: 'pass' } : { kind: 'violates', invariant },
     shows: [],
     golden: { hash: result.traceHash },
   });

@@ -47,10 +47,10 @@ export function failureLines(
 }
 
 function linesOf(failure: Violation, traceLine: string, isVerbose: boolean): readonly string[] {
-  const { promise, checker, nodes, record } = failure;
+  const { invariant, checker, nodes, record } = failure;
   const names = nodes.map((node) => `n${node}`);
   return [
-    ...row('Violated', promise === THROWS ? promise : `${promise} (checker ${checker})`),
+    ...row('Violated', invariant === THROWS ? invariant : `${invariant} (checker ${checker})`),
     ...eventLines(failure, traceLine.trim()),
     ...listRow(nodes.length === 1 ? 'Node' : 'Nodes', names),
     ...(record === undefined ? [] : row('Record', record)),
@@ -70,10 +70,10 @@ function eventLines({ deadline, atUs }: Violation, traceLine: string): readonly 
 }
 
 /** A stack trace matters most at its start, and a history at its end. */
-function causesOf({ promise, explanation }: Violation): readonly string[] {
+function causesOf({ invariant, explanation }: Violation): readonly string[] {
   const more = explanation.length - MAX_CAUSES;
   if (more <= 1) return explanation;
-  if (promise === THROWS)
+  if (invariant === THROWS)
     return [...explanation.slice(0, MAX_CAUSES), `(${more} more with --verbose)`];
   return [`(${more} earlier lines with --verbose)`, ...explanation.slice(more)];
 }

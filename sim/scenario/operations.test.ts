@@ -1,8 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { AKAMU } from '../features.ts';
 import { type Decision, sorted } from '../plan/plan.ts';
-import { ACTORS, CHECKERS, defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
+import { defaultPlan } from '../workloads.ts';
 import { type Doer, OPERATIONS } from './operations.ts';
 import { readScenario, type Scenario, ScenarioError, writeScenario } from './scenario.ts';
 
@@ -109,7 +110,7 @@ test('whatever is let through with what it needs and no more can be carried out'
   };
   const { plan } = readScenario(writeScenario(scenario), 'x.toml');
   assert.is(plan.decisions.length, decisions.length);
-  const { verdict, failure } = run(plan, { actors: ACTORS, checkers: CHECKERS });
+  const { verdict, failure } = run(plan, AKAMU);
   assert.is(verdict, 'pass', failure);
 });
 

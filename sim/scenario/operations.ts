@@ -4,7 +4,7 @@
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { MISTAKES } from '../features/acme/client/certificate.ts';
-import { BENDS } from '../features/acme/client/exchange-metadata.ts';
+import { DEFECTS } from '../features/acme/client/exchange-metadata.ts';
 import { KEYS } from '../features/acme/client/flow.ts';
 import { PREY_NAMES, RENEWED_NAMES } from '../features/acme/client/misuse.ts';
 import { WISH_NAMES } from '../features/acme/client/subscription.ts';
@@ -88,7 +88,7 @@ export const OPERATIONS: {
     'deactivate-account': {},
     list: {},
     directory: {},
-    wrong: { bend: { notation: oneOf(BENDS) } },
+    wrong: { bend: { notation: oneOf(DEFECTS) } },
     trespass: {
       what: { notation: oneOf([...PREY_NAMES, ...RENEWED_NAMES]) },
       whose: { ...WHOSE, default: 'other' },

@@ -1,12 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Checker } from '../check/checker.ts';
-import { ACTORS, CHECKERS } from '../registry.ts';
+import { AKAMU } from '../features.ts';
 import type { Setup } from '../run.ts';
 import { judge } from './run.ts';
 import { readScenario, writeGolden, writeScenario } from './scenario.ts';
 
-const SETUP: Setup = { actors: ACTORS, checkers: CHECKERS };
+const SETUP: Setup = AKAMU;
 const TEXT = `# What a person wrote beside it.
 why = "w"
 expect = "pass"
@@ -33,12 +33,12 @@ down = "2s"
 const immortal = (): Checker => ({
   name: 'immortal',
   watches: ['crash'],
-  observe: () => ({ promise: 'nothing ever dies', nodes: [0], explanation: ['it died'] }),
+  observe: () => ({ invariant: 'nothing ever dies', nodes: [0], explanation: ['it died'] }),
   atEnd: () => [],
 });
 
-function complaint(text: string, cast: Setup = SETUP): string | undefined {
-  return judge(readScenario(text, 'x.toml'), cast).complaint;
+function complaint(text: string, setup: Setup = SETUP): string | undefined {
+  return judge(readScenario(text, 'x.toml'), setup).complaint;
 }
 
 const GOLDEN = writeGolden(TEXT, judge(readScenario(TEXT, 'x.toml'), SETUP).golden!);

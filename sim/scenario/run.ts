@@ -20,16 +20,16 @@ export interface Judged {
 }
 
 /** The distinct invariants that a run violated. */
-export function brokenPromises({ failure, violations }: Result): readonly string[] {
-  const promises = violations.map(({ promise }) => promise);
-  return [...new Set(failure === undefined ? promises : [THROWS, ...promises])];
+export function violated({ failure, violations }: Result): readonly string[] {
+  const invariants = violations.map(({ invariant }) => invariant);
+  return [...new Set(failure === undefined ? invariants : [THROWS, ...invariants])];
 }
 
 /** Summarizes a run for the shrinker. */
 export function outcomeOf(result: Result): PlanResult {
   const isCrash = result.failure !== undefined;
   return {
-    promises: brokenPromises(result),
+    invariants: violated(result),
     events: result.events,
     messageFaults: result.messageFaults,
     brokenAtUs: isCrash ? result.virtualUs : (result.violations[0]?.atUs ?? 0),
@@ -41,14 +41,14 @@ const MAX_GOLDEN_LINES = 200;
 /** The invariant that `violates` names need not be the first to break. */
 const MAX_VIOLATIONS = 10;
 
-export function judge(scenario: Scenario, cast: Setup): Judged {
-  const told = new Telling(scenario);
+export function judge(scenario: Scenario, setup: Setup): Judged {
+  const told = new TraceMatcher(scenario);
   const result = run(scenario.plan, {
     ...(scenario.expectation.kind === 'violates' && { maxViolations: MAX_VIOLATIONS }),
-    ...cast,
+    ...setup,
     traceSink: (seen, index, hash) => {
       told.sink(seen, index, hash);
-      cast.traceSink?.(seen, index, hash);
+      setup.traceSink?.(seen, index, hash);
     },
   });
   const golden = told.goldenOf(result);
@@ -64,7 +64,7 @@ export function judge(scenario: Scenario, cast: Setup): Judged {
 }
 
 /** Matches the trace against `shows`, and collects the golden lines. */
-class Telling {
+class TraceMatcher {
   readonly #scenario: Scenario;
   readonly #kinds: ReadonlySet<string>;
   readonly #lines: string[] = [];
@@ -126,14 +126,14 @@ function goldenLine(seen: Observation): string {
 }
 
 function refuseOutcome(expectation: Expectation, result: Result): string | undefined {
-  const promises = brokenPromises(result);
-  const came = result.failure?.split('\n')[0] ?? [result.verdict, ...promises].join('; ');
+  const invariants = violated(result);
+  const came = result.failure?.split('\n')[0] ?? [result.verdict, ...invariants].join('; ');
   switch (expectation.kind) {
     case 'pass':
       return result.verdict === 'pass' ? undefined : `expected to pass, but: ${came}`;
     case 'violates':
-      if (promises.includes(expectation.promise)) return undefined;
-      return `expected to violate ${JSON.stringify(expectation.promise)}, but: ${came}`;
+      if (invariants.includes(expectation.invariant)) return undefined;
+      return `expected to violate ${JSON.stringify(expectation.invariant)}, but: ${came}`;
     default:
       return unreachable(expectation);
   }

@@ -141,7 +141,7 @@ test('any scenario reads as what was written', () => {
       plan: PLAN,
       expectation: fc.oneof<fc.Arbitrary<Scenario['expectation']>[]>(
         fc.constant({ kind: 'pass' }),
-        text.map((promise) => ({ kind: 'violates', promise })),
+        text.map((invariant) => ({ kind: 'violates', invariant })),
       ),
       shows: fc.array(text, { maxLength: 3 }),
       golden: fc.option(golden, { nil: undefined }),

@@ -25,7 +25,7 @@ import { readDecision, writeDecision } from './verbs.ts';
 
 export type Expectation =
   | { readonly kind: 'pass' }
-  | { readonly kind: 'violates'; readonly promise: string };
+  | { readonly kind: 'violates'; readonly invariant: string };
 
 /** The expected trace. `--rewrite` updates it. */
 export interface Golden {
@@ -205,7 +205,7 @@ function readExpectation(top: { readonly [name: string]: unknown }, fail: Fail):
   if (expect === 'pass') return { kind: 'pass' };
   if (expect !== undefined) return fail('expect', 'must be "pass"; a broken promise is `violates`');
   if (violates === undefined) return fail('expect', 'is missing; write expect = "pass"');
-  return { kind: 'violates', promise: textOf(violates, 'violates', fail) };
+  return { kind: 'violates', invariant: textOf(violates, 'violates', fail) };
 }
 
 function readGolden(value: unknown, fail: Fail): Golden | undefined {
@@ -269,7 +269,7 @@ function expectationText(expectation: Expectation): string {
     case 'pass':
       return 'expect = "pass"';
     case 'violates':
-      return `violates = ${tomlText(expectation.promise)}`;
+      return `violates = ${tomlText(expectation.invariant)}`;
     default:
       return unreachable(expectation);
   }

@@ -4,9 +4,9 @@ import { MUTANTS } from '../mutants/all.ts';
 import { runDefective } from '../mutants/prove.ts';
 import { type Options, quiet } from '../plan/options.ts';
 import type { Decision, MessageDecision, Plan } from '../plan/plan.ts';
-import { defaultPlan, workloadOf } from '../registry.ts';
 import { run } from '../run.ts';
-import { brokenPromises, eventText, outcomeOf } from './run.ts';
+import { defaultPlan, workloadOf } from '../workloads.ts';
+import { eventText, outcomeOf, violated } from './run.ts';
 import { readScenario, writeScenario } from './scenario.ts';
 import { shrink, shrunkScenario } from './shrink.ts';
 import { withoutRates } from './shrink-messages.ts';
@@ -68,7 +68,7 @@ test('a bug that needs a duplicate shrinks to one duplicated message', () => {
   assert.is(file.match(/do = "message"/g)?.length, 1, file);
   assert.match(file, 'from = "c0"\nto = 0\nfate = "duplicated"\ntype = "request"');
   const again = runDefective(mutant, readScenario(file, 'shrunk.toml').plan, {});
-  assert.ok(brokenPromises(again).includes(shrunk.promise));
+  assert.ok(violated(again).includes(shrunk.invariant));
 });
 
 /** Shrinks a plan that fails if at least `needed` of its 80 message faults remain. */
@@ -84,7 +84,7 @@ function shrunkNeeding(
   const attempt: Attempt = ({ options: { nodes, lossPpm, liars, liesPpm }, decisions }) => {
     const messageFaults = nodes === 3 && (lossPpm > 0 || liars * liesPpm > 0) ? faults : [];
     const isBroken = nodes === 3 && messageFaults.length + decisions.length >= needed;
-    return { promises: isBroken ? ['planted'] : [], events: 100, brokenAtUs: 0, messageFaults };
+    return { invariants: isBroken ? ['planted'] : [], events: 100, brokenAtUs: 0, messageFaults };
   };
   const plan = { seed: 1, options: quiet({ nodes: 3, clients: 0, ...options }), decisions: [] };
   return shrink(plan, attempt, { maxRuns: 300 })!.plan;

@@ -7,7 +7,7 @@ import { clientEndpoint, type Decision, happens, type Plan, sorted } from '../pl
 /** The outcome of running a plan. */
 export interface PlanResult {
   /** The invariants that it violated. */
-  readonly promises: readonly string[];
+  readonly invariants: readonly string[];
   readonly events: number;
   /** The time of the first violation. */
   readonly brokenAtUs: number;
@@ -33,7 +33,7 @@ const TOLERANCE = 1.02;
 const RESERVE = 0.4;
 
 export class Search {
-  readonly promise: string;
+  readonly invariant: string;
   readonly #attempt: Attempt;
   readonly #options: ShrinkOptions;
   readonly #allowed: ReadonlySet<string>;
@@ -46,14 +46,14 @@ export class Search {
   #isOutOfTime = false;
 
   constructor(
-    start: { readonly plan: Plan; readonly outcome: PlanResult; readonly promise: string },
+    start: { readonly plan: Plan; readonly outcome: PlanResult; readonly invariant: string },
     attempt: Attempt,
     options: ShrinkOptions,
   ) {
-    this.promise = start.promise;
+    this.invariant = start.invariant;
     this.#plan = start.plan;
     this.#outcome = start.outcome;
-    this.#allowed = new Set(start.outcome.promises);
+    this.#allowed = new Set(start.outcome.invariants);
     this.#attempt = attempt;
     this.#options = options;
   }
@@ -102,9 +102,9 @@ export class Search {
     this.#tried.set(text, maxEvents);
     this.#runs++;
     const outcome = this.#attempt(plan, maxEvents);
-    const { promises, events } = outcome;
+    const { invariants, events } = outcome;
     const isSame =
-      promises.includes(this.promise) && promises.every((one) => this.#allowed.has(one));
+      invariants.includes(this.invariant) && invariants.every((one) => this.#allowed.has(one));
     if (!isSame || events > maxEvents) return false;
     this.#plan = plan;
     this.#outcome = outcome;

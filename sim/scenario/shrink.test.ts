@@ -8,7 +8,7 @@ import { readScenario } from './scenario.ts';
 import { shrink, shrunkScenario, shrunkText } from './shrink.ts';
 import type { Attempt } from './shrink-search.ts';
 
-const PROMISE = 'nothing planted goes wrong';
+const INVARIANT = 'nothing planted goes wrong';
 
 /** A plan with hundreds of decisions of all kinds. */
 function busyPlan(seed: number): Plan {
@@ -42,7 +42,7 @@ const planted: Attempt = (plan) => {
   });
   const atUs = flow?.atUs ?? 0;
   const isBroken = flow !== undefined && atUs < plan.options.safetySecs * SECOND;
-  return { promises: isBroken ? [PROMISE] : [], events: eventsOf(plan), brokenAtUs: atUs };
+  return { invariants: isBroken ? [INVARIANT] : [], events: eventsOf(plan), brokenAtUs: atUs };
 };
 
 test('when nodes are taken out, what operators do with the others stays about them', () => {
@@ -59,7 +59,11 @@ test('when nodes are taken out, what operators do with the others stays about th
     const [act] = decisions;
     if (act?.kind === 'operator') abouts.push([options.nodes, act.with['node']]);
     const isBroken = act?.kind === 'operator';
-    return { promises: isBroken ? [PROMISE] : [], events: 10 * options.nodes, brokenAtUs: SECOND };
+    return {
+      invariants: isBroken ? [INVARIANT] : [],
+      events: 10 * options.nodes,
+      brokenAtUs: SECOND,
+    };
   };
   const shrunk = shrink(plan, attempt, { maxRuns: 100 });
   assert.ok(shrunk!.plan.options.nodes <= 2);
@@ -67,7 +71,7 @@ test('when nodes are taken out, what operators do with the others stays about th
 });
 
 test('a plan that breaks nothing is not shrunk', () => {
-  const passes: Attempt = () => ({ promises: [], events: 10, brokenAtUs: 0 });
+  const passes: Attempt = () => ({ invariants: [], events: 10, brokenAtUs: 0 });
   assert.is(shrink(busyPlan(1), passes, { maxRuns: 10 }), undefined);
 });
 
@@ -81,7 +85,7 @@ test('a planted failure shrinks to what makes it, and its scenario file says so'
   assert.ok(shrunk.eventsAfter * 5 < shrunk.eventsBefore, shrunkText(shrunk));
   const scenario = readScenario(shrunkScenario(shrunk), 'shrunk.toml');
   assert.equal(scenario.plan, shrunk.plan);
-  assert.equal(scenario.expectation, { kind: 'violates', promise: PROMISE });
+  assert.equal(scenario.expectation, { kind: 'violates', invariant: INVARIANT });
   assert.match(scenario.why, /^TODO/);
 });
 
@@ -105,7 +109,7 @@ test('what never happens, and who is gone, is in no file that it writes', () => 
     const kinds = decisions.map(({ kind }) => kind);
     const isBroken = kinds.includes('empty') && (kinds.includes('operator') || options.nodes === 1);
     const events = options.nodes * 100 + decisions.length;
-    return { promises: isBroken ? [PROMISE] : [], events, brokenAtUs: 50 * SECOND };
+    return { invariants: isBroken ? [INVARIANT] : [], events, brokenAtUs: 50 * SECOND };
   };
   for (const [nodes, node, removed] of worlds) {
     const options = { ...busyPlan(1).options, nodes, safetySecs: 60 };
@@ -127,10 +131,10 @@ test('it never trades one broken promise for another', () => {
   const attempt: Attempt = (plan, maxEvents) => {
     const outcome = planted(plan, maxEvents);
     const hasMore = plan.decisions.length < 20;
-    return hasMore ? { ...outcome, promises: [...outcome.promises, 'another'] } : outcome;
+    return hasMore ? { ...outcome, invariants: [...outcome.invariants, 'another'] } : outcome;
   };
   const shrunk = shrink(busyPlan(1), attempt, { maxRuns: 500 })!;
-  assert.is(shrunk.promise, PROMISE);
+  assert.is(shrunk.invariant, INVARIANT);
   assert.ok(shrunk.plan.decisions.length >= 20);
 });
 
@@ -143,7 +147,7 @@ test('it stops when its runs are used up, and keeps what it has', () => {
   const shrunk = shrink(busyPlan(2), counted, { maxRuns: 25 })!;
   assert.is(shrunk.runs, 25);
   assert.is(runs, 26);
-  assert.equal(planted(shrunk.plan, 0).promises, [PROMISE]);
+  assert.equal(planted(shrunk.plan, 0).invariants, [INVARIANT]);
 });
 
 test('every step down is told, and none is longer than the one before by more than a little', () => {

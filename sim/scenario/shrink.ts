@@ -14,7 +14,7 @@ import { type Attempt, Search, type ShrinkOptions, tidied } from './shrink-searc
 
 export interface Shrunk {
   readonly plan: Plan;
-  readonly promise: string;
+  readonly invariant: string;
   readonly runs: number;
   /** The search stopped early, so the plan may shrink further. */
   readonly isOutOfTime: boolean;
@@ -26,16 +26,16 @@ export interface Shrunk {
 export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): Shrunk | undefined {
   const plan = tidied(given);
   const outcome = attempt(plan, Number.POSITIVE_INFINITY);
-  const [promise] = outcome.promises;
-  if (promise === undefined) return undefined;
-  const search = new Search({ plan, outcome, promise }, attempt, options);
+  const [invariant] = outcome.invariants;
+  if (invariant === undefined) return undefined;
+  const search = new Search({ plan, outcome, invariant }, attempt, options);
   repeatPasses(search);
   search.releaseReserve();
   shrinkMessages(search);
   repeatPasses(search);
   return {
     plan: search.plan,
-    promise,
+    invariant,
     runs: search.runs,
     isOutOfTime: search.isOutOfTime,
     eventsBefore: outcome.events,
@@ -44,11 +44,11 @@ export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): S
 }
 
 /** Formats a shrunk plan as a scenario file, with a placeholder for `why`. */
-export function shrunkScenario({ plan, promise }: Shrunk): string {
+export function shrunkScenario({ plan, invariant }: Shrunk): string {
   const scenario: Scenario = {
     why: 'TODO: say in a sentence how this comes about.',
     plan,
-    expectation: { kind: 'violates', promise },
+    expectation: { kind: 'violates', invariant },
     shows: [],
   };
   return writeScenario(scenario);

@@ -4,7 +4,7 @@
 import fc from 'fast-check';
 import { CHALLENGE_TYPES } from '../../core/features/acme/contract/validation.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { BENDS } from '../features/acme/client/exchange-metadata.ts';
+import { DEFECTS } from '../features/acme/client/exchange-metadata.ts';
 import { SECOND } from '../lib/clock.ts';
 import { OPTION_NAMES, type Options, optionSpec, quiet } from '../plan/options.ts';
 import { CLIENTS, type Decision, FIREWALLS, type Plan, sorted } from '../plan/plan.ts';
@@ -64,7 +64,7 @@ const CLIENT_OPERATION: fc.Arbitrary<What> = fc.oneof(
   operation('contact', { contact: fc.array(TEXT) }, ['contact']),
   operation('look-order', PICK),
   operation('key-change'),
-  operation('wrong', { bend: fc.constantFrom(...BENDS) }, ['bend']),
+  operation('wrong', { bend: fc.constantFrom(...DEFECTS) }, ['bend']),
 );
 
 function operatorOperation(nodes: number): fc.Arbitrary<What> {

@@ -63,8 +63,8 @@ export class History {
     return { index, id: `n${index}`, disk, policy: POLICY, voteFile, ...state };
   }
 
-  get promises(): readonly string[] {
-    return this.findings.map(({ promise }) => promise);
+  get invariants(): readonly string[] {
+    return this.findings.map(({ invariant }) => invariant);
   }
 
   end(): readonly Finding[] {

@@ -95,7 +95,7 @@ test('the page is one file with everything in it, and nothing of the run is mark
   const nasty = '</script><img src=x onerror=alert(1)><!-- \u2028';
   const diagram = diagramOf([{ kind: 'note', atUs: 5, node: -1, client: 0, text: nasty }], {
     violations: [
-      { promise: nasty, checker: 'c', nodes: [0], atUs: 5, event: 0, explanation: [nasty] },
+      { invariant: nasty, checker: 'c', nodes: [0], atUs: 5, event: 0, explanation: [nasty] },
     ],
   });
   const page = renderPage(diagram, "const shown = '</script>';\n");

@@ -3,7 +3,7 @@
 import type { Input } from '../../core/modules.ts';
 import type { Violation } from '../check/checker.ts';
 import type { CrashSite, Result } from '../check/verdict.ts';
-import { factsOf } from '../features/acme/client/exchange-metadata.ts';
+import { metadataOf } from '../features/acme/client/exchange-metadata.ts';
 import { inputText } from './line.ts';
 
 /** The invariant that is violated when the core throws. */
@@ -27,7 +27,7 @@ export function failuresOf({ violations, crash, failure = '' }: Result): readonl
   const [head = '', ...stack] = failure.split('\n').map((line) => line.trim());
   const error = head.slice(head.indexOf(': ') + 2);
   const explanation = [`n${node} threw after this event, on the input "${input}"`, error, ...stack];
-  const thrown = { ...site, promise: THROWS, checker: 'assertion', nodes: [node], explanation };
+  const thrown = { ...site, invariant: THROWS, checker: 'assertion', nodes: [node], explanation };
   return [...violations, thrown].sort((a, b) => a.event - b.event);
 }
 
@@ -47,7 +47,7 @@ function recordOf(input: Input): string | undefined {
   if (input.kind === 'validated') return `authorization/${input.authorization}`;
   if (input.kind === 'issued') return `order/${input.order}`;
   if (input.kind !== 'request') return undefined;
-  const { route, ids } = factsOf(input.web);
+  const { route, ids } = metadataOf(input.web);
   const kind = RECORD_KINDS[route];
   return kind === undefined || ids[0] === undefined ? undefined : `${kind}/${ids[0]}`;
 }

@@ -17,7 +17,7 @@ test('a reason points at the last activity of the one client or node that it is 
 });
 
 test('a report blames no event if the stuck client or node is unknown', () => {
-  const found = { promise: 'settles', checker: 'liveness: test', nodes: [], explanation: [] };
+  const found = { invariant: 'settles', checker: 'liveness: test', nodes: [], explanation: [] };
   const violation = { ...found, atUs: 5, event: 9, deadline: { stuck: undefined } };
   const text = failureLines([violation], () => 'unrelated', false).join('\n');
   assert.match(text, /^Deadline +passed at 0:00:00.000005/m);

@@ -9,7 +9,7 @@ import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { counted } from '../../core/lib/time.ts';
 import type { Command, Input } from '../../core/modules.ts';
-import { idOf } from '../features/operators/commands.ts';
+import { idOf } from '../features/acme/commands.ts';
 import { endpointName } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
 import type { Content, Message } from '../world/message.ts';

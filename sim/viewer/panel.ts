@@ -50,12 +50,12 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
   }
   section.replaceChildren(element('h2', 'Violations'));
   for (const [index, violation] of violations.entries()) {
-    const { promise, checker, nodes, record, explanation } = violation;
+    const { invariant, checker, nodes, record, explanation } = violation;
     const card = element('button', '', 'violation');
     card.type = 'button';
     const where = nodes.map((node) => `n${node}`).join(', ');
     card.append(
-      element('b', promise),
+      element('b', invariant),
       element('small', `${whenText(violation)}${where === '' ? '' : `, ${where}`}`),
       element('small', `${record === undefined ? '' : `${record}, `}found by ${checker}`),
     );

@@ -108,7 +108,7 @@ export function durabilityOf({ release }: NodeView, { durability }: Options): Du
 }
 
 /** The build without defects. */
-export function soundBuild(crypto: SimCrypto): Build {
+export function correctBuild(crypto: SimCrypto): Build {
   return {
     createNode: (machine, env) => createNode(machine, env, crypto),
     issue: (request) => issueOrLog(crypto, request),

@@ -19,12 +19,12 @@ export interface Tools {
 }
 
 /** The mutated message; undefined if the mutation does not apply to it. */
-type Bend = (message: Members, tools: Tools) => Members | undefined;
+type Defect = (message: Members, tools: Tools) => Members | undefined;
 
 export interface Lie {
   readonly name: string;
-  readonly page?: Bend;
-  readonly ask?: Bend;
+  readonly page?: Defect;
+  readonly ask?: Defect;
 }
 
 const FAR_FUTURE = 'ffffffffffff-ffff-liar';
@@ -75,7 +75,7 @@ export const LIES: readonly Lie[] = [
 ];
 
 /** Changes one record in three. */
-function onRecords(change: (record: Json[], tools: Tools) => void): Bend {
+function onRecords(change: (record: Json[], tools: Tools) => void): Defect {
   return (page, tools) => {
     const records = page['records'] as readonly (readonly Json[])[] | undefined;
     if (records === undefined || records.length === 0) return undefined;
@@ -151,7 +151,7 @@ function saturated(record: Json[], { reader }: Tools): void {
 }
 
 /** Changes the vector that the last delta of a sync carries. */
-function claim(change: (vector: readonly Json[], draw: Sequence) => readonly Json[]): Bend {
+function claim(change: (vector: readonly Json[], draw: Sequence) => readonly Json[]): Defect {
   return (page, { draw }) => {
     const complete = page['complete'];
     if (!isObject(complete)) return undefined;

@@ -6,7 +6,7 @@ import type { Reply } from './observation.ts';
 import type { OpenRequest, World } from './world.ts';
 
 /** `replied` gets undefined on timeout. */
-export function talk(
+export function sendWithTimeout(
   world: World,
   say: (replied: (reply: Reply) => void) => OpenRequest,
   replied: (reply: Reply | undefined) => void,

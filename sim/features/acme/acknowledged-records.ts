@@ -7,14 +7,14 @@ import type { RecordKey } from '../../../core/crdt/record.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { Command } from '../../../core/modules.ts';
 import type { SimCrypto } from '../../lib/crypto.ts';
-import { bodyOf, factsOf, headerOf, idOf, problemOf } from './client/exchange-metadata.ts';
+import { bodyOf, headerOf, idOf, metadataOf, problemOf } from './client/exchange-metadata.ts';
 
 export function acknowledgedByResponse(
   web: WebRequest,
   response: WebResponse,
   { primitives }: SimCrypto,
 ): readonly RecordKey[] {
-  const { ids, payload, account } = factsOf(web);
+  const { ids, payload, account } = metadataOf(web);
   const problem = problemOf(response);
   if (problem === 'unauthorized' && response.status === 401) return keysOf('account', account);
   if (problem !== undefined && problem !== 'alreadyRevoked') return [];

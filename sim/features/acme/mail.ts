@@ -8,7 +8,7 @@ import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Command } from '../../../core/modules.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
-import { talk } from '../../world/command.ts';
+import { sendWithTimeout } from '../../world/command.ts';
 import type { World } from '../../world/world.ts';
 
 const READING = stream('post.reading');
@@ -74,7 +74,7 @@ export class Post {
     const world = this.#world;
     const { index } = world.cluster[at % world.cluster.length]!;
     this.#underWay++;
-    talk(
+    sendWithTimeout(
       world,
       (end) => world.command(world.options.clients, index, reply, end),
       (answer) => {

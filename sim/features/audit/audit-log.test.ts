@@ -12,7 +12,7 @@ function told(...ends: readonly (readonly [first: number, before: string])[]): r
     const passage = { chain: 'n0', page: 0, first, before, lines: ['{}'] };
     history.visible(0, { kind: 'audited', chain: 'operators', passage, told: {} });
   }
-  return history.promises;
+  return history.invariants;
 }
 
 const ONE = lineHash(cheapCrypto().primitives, '', '{}');

@@ -28,7 +28,7 @@ export function auditLog(): Checker {
   return {
     name: 'audit-log',
     watches: ['visible', 'disk'],
-    believesPeers: true,
+    assumesHonestPeers: true,
     observe: (observation, world) => {
       if (observation.kind === 'disk') {
         replaced.add(observation.node);
@@ -61,7 +61,7 @@ function follow(
   const text = `n${node} writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
   const explanation = nodeHistory(world, node, text);
   return {
-    promise: 'each line of an audit log follows the one before',
+    invariant: 'each line of an audit log follows the one before',
     nodes: [node],
     explanation,
   };

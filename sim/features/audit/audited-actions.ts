@@ -13,7 +13,7 @@ import type { Checker } from '../../check/checker.ts';
 import { about } from '../../check/explanation.ts';
 import { isExempt } from '../../release/release.ts';
 
-const PROMISE = 'an action and its audit line commit together';
+const INVARIANT = 'an action and its audit line commit together';
 
 /**
  * The event that must record a change, and a text identifying the change (false if none). An exempt
@@ -93,7 +93,7 @@ export function auditedActions(): Checker {
   return {
     name: 'audited-actions',
     watches: ['start', 'step'],
-    believesPeers: true,
+    assumesHonestPeers: true,
     observe: (observation, world) => {
       // A run may begin with records on a disk.
       if (observation.kind === 'start' && observation.boot === 1) {
@@ -107,7 +107,7 @@ export function auditedActions(): Checker {
           const event = newIn(record).find((each) => !hasLine(effect, each, now.wallMs));
           if (event === undefined || isExempt(world.nodes[node]!, 'audited-actions')) continue;
           const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
-          return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+          return { invariant: INVARIANT, nodes: [node], ...about(world, record, end) };
         }
       }
       return undefined;

@@ -10,13 +10,13 @@ import { EPOCH_MS } from '../../lib/clock.ts';
 import { firstRelease, isExempt } from '../../release/release.ts';
 import { ROLLOVER_CHECK_MS, SUCCESSOR } from './rollover.ts';
 
-const PROMISE = 'a successor CA takes over new orders two minutes after the re-key';
+const INVARIANT = 'a successor CA takes over new orders two minutes after the re-key';
 const DELAY_MS = 120_000;
 
 export function rollover(): Checker {
   return {
     name: 'rollover',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['step'],
     observe: (seen, world) => {
       const { rekeySecs, clockJumpsPerHour, pausesPerHour } = world.options;
@@ -35,7 +35,7 @@ export function rollover(): Checker {
         const isLate = ca === 'default' && activeMs > 2 * ROLLOVER_CHECK_MS;
         if (!isEarly && !isLate) continue;
         const end = `order ${id} names CA ${ca}, ${activeMs} ms after the successor is due`;
-        return { promise: PROMISE, nodes: [seen.node], ...about(world, { kind, id }, end) };
+        return { invariant: INVARIANT, nodes: [seen.node], ...about(world, { kind, id }, end) };
       }
       return undefined;
     },

@@ -1,10 +1,10 @@
 // Mutants of CA rollover.
 
-import { AS_IT_IS, type Mutant, patch } from '../../mutants/mutant.ts';
+import { type Mutant, patch, UNCHANGED } from '../../mutants/mutant.ts';
 import { Machine } from '../../world/machine.ts';
 import { withRollover } from './rollover.ts';
 
-export const ROLLOVER: readonly Mutant[] = [
+export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a successor CA issues as soon as it is added',
     what: 'a node does not wait for the new key to reach its peers',
@@ -25,7 +25,7 @@ export const ROLLOVER: readonly Mutant[] = [
     catchers: ['rollover'],
     seeds: 2,
     options: { rekeySecs: 1, safetySecs: 160, flowsPerHour: 300 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(Machine, 'checkRollover', () => () => {})],
   },
 ];

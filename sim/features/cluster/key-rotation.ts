@@ -6,7 +6,7 @@ import { type Checker, perProcess } from '../../check/checker.ts';
 import { nodeHistory } from '../../check/explanation.ts';
 import { keysOn, type NodeKeys } from '../../world/node-keys.ts';
 
-const PROMISE = 'a rotated key is durable and supersedes the previous key';
+const INVARIANT = 'a rotated key is durable and supersedes the previous key';
 
 export function keyRotation(): Checker {
   return {
@@ -25,7 +25,12 @@ export function keyRotation(): Checker {
           node,
           `n${node} announces key ${descriptor.kem} ${error}`,
         );
-        return { promise: PROMISE, nodes: [node], record: `node/${descriptor.node}`, explanation };
+        return {
+          invariant: INVARIANT,
+          nodes: [node],
+          record: `node/${descriptor.node}`,
+          explanation,
+        };
       },
     ),
   };

@@ -1,17 +1,17 @@
 // Mutants of KEM key rotation.
 
-import { AS_IT_IS, type Mutant, patch } from '../../mutants/mutant.ts';
+import { type Mutant, patch, UNCHANGED } from '../../mutants/mutant.ts';
 import { FACT } from '../../world/node-keys.ts';
 import { Storage } from '../../world/storage.ts';
 
-export const ROTATION: readonly Mutant[] = [
+export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a new key is announced before it is durable',
     what: 'a rotation does not wait for the commit of its key',
     catchers: ['key-rotation'],
     seeds: 4,
     options: { rotationsPerHour: 600 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Storage, 'commit', (real) => {
         return function (this: Storage, changes, committed, failed) {

@@ -5,7 +5,6 @@
 import { IssuanceLog } from '../../../core/features/issuance-log/issuance-log.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import {
-  AS_IT_IS,
   everyNth,
   type Members,
   type Mutant,
@@ -13,12 +12,13 @@ import {
   onEffect,
   onInput,
   patch,
+  UNCHANGED,
 } from '../../mutants/mutant.ts';
 import type { Options } from '../../plan/options.ts';
 
 const OPTIONS: Partial<Options> = { nodes: 3, logSecs: 1, ownershipTtlSecs: 5 };
 
-export const LOG: readonly Mutant[] = [
+export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a refusal counts as a vote for the log',
     what: 'whatever a voter answers is read as agreement',
@@ -62,7 +62,7 @@ export const LOG: readonly Mutant[] = [
       faultSecs: 2,
       livenessSecs: 900,
     },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(IssuanceLog, 'begin', (real) => {
         return function (this: IssuanceLog, node, durable, signed) {
@@ -109,7 +109,7 @@ export const LOG: readonly Mutant[] = [
     catchers: ['liveness: log-completeness'],
     seeds: 2,
     options: OPTIONS,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(IssuanceLog, 'lacks', (real) => {
         return function (this: IssuanceLog, serial, monoMs) {

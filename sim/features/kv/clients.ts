@@ -7,7 +7,7 @@ import type { CommandOf } from '../../../core/runtime/module.ts';
 import { HOUR, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Decision, KvDecision, Planner } from '../../plan/plan.ts';
-import { talk } from '../../world/command.ts';
+import { sendWithTimeout } from '../../world/command.ts';
 import type { Actor, World } from '../../world/world.ts';
 
 export type KvCommand = CommandOf<typeof kv>;
@@ -96,7 +96,7 @@ export class KvClients implements Actor {
   #send(node: number, command: KvCommand, succeeded?: (body: string) => void): void {
     const world = this.#world;
     this.#open++;
-    talk(
+    sendWithTimeout(
       world,
       // The network and the host are typed for Akamu's commands, but only pass them on.
       (replied) => world.command(0, node, command as unknown as Command, replied),

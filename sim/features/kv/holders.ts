@@ -48,7 +48,7 @@ export function kvHolders(): Checker {
         `n${last.node} and n${node} hold ${key}, which has been shared for over a TTL`,
       ];
       return {
-        promise: 'two nodes do not keep holding one lease',
+        invariant: 'two nodes do not keep holding one lease',
         nodes: [last.node, node],
         record: `lease/kv/${key}`,
         explanation,

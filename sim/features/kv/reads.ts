@@ -72,13 +72,13 @@ class History {
     if (call.committed !== undefined) shown.write = call;
     const value = command.kind === 'kv-put' ? command.value : bodyOf(effect.response)['value'];
     if (!shown.values.has(value)) shown.values.set(value, ++this.#now);
-    const promise = command.kind === 'kv-get' && this.#violated(call, value, shown);
-    if (!promise) return undefined;
+    const invariant = command.kind === 'kv-get' && this.#violated(call, value, shown);
+    if (!invariant) return undefined;
     const write = call.after === undefined ? 'none' : Object.values(call.after.command).join(' ');
     const explanation = [
       `n${node} returns ${value} for ${command.key}; its last write was: ${write}`,
     ];
-    return { promise, nodes: [node], explanation };
+    return { invariant, nodes: [node], explanation };
   }
 
   #violated({ command: { key }, after }: Call, value: unknown, shown: Shown): string | undefined {

@@ -2,9 +2,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { prove } from '../../mutants/prove.ts';
 import { shrinkDefect } from '../../mutants/shrink.ts';
-import { defaultPlan } from '../../registry.ts';
 import { run } from '../../run.ts';
 import { readScenario } from '../../scenario/scenario.ts';
+import { defaultPlan } from '../../workloads.ts';
 import { KV_MUTANTS } from './mutants.ts';
 import { KV } from './workload.ts';
 

@@ -4,12 +4,15 @@
 
 import type { Reading } from '../../../core/features/notifications/due.ts';
 import type { Checker } from '../../check/checker.ts';
-import { type Call, commandChecker, type Wrong } from '../../check/command-checker.ts';
+import { type Call, commandChecker, type Wrong } from '../operators/command-checker.ts';
 
-const PROMISE = 'a problem is reported once, and again only after it was over';
+const INVARIANT = 'a problem is reported once, and again only after it was over';
 
 export function notifications(): Checker {
-  return commandChecker({ name: 'notifications', promise: PROMISE, kind: 'due-notices' }, judge);
+  return commandChecker(
+    { name: 'notifications', invariant: INVARIANT, kind: 'due-notices' },
+    judge,
+  );
 }
 
 function judge({ command, value, after }: Call<'due-notices'>): Wrong | undefined {

@@ -9,6 +9,7 @@ import type { Json } from '../../../core/lib/json.ts';
 import { stream } from '../../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../../plan/plan.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
+import { forAll, type Operating, type Operator, statusIn } from './operator.ts';
 import { planActs } from './plan.ts';
 
 const STAFF = stream('operator.staff');
@@ -33,14 +34,10 @@ const KINDS = [
   'end-sessions',
 ] as const;
 
-export type StaffCommand = Extract<OperatorCommand, { readonly kind: (typeof KINDS)[number] }>;
-
-export function isStaffMatter(operation: string): operation is StaffCommand['kind'] {
-  return KINDS.includes(operation as StaffCommand['kind']);
-}
+export type AccountCommand = Extract<OperatorCommand, { readonly kind: (typeof KINDS)[number] }>;
 
 /** Runs at three times the usual operator rate, to produce enough records to delete. */
-export const planStaff: Planner = planActs(
+export const planAccounts: Planner = planActs(
   ({ operatorsPerHour }) => 3 * operatorsPerHour,
   STAFF,
   (draws, { nodes }, count) => {
@@ -66,7 +63,7 @@ export const planLogins: Planner = planActs(
 );
 
 /** A login for an operator found on one node's disk, who may be disabled. */
-export function loginOf(
+function loginOf(
   { nodes }: WorldView,
   what: OperatorDecision['with'],
 ): Extract<OperatorCommand, { readonly kind: 'identify' }> | undefined {
@@ -99,11 +96,11 @@ function certificateOf(operator: string): string {
 }
 
 /** Builds the command; undefined if there is no operator to act on. `pick` also sets a new id. */
-export function staffCommandOf(
+function accountCommandOf(
   { nodes }: WorldView,
-  kind: StaffCommand['kind'],
+  kind: AccountCommand['kind'],
   what: OperatorDecision['with'],
-): StaffCommand | undefined {
+): AccountCommand | undefined {
   const { of = 0, pick = 0 } = what as { readonly [name: string]: Json };
   const role: Role = ROLES[Number(pick) % ROLES.length]!;
   // Some operators are restricted to one CA, which not every role allows.
@@ -126,9 +123,32 @@ export function staffCommandOf(
   return { kind, operator, ...changeOf(operator, Number(pick), { role, cas }) };
 }
 
-type Change = Omit<Extract<StaffCommand, { kind: 'change-operator' }>, 'kind' | 'operator'>;
+type Change = Omit<Extract<AccountCommand, { kind: 'change-operator' }>, 'kind' | 'operator'>;
 
 function changeOf(operator: string, pick: number, rights: Change): Change {
   if (pick % 4 === 0) return { certificate: pick % 8 === 0 ? certificateOf(operator) : '' };
   return pick % 16 === 1 ? { credential: LATER_CREDENTIAL } : rights;
+}
+
+export const ACCOUNT_OPERATIONS: NonNullable<Operating['operations']> = {
+  ...forAll(KINDS, (operator, { node, with: what }, kind) => {
+    const command = accountCommandOf(operator.world, kind, what);
+    // The server never reuses an ID, but a late retry would, once its tombstone is purged.
+    const { tombstoneTtlSecs, safetySecs } = operator.world.options;
+    const mayRetry = kind !== 'create-operator' || tombstoneTtlSecs > safetySecs;
+    if (command !== undefined) operator.commandAny(node, command, mayRetry);
+  }),
+  identify: (operator, { node, with: what }) => login(operator, node, what),
+};
+
+function login(operator: Operator, at: number, what: OperatorDecision['with']): void {
+  const { world } = operator;
+  const index = operator.member(at);
+  const command = loginOf(world, what);
+  if (command === undefined) return;
+  operator.command(index, command, (reply) => {
+    const status = statusIn(reply);
+    if (status === 200) world.mark('an operator was let in', index);
+    if (status === 401) world.mark('an operator was refused', index);
+  });
 }

@@ -22,7 +22,7 @@ test('a node that lets in whom it knows to be disabled is found', () => {
   const history = new History(disabledOperators());
   history.step(0, { kind: 'tick' }, [heard()]);
   history.step(0, shown, [answer(200)]);
-  assert.equal(history.promises, ['a disabled operator is refused']);
+  assert.equal(history.invariants, ['a disabled operator is refused']);
 });
 
 test('what was on the disk at the start is known', () => {
@@ -30,7 +30,7 @@ test('what was on the disk at the start is known', () => {
   history.commit(0, [DISABLED]);
   history.start(0);
   history.step(0, shown, [answer(200)]);
-  assert.is(history.promises.length, 1);
+  assert.is(history.invariants.length, 1);
 });
 
 test('a node that refuses him, and one that has yet to hear of it, are fine', () => {
@@ -38,7 +38,7 @@ test('a node that refuses him, and one that has yet to hear of it, are fine', ()
   history.step(0, { kind: 'tick' }, [heard()]);
   history.step(0, shown, [answer(401)]);
   history.step(1, shown, [answer(200)]);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test.run();

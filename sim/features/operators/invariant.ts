@@ -64,7 +64,7 @@ function judge(
       `n${node} admits operator ${operator}, who is disabled or logged out`,
     );
     const record = `operator/${operator}`;
-    finding ??= { promise: 'a disabled operator is refused', nodes: [node], record, explanation };
+    finding ??= { invariant: 'a disabled operator is refused', nodes: [node], record, explanation };
   }
   return finding;
 }

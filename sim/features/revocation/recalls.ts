@@ -11,18 +11,24 @@ import type { Json } from '../../../core/lib/json.ts';
 import { stream } from '../../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../../plan/plan.ts';
 import type { WorldView } from '../../world/world.ts';
-import type { CaCommand } from '../operators/commands.ts';
+import type { CaCommand } from '../acme/commands.ts';
 import { planActs } from '../operators/plan.ts';
 
 const GAP = stream('recall.gap');
 const FLOW = stream('recall.flow');
 const MAX_FOUND = 500;
 const MAX_RECALLED = 6;
-const KINDS = ['recall', 'recall', 'end-recall', 'note-replaced', 'revoke-recalled'] as const;
-type Kind = (typeof KINDS)[number];
+export const RECALL_KINDS = [
+  'recall',
+  'recall',
+  'end-recall',
+  'note-replaced',
+  'revoke-recalled',
+] as const;
+type Kind = (typeof RECALL_KINDS)[number];
 
-export function isRecallMatter(operation: string): operation is Kind {
-  return KINDS.includes(operation as Kind);
+export function isRecallOperation(operation: string): operation is Kind {
+  return RECALL_KINDS.includes(operation as Kind);
 }
 
 /** Plans recall actions, at the usual operator rate. */
@@ -33,7 +39,7 @@ export const planRecalls: Planner = planActs(
     const sequence = draws.sequence(FLOW, count);
     const node = sequence.below(nodes);
     const what = { of: sequence.below(nodes), pick: sequence.below(1000) };
-    return { node, operation: sequence.pick(KINDS), with: what };
+    return { node, operation: sequence.pick(RECALL_KINDS), with: what };
   },
 );
 

@@ -4,8 +4,8 @@ import type { Record } from '../../../core/crdt/record.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import type { Checker } from '../../check/checker.ts';
 import { type Options, quiet } from '../../plan/options.ts';
-import { defaultPlan, workloadOf } from '../../registry.ts';
 import { run } from '../../run.ts';
+import { defaultPlan, workloadOf } from '../../workloads.ts';
 import type { Observation } from '../../world/observation.ts';
 
 const BUSY = { sticky: 0, clients: 8, flowsPerHour: 600, operatorsPerHour: 1800, safetySecs: 75 };

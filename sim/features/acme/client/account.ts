@@ -11,7 +11,7 @@ import type { World } from '../../../world/world.ts';
 import { currentGrantKey } from '../grants.ts';
 import { MADE_KIDS, madeSecret } from '../rules.ts';
 import { headerOf, problemOf } from './exchange-metadata.ts';
-import { done, failure, go, keyFor, pathOf, pick, type Scene, type Stages } from './flow.ts';
+import { done, type FlowContext, failure, go, keyFor, pathOf, pick, type Stages } from './flow.ts';
 import { type Ask, externalBinding, keyChangePayload } from './request.ts';
 import { type ClientState, type HeldCertificate, keep, MAX_KEYS, startOver } from './state.ts';
 
@@ -74,9 +74,9 @@ export const ACCOUNT_STAGES: Stages = {
   },
 
   'key-change': {
-    ask: (scene) => {
-      const { client, flow, world } = scene;
-      const key = keyFor(scene);
+    ask: (context) => {
+      const { client, flow, world } = context;
+      const key = keyFor(context);
       flow.memory.newKey = key;
       // If the response is lost, the account may have either key.
       keep(client.otherKeys, key, MAX_KEYS);
@@ -109,9 +109,9 @@ export const ACCOUNT_STAGES: Stages = {
   },
 
   'deactivate-authorization': {
-    ask: (scene) => {
-      const { client, world } = scene;
-      const url = pick(scene, client.authorizations);
+    ask: (context) => {
+      const { client, world } = context;
+      const url = pick(context, client.authorizations);
       if (url === undefined) return done('nothing to deactivate');
       return { target: pathOf(world, url), payload: { status: 'deactivated' } };
     },
@@ -119,39 +119,39 @@ export const ACCOUNT_STAGES: Stages = {
   },
 
   'look-order': {
-    ask: (scene) => {
-      const url = pick(scene, scene.client.orders);
+    ask: (context) => {
+      const url = pick(context, context.client.orders);
       if (url === undefined) return done('nothing to look at');
-      return { target: pathOf(scene.world, url), payload: 'look' };
+      return { target: pathOf(context.world, url), payload: 'look' };
     },
     take: (_, response) => (response.status === 200 ? done('order') : failure(response)),
   },
 
   download: {
-    ask: (scene) => {
-      const held = pick(scene, scene.client.certificates);
+    ask: (context) => {
+      const held = pick(context, context.client.certificates);
       if (held === undefined) return done('nothing to download');
-      const full = scene.flow.with['full'] === true ? '/full' : '';
+      const full = context.flow.with['full'] === true ? '/full' : '';
       // Insert the suffix before the query, which names the creator node.
-      const target = pathOf(scene.world, held.url).replace(/(?=\?)|$/, full);
+      const target = pathOf(context.world, held.url).replace(/(?=\?)|$/, full);
       return { target, payload: 'look' };
     },
     take: (_, response) => (response.status === 200 ? done('downloaded') : failure(response)),
   },
 
   revoke: {
-    ask: (scene) => {
-      const target = scene.flow.memory.target ?? toRevoke(scene);
+    ask: (context) => {
+      const target = context.flow.memory.target ?? toRevoke(context);
       if (target === undefined) return done('nothing to revoke');
-      scene.flow.memory.target = target;
-      const by = scene.flow.with['by'];
-      if (by === 'other' && scene.flow.memory.authorizations === undefined) {
-        scene.flow.memory.identifiers = target.identifiers;
+      context.flow.memory.target = target;
+      const by = context.flow.with['by'];
+      if (by === 'other' && context.flow.memory.authorizations === undefined) {
+        context.flow.memory.identifiers = target.identifiers;
         return go('new-authorization');
       }
       const keys: { readonly [by: string]: SimKey } = {
         key: target.key,
-        'wrong key': scene.client.key,
+        'wrong key': context.client.key,
       };
       const bareKey = keys[String(by)];
       const payload = { certificate: target.der, reason: 1 };
@@ -224,15 +224,15 @@ function firstStage(operation: string): string {
   return operation === 'certificate' ? 'order' : operation;
 }
 
-function toRevoke(scene: Scene): HeldCertificate | undefined {
-  const { client, others, flow } = scene;
+function toRevoke(context: FlowContext): HeldCertificate | undefined {
+  const { client, others, flow } = context;
   const by = flow.with['by'] ?? 'account';
-  if (by === 'account' || by === 'key') return pick(scene, client.certificates);
+  if (by === 'account' || by === 'key') return pick(context, client.certificates);
   const foreign = others.flatMap(({ certificates, index }) => {
     return index === client.index ? [] : certificates;
   });
   const provable = foreign.filter(({ identifiers }) => {
     return identifiers.every(({ value }) => !value.startsWith('*.'));
   });
-  return pick(scene, provable);
+  return pick(context, provable);
 }

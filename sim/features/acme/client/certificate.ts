@@ -17,13 +17,13 @@ import { PROPAGATION_US } from '../internet.ts';
 import { bodyOf, headerOf, problemOf } from './exchange-metadata.ts';
 import {
   done,
+  type FlowContext,
   failure,
   go,
   type Next,
   pathOf,
   pollUs,
   refused,
-  type Scene,
   type Stages,
 } from './flow.ts';
 import { type CertificateRequest, freshKey, keep } from './state.ts';
@@ -49,9 +49,9 @@ interface Challenge {
 
 export const CERTIFICATE_STAGES: Stages = {
   order: {
-    ask: (scene) => {
-      const { flow, client, world } = scene;
-      flow.memory.identifiers ??= wantedNames(scene);
+    ask: (context) => {
+      const { flow, client, world } = context;
+      flow.memory.identifiers ??= wantedNames(context);
       const identifiers = flow.memory.identifiers.map((name) => ({ ...name }));
       const extra = client.habits.isTalkative ? { comment: 'renewal' } : {};
       const { replaces, profile = flow.with['profile'] ?? 'none' } = flow.memory;
@@ -68,7 +68,7 @@ export const CERTIFICATE_STAGES: Stages = {
         ...renewal,
         ...choice,
         ...period,
-        ...renewalWish(scene),
+        ...renewalWish(context),
         ...extra,
       };
       return { target: '/acme/new-order', payload };
@@ -121,13 +121,13 @@ export const CERTIFICATE_STAGES: Stages = {
       if (flow.memory.finalize !== undefined) return go('finalize');
       return flow.memory.target === undefined ? done('authorized') : go('revoke');
     },
-    take: (scene, response) => {
-      const { flow, client } = scene;
+    take: (context, response) => {
+      const { flow, client } = context;
       if (response.status !== 200) return failure(response);
       const { status } = bodyOf(response);
       keep(client.authorizations, flow.memory.authorizations![flow.memory.at!]!, KEPT);
-      if (status === 'valid') return nextAuthorization(scene);
-      return status === 'pending' ? prepare(scene, bodyOf(response)) : refused(`it is ${status}`);
+      if (status === 'valid') return nextAuthorization(context);
+      return status === 'pending' ? prepare(context, bodyOf(response)) : refused(`it is ${status}`);
     },
   },
 
@@ -139,12 +139,12 @@ export const CERTIFICATE_STAGES: Stages = {
       const payload = isAttested ? { ...memory.attested } : place;
       return { target: pathOf(world, memory.challenge!), payload };
     },
-    take: (scene, response) => {
+    take: (context, response) => {
       // An earlier request, whose response was lost, may already have decided it.
       const isGone = response.status === 400 && problemOf(response) === 'malformed';
       if (response.status !== 200 && !isGone) return failure(response);
-      if (scene.flow.memory.second !== undefined) return go('second-challenge');
-      return go('poll-authorization', pollUs(scene, response));
+      if (context.flow.memory.second !== undefined) return go('second-challenge');
+      return go('poll-authorization', pollUs(context, response));
     },
   },
 
@@ -153,9 +153,9 @@ export const CERTIFICATE_STAGES: Stages = {
     ask: ({ flow: { memory }, world }) => {
       return { target: pathOf(world, memory.second!), payload: {} };
     },
-    take: (scene, response) => {
-      scene.flow.memory.second = undefined;
-      return go('poll-authorization', pollUs(scene, response));
+    take: (context, response) => {
+      context.flow.memory.second = undefined;
+      return go('poll-authorization', pollUs(context, response));
     },
   },
 
@@ -164,28 +164,28 @@ export const CERTIFICATE_STAGES: Stages = {
       const { authorizations = [], at = 0 } = flow.memory;
       return { target: pathOf(world, authorizations[at]!), payload: 'look' };
     },
-    take: (scene, response) => {
+    take: (context, response) => {
       if (response.status !== 200) return failure(response);
       const { status } = bodyOf(response);
       if (status === 'pending') {
-        const { insists } = scene.client.habits;
-        return poll(scene, response, insists ? 'challenge' : 'poll-authorization');
+        const { insists } = context.client.habits;
+        return poll(context, response, insists ? 'challenge' : 'poll-authorization');
       }
-      withdraw(scene);
-      return status === 'valid' ? nextAuthorization(scene) : refused(`it became ${status}`);
+      withdraw(context);
+      return status === 'valid' ? nextAuthorization(context) : refused(`it became ${status}`);
     },
   },
 
   finalize: {
-    ask: (scene) => {
-      const { memory } = scene.flow;
-      memory.request ??= memory.isCorrected ? rightRequest(scene) : firstRequest(scene);
+    ask: (context) => {
+      const { memory } = context.flow;
+      memory.request ??= memory.isCorrected ? rightRequest(context) : firstRequest(context);
       const { csr, ...inner } = memory.request;
-      return { target: pathOf(scene.world, memory.finalize!), payload: { csr }, inner };
+      return { target: pathOf(context.world, memory.finalize!), payload: { csr }, inner };
     },
-    take: (scene, response) => {
-      const { memory } = scene.flow;
-      if (response.status === 200) return follow(scene, response);
+    take: (context, response) => {
+      const { memory } = context.flow;
+      if (response.status === 200) return follow(context, response);
       if (problemOf(response) === 'badCSR' && !memory.isCorrected) {
         memory.isCorrected = true;
         if (memory.attested === undefined) memory.leaf = undefined;
@@ -198,8 +198,8 @@ export const CERTIFICATE_STAGES: Stages = {
 
   'poll-order': {
     ask: ({ flow, world }) => ({ target: pathOf(world, flow.memory.order!), payload: 'look' }),
-    take: (scene, response) => {
-      return response.status === 200 ? follow(scene, response) : failure(response);
+    take: (context, response) => {
+      return response.status === 200 ? follow(context, response) : failure(response);
     },
   },
 
@@ -221,14 +221,14 @@ export const CERTIFICATE_STAGES: Stages = {
   },
 };
 
-function rightRequest({ flow: { memory }, world, client }: Scene): CertificateRequest {
+function rightRequest({ flow: { memory }, world, client }: FlowContext): CertificateRequest {
   memory.leaf ??= freshKey(world, client);
   return requestOf(world, memory.identifiers!, memory.leaf);
 }
 
 /** The first CSR may have a name too many or too few, the account key, or another key type. */
-function firstRequest(scene: Scene): CertificateRequest {
-  const { flow, world, client } = scene;
+function firstRequest(context: FlowContext): CertificateRequest {
+  const { flow, world, client } = context;
   const names = flow.memory.identifiers!;
   const key = freshKey(world, client);
   switch (flow.with['mistake']) {
@@ -243,12 +243,12 @@ function firstRequest(scene: Scene): CertificateRequest {
       flow.memory.leaf = { ...key, keyType: 'rsa:2048' };
       return requestOf(world, names, flow.memory.leaf);
     default:
-      return rightRequest(scene);
+      return rightRequest(context);
   }
 }
 
 function requestOf(
-  { crypto }: Scene['world'],
+  { crypto }: FlowContext['world'],
   names: readonly Identifier[],
   key: SimKey,
 ): CertificateRequest {
@@ -256,7 +256,7 @@ function requestOf(
 }
 
 /** Some flows order for an email address, and some add their device's permanent identifier. */
-function wantedNames({ flow, client, world }: Scene): readonly Identifier[] {
+function wantedNames({ flow, client, world }: FlowContext): readonly Identifier[] {
   const names = flow.with['identifiers'] as unknown as readonly Identifier[];
   if (flow.with['mails'] === true) {
     // With two mailboxes, an account can hit its own email limit before either mailbox's.
@@ -268,20 +268,20 @@ function wantedNames({ flow, client, world }: Scene): readonly Identifier[] {
 }
 
 /** Tolerates a malformed order from a defective node: checkers report it, and the run continues. */
-function takeOrder(memory: Scene['flow']['memory'], body: JsonObject): void {
+function takeOrder(memory: FlowContext['flow']['memory'], body: JsonObject): void {
   memory.authorizations = (body['authorizations'] ?? []) as readonly string[];
   memory.finalize = String(body['finalize']);
   memory.identifiers = (body['identifiers'] ?? []) as unknown as readonly Identifier[];
 }
 
-function nextAuthorization({ flow }: Scene): Next {
+function nextAuthorization({ flow }: FlowContext): Next {
   flow.memory.at = flow.memory.at! + 1;
   return go('authorization');
 }
 
 /** Publishes the response to one of the challenges, unless this flow forgets to. */
-function prepare(scene: Scene, body: JsonObject): Next {
-  const { flow, client, internet } = scene;
+function prepare(context: FlowContext, body: JsonObject): Next {
+  const { flow, client, internet } = context;
   const challenges = body['challenges'] as unknown as readonly Challenge[];
   const usual = challenges.find(({ type }) => type === client.habits.challenge);
   const { type, url, token, accounturi } = usual ?? challenges[0]!;
@@ -293,7 +293,7 @@ function prepare(scene: Scene, body: JsonObject): Next {
   flow.memory.second = flow.with['doubles'] === true ? other?.url : undefined;
   flow.memory.polls = 0;
   if (type === 'device-attest-01') {
-    const { spkiHash } = (flow.memory.leaf ??= freshKey(scene.world, client));
+    const { spkiHash } = (flow.memory.leaf ??= freshKey(context.world, client));
     const attObj = encodeToken({ device: name, spkiHash, keyAuthorization });
     flow.memory.attested = { attObj };
     return go('challenge');
@@ -304,7 +304,7 @@ function prepare(scene: Scene, body: JsonObject): Next {
     return go('challenge');
   }
   // A dns-persist-01 record can be at the client's parent domain, and can have an expiry.
-  const isStaying = type === 'dns-persist-01' && scene.world.options.rules === 1;
+  const isStaying = type === 'dns-persist-01' && context.world.options.rules === 1;
   const domain = `c${client.index}.example`;
   const isBelow = isStaying && name.endsWith(`.${domain}`);
   flow.memory.above = isBelow ? domain : undefined;
@@ -312,16 +312,16 @@ function prepare(scene: Scene, body: JsonObject): Next {
   flow.memory.published = { type, name: place, token, keyAuthorization };
   // Forgetting is a fault, and ends with the others. Each one costs the CA's whole retry period, so
   // a backlog of such flows could outlast the liveness phase.
-  const forgets = flow.with['forgets'] === true && scene.world.phase === 'safety';
+  const forgets = flow.with['forgets'] === true && context.world.phase === 'safety';
   const ends = isStaying && !flow.mustSucceed && flow.number % 3 === 0;
-  const untilMs = ends ? EPOCH_MS + Math.floor(scene.world.nowUs / MS) + RECORD_MS : undefined;
+  const untilMs = ends ? EPOCH_MS + Math.floor(context.world.nowUs / MS) + RECORD_MS : undefined;
   if (!forgets) internet.publish(type, place, token, keyAuthorization, untilMs);
   // Some clients wait for DNS propagation; the others risk a failed validation.
   const waits = isForDomains(type) && (flow.mustSucceed || flow.with['hastes'] !== true);
   return go('challenge', waits ? PROPAGATION_US : 0);
 }
 
-function withdraw({ flow, internet }: Scene): void {
+function withdraw({ flow, internet }: FlowContext): void {
   const { published } = flow.memory;
   if (published === undefined) return;
   const { type, name, token, keyAuthorization } = published;
@@ -331,30 +331,30 @@ function withdraw({ flow, internet }: Scene): void {
 }
 
 /** Chooses the next stage from an order's status. */
-function follow(scene: Scene, response: WebResponse): Next {
-  const { memory } = scene.flow;
+function follow(context: FlowContext, response: WebResponse): Next {
+  const { memory } = context.flow;
   const body = bodyOf(response);
   switch (body['status']) {
     case 'valid':
       memory.certificate = String(body['star-certificate'] ?? body['certificate']);
       return go(body['star-certificate'] === undefined ? 'certificate' : 'follow');
     case 'ready':
-      return poll(scene, response, 'finalize');
+      return poll(context, response, 'finalize');
     case 'processing':
-      return poll(scene, response, scene.client.habits.insists ? 'finalize' : 'poll-order');
+      return poll(context, response, context.client.habits.insists ? 'finalize' : 'poll-order');
     case 'pending':
       memory.at = 0;
-      return poll(scene, response, 'authorization');
+      return poll(context, response, 'authorization');
     default:
       return refused('the order is invalid');
   }
 }
 
-function poll(scene: Scene, response: WebResponse, stage: string): Next {
-  const { memory } = scene.flow;
+function poll(context: FlowContext, response: WebResponse, stage: string): Next {
+  const { memory } = context.flow;
   memory.polls = (memory.polls ?? 0) + 1;
   if (memory.polls > MAX_POLLS) return { end: 'lost', why: 'it takes too long' };
-  return go(stage, pollUs(scene, response));
+  return go(stage, pollUs(context, response));
 }
 
 /** The leaf of a PEM chain, base64url. */

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { Checker } from '../../../check/checker.ts';
 import type { Result } from '../../../check/verdict.ts';
-import { CHECKERS } from '../../../invariant/all.ts';
+import { AKAMU, CHECKERS } from '../../../features.ts';
 import { MINUTE, SECOND } from '../../../lib/clock.ts';
 import { Draws } from '../../../lib/prng.ts';
 import { type Options, quiet } from '../../../plan/options.ts';
@@ -40,7 +40,7 @@ function play(
   });
   const all = quiet({ nodes: 1, clients: 1, flowsPerHour: 0, safetySecs: 600, ...options });
   const plan = { seed: 7, options: all, decisions: [...decisions, ...faults] };
-  const result = run(plan, { actors: [clients], checkers: [...CHECKERS, notes(lines)] });
+  const result = run(plan, { ...AKAMU, actors: [clients], checkers: [...CHECKERS, notes(lines)] });
   return { result, lines: lines.map((line) => line.replace(/ \d+:/, ':')) };
 }
 
@@ -59,10 +59,10 @@ test('a client that forgets to publish its answer gets no certificate, but one l
 });
 
 test('requests that are bent are refused, each in its way', () => {
-  const bends = ['url', 'signature', 'nonce', 'content-type', 'kid'];
-  const { result, lines } = play(bends.map((bend): Step => ['wrong', { bend }]));
+  const defects = ['url', 'signature', 'nonce', 'content-type', 'kid'];
+  const { result, lines } = play(defects.map((defect): Step => ['wrong', { bend: defect }]));
   assert.is(result.verdict, 'pass');
-  assert.is(lines.filter((line) => line === 'wrong: done, refused').length, bends.length);
+  assert.is(lines.filter((line) => line === 'wrong: done, refused').length, defects.length);
 });
 
 test('every kind of flow comes to its end in a world without faults', () => {
@@ -104,7 +104,7 @@ test('a certificate is revoked by another account that proves all its names', ()
   const options = quiet({ nodes: 1, clients: 2, flowsPerHour: 0 });
   const result = run(
     { seed: 3, options, decisions },
-    { actors: [clients], checkers: [...CHECKERS, notes(lines)] },
+    { ...AKAMU, actors: [clients], checkers: [...CHECKERS, notes(lines)] },
   );
   assert.is(result.verdict, 'pass');
   assert.ok(lines.some((line) => /^revoke \d+: done, list/.test(line)));

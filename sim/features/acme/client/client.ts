@@ -9,7 +9,7 @@ import { SimulatedInternet } from '../internet.ts';
 import { ACCOUNT_STAGES } from './account.ts';
 import { CERTIFICATE_STAGES } from './certificate.ts';
 import { problemOf } from './exchange-metadata.ts';
-import { isNext, type Next, type Scene, type Stage, type Stages } from './flow.ts';
+import { type FlowContext, isNext, type Next, type Stage, type Stages } from './flow.ts';
 import { TRESPASS_STAGES } from './misuse.ts';
 import { RENEWAL_STAGES } from './renewal.ts';
 import { type ClientState, type Flow, newClient, newFlow, startOver } from './state.ts';
@@ -101,41 +101,41 @@ class Clients implements Actor {
 
   /** Sends the request of the flow's current stage, or follows its transition. */
   #enter(client: ClientState, flow: Flow): void {
-    const scene = this.#scene(client, flow);
+    const context = this.#context(client, flow);
     if (client.account === undefined && flow.stage !== 'account') {
       this.#end(client, flow, { end: 'refused', why: 'the account is gone meanwhile' });
       return;
     }
     const stage = stageOf(flow.stage);
-    const asked = stage.ask(scene);
+    const asked = stage.ask(context);
     if (isNext(asked)) {
-      this.#follow(scene, asked);
+      this.#follow(context, asked);
       return;
     }
     this.#transport.ask(client, flow, asked, (response) => {
-      if (response === undefined) this.#follow(scene, { end: 'lost', why: 'no answer' });
-      else this.#follow(scene, this.#take(stage, scene, response));
+      if (response === undefined) this.#follow(context, { end: 'lost', why: 'no answer' });
+      else this.#follow(context, this.#take(stage, context, response));
     });
   }
 
-  #take(stage: Stage, scene: Scene, response: WebResponse): Next {
-    const { client, flow } = scene;
-    if (Object.hasOwn(TRESPASS_STAGES, flow.operation)) return stage.take(scene, response);
+  #take(stage: Stage, context: FlowContext, response: WebResponse): Next {
+    const { client, flow } = context;
+    if (Object.hasOwn(TRESPASS_STAGES, flow.operation)) return stage.take(context, response);
     if (problemOf(response) === 'accountDoesNotExist') {
       // The node does not know the account, so the client will register its key again.
       client.account = undefined;
       return { end: 'refused', why: 'the account is not known' };
     }
     if (response.status === 401 || isWrongSignature(response)) {
-      const next = stage.take(scene, response);
+      const next = stage.take(context, response);
       startOver(this.#world, client);
       return next;
     }
-    return stage.take(scene, response);
+    return stage.take(context, response);
   }
 
-  #follow(scene: Scene, next: Next): void {
-    const { client, flow } = scene;
+  #follow(context: FlowContext, next: Next): void {
+    const { client, flow } = context;
     if ('end' in next) {
       this.#end(client, flow, next);
       return;
@@ -161,7 +161,7 @@ class Clients implements Actor {
     this.#startWaiting(client);
   }
 
-  #scene(client: ClientState, flow: Flow): Scene {
+  #context(client: ClientState, flow: Flow): FlowContext {
     return { world: this.#world, internet: this.internet, client, flow, others: this.#clients };
   }
 }

@@ -10,10 +10,10 @@ import { isJsonObject, type JsonObject, parseJson } from '../../../../core/lib/j
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 
 /** The ways in which a client deliberately breaks a request, which must then be rejected. */
-export const BENDS = ['url', 'signature', 'nonce', 'used-nonce', 'content-type', 'kid'] as const;
-export type Bend = (typeof BENDS)[number];
+export const DEFECTS = ['url', 'signature', 'nonce', 'used-nonce', 'content-type', 'kid'] as const;
+export type Defect = (typeof DEFECTS)[number];
 
-export interface RequestFacts {
+export interface RequestMetadata {
   /** Name of the route, as responses carry it; 'none' when there is none. */
   readonly route: string;
   readonly ids: readonly string[];
@@ -29,7 +29,7 @@ export interface RequestFacts {
   readonly inner?: Inner | undefined;
   /** Undefined for POST-as-GET and for requests without a body. */
   readonly payload: JsonObject | undefined;
-  readonly bend: Bend | undefined;
+  readonly defect: Defect | undefined;
 }
 
 /** The signed object nested in a payload, for readers that cannot parse it. */
@@ -48,18 +48,18 @@ export interface Inner {
   readonly isForged?: boolean;
 }
 
-const NOTED = new WeakMap<WebRequest, RequestFacts>();
+const NOTED = new WeakMap<WebRequest, RequestMetadata>();
 const BODIES = new WeakMap<WebResponse, JsonObject>();
 const EMPTY: JsonObject = {};
 const ACCOUNT_PATH = '/acme/account/';
 
 /** Records the metadata of a request that a client has just built. */
-export function noteRequest(web: WebRequest, facts: RequestFacts): void {
+export function noteRequest(web: WebRequest, facts: RequestMetadata): void {
   NOTED.set(web, facts);
 }
 
 /** A request's metadata: as recorded, or else parsed from its text. */
-export function factsOf(web: WebRequest): RequestFacts {
+export function metadataOf(web: WebRequest): RequestMetadata {
   const noted = NOTED.get(web);
   if (noted !== undefined) return noted;
   const read = readRequest(web);
@@ -95,7 +95,7 @@ const ORDER_ROUTES: { readonly [rest: string]: string } = {
 };
 
 /** Route and ids of a target. */
-export function routeOf(target: string): Pick<RequestFacts, 'route' | 'ids'> {
+export function routeOf(target: string): Pick<RequestMetadata, 'route' | 'ids'> {
   const [path = ''] = target.split('?');
   const [, area = '', kind = '', id = '', rest = ''] = path.split('/');
   if (area === 'ca') {
@@ -120,8 +120,8 @@ export function idOf(url: unknown): string {
   return segments[5] ?? '';
 }
 
-function readRequest(web: WebRequest): RequestFacts {
-  const base = { ...routeOf(web.target), isGenuine: web.method !== 'POST', bend: undefined };
+function readRequest(web: WebRequest): RequestMetadata {
+  const base = { ...routeOf(web.target), isGenuine: web.method !== 'POST', defect: undefined };
   const outer = typeof web.body === 'string' ? parseObject(web.body) : EMPTY;
   const header = parseObject(decode(outer['protected']));
   const { nonce, kid } = header;

@@ -12,7 +12,7 @@ import type { Ask } from './request.ts';
 import { type ClientState, type Flow, freshKey } from './state.ts';
 import { retryAfterUs } from './transport.ts';
 
-export interface Scene {
+export interface FlowContext {
   readonly world: World;
   readonly internet: SimulatedInternet;
   readonly client: ClientState;
@@ -27,8 +27,8 @@ export type Next =
 
 export interface Stage {
   /** The request to send, or a transition that needs no request. */
-  ask(scene: Scene): Ask | Next;
-  take(scene: Scene, response: WebResponse): Next;
+  ask(context: FlowContext): Ask | Next;
+  take(context: FlowContext, response: WebResponse): Next;
 }
 
 export type Stages = { readonly [stage: string]: Stage };
@@ -58,32 +58,32 @@ export function failure(response: WebResponse): Next {
 }
 
 /** The list element that the flow's `pick` selects; undefined if the list is empty. */
-export function pick<T>({ flow }: Scene, list: readonly T[]): T | undefined {
+export function pick<T>({ flow }: FlowContext, list: readonly T[]): T | undefined {
   return list.length === 0 ? undefined : list[Number(flow.with['pick'] ?? 0) % list.length];
 }
 
 /** The key that the flow's `key` selects; by default a fresh one. */
-export function keyFor(scene: Scene): SimKey {
-  const { client, flow, world } = scene;
-  const others = scene.others.filter((other) => other !== client);
+export function keyFor(context: FlowContext): SimKey {
+  const { client, flow, world } = context;
+  const others = context.others.filter((other) => other !== client);
   switch (flow.with['key']) {
     case 'own':
       return client.key;
     case 'former':
-      return pick(scene, client.formerKeys) ?? client.key;
+      return pick(context, client.formerKeys) ?? client.key;
     case 'stolen':
       return (
         pick(
-          scene,
+          context,
           client.certificates.filter(({ isStolen }) => isStolen),
         )?.key ?? client.key
       );
     case 'taken':
-      return pick(scene, others)?.key ?? client.key;
+      return pick(context, others)?.key ?? client.key;
     case 'given up':
       return (
         pick(
-          scene,
+          context,
           others.flatMap(({ formerKeys }) => formerKeys),
         ) ?? client.key
       );
@@ -98,7 +98,7 @@ export function pathOf(world: World, url: string): string {
 }
 
 /** How long this client waits before it polls again. */
-export function pollUs({ client }: Scene, response: WebResponse): number {
+export function pollUs({ client }: FlowContext, response: WebResponse): number {
   const ownUs = client.habits.pollMs * MS;
   return client.habits.heedsRetryAfter ? Math.max(ownUs, retryAfterUs(response)) : ownUs;
 }

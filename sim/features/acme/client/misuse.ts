@@ -4,8 +4,17 @@
 // The correct responses are defined in sim/features/acme/model/model.ts.
 
 import type { JsonObject } from '../../../../core/lib/json.ts';
-import type { Bend } from './exchange-metadata.ts';
-import { done, keyFor, type Next, pathOf, pick, refused, type Scene, type Stages } from './flow.ts';
+import type { Defect } from './exchange-metadata.ts';
+import {
+  done,
+  type FlowContext,
+  keyFor,
+  type Next,
+  pathOf,
+  pick,
+  refused,
+  type Stages,
+} from './flow.ts';
 import type { Ask } from './request.ts';
 import type { ClientState } from './state.ts';
 
@@ -49,19 +58,19 @@ export const RENEWED_NAMES: readonly string[] = Object.keys(RENEWED);
 export const TRESPASS_STAGES: Stages = {
   wrong: {
     ask: ({ client, flow, world }): Ask => {
-      const bend = flow.with['bend'] as Bend;
-      return { target: pathOf(world, client.account!), payload: 'look', bend };
+      const defect = flow.with['bend'] as Defect;
+      return { target: pathOf(world, client.account!), payload: 'look', defect };
     },
     take: outcomeOf,
   },
 
   trespass: {
-    ask: (scene): Ask | Next => {
-      const { client, others, flow, world } = scene;
+    ask: (context): Ask | Next => {
+      const { client, others, flow, world } = context;
       const { what, whose } = flow.with;
       const { of, path, payload } = (PREY[String(what)] ?? RENEWED[String(what)])!;
       const owners = others.filter((other) => (other === client) === (whose === 'own'));
-      const url = pick(scene, owners.flatMap(of));
+      const url = pick(context, owners.flatMap(of));
       if (url === undefined) return done('there is nothing to reach for');
       const there = whose === 'nobody' ? unknown(pathOf(world, url)) : pathOf(world, url);
       return { target: path?.(there) ?? there, ...(payload !== undefined && { payload }) };
@@ -71,14 +80,14 @@ export const TRESPASS_STAGES: Stages = {
 
   /** Sends new-account with a key that may be retired, in use or fresh. */
   register: {
-    ask: (scene): Ask => {
-      const { existing, agrees } = scene.flow.with;
+    ask: (context): Ask => {
+      const { existing, agrees } = context.flow.with;
       const onlyReturnExisting = existing === true;
       const payload = {
         termsOfServiceAgreed: agrees !== false,
         ...(onlyReturnExisting && { onlyReturnExisting }),
       };
-      return { target: '/acme/new-account', payload, bareKey: keyFor(scene) };
+      return { target: '/acme/new-account', payload, bareKey: keyFor(context) };
     },
     take: (_, { status }) => done(String(status)),
   },
@@ -92,7 +101,7 @@ function accountOf({ account }: ClientState): readonly string[] {
   return account === undefined ? [] : [account];
 }
 
-function outcomeOf(_: Scene, { status }: { readonly status: number }): Next {
+function outcomeOf(_: FlowContext, { status }: { readonly status: number }): Next {
   return status >= 400 ? done('refused') : refused('it was accepted');
 }
 

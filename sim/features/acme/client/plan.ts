@@ -9,7 +9,7 @@ import type { Options } from '../../../plan/options.ts';
 import type { ClientDecision, Planner } from '../../../plan/plan.ts';
 import { CHOICES, KEYED } from '../profiles.ts';
 import { MISTAKES } from './certificate.ts';
-import { BENDS } from './exchange-metadata.ts';
+import { DEFECTS } from './exchange-metadata.ts';
 import { KEYS } from './flow.ts';
 import { PREY_NAMES, RENEWED_NAMES } from './misuse.ts';
 import { WISH_NAMES } from './subscription.ts';
@@ -47,7 +47,7 @@ const OPERATIONS: readonly Operation[] = [
   { name: 'deactivate-account', weight: 2, draw: none },
   { name: 'list', weight: 3, draw: none },
   { name: 'directory', weight: 1, draw: none },
-  { name: 'wrong', weight: 4, draw: (sequence) => ({ bend: sequence.pick(BENDS) }) },
+  { name: 'wrong', weight: 4, draw: (sequence) => ({ bend: sequence.pick(DEFECTS) }) },
   { name: 'trespass', weight: 5, draw: drawTrespass },
 ];
 

@@ -6,14 +6,14 @@
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { renewalId, serialIn } from '../serial-number.ts';
-import { done, go, pick, type Scene, type Stages } from './flow.ts';
+import { done, type FlowContext, go, pick, type Stages } from './flow.ts';
 import type { HeldCertificate } from './state.ts';
 
 export const RENEWAL_STAGES: Stages = {
   renew: {
-    ask: (scene) => {
-      const { world, flow, client } = scene;
-      const held = pick(scene, certificatesOf(scene));
+    ask: (context) => {
+      const { world, flow, client } = context;
+      const held = pick(context, certificatesOf(context));
       if (held === undefined) return done('nothing to renew');
       const { keyId } = world.nodes[0]!.policy.cas[0]!;
       const serial = serialIn(fromBase64Url(held.der)!)!;
@@ -29,7 +29,7 @@ export const RENEWAL_STAGES: Stages = {
   },
 };
 
-function certificatesOf({ client, others, flow }: Scene): readonly HeldCertificate[] {
+function certificatesOf({ client, others, flow }: FlowContext): readonly HeldCertificate[] {
   if (flow.with['whose'] !== 'other') return client.certificates;
   return others.flatMap((other) => (other === client ? [] : other.certificates));
 }

@@ -7,7 +7,7 @@ import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
 import type { SimKey } from '../../../lib/crypto.ts';
 import type { World } from '../../../world/world.ts';
-import { type Bend, type Inner, noteRequest, routeOf } from './exchange-metadata.ts';
+import { type Defect, type Inner, noteRequest, routeOf } from './exchange-metadata.ts';
 import type { ClientState } from './state.ts';
 
 /** A request before it has a nonce and a signature. */
@@ -17,14 +17,14 @@ export interface Ask {
   readonly payload?: JsonObject | 'look';
   /** Signs with `jwk` instead of `kid`: the client's key for new-account, or a certificate's. */
   readonly bareKey?: SimKey;
-  readonly bend?: Bend;
+  readonly defect?: Defect;
   /** The signed object nested in the payload. */
   readonly inner?: Inner;
   readonly method?: 'GET' | 'HEAD';
 }
 
 const FORGED_NONCE = 'Zm9yZ2Vk'.repeat(7);
-const BAD_NONCES: { readonly [B in Bend]?: (client: ClientState) => string } = {
+const BAD_NONCES: { readonly [B in Defect]?: (client: ClientState) => string } = {
   nonce: () => FORGED_NONCE,
   'used-nonce': ({ usedNonce }) => usedNonce ?? FORGED_NONCE,
 };
@@ -39,7 +39,7 @@ export function plainRequest(target: string, method: 'GET' | 'HEAD' = 'GET'): We
     account: undefined,
     thumbprint: undefined,
     payload: undefined,
-    bend: undefined,
+    defect: undefined,
   });
   return web;
 }
@@ -50,18 +50,18 @@ export function signedRequest(
   ask: Ask,
   nonce: string,
 ): WebRequest {
-  const { target, bend, bareKey } = ask;
+  const { target, defect, bareKey } = ask;
   const key = bareKey ?? client.key;
-  const kid = bend === 'kid' ? `${baseUrl}/acme/account/nobody` : client.account!;
+  const kid = defect === 'kid' ? `${baseUrl}/acme/account/nobody` : client.account!;
   const header: { [member: string]: Json } = {
     alg: key.alg,
-    nonce: bend === undefined ? nonce : (BAD_NONCES[bend]?.(client) ?? nonce),
-    url: bend === 'url' ? `${baseUrl}/acme/elsewhere` : baseUrl + target,
+    nonce: defect === undefined ? nonce : (BAD_NONCES[defect]?.(client) ?? nonce),
+    url: defect === 'url' ? `${baseUrl}/acme/elsewhere` : baseUrl + target,
     ...(bareKey === undefined ? { kid } : { jwk: bareKey.jwk }),
   };
   const payload = ask.payload === 'look' ? undefined : ask.payload;
-  const jws = signedJws(key, header, payload === undefined ? '' : JSON.stringify(payload), bend);
-  const contentType = bend === 'content-type' ? 'application/json' : 'application/jose+json';
+  const jws = signedJws(key, header, payload === undefined ? '' : JSON.stringify(payload), defect);
+  const contentType = defect === 'content-type' ? 'application/json' : 'application/jose+json';
   const from = client.address !== undefined && { client: client.address };
   const body = JSON.stringify(jws);
   const web: WebRequest = { method: 'POST', target, contentType, body, ...from };
@@ -74,7 +74,7 @@ export function signedRequest(
     spkiHash: key.spkiHash,
     inner: ask.inner,
     payload,
-    bend,
+    defect,
   });
   return web;
 }
@@ -104,13 +104,13 @@ function signedJws(
   key: Pick<SimKey, 'sign'>,
   header: JsonObject,
   payload: string,
-  bend: Bend | undefined,
+  defect: Defect | undefined,
 ): JsonObject {
   const parts = {
     protected: toBase64Url(toUtf8(JSON.stringify(header))),
     payload: toBase64Url(toUtf8(payload)),
   };
   const message = `${parts.protected}.${parts.payload}`;
-  const signature = key.sign(bend === 'signature' ? `${message}.` : message);
+  const signature = key.sign(defect === 'signature' ? `${message}.` : message);
   return { ...parts, signature: toBase64Url(signature) };
 }

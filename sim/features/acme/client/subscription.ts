@@ -5,7 +5,7 @@
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
 import { EPOCH_MS, MS, SECOND } from '../../../lib/clock.ts';
-import { done, failure, go, pathOf, type Scene, type Stages } from './flow.ts';
+import { done, type FlowContext, failure, go, pathOf, type Stages } from './flow.ts';
 
 const LIFETIME_SECS = 10;
 const LASTS_MS = 12 * 3_600_000;
@@ -31,7 +31,7 @@ const WISHES: { readonly [wish: string]: (nowMs: number) => JsonObject } = {
 export const WISH_NAMES: readonly string[] = Object.keys(WISHES);
 
 /** The `auto-renewal` member of a new order; empty unless this is a STAR flow. */
-export function renewalWish({ flow, client, world }: Scene): JsonObject {
+export function renewalWish({ flow, client, world }: FlowContext): JsonObject {
   if (flow.with['follows'] !== true) return {};
   const nowMs = EPOCH_MS + Math.floor(world.nowUs / MS);
   const wish = {
@@ -73,6 +73,6 @@ export const SUBSCRIPTION_STAGES: Stages = {
   },
 };
 
-function isOpen({ index }: Scene['client']): boolean {
+function isOpen({ index }: FlowContext['client']): boolean {
   return index % 2 === 0;
 }

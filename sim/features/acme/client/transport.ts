@@ -146,7 +146,7 @@ export class Transport {
       return;
     }
     const { response } = reply;
-    const isMeant = ask.bend === 'nonce' || ask.bend === 'used-nonce';
+    const isMeant = ask.defect === 'nonce' || ask.defect === 'used-nonce';
     const isBadNonce = problemOf(response) === 'badNonce' && !isMeant;
     flow.badNonces = isBadNonce ? flow.badNonces + 1 : 0;
     if (isBadNonce && flow.badNonces > MAX_BAD_NONCES && !this.#isHealed) done(undefined);
@@ -183,7 +183,7 @@ export class Transport {
   /** Tries another key: a key change whose response was lost may have succeeded. */
   #tryOtherKey(client: ClientState, flow: Flow, ask: Ask): boolean {
     const [other, ...rest] = client.otherKeys;
-    const isOwn = ask.bareKey === undefined && ask.bend === undefined;
+    const isOwn = ask.bareKey === undefined && ask.defect === undefined;
     if (other === undefined || !isOwn || flow.keysTried++ > client.otherKeys.length) return false;
     client.otherKeys = [...rest, client.key];
     client.key = other;

@@ -7,7 +7,7 @@ import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Command } from '../../../../core/modules.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import { History, record, refusal, response } from '../../../testing/history.ts';
-import { type Bend, noteRequest } from '../client/exchange-metadata.ts';
+import { type Defect, noteRequest } from '../client/exchange-metadata.ts';
 import { answers } from './answers.ts';
 
 const URL = 'https://ca.sim/acme';
@@ -44,7 +44,7 @@ interface Asking {
   readonly by?: string;
   readonly key?: string;
   readonly payload?: JsonObject;
-  readonly bend?: Bend;
+  readonly defect?: Defect;
 }
 
 /** What the checker says to one answer of a node that holds the records above. */
@@ -53,9 +53,9 @@ function verdict(asking: Asking, answer: WebResponse): string | undefined {
   history.commit(0, [ACCOUNT, GONE, ORDER, CERTIFICATE]);
   history.start(0);
   const web: WebRequest = { method: 'POST', target: '/x', contentType: '', body: '' };
-  const { route, id = '', by = 'a', key = 't', payload, bend } = asking;
+  const { route, id = '', by = 'a', key = 't', payload, defect } = asking;
   const account = by === '' ? undefined : by;
-  const rest = { isGenuine: true, nonce: 'n', thumbprint: key, payload, bend };
+  const rest = { isGenuine: true, nonce: 'n', thumbprint: key, payload, defect };
   noteRequest(web, { route, ids: [id], account, ...rest });
   const request = ++requests;
   const effect = { kind: 'respond', request, response: answer } as const;
@@ -103,13 +103,13 @@ test('RFC 8555 §7.6: a second revocation that succeeds is seen', () => {
 });
 
 test('requests that are wrong on purpose have to be refused as the RFC says', () => {
-  const wrong = { route: 'order', id: 'o', bend: 'url' } as const;
+  const wrong = { route: 'order', id: 'o', defect: 'url' } as const;
   assert.match(verdict(wrong, order('ready')) ?? '', /403 unauthorized/);
   assert.is(verdict(wrong, refusal('order', 403, 'unauthorized')), undefined);
 });
 
 test('of two things that are wrong either may be named, and one has to be', () => {
-  const wrong = { route: 'order', id: 'o', by: 'g', key: 'g', bend: 'signature' } as const;
+  const wrong = { route: 'order', id: 'o', by: 'g', key: 'g', defect: 'signature' } as const;
   assert.is(verdict(wrong, refusal('order', 400, 'malformed')), undefined);
   assert.is(verdict(wrong, refusal('order', 401, 'unauthorized')), undefined);
   assert.match(verdict(wrong, order('ready')) ?? '', /400 malformed or 401 unauthorized/);

@@ -15,19 +15,19 @@ import { about } from '../../../check/explanation.ts';
 import { schemaOf } from '../../../release/modules.ts';
 import { isExempt } from '../../../release/release.ts';
 import type { WorldView } from '../../../world/world.ts';
-import type { CaCommand } from '../../operators/commands.ts';
-import { isAct, idOf as subjectOf } from '../../operators/commands.ts';
-import { isTask, type TaskCommand } from '../../operators/server-tasks.ts';
-import { isRecallMatter } from '../../revocation/recalls.ts';
-import { factsOf, problemOf } from '../client/exchange-metadata.ts';
+import { isRecallOperation } from '../../revocation/recalls.ts';
+import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
+import type { CaCommand } from '../commands.ts';
+import { isAct, idOf as subjectOf } from '../commands.ts';
 import { wrongBody, wrongForm } from '../model/body.ts';
 import { wrongCommandAnswer } from '../model/command.ts';
 import { outcomesOf } from '../model/model.ts';
 import { wrongRecallAnswer } from '../model/recall.ts';
 import { NodeModelStore, type Origins } from '../model/store.ts';
 import { wrongTaskAnswer } from '../model/task.ts';
+import { isTask, type TaskCommand } from '../server-tasks.ts';
 
-const PROMISE = 'answers are those of a correct CA';
+const INVARIANT = 'answers are those of a correct CA';
 
 interface AtNode {
   readonly model: NodeModelStore;
@@ -48,7 +48,7 @@ export function answers(): Checker {
   return {
     name: 'answers',
     // Nodes act on records from Byzantine peers, which the model does not account for.
-    believesPeers: true,
+    assumesHonestPeers: true,
     ...perProcess(
       ({ node, disk }, world): AtNode => {
         const { policy, release } = world.nodes[node]!;
@@ -119,7 +119,7 @@ function taken(
   node: number,
   world: WorldView,
 ): Finding | undefined {
-  const facts = factsOf(web);
+  const facts = metadataOf(web);
   const isTaken = effects.some((effect) => {
     return (
       effect.kind === 'issue' && facts.route === 'finalize' && effect.request.order === facts.ids[0]
@@ -131,7 +131,7 @@ function taken(
 }
 
 function isJudged(command: Command): command is Judged {
-  return isAct(command.kind) || isRecallMatter(command.kind) || isTask(command.kind);
+  return isAct(command.kind) || isRecallOperation(command.kind) || isTask(command.kind);
 }
 
 function wrongDeed(
@@ -161,7 +161,7 @@ function wrongWith(
   if (form !== undefined) return form;
   const problem = problemOf(response);
   if (problem === 'badNonce' || response.status === 503) return undefined;
-  const facts = factsOf(web);
+  const facts = metadataOf(web);
   const actual = problem === undefined ? String(response.status) : `${response.status} ${problem}`;
   const before = model.lookingBack(() => outcomesOf(facts, model, now.wallMs));
   // A parked request may have been woken by the preceding persist, and so have seen it.
@@ -193,10 +193,10 @@ function matches(outcome: string, actual: string): boolean {
 }
 
 function found(world: WorldView, node: number, web: WebRequest, wrong: string): Finding {
-  const { ids } = factsOf(web);
+  const { ids } = metadataOf(web);
   const end = `n${node}: ${web.method} ${web.target}: ${wrong}`;
   return {
-    promise: PROMISE,
+    invariant: INVARIANT,
     nodes: [node],
     ...about(world, ids[0] ?? web.target, end),
   };
@@ -210,5 +210,5 @@ function idOf(command: Judged): string {
 function foundOf(world: WorldView, node: number, command: Judged, wrong: string): Finding {
   const id = idOf(command);
   const end = `n${node}: ${command.kind} ${id}: ${wrong}`;
-  return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, id, end) };
 }

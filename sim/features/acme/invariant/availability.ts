@@ -7,7 +7,7 @@ import type { Checker, Finding } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import { SECOND } from '../../../lib/clock.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { factsOf, headerOf, problemOf } from '../client/exchange-metadata.ts';
+import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
 export function availability(): Checker {
   /** The nonces that came with a badNonce and are still unused, and the calls that used one. */
@@ -18,7 +18,7 @@ export function availability(): Checker {
     observe: (seen, world) => {
       const fromUs = world.options.availableFromSecs * SECOND;
       if (fromUs === 0 || seen.atUs < fromUs || world.phase !== 'safety') return undefined;
-      if (seen.kind === 'call' && retryNonces.delete(factsOf(seen.web).nonce))
+      if (seen.kind === 'call' && retryNonces.delete(metadataOf(seen.web).nonce))
         retries.add(seen.call);
       if (seen.kind === 'step') {
         const isUnconfirmed = seen.effects.some((effect) => {
@@ -39,5 +39,5 @@ export function availability(): Checker {
 
 function finding(node: number, what: string, world: WorldView): Finding {
   const explanation = nodeHistory(world, node, `n${node} ${what}`);
-  return { promise: 'a node that reports ready serves its clients', nodes: [node], explanation };
+  return { invariant: 'a node that reports ready serves its clients', nodes: [node], explanation };
 }

@@ -25,7 +25,7 @@ function mayDeny(...events: readonly Event[]): boolean {
   history.step(1, EVENTS.answer, [members]);
   const web = { method: 'POST', target: '/acme/order/o', contentType: '', body: '' };
   const facts = { route: 'order', ids: ['o'], isGenuine: true, nonce: 'n', account: 'a' };
-  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, bend: undefined });
+  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, defect: undefined });
   let request = 0;
   for (const event of events) {
     if (event === 'request') request = history.take(1, web);

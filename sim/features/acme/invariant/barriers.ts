@@ -9,13 +9,14 @@ import { type Checker, type Finding, type Observed, perProcess } from '../../../
 import { about } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { factsOf, problemOf } from '../client/exchange-metadata.ts';
+import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { objectOf } from './refusals.ts';
 
-const PROMISE = 'a record is reported missing only after fresh answers from all reachable members';
+const INVARIANT =
+  'a record is reported missing only after fresh answers from all reachable members';
 
 interface Question {
-  readonly web: Parameters<typeof factsOf>[0];
+  readonly web: Parameters<typeof metadataOf>[0];
   /** The step in which it arrived, and the peers that were reachable then. */
   readonly since: number;
   readonly peers: readonly string[];
@@ -32,7 +33,7 @@ interface Asking {
 export function barriers(): Checker {
   return {
     name: 'barriers',
-    believesPeers: true,
+    assumesHonestPeers: true,
     ...perProcess((): Asking => ({ syncs: new Syncs(), open: new Map(), members: [] }), follow),
   };
 }
@@ -66,10 +67,10 @@ function follow(asking: Asking, step: Observed<'step'>, world: WorldView): Findi
     if (!isAccount && object === undefined) continue;
     const what = object === undefined ? 'an account' : `${object.kind} ${object.id}`;
     const end = `n${node} reports ${what} as missing, but ${peer} has not fully answered a sync request sent since the client asked`;
-    const subject = object ?? factsOf(web).account ?? web.target;
+    const subject = object ?? metadataOf(web).account ?? web.target;
     const peerIndex = world.nodes.findIndex(({ id }) => id === peer);
     const nodes = peerIndex < 0 ? [node] : [node, peerIndex];
-    finding ??= { promise: PROMISE, nodes, ...about(world, subject, end) };
+    finding ??= { invariant: INVARIANT, nodes, ...about(world, subject, end) };
   }
   return finding;
 }
@@ -80,6 +81,6 @@ function missingObject(
   world: WorldView,
 ): RecordKey | undefined {
   // A 404 for a challenge can just mean that the authorization does not offer it.
-  const key = factsOf(web).route === 'challenge' ? undefined : objectOf(web);
+  const key = metadataOf(web).route === 'challenge' ? undefined : objectOf(web);
   return key && world.nodes[node]!.disk.get(key.kind, key.id) === undefined ? key : undefined;
 }

@@ -4,7 +4,7 @@ import type { Effect } from '../../../../core/contract/effect.ts';
 import { History, record } from '../../../testing/history.ts';
 import { control } from './control.ts';
 
-const PROMISE = 'authorizations follow from probes';
+const INVARIANT = 'authorizations follow from probes';
 const request = {
   type: 'http-01',
   identifier: { type: 'dns', value: 'a.example' },
@@ -31,14 +31,14 @@ function validated(ok: boolean): Parameters<History['step']>[1] {
 test('an authorization that becomes valid without a probe is seen', () => {
   const history = new History(control());
   history.step(0, { kind: 'tick' }, [persist('http-01')]);
-  assert.equal(history.promises, [PROMISE]);
+  assert.equal(history.invariants, [INVARIANT]);
 });
 
 test('a failed probe, or one of another challenge, proves nothing', () => {
   const history = new History(control());
   history.step(0, validated(false), [persist('http-01')]);
   history.step(0, validated(true), [persist('dns-01')]);
-  assert.equal(history.promises, [PROMISE, PROMISE]);
+  assert.equal(history.invariants, [INVARIANT, INVARIANT]);
 });
 
 test('RFC 8555 §7.1.3: a wildcard that is not probed by DNS is seen', () => {
@@ -48,7 +48,7 @@ test('RFC 8555 §7.1.3: a wildcard that is not probed by DNS is seen', () => {
     { kind: 'validate', authorization: 'z', request: probe },
     { kind: 'validate', authorization: 'y', request },
   ]);
-  assert.equal(history.promises, [PROMISE]);
+  assert.equal(history.invariants, [INVARIANT]);
 });
 
 test('what a probe on any node has shown is right everywhere', () => {
@@ -68,9 +68,9 @@ test('RFC 9444 §4.1: a domain with all names below it that was proven by one ho
     const made = { at: 'x', value: { subdomains: true } } as never;
     const wide = record('authorization/z', { status: 'valid', [type]: 'valid', made });
     history.writes(0, [wide], 1);
-    return history.promises;
+    return history.invariants;
   };
-  assert.equal(written('http-01'), [PROMISE]);
+  assert.equal(written('http-01'), [INVARIANT]);
   assert.equal(written('dns-01'), []);
 });
 

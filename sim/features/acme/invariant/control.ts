@@ -16,17 +16,17 @@ import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { about, recordText } from '../../../check/explanation.ts';
 import type { DeviceToken } from '../../../lib/crypto.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { factsOf } from '../client/exchange-metadata.ts';
+import { metadataOf } from '../client/exchange-metadata.ts';
 import { authorizationIn } from '../mail.ts';
 
-const PROMISE = 'authorizations follow from probes';
+const INVARIANT = 'authorizations follow from probes';
 
 export function control(): Checker {
   /** The authorization and challenge type of every successful validation. */
   const proven = new Set<string>();
   return {
     name: 'control',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['step'],
     observe: (observation, world) => {
       return observation.kind === 'step' ? judge(proven, observation, world) : undefined;
@@ -48,7 +48,7 @@ function judge(
     proven.add(`${input.authorization} ${input.attempt.type}`);
   }
   if (input.kind === 'request') {
-    const { isGenuine, ids, payload } = factsOf(input.web);
+    const { isGenuine, ids, payload } = metadataOf(input.web);
     const object = payload?.['attObj'];
     if (isGenuine && typeof object === 'string') {
       const token = JSON.parse(fromUtf8(fromBase64Url(object)!)!) as DeviceToken;
@@ -96,5 +96,5 @@ function wanted(record: Record): string {
 }
 
 function found(world: WorldView, node: number, id: string, end: string): Finding {
-  return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, id, end) };
 }

@@ -15,7 +15,7 @@ import { type Checker, type Finding, perProcess } from '../../../check/checker.t
 import { about, recordText } from '../../../check/explanation.ts';
 import { GRANTS } from '../grants.ts';
 
-const PROMISE = 'names are granted only by an active EAB key of the account';
+const INVARIANT = 'names are granted only by an active EAB key of the account';
 
 /** What any node has written so far. */
 interface Written {
@@ -29,7 +29,7 @@ export function grants(): Checker {
   const written: Written = { bindings: new Set(), grantedBy: new Map() };
   return {
     name: 'grants',
-    believesPeers: true,
+    assumesHonestPeers: true,
     ...perProcess(
       ({ disk }) => {
         const keys = [...GRANTS.keys()].flatMap((kid) => disk.get('eab', kid) ?? []);
@@ -38,7 +38,7 @@ export function grants(): Checker {
       (revoked, { node, effects }, world) => {
         if (world.options.grants === 0) return undefined;
         const found = (id: string, end: string): Finding => {
-          return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
+          return { invariant: INVARIANT, nodes: [node], ...about(world, id, end) };
         };
         const records = effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
         for (const record of records) {

@@ -17,7 +17,7 @@ import type { ManualCommand } from '../manual.ts';
 import { mayOrder } from '../model/rules.ts';
 import { KEYED } from '../profiles.ts';
 
-const PROMISE = 'manual issuance follows the policy';
+const INVARIANT = 'manual issuance follows the policy';
 /** An account without an EAB key. */
 const ACCOUNT = { kind: 'account', id: MANUAL, fields: {} } as Record;
 
@@ -41,7 +41,7 @@ export function manualIssuance(): Checker {
   const known = new Set<string>();
   return {
     name: 'manual-issuance',
-    believesPeers: true,
+    assumesHonestPeers: true,
     ...perProcess(
       ({ node, disk }, world): AtNode => {
         const reports = disk.select({ kind: 'compromised-key', limit: Infinity });
@@ -53,7 +53,7 @@ export function manualIssuance(): Checker {
         if (wrong === undefined) return undefined;
         const { node } = step;
         const explanation = nodeHistory(world, node, `n${node} ${wrong}`);
-        return { promise: PROMISE, nodes: [node], explanation };
+        return { invariant: INVARIANT, nodes: [node], explanation };
       },
     ),
   };

@@ -18,7 +18,7 @@ test('an order that was valid and is shown as processing is seen', () => {
   const history = new History(monotonicitySeen());
   show(history, 0, 'valid');
   show(history, 0, 'processing');
-  assert.equal(history.promises, ['nothing goes back']);
+  assert.equal(history.invariants, ['nothing goes back']);
 });
 
 test('an answer that is behind the disk is seen', () => {

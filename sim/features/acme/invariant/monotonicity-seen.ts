@@ -13,9 +13,9 @@ import { CommandAnswers, type Told } from '../../../check/command-answers.ts';
 import { about } from '../../../check/explanation.ts';
 import { isExempt } from '../../../release/release.ts';
 import type { WorldView } from '../../../world/world.ts';
-import type { CaCommand } from '../../operators/commands.ts';
-import { idOf, isAct } from '../../operators/commands.ts';
-import { bodyOf, factsOf } from '../client/exchange-metadata.ts';
+import { bodyOf, metadataOf } from '../client/exchange-metadata.ts';
+import type { CaCommand } from '../commands.ts';
+import { idOf, isAct } from '../commands.ts';
 import { hidesStatus, type Shown, shownBy } from '../status-rank.ts';
 
 const KIND_OF: { readonly [route: string]: string } = {
@@ -130,7 +130,7 @@ function doneAgain(
   did.add(act).add(whole);
   if (!isAgain) return undefined;
   const end = `n${node} reports ${act} as a change, but had already acknowledged it`;
-  return { promise: 'nothing goes back', nodes: [node], ...about(world, id, end) };
+  return { invariant: 'nothing goes back', nodes: [node], ...about(world, id, end) };
 }
 
 function leastOf(
@@ -139,7 +139,7 @@ function leastOf(
   best: ReadonlyMap<string, Shown>,
   world: WorldView,
 ): Least | undefined {
-  const { route, ids } = factsOf(web);
+  const { route, ids } = metadataOf(web);
   const kind = KIND_OF[route];
   if (kind === undefined) return undefined;
   const object = `${kind}/${ids[0]}`;
@@ -161,7 +161,7 @@ function judge(world: WorldView, node: number, least: Least, shown: Shown): Find
   if (hidesStatus(shown) && least.rank <= 1) return undefined;
   const end = `n${node} shows ${shown.object} as ${shown.status}, but it ${least.why}`;
   return {
-    promise: 'nothing goes back',
+    invariant: 'nothing goes back',
     nodes: [node],
     ...about(world, shown.id, end),
   };

@@ -11,7 +11,7 @@ let requests = 0;
 
 function post(nonce: string): WebRequest {
   const web: WebRequest = { method: 'POST', target: '/acme/new-order', contentType: '', body: '' };
-  const nobody = { account: undefined, thumbprint: undefined, payload: {}, bend: undefined };
+  const nobody = { account: undefined, thumbprint: undefined, payload: {}, defect: undefined };
   noteRequest(web, { route: 'new-order', ids: [], isGenuine: true, nonce, ...nobody });
   return web;
 }

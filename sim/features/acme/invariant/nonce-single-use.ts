@@ -13,9 +13,9 @@ import type { Now } from '../../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { storyOf } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { factsOf, headerOf, problemOf } from '../client/exchange-metadata.ts';
+import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
-const PROMISE = 'a nonce is good exactly once';
+const INVARIANT = 'a nonce is good exactly once';
 const AGAIN = 'was accepted a second time';
 /** Timestamps in nonces are whole seconds. */
 const SECOND_MS = 1000;
@@ -92,7 +92,7 @@ function judge(
   world: WorldView,
 ): Finding | undefined {
   if (input.kind === 'request' && input.web.method === 'POST') {
-    const { nonce } = factsOf(input.web);
+    const { nonce } = metadataOf(input.web);
     if (nonce !== undefined) {
       const isSpent = input.via?.isSpent === true;
       book.open.set(input.request, {
@@ -178,5 +178,5 @@ function issue(
 
 function found(world: WorldView, node: number, nonce: string, wrong: string): Finding {
   const explanation = storyOf(world, nonce, `n${node}: the nonce ${nonce} ${wrong}`);
-  return { promise: PROMISE, nodes: [node], explanation };
+  return { invariant: INVARIANT, nodes: [node], explanation };
 }

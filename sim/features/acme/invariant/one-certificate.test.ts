@@ -47,7 +47,7 @@ test('one serial for two certificates is seen', () => {
   const history = new History(oneCertificate());
   history.commit(0, [made(1)]);
   history.commit(1, [made(2)]);
-  assert.equal(history.promises, ['one order, one certificate']);
+  assert.equal(history.invariants, ['one order, one certificate']);
 });
 
 test('the same again is right, and so are two sides that were given different CSRs', () => {

@@ -15,7 +15,7 @@ import { about } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { bodyOf, idOf } from '../client/exchange-metadata.ts';
 
-const PROMISE = 'one order, one certificate';
+const INVARIANT = 'one order, one certificate';
 
 interface Seen {
   /** By order and CSR: the issue request, and the node that made it. */
@@ -94,7 +94,7 @@ function asks(
     `n${before.node} issued it for ${periodOf(before.request)}, ` +
     `n${node} for ${periodOf(request)}`;
   return {
-    promise: PROMISE,
+    invariant: INVARIANT,
     nodes: [before.node, node],
     ...about(world, { kind: 'order', id: order }, end),
   };
@@ -121,7 +121,7 @@ function makes(
   if (isSame) return undefined;
   const end = `serial ${record.id} names one certificate on n${before.node}, another on n${node}`;
   return {
-    promise: PROMISE,
+    invariant: INVARIANT,
     nodes: [before.node, node],
     ...about(world, record, end),
   };
@@ -141,7 +141,7 @@ function tells(
   if (before === undefined || before.serial === serial || contested.has(order)) return undefined;
   const end = `n${before.node} showed certificate ${before.serial}, n${node} shows ${serial}`;
   return {
-    promise: PROMISE,
+    invariant: INVARIANT,
     nodes: [before.node, node],
     ...about(world, { kind: 'order', id: order }, end),
   };

@@ -15,7 +15,7 @@ function ask(
   account = 'a',
 ) {
   const web: WebRequest = { method: 'POST', target: '/', contentType: '', body: '' };
-  const from = { account, thumbprint: 't', nonce: undefined, bend: undefined };
+  const from = { account, thumbprint: 't', nonce: undefined, defect: undefined };
   noteRequest(web, { route, ids: [id], isGenuine: true, payload, ...from });
   return web;
 }
@@ -27,7 +27,7 @@ test('an order that was acknowledged and is unknown later is seen', () => {
   const history = new History(readYourWrites());
   history.exchangeOf(0, ask('new-order', ''), response('new-order', 201, ORDER));
   history.exchangeOf(0, ask('order', 'o'), refusal('order', 404, 'malformed'));
-  assert.equal(history.promises, ['a client reads what it was told']);
+  assert.equal(history.invariants, ['a client reads what it was told']);
 });
 
 test('contacts that were written and are not there are seen', () => {
@@ -39,13 +39,13 @@ test('contacts that were written and are not there are seen', () => {
 
 test('an account that is unknown later is seen, when it asks for itself', () => {
   const gone = refusal('account', 400, 'accountDoesNotExist');
-  const promises = ['a', 'another'].map((asker) => {
+  const invariants = ['a', 'another'].map((asker) => {
     const history = new History(readYourWrites());
     history.exchangeOf(0, ask('account', 'a', { contact: ['x'] }), account('x'));
     history.exchangeOf(0, ask('account', 'a', undefined, asker), gone);
-    return history.promises;
+    return history.invariants;
   });
-  assert.equal(promises, [['a client reads what it was told'], []]);
+  assert.equal(invariants, [['a client reads what it was told'], []]);
 });
 
 test('writes on their way, other nodes and exchanged disks leave nothing to rely on', () => {

@@ -12,10 +12,10 @@ import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { trueMs } from '../../../check/content.ts';
 import { about } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { bodyOf, factsOf, idOf, problemOf } from '../client/exchange-metadata.ts';
+import { bodyOf, idOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { shownBy } from '../status-rank.ts';
 
-const PROMISE = 'a client reads what it was told';
+const INVARIANT = 'a client reads what it was told';
 /** The record kind that each route looks up by the id in its path. */
 const KIND_OF: { readonly [route: string]: string } = {
   account: 'account',
@@ -104,9 +104,9 @@ function ask(
   { call, web, atUs }: Observed<'call'>,
   { sustainedMs }: WorldView,
 ): void {
-  const { route, ids, payload, bend, account } = factsOf(web);
+  const { route, ids, payload, defect, account } = metadataOf(web);
   const kind = KIND_OF[route];
-  if (kind === undefined || bend !== undefined) return;
+  if (kind === undefined || defect !== undefined) return;
   const id = ids[0]!;
   const object = `${kind}/${id}`;
   const isWrite = route === 'account' && payload?.['contact'] !== undefined;
@@ -151,7 +151,7 @@ function wrongAnswer(
   const isNobody = isOwn && problemOf(response) === 'accountDoesNotExist';
   if (isKnown && (isUnknown || isNobody)) {
     const end = `n${node} acknowledged ${object} earlier, but now responds with ${response.status}`;
-    return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
+    return { invariant: INVARIANT, nodes: [node], ...about(world, id, end) };
   }
   // A write concurrent with this read may have been applied first.
   const isSettled = contact !== undefined && told.contacts.get(id) === contact;
@@ -162,7 +162,7 @@ function wrongAnswer(
   if (sameJson(now, contact) || mayMove) return undefined;
   const [before, shown] = [JSON.stringify(contact), JSON.stringify(now)];
   const end = `n${node} acknowledged the contacts ${before}, but returns ${shown}`;
-  return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
+  return { invariant: INVARIANT, nodes: [node], ...about(world, id, end) };
 }
 
 function remember(

@@ -24,16 +24,16 @@ function refuse(
 ): readonly string[] {
   const web = { method: 'POST', target: '/acme/order/o', contentType: '', body: '' };
   const facts = { route: 'order', ids: ['o'], isGenuine: true, nonce: 'n', account: 'a' };
-  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, bend: undefined });
+  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, defect: undefined });
   history.step(1, { kind: 'request', request: 7, web, entropy: new Uint8Array(32) }, meanwhile);
   const response = refusal('order', 404, 'malformed');
   history.step(1, then, [{ kind: 'respond', request: 7, response }]);
-  return history.promises;
+  return history.invariants;
 }
 
 test('a refusal without asking the node that has it is found', () => {
-  const promise = 'nobody is refused for want of what a peer would have told';
-  assert.equal(refuse(wanted()), [promise]);
+  const invariant = 'nobody is refused for want of what a peer would have told';
+  assert.equal(refuse(wanted()), [invariant]);
 });
 
 test('a refusal needs the answer to a request that was sent after the client asked', () => {

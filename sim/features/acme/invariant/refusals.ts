@@ -10,9 +10,9 @@ import { type Checker, type Finding, type Observed, perProcess } from '../../../
 import { about } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
-import { factsOf, problemOf } from '../client/exchange-metadata.ts';
+import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
-const PROMISE = 'nobody is refused for want of what a peer would have told';
+const INVARIANT = 'nobody is refused for want of what a peer would have told';
 
 /** The record kind that each route's path refers to. */
 const KIND_OF: { readonly [route: string]: string } = {
@@ -40,16 +40,16 @@ interface Asking {
 export function refusals(): Checker {
   return {
     name: 'refusals',
-    believesPeers: true,
+    assumesHonestPeers: true,
     ...perProcess((): Asking => ({ open: new Map(), syncs: new Syncs() }), follow),
   };
 }
 
 /** The order, authorization or certificate that a well-formed request refers to. */
 export function objectOf(web: WebRequest): RecordKey | undefined {
-  const { route, ids, bend } = factsOf(web);
+  const { route, ids, defect } = metadataOf(web);
   const [kind, id] = [KIND_OF[route], ids[0]];
-  return kind === undefined || id === undefined || bend !== undefined ? undefined : { kind, id };
+  return kind === undefined || id === undefined || defect !== undefined ? undefined : { kind, id };
 }
 
 function follow(
@@ -76,7 +76,7 @@ function follow(
     const holder = holders.find(({ id }) => syncs.isOwed(id, since));
     if (!isRefused || holder === undefined) continue;
     const end = `n${node} reports ${key.id} as missing without a fresh answer from ${holder.id}, which has it`;
-    finding ??= { promise: PROMISE, nodes: [node, holder.index], ...about(world, key, end) };
+    finding ??= { invariant: INVARIANT, nodes: [node, holder.index], ...about(world, key, end) };
   }
   return finding;
 }

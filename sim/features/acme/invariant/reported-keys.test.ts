@@ -23,9 +23,9 @@ test('a certificate for a key that this node knows to be stolen is found', () =>
   const history = new History(reportedKeys());
   history.step(0, { kind: 'tick' }, [persist(REPORT)]);
   history.step(0, { kind: 'tick' }, [persist(made('01', 'good'))]);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   history.step(0, { kind: 'tick' }, [persist(made('02', 'stolen'))]);
-  assert.equal(history.promises, ['a reported key is certified never again']);
+  assert.equal(history.invariants, ['a reported key is certified never again']);
 });
 
 test('what was there before the report, and what others have made, may change', () => {
@@ -34,7 +34,7 @@ test('what was there before the report, and what others have made, may change', 
   history.step(0, { kind: 'tick' }, [persist(REPORT)]);
   history.step(0, { kind: 'tick' }, [persist(made('01', 'stolen'))]);
   history.step(0, { kind: 'tick' }, [persist(made('02', 'stolen', 'n1.1'))]);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
 });
 
 test.run();

@@ -41,7 +41,7 @@ function judge(
     if (isNew && known.reported.has(certificateSpec(record).spkiHash)) {
       const end = `n${node} makes ${recordText(record)} for a key that was reported`;
       finding ??= {
-        promise: 'a reported key is certified never again',
+        invariant: 'a reported key is certified never again',
         nodes: [node],
         ...about(world, record, end),
       };

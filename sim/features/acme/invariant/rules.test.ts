@@ -34,9 +34,9 @@ function order(seq: number, name = `${seq}.example`): ReturnType<typeof record> 
 test('an order for a name that is closed is found, also where no account is known for it', () => {
   const history = ruled();
   history.writes(0, [order(1)], 1);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   history.writes(0, [order(2, 'a.shared-0.example')], 2);
-  assert.is(history.promises.length, 1);
+  assert.is(history.invariants.length, 1);
 });
 
 test('a signature for a name that was closed after the order was placed is found', () => {
@@ -46,7 +46,7 @@ test('a signature for a name that was closed after the order was placed is found
   const request = { ca: 'default', order: '1', identifiers, csr: '', notBeforeMs: 0 };
   const sign = () => history.step(0, { kind: 'tick' }, [{ kind: 'issue', request, caa: [] }]);
   sign();
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   history.step(0, { kind: 'configure', policy: withClosedNames(withRules(POLICY), 2) });
   sign();
   assert.match(history.findings[0]!.explanation.at(-1)!, /signs for shared-1.example/);
@@ -58,7 +58,7 @@ test('one order too many within an hour is found, and the next one after it is n
   // What changes is not counted again.
   history.writes(0, [order(1)], MOST + 1);
   history.writes(0, [order(MOST + 1)], HOUR_MS + MOST + 2);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   for (let seq = 1; seq <= MOST; seq++) history.writes(0, [order(20 + seq)], HOUR_MS + 20 + seq);
   assert.match(history.findings[0]!.explanation.at(-1)!, /account a has had 8/);
 });
@@ -66,7 +66,7 @@ test('one order too many within an hour is found, and the next one after it is n
 test('who is turned away although there is room is told of', () => {
   const history = ruled();
   const web: WebRequest = { method: 'POST', target: '/x', contentType: '', body: '' };
-  const facts = { isGenuine: true, nonce: 'n', thumbprint: 't', payload: {}, bend: undefined };
+  const facts = { isGenuine: true, nonce: 'n', thumbprint: 't', payload: {}, defect: undefined };
   noteRequest(web, { route: 'new-order', ids: [], account: 'a', ...facts });
   const ask = (request: number): void => {
     const response = refusal('new-order', 429, 'rateLimited');
@@ -75,10 +75,10 @@ test('who is turned away although there is room is told of', () => {
   };
   for (let seq = 1; seq <= MOST; seq++) history.writes(0, [order(seq)], 0.5);
   ask(1);
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   history.step(0, { kind: 'configure', policy: withoutLimits(withRules(POLICY)) });
   ask(2);
-  assert.is(history.promises.length, 1);
+  assert.is(history.invariants.length, 1);
 });
 
 test.run();

@@ -21,7 +21,7 @@ import type { Now } from '../../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { about, originOf, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { factsOf, problemOf } from '../client/exchange-metadata.ts';
+import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { isClosedNow, mayOrder } from '../model/rules.ts';
 
 const HOUR_MS = 3_600_000;
@@ -61,7 +61,7 @@ function follow(
   if (input.kind === 'configure') at.policy = input.policy;
   if (at.policy.rules === undefined) return undefined;
   if (input.kind === 'request') {
-    const { route, account } = factsOf(input.web);
+    const { route, account } = metadataOf(input.web);
     if (ROUTES.has(route)) at.open.set(input.request, { account, client: input.web.client ?? '' });
   }
   let finding: Finding | undefined;
@@ -226,6 +226,6 @@ function since(times: readonly number[] | undefined, fromMs: number): number {
 }
 
 function found(world: WorldView, node: number, id: string, end: string): Finding {
-  const promise = 'the rules for accounts are kept on every node';
-  return { promise, nodes: [node], ...about(world, id, end) };
+  const invariant = 'the rules for accounts are kept on every node';
+  return { invariant, nodes: [node], ...about(world, id, end) };
 }

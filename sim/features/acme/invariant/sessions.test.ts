@@ -18,7 +18,7 @@ function carried(held: readonly Record[], startMonoMs = 1): History {
   ]);
   const web = { method: 'POST', target: '/acme/order/o', contentType: '', body: '' };
   const facts = { route: 'order', ids: ['o'], isGenuine: true, nonce: 'n', account: 'a' };
-  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, bend: undefined });
+  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, defect: undefined });
   const entropy = new Uint8Array(32);
   history.step(1, { kind: 'request', request: 7, web, entropy }, [], startMonoMs);
   history.commit(1, held);
@@ -27,17 +27,17 @@ function carried(held: readonly Record[], startMonoMs = 1): History {
 }
 
 test('a node that takes a nonce without what came with it is found', () => {
-  assert.equal(carried([]).promises, ['whoever takes a nonce knows what came with it']);
-  assert.is(carried([status('order/o', 'pending', 'n1.1', 1)]).promises.length, 1);
+  assert.equal(carried([]).invariants, ['whoever takes a nonce knows what came with it']);
+  assert.is(carried([status('order/o', 'pending', 'n1.1', 1)]).invariants.length, 1);
 });
 
 test('a node that knows as much or more is right', () => {
-  assert.equal(carried([ORDER]).promises, []);
-  assert.equal(carried([status('order/o', 'valid', 'n1.1', 1)]).promises, []);
+  assert.equal(carried([ORDER]).invariants, []);
+  assert.equal(carried([status('order/o', 'valid', 'n1.1', 1)]).invariants, []);
 });
 
 test('a node that has waited for as long as it may is right', () => {
-  assert.equal(carried([], 1 - LIMITS.coverageMs).promises, []);
+  assert.equal(carried([], 1 - LIMITS.coverageMs).invariants, []);
 });
 
 test.run();

@@ -10,9 +10,9 @@ import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { lowered, mayBeSwept } from '../../../check/content.ts';
 import { about, originOf, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { factsOf, headerOf, problemOf } from '../client/exchange-metadata.ts';
+import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
-const PROMISE = 'whoever takes a nonce knows what came with it';
+const INVARIANT = 'whoever takes a nonce knows what came with it';
 
 /** The writes acknowledged by the response that carried a nonce. */
 interface Acknowledged {
@@ -33,7 +33,7 @@ export function sessions(): Checker {
   return {
     name: 'sessions',
     watches: ['start', 'step', 'visible'],
-    believesPeers: true,
+    assumesHonestPeers: true,
     observe: (observation, world) => {
       switch (observation.kind) {
         case 'start':
@@ -64,9 +64,9 @@ function take(
   if (input.kind !== 'request' || input.web.method !== 'POST') return;
   // A forwarded request reaches the authority on its object, which may lack the other records.
   if (input.via !== undefined) return;
-  const { nonce = '', bend } = factsOf(input.web);
+  const { nonce = '', defect } = metadataOf(input.web);
   const came = acknowledged.get(nonce);
-  if (came === undefined || came.node === node || bend !== undefined) return;
+  if (came === undefined || came.node === node || defect !== undefined) return;
   open.set(input.request, { nonce, monoMs: now.monoMs });
 }
 
@@ -119,7 +119,7 @@ function judge(
     const has = held === undefined ? 'no such record' : recordText(held);
     const end = `n${node} accepts a nonce that n${came.node} issued with ${recordText(record)}, and has ${has}`;
     return {
-      promise: PROMISE,
+      invariant: INVARIANT,
       nodes: [node, came.node],
       ...about(world, record, end),
     };

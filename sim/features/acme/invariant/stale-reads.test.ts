@@ -2,12 +2,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebRequest } from '../../../../core/contract/input.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
+import { AKAMU, PLANNERS } from '../../../features.ts';
 import { quiet } from '../../../plan/options.ts';
 import { planOf } from '../../../plan/plan.ts';
-import { ACTORS, CHECKERS, PLANNERS } from '../../../registry.ts';
 import { run } from '../../../run.ts';
 import { History, refusal, response } from '../../../testing/history.ts';
-import { oldStates } from './stale-reads.ts';
+import { staleReads } from './stale-reads.ts';
 
 const LATER_US = 60_000_000;
 
@@ -23,7 +23,7 @@ const order = (rung: string) => {
 };
 
 function started(): History {
-  const history = new History(oldStates());
+  const history = new History(staleReads());
   history.pass(LATER_US);
   return history;
 }
@@ -69,7 +69,7 @@ test('a good nonce that is refused is seen, one that was used is not good', () =
 test('clients of any node with nonces of any other notice nothing', () => {
   const options = { nodes: 3, sticky: 0, clients: 6, flowsPerHour: 600, safetySecs: 60 };
   const plan = planOf(1, quiet(options), PLANNERS);
-  const { verdict, marks } = run(plan, { actors: ACTORS, checkers: CHECKERS });
+  const { verdict, marks } = run(plan, AKAMU);
   assert.is(verdict, 'pass');
   assert.ok(marks['the maker of an object answered']! > 0);
 });

@@ -12,10 +12,10 @@ import type { OptionName, Options } from '../../../plan/options.ts';
 import { durabilityOf } from '../../../world/build.ts';
 import type { Observation } from '../../../world/observation.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { factsOf, headerOf, problemOf } from '../client/exchange-metadata.ts';
+import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { hidesStatus, shownBy } from '../status-rank.ts';
 
-const PROMISE = 'a client never notices that there are several nodes';
+const INVARIANT = 'a client never notices that there are several nodes';
 /** Options that must all be 0 for the cluster to count as healthy. */
 const REASONS: readonly OptionName[] = [
   'lossPpm',
@@ -73,7 +73,7 @@ interface Health {
   failedNode?: number;
 }
 
-export function oldStates(): Checker {
+export function staleReads(): Checker {
   const best = new Map<string, Shown>();
   /** When each nonce was issued; undefined once it has been used. */
   const nonces = new Map<string, number | undefined>();
@@ -134,13 +134,13 @@ function callOf(
   best: ReadonlyMap<string, Shown>,
   nonces: Map<string, number | undefined>,
 ): WatchedRequest {
-  const { route, ids, nonce, bend } = factsOf(web);
+  const { route, ids, nonce, defect } = metadataOf(web);
   const object = `${KIND_OF[route]}/${ids[0]}`;
   const givenUs = nonce === undefined || !nonces.has(nonce) ? atUs : nonces.get(nonce);
   const isGood = givenUs !== undefined && atUs - givenUs < LASTING_US;
-  const isFirstUse = nonce !== undefined && bend === undefined && isGood;
+  const isFirstUse = nonce !== undefined && defect === undefined && isGood;
   if (nonce !== undefined) nonces.set(nonce, undefined);
-  const shown = bend === undefined ? best.get(object) : undefined;
+  const shown = defect === undefined ? best.get(object) : undefined;
   const isRecent = shown !== undefined && atUs - shown.atUs < LASTING_US;
   return { object, rank: isRecent ? shown.rank : undefined, isFirstUse };
 }
@@ -164,7 +164,7 @@ function judge(
     const why = isHealthy ? 'the cluster is healthy' : 'only one machine has failed';
     const end = `n${node} ${what}, although ${why}`;
     return {
-      promise: PROMISE,
+      invariant: INVARIANT,
       nodes: [node],
       ...about(world, object.split('/')[1]!, end),
     };

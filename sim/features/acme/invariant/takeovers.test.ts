@@ -34,7 +34,7 @@ function seeing(records: readonly Record[], options: Partial<Options> = {}): His
 
 function ticks(history: History, ...times: readonly number[]): readonly string[] {
   for (const monoMs of times) history.step(1, { kind: 'tick' }, [], monoMs);
-  return history.promises;
+  return history.invariants;
 }
 
 test('a takeover is late once the last candidate has had its turn', () => {
@@ -68,7 +68,7 @@ test('a takeover may wait for a load', () => {
   history.step(1, { kind: 'tick' }, [LOAD], LIMIT_MS);
   assert.equal(ticks(history, 60_000), []);
   history.step(1, LOADED, [], 60_001);
-  assert.equal(history.promises, LATE);
+  assert.equal(history.invariants, LATE);
 });
 
 test('a lease on the disk counts from when a new process has read it', () => {
@@ -98,7 +98,7 @@ test('finished work, exhausted epochs and a full watch list need no takeover', (
 
 test('after an overflow, leases are watched again once there is room, until a rescan', () => {
   const rescan = { ...LOAD, selections: [{ kind: 'order', state: 'processing', limit: 1 }] };
-  for (const [load, promises] of [
+  for (const [load, invariants] of [
     [LOAD, LATE],
     [rescan, []],
   ] as const) {
@@ -108,7 +108,7 @@ test('after an overflow, leases are watched again once there is room, until a re
     history.step(1, { kind: 'tick' }, [load], 0);
     history.step(1, LOADED, [], 0);
     history.writes(1, [order({ renewals: 1 })], 0);
-    assert.equal(ticks(history, LIMIT_MS), promises);
+    assert.equal(ticks(history, LIMIT_MS), invariants);
   }
 });
 

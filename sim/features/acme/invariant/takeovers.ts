@@ -21,7 +21,7 @@ import { type Checker, type Finding, type Observed, perProcess } from '../../../
 import { about, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 
-const PROMISE = 'work is taken over once its lease has expired';
+const INVARIANT = 'work is taken over once its lease has expired';
 
 /** The step between candidates for a released lease. */
 const RELEASED_STEP_MS = 1000;
@@ -95,7 +95,7 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
     if (!world.cluster.some(({ index }) => index === node)) continue;
     const { record, sinceMonoMs } = watched;
     const end = `n${node} has not taken over ${recordText(record)} after seeing its lease unchanged for ${now.monoMs - sinceMonoMs} ms; the limit is ${limitMs(watcher, record, world)} ms`;
-    return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
+    return { invariant: INVARIANT, nodes: [node], ...about(world, record, end) };
   }
   return undefined;
 }

@@ -5,7 +5,7 @@ import { LIMITS } from '../../../../core/contract/limits.ts';
 import type { Input } from '../../../../core/modules.ts';
 import { History, refusal, status } from '../../../testing/history.ts';
 import { noteRequest } from '../client/exchange-metadata.ts';
-import { lastWords } from './unreachable-creator.ts';
+import { unreachableCreator } from './unreachable-creator.ts';
 
 const FOUND = ['what a node took with it is not said not to exist'];
 const ORDER = `n0--${'A'.repeat(22)}`;
@@ -15,7 +15,7 @@ const NOBODY = refusal('order', 400, 'accountDoesNotExist');
 
 /** Node 1 has heard node 0, which has an account and an order since. */
 function parted(): History {
-  const history = new History(lastWords());
+  const history = new History(unreachableCreator());
   history.commit(1, [status('node/n0', 'member')]);
   history.step(1, HEARD);
   history.commit(0, [status('account/a', 'valid'), status(`order/${ORDER}`, 'pending')]);
@@ -32,11 +32,11 @@ function answer(
 ): readonly string[] {
   const web = { method: 'POST', target: `/acme/order/${ORDER}`, contentType: '', body: '' };
   const facts = { route: 'order', ids: [ORDER], isGenuine: true, nonce: 'n', account: 'a' };
-  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, bend: undefined });
+  noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, defect: undefined });
   const request = history.take(1, web);
   history.step(1, { kind: 'tick' }, meanwhile);
   history.step(1, input, [{ kind: 'respond', request, response }], monoMs);
-  return history.promises;
+  return history.invariants;
 }
 
 test('an account that a silent node has is said not to exist', () => {

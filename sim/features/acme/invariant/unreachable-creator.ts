@@ -12,9 +12,9 @@ import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
-import { factsOf, problemOf } from '../client/exchange-metadata.ts';
+import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
-const PROMISE = 'what a node took with it is not said not to exist';
+const INVARIANT = 'what a node took with it is not said not to exist';
 
 type Step = Observed<'step'>;
 
@@ -34,12 +34,12 @@ interface Hearing {
   readonly open: Map<number, readonly Need[]>;
 }
 
-export function lastWords(): Checker {
+export function unreachableCreator(): Checker {
   const nodes: Hearing[] = [];
   return {
     name: 'last-words',
     watches: ['start', 'step'],
-    believesPeers: true,
+    assumesHonestPeers: true,
     observe: (observation, world) => {
       const { clonesPerHour, removals, older } = world.options;
       if (clonesPerHour + removals + older > 0) return undefined;
@@ -65,13 +65,13 @@ function listen({ heardMonoMs, syncs, open }: Hearing, step: Step, world: WorldV
 }
 
 function needsOf(
-  web: Parameters<typeof factsOf>[0],
+  web: Parameters<typeof metadataOf>[0],
   node: number,
   since: number,
   world: WorldView,
 ): Need[] {
-  const { account, bend } = factsOf(web);
-  if (account === undefined || bend !== undefined) return [];
+  const { account, defect } = metadataOf(web);
+  if (account === undefined || defect !== undefined) return [];
   const { disk } = world.nodes[node]!;
   const object = taggedIn(web.target);
   const isKnown = disk.get('account', account) !== undefined;
@@ -106,7 +106,11 @@ function judge(
     // A forwarded response was checked on the node that produced it.
     if (denied === undefined || response.from !== undefined) continue;
     const end = `n${node} reports ${denied.id} as missing without a fresh answer from ${denied.holder.id}, which has it`;
-    return { promise: PROMISE, nodes: [node, denied.holder.index], ...about(world, denied, end) };
+    return {
+      invariant: INVARIANT,
+      nodes: [node, denied.holder.index],
+      ...about(world, denied, end),
+    };
   }
   return undefined;
 }

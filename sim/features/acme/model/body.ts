@@ -26,7 +26,7 @@ import {
 } from '../../../../core/lib/names/identifier.ts';
 import { formatTime } from '../../../../core/lib/time.ts';
 import { POLICY } from '../../../world/build.ts';
-import { bodyOf, headerOf, idOf, type RequestFacts } from '../client/exchange-metadata.ts';
+import { bodyOf, headerOf, idOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { serialOfRenewal } from '../serial-number.ts';
 import { accountStatusOf, isCertifiable } from './model.ts';
 import { statusOf } from './order.ts';
@@ -50,7 +50,7 @@ export function wrongForm(web: WebRequest, response: WebResponse): string | unde
 
 /** Describes a defect in the body of a successful response; undefined if there is none. */
 export function wrongBody(
-  facts: RequestFacts,
+  facts: RequestMetadata,
   response: WebResponse,
   model: ModelStore,
   nowMs: number,
@@ -105,7 +105,7 @@ function wrongAccount(body: JsonObject, id: string, model: ModelStore): string |
 
 /** §7.4: an order lists the requested names, each with an authorization of the same account. */
 function wrongNewOrder(
-  facts: RequestFacts,
+  facts: RequestMetadata,
   body: JsonObject,
   model: ModelStore,
 ): string | undefined {
@@ -131,7 +131,7 @@ function wrongNewOrder(
 }
 
 /** Checks the accepted CSR, which may have arrived long before this response. */
-function wrongFinalization({ ids, inner }: RequestFacts, model: ModelStore): string | undefined {
+function wrongFinalization({ ids, inner }: RequestMetadata, model: ModelStore): string | undefined {
   const order = model.get('order', ids[0]!);
   const isRight = order !== undefined && isCertifiable(inner, order, model);
   return isRight ? undefined : 'a CSR with other names than the order, or the key of an account';
@@ -195,7 +195,7 @@ function wrongAuthorization(
 
 function wrongChallenge(
   body: JsonObject,
-  facts: RequestFacts,
+  facts: RequestMetadata,
   model: ModelStore,
 ): string | undefined {
   const record = model.get('authorization', facts.ids[0]!)!;
@@ -221,7 +221,11 @@ function wrongCertificate(
 }
 
 /** §7.1.2.1: only the account's own orders. */
-function wrongList(body: JsonObject, facts: RequestFacts, model: ModelStore): string | undefined {
+function wrongList(
+  body: JsonObject,
+  facts: RequestMetadata,
+  model: ModelStore,
+): string | undefined {
   const ids = (body['orders'] as readonly string[]).map(idOf);
   const odd = ids.find((id) => {
     const order = model.get('order', id);
@@ -233,7 +237,7 @@ function wrongList(body: JsonObject, facts: RequestFacts, model: ModelStore): st
 /** RFC 9773 §4.2: the window is within the validity, or in the past if revoked or recalled. */
 function wrongWindow(
   body: JsonObject,
-  facts: RequestFacts,
+  facts: RequestMetadata,
   model: ModelStore,
   nowMs: number,
 ): string | undefined {

@@ -1,6 +1,6 @@
 // The reference model for admin commands: given a node's records, a command takes effect once and
 // the response reports the resulting state. Written from docs/operators.md.
-// Read-only. The commands are chosen in sim/features/operators/commands.ts.
+// Read-only. The commands are chosen in sim/features/acme/commands.ts.
 
 import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { sameJson } from '../../../../core/crdt/canonical.ts';
@@ -8,9 +8,9 @@ import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { registerMember, storedStatus } from '../../../../core/features/acme/records/records.ts';
 import type { Json } from '../../../../core/lib/json.ts';
-import type { CaCommand } from '../../operators/commands.ts';
-import { aboutOf } from '../../operators/commands.ts';
 import { bodyOf } from '../client/exchange-metadata.ts';
+import type { CaCommand } from '../commands.ts';
+import { aboutOf } from '../commands.ts';
 import { accountStatusOf } from './model.ts';
 import type { NodeModelStore } from './store.ts';
 

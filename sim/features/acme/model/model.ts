@@ -33,7 +33,7 @@ import {
 } from '../../../../core/lib/names/identifier.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
 import { POLICY } from '../../../world/build.ts';
-import type { Bend, Inner, RequestFacts } from '../client/exchange-metadata.ts';
+import type { Defect, Inner, RequestMetadata } from '../client/exchange-metadata.ts';
 import { ADMITTED } from '../profiles.ts';
 import { serialIn, serialOfRenewal } from '../serial-number.ts';
 import { resultsOf, statusOf } from './order.ts';
@@ -53,7 +53,7 @@ import type { ModelStore, StatusText } from './types.ts';
 
 export const ANY: readonly StatusText[] = ['*'];
 
-const BENT: { readonly [B in Bend]: StatusText } = {
+const DEFECT_ERRORS: { readonly [B in Defect]: StatusText } = {
   url: '403 unauthorized',
   signature: '400 malformed',
   nonce: '400 badNonce',
@@ -64,7 +64,7 @@ const BENT: { readonly [B in Bend]: StatusText } = {
 
 /** The valid outcomes, given the state before the request. badNonce is checked elsewhere. */
 export function outcomesOf(
-  facts: RequestFacts,
+  facts: RequestMetadata,
   model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
@@ -76,22 +76,23 @@ export function outcomesOf(
 }
 
 /** Errors found before a request reaches its resource (§6.2–6.5). Any of them is valid. */
-function refusalsOf(facts: RequestFacts, model: ModelStore): readonly StatusText[] {
-  const { bend, account, thumbprint } = facts;
+function refusalsOf(facts: RequestMetadata, model: ModelStore): readonly StatusText[] {
+  const { defect, account, thumbprint } = facts;
   const holder = account === undefined ? undefined : model.get('account', account);
   // A signature can only be checked with a key, and this node may not know the account yet.
   const isUnknown = account !== undefined && holder === undefined;
-  if (bend === 'signature' && isUnknown) return ['400 accountDoesNotExist'];
+  if (defect === 'signature' && isUnknown) return ['400 accountDoesNotExist'];
   // §7.3.6: a deactivated account authorizes nothing.
   const isGone = holder !== undefined && accountStatusOf(model, holder) !== 'valid';
-  if (bend !== undefined) return isGone ? [BENT[bend], '401 unauthorized'] : [BENT[bend]];
+  if (defect !== undefined)
+    return isGone ? [DEFECT_ERRORS[defect], '401 unauthorized'] : [DEFECT_ERRORS[defect]];
   if (account === undefined) return [];
   if (holder === undefined) return ['400 accountDoesNotExist'];
   if (isGone) return ['401 unauthorized'];
   return accountKey(holder).thumbprint === thumbprint ? [] : ['400 malformed'];
 }
 
-type Rule = (facts: RequestFacts, model: ModelStore, nowMs: number) => readonly StatusText[];
+type Rule = (facts: RequestMetadata, model: ModelStore, nowMs: number) => readonly StatusText[];
 
 const RULES: { readonly [route: string]: Rule } = {
   directory: () => ['200'],
@@ -147,7 +148,7 @@ const RULES: { readonly [route: string]: Rule } = {
 
 /** §7.3, §7.3.1: one key, one account. */
 function registration(
-  { thumbprint, spkiHash = '', payload, inner }: RequestFacts,
+  { thumbprint, spkiHash = '', payload, inner }: RequestMetadata,
   model: ModelStore,
 ): readonly StatusText[] {
   const known = model.accountsOf(thumbprint!).map((id) => model.get('account', id)!);
@@ -200,7 +201,7 @@ export function accountStatusOf(model: Pick<ModelStore, 'get'>, account: Record)
 
 /** RFC 9773 §5: a certificate is replaced by one order, with its account and a shared name. */
 function ordering(
-  { payload, account }: RequestFacts,
+  { payload, account }: RequestMetadata,
   model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
@@ -216,7 +217,7 @@ function ordering(
 }
 
 function replacing(
-  { payload, account }: Pick<RequestFacts, 'payload' | 'account'>,
+  { payload, account }: Pick<RequestMetadata, 'payload' | 'account'>,
   names: readonly Identifier[],
   model: ModelStore,
   nowMs: number,
@@ -262,7 +263,7 @@ function renewed(model: ModelStore, id: string): Record | undefined {
 
 /** A resource that only its account may see. */
 function owned(
-  { ids, account }: RequestFacts,
+  { ids, account }: RequestMetadata,
   model: ModelStore,
   kind: 'order' | 'authorization' | 'certificate',
   then: (record: Record) => readonly StatusText[],
@@ -281,7 +282,7 @@ const MADE = {
 
 /** §7.4: only a ready order accepts a CSR, and only one. */
 function finalization(
-  { payload, inner }: RequestFacts,
+  { payload, inner }: RequestMetadata,
   model: ModelStore,
   order: Record,
   nowMs: number,
@@ -332,7 +333,7 @@ function isAttested(order: Record, spkiHash: string, model: ModelStore): boolean
 
 /** §7.5.1: a decided challenge is only returned. An authorization runs one challenge at a time. */
 function challenge(
-  facts: RequestFacts,
+  facts: RequestMetadata,
   { policy }: ModelStore,
   record: Record,
   nowMs: number,
@@ -352,7 +353,7 @@ function challenge(
 
 /** §7.6: by the ordering account, the certificate's key, or an account that controls all names. */
 function revocation(
-  { payload, account, spkiHash }: RequestFacts,
+  { payload, account, spkiHash }: RequestMetadata,
   model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
@@ -384,7 +385,7 @@ function certificateOf(model: ModelStore, text: string): Record | undefined {
 
 /** §7.3.5: the new key must not belong to any account. */
 function keyChange(
-  { account, inner, payload }: RequestFacts,
+  { account, inner, payload }: RequestMetadata,
   model: ModelStore,
 ): readonly StatusText[] {
   const { thumbprint, spkiHash } = inner!.key!;

@@ -12,7 +12,7 @@ import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
 import { POLICY } from '../../../world/build.ts';
-import type { RequestFacts } from '../client/exchange-metadata.ts';
+import type { RequestMetadata } from '../client/exchange-metadata.ts';
 import { serialIn } from '../serial-number.ts';
 import type { ModelStore, StatusText } from './types.ts';
 
@@ -32,7 +32,7 @@ export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
 }
 
 /** The outcome of fetching or canceling an order (§3.1.2). */
-export function cancellation({ payload }: RequestFacts, order: Record): StatusText {
+export function cancellation({ payload }: RequestMetadata, order: Record): StatusText {
   if (payload === undefined) return '200';
   if (orderSpec(order).autoRenewal === undefined) return '400 malformed';
   const isOpen =
@@ -42,7 +42,7 @@ export function cancellation({ payload }: RequestFacts, order: Record): StatusTe
 
 /** Fetching a STAR certificate (§3.3, §3.4). `isGone`: the order's account is no longer valid. */
 export function subscription(
-  { account, nonce }: RequestFacts,
+  { account, nonce }: RequestMetadata,
   order: Record | undefined,
   isGone: boolean,
   nowMs: number,

@@ -6,8 +6,8 @@ import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { certificateSpec, storedStatus } from '../../../../core/features/acme/records/records.ts';
 import { caFileIn } from '../../../../core/features/ca/files.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
-import type { TaskCommand } from '../../operators/server-tasks.ts';
 import { bodyOf } from '../client/exchange-metadata.ts';
+import type { TaskCommand } from '../server-tasks.ts';
 import type { NodeModelStore } from './store.ts';
 
 /** Describes a defect in a response; undefined if there is none. */
@@ -28,13 +28,13 @@ export function wrongTaskAnswer(
     return key?.fields['secret'] === undefined ? 'a key was made and is not there' : undefined;
   }
   if (status !== 200) return `${status} to what makes sense`;
-  const isRight = STANDS[command.kind]?.(command as never, body, model) ?? true;
+  const isRight = MATCHES_RECORDS[command.kind]?.(command as never, body, model) ?? true;
   return isRight ? undefined : 'the answer is not what stands in the records';
 }
 
-type Stands = (command: never, body: JsonObject, model: NodeModelStore) => boolean;
+type RecordCheck = (command: never, body: JsonObject, model: NodeModelStore) => boolean;
 
-const STANDS: { readonly [kind: string]: Stands } = {
+const MATCHES_RECORDS: { readonly [kind: string]: RecordCheck } = {
   'note-notices': ({ ids, what, atMs }: TaskOf<'note-notices'>, _, model) => {
     return ids.every((id) => Number(model.get('notice', id)?.fields[what]) >= atMs);
   },

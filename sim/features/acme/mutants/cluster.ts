@@ -15,7 +15,6 @@ import type { Json } from '../../../../core/lib/json.ts';
 import type { Loaded } from '../../../../core/runtime/contract.ts';
 import { Transaction } from '../../../../core/runtime/transaction.ts';
 import {
-  AS_IT_IS,
   type Members,
   type Mutant,
   membersOf,
@@ -25,6 +24,7 @@ import {
   type Patch,
   patch,
   type Step,
+  UNCHANGED,
 } from '../../../mutants/mutant.ts';
 
 /** Clients use any node, so they often bring another node's nonce. */
@@ -124,7 +124,7 @@ export const CLUSTER: readonly Mutant[] = [
     catchers: ['barriers', 'last-words', 'sessions'],
     seeds: 32,
     options: HASTY,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: emptyBarriers(),
   },
   {
@@ -133,7 +133,7 @@ export const CLUSTER: readonly Mutant[] = [
     catchers: ['barriers', 'refusals'],
     seeds: 32,
     options: { ...HASTY, older: 1 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: emptyBarriers(),
   },
   {
@@ -142,7 +142,7 @@ export const CLUSTER: readonly Mutant[] = [
     catchers: ['last-words'],
     seeds: 8,
     options: PARTING,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Transaction, 'syncBarrier', (real) => {
         return function (this: Transaction, before) {
@@ -157,7 +157,7 @@ export const CLUSTER: readonly Mutant[] = [
     catchers: ['last-words'],
     seeds: 8,
     options: PARTING,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [answersForCreator],
   },
   {
@@ -166,7 +166,7 @@ export const CLUSTER: readonly Mutant[] = [
     catchers: ['nonce-single-use'],
     seeds: 8,
     options: { ...ANYWHERE, duplicatePpm: 100_000 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: spendingOnlyHere(),
   },
   {
@@ -175,7 +175,7 @@ export const CLUSTER: readonly Mutant[] = [
     catchers: ['leases'],
     seeds: 24,
     options: { ...ANYWHERE, ownershipTtlSecs: 7, serverFailPpm: 950_000 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Leases, 'stateOf', (real) => {
         return function (this: Leases, record, monoMs) {
@@ -199,7 +199,7 @@ export const CLUSTER: readonly Mutant[] = [
       gossipIntervalMs: 600_000,
       skewMs: 250_000_000,
     },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(ClockVotes, 'agreedMs', () => (ownMs) => ownMs)],
   },
   {

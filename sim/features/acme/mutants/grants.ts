@@ -3,11 +3,11 @@
 
 import type { Json } from '../../../../core/lib/json.ts';
 import {
-  AS_IT_IS,
   type Members,
   type Mutant,
   membersOf,
   reading,
+  UNCHANGED,
 } from '../../../mutants/mutant.ts';
 
 const BUSY = { grants: 1, nodes: 1, clients: 10, flowsPerHour: 3600, safetySecs: 20 } as const;
@@ -19,7 +19,7 @@ export const GRANTS: readonly Mutant[] = [
     catchers: ['grants'],
     seeds: 3,
     options: BUSY,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       reading('account', (fields) => {
         const { grants } = valueIn(fields['eab']);
@@ -34,7 +34,7 @@ export const GRANTS: readonly Mutant[] = [
     catchers: ['grants', 'answers'],
     seeds: 3,
     options: BUSY,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       reading('eab', (fields) => {
         return 'grants' in valueIn(fields['made']) ? { ...fields, status: 'active' } : fields;
@@ -47,7 +47,7 @@ export const GRANTS: readonly Mutant[] = [
     catchers: ['grants', 'answers'],
     seeds: 6,
     options: { ...BUSY, clients: 20 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       reading('order', (fields) => {
         const { grantedBy: _, ...value } = valueIn(fields['made']);

@@ -7,7 +7,6 @@ import type { Json } from '../../../../core/lib/json.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { Transaction } from '../../../../core/runtime/transaction.ts';
 import {
-  AS_IT_IS,
   type Members,
   type Mutant,
   membersOf,
@@ -17,6 +16,7 @@ import {
   pageIn,
   patch,
   reading,
+  UNCHANGED,
 } from '../../../mutants/mutant.ts';
 
 /** A single node under heavy load. */
@@ -29,7 +29,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['answers'],
     seeds: 10,
     options: ALONE,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [reading('certificate', ({ replaced: _, replacing: __, ...fields }) => fields)],
   },
   {
@@ -38,7 +38,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['answers'],
     seeds: 10,
     options: ALONE,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       reading('eab', ({ used, ...fields }) => {
         return { ...fields, ...(used !== undefined && { used: blank(used) }) };
@@ -51,7 +51,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['answers'],
     seeds: 20,
     options: { ...ALONE, operatorsPerHour: 1200 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [reading('eab', (fields) => ({ ...fields, status: 'active' }))],
   },
   {
@@ -60,7 +60,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['reported-keys', 'answers'],
     seeds: 8,
     options: { ...ALONE, operatorsPerHour: 1200 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       patch(Transaction, 'get', (real) => {
         return function get(this: Transaction, kind, id) {
@@ -75,7 +75,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['disabled-operators'],
     seeds: 10,
     options: { ...ALONE, operatorsPerHour: 1200 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [reading('operator', (fields) => ({ ...fields, status: 'active' }))],
   },
   {
@@ -108,7 +108,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['answers'],
     seeds: 20,
     options: ALONE,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [reading('key', ({ account }) => ({ account: blank(account!) }))],
   },
   {
@@ -130,7 +130,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['answers'],
     seeds: 10,
     options: ALONE,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [belongsToAll],
   },
   {
@@ -139,7 +139,7 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['liveness: convergence', 'convergence', 'durability'],
     seeds: 10,
     options: { damagesPerHour: 600, faultSecs: 1 },
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [patch(Conflicts, 'mayReconcile', () => () => false)],
   },
   {

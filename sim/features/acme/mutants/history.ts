@@ -4,10 +4,10 @@
 import type { Effect } from '../../../../core/contract/effect.ts';
 import { keyText, type Record } from '../../../../core/crdt/record.ts';
 import {
-  type Damage,
   everyNth,
   type Members,
   type Mutant,
+  type Mutation,
   membersOf,
   onRecord,
   onStep,
@@ -100,7 +100,7 @@ export const HISTORY: readonly Mutant[] = [
 ];
 
 /** Once a record of this kind reaches `status`, its previous version is written again. */
-function writesBack(kind: string, status: string): Damage {
+function writesBack(kind: string, status: string): Mutation {
   return onStep((step) => {
     const before = new Map<string, Record>();
     let back: Record[] = [];
@@ -118,7 +118,7 @@ function writesBack(kind: string, status: string): Damage {
   });
 }
 
-function persistsPeriodically(sound: Parameters<Damage>[0]): ReturnType<Damage> {
+function persistsPeriodically(sound: Parameters<Mutation>[0]): ReturnType<Mutation> {
   return onStep((step) => {
     const isDue = everyNth(20);
     const current = new Map<string, Record>();

@@ -8,9 +8,9 @@ import type { CrlEntry } from '../../../../core/features/revocation/crl-entries.
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../../../core/lib/bytes.ts';
 import { originOf } from '../../../check/explanation.ts';
 import {
-  type Damage,
   everyNth,
   type Mutant,
+  type Mutation,
   membersOf,
   onEffect,
   onInput,
@@ -213,7 +213,7 @@ function withPeriod(
 
 function issuesOtherwise(
   change: (certificate: IssuedCertificate, machine: Machine) => IssuedCertificate,
-): Damage {
+): Mutation {
   return ownMachines((sound, machines) => ({
     ...sound,
     issue: (request, node) => {
@@ -227,7 +227,7 @@ function issuesOtherwise(
 /** For defects that depend on the issuing machine. */
 function ownMachines(
   damage: (sound: Build, machines: ReadonlyMap<number, Machine>) => Build,
-): Damage {
+): Mutation {
   return (sound) => {
     const machines = new Map<number, Machine>();
     return {
@@ -240,7 +240,7 @@ function ownMachines(
   };
 }
 
-function swallows(kind: 'issued' | 'unsigned' | 'validated', each: number): Damage {
+function swallows(kind: 'issued' | 'unsigned' | 'validated', each: number): Mutation {
   return (sound) => {
     const isLost = everyNth(each);
     return onInput((input) => (input.kind === kind && isLost() ? undefined : input))(sound);
@@ -265,7 +265,7 @@ function unrevoked(record: Record): Record {
   return { ...record, fields: { ...fields, status: 'valid' } };
 }
 
-function listsShort(sound: Parameters<Damage>[0]): ReturnType<Damage> {
+function listsShort(sound: Parameters<Mutation>[0]): ReturnType<Mutation> {
   const machines: Machine[] = [];
   let isWatched = false;
   return {

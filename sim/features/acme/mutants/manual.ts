@@ -3,12 +3,12 @@
 import { acme } from '../../../../core/features/acme/module.ts';
 import type { Input } from '../../../../core/modules.ts';
 import {
-  AS_IT_IS,
-  type Damage,
   type Mutant,
+  type Mutation,
   onEffect,
   onInput,
   onStep,
+  UNCHANGED,
 } from '../../../mutants/mutant.ts';
 import { withClosedNames } from '../rules.ts';
 
@@ -58,7 +58,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     catchers: ['two-disks'],
     seeds: 1,
     options,
-    build: AS_IT_IS,
+    build: UNCHANGED,
     patches: [
       () => {
         const command = acme.commands['issue-manually'];
@@ -75,7 +75,7 @@ function isAfterSigning({ kind }: Input): boolean {
 }
 
 /** Handles some inputs under a policy that denies no name. In a cluster, these reloads cause a storm. */
-function withoutDeniedNames(isAffected: (input: Input) => boolean): Damage {
+function withoutDeniedNames(isAffected: (input: Input) => boolean): Mutation {
   return onStep((step, { machine }) => (now, input) => {
     if (!isAffected(input)) return step(now, input);
     const { policy } = machine;

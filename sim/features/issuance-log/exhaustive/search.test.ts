@@ -17,7 +17,7 @@ function log(words: string): SmallLog {
 function brokenBy(defect: VoterEngine['step'] | Partial<VoterEngine>, small: SmallLog): void {
   const engine = typeof defect === 'function' ? { step: defect } : defect;
   const { broken } = exploreLog(small, MOST, { ...SOUND_VOTER, ...engine });
-  assert.match(broken?.promise ?? 'nothing was found', /two contents/);
+  assert.match(broken?.invariant ?? 'nothing was found', /two contents/);
 }
 
 test('a voter that forgets and votes on is found', () => {
@@ -83,7 +83,7 @@ test('a voter that stays silent for ever is found', () => {
     return isTold ? [slot, []] : step(slot, input);
   };
   const { broken } = exploreLog(log('one forgets its votes'), MOST, { ...SOUND_VOTER, step: deaf });
-  assert.match(broken?.promise ?? 'nothing was found', /stays silent/);
+  assert.match(broken?.invariant ?? 'nothing was found', /stays silent/);
 });
 
 test('a small log without a defect is visited whole', () => {

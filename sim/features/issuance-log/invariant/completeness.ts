@@ -10,7 +10,7 @@ export function logCompleteness(): Checker {
   let isStuck = false;
   return {
     name: 'log-completeness',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: [],
     observe: () => undefined,
     unsettled: (world) => {

@@ -26,7 +26,7 @@ export function logConsistency(): Checker {
   let longest: Published | undefined;
   return {
     name: 'log-consistency',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['visible'],
     observe: (observation, world): Finding | undefined => {
       if (observation.kind !== 'visible' || observation.effect.kind !== 'sign-log')
@@ -41,9 +41,9 @@ export function logConsistency(): Checker {
       const isSame = before === undefined || equalBytes(before, hash);
       if (isSame && (last === undefined || agree(world, last, { size, hash }))) return undefined;
       const end = `n${node} signs a checkpoint of size ${size} that is inconsistent with the one of size ${last?.size}`;
-      const promise = 'a checkpoint is consistent with every later one';
+      const invariant = 'a checkpoint is consistent with every later one';
       const record = keyText(checkpointKey(LOG));
-      return { promise, nodes: [node], record, explanation: nodeHistory(world, node, end) };
+      return { invariant, nodes: [node], record, explanation: nodeHistory(world, node, end) };
     },
   };
 }

@@ -29,10 +29,10 @@ export function logContent(): Checker {
         if (before === undefined) contents.set(`${owner}${place}`, { text, node });
         if (before === undefined || before.text === text) continue;
         const end = `n${node} appends ${text} at ${place}, where n${before.node} has ${before.text}`;
-        const promise = 'no place of the log has two contents';
+        const invariant = 'no place of the log has two contents';
         const record = keyText(batchKey(LOG, place));
         return {
-          promise,
+          invariant,
           nodes: [before.node, node],
           record,
           explanation: nodeHistory(world, node, end),

@@ -31,15 +31,15 @@ export function logMajority(): Checker {
       voters = next.batch.voters;
       if (own.length * 2 > all.length || isLeftAlone(world.nodes[node]!, all, own)) continue;
       const end = `n${node} signs a log of size ${size}, but of the voters ${all.join()} only ${own.join()} had the batch at ${next.place}`;
-      const promise = 'what the log signs is on the disks of a majority';
+      const invariant = 'what the log signs is on the disks of a majority';
       const record = keyText(batchKey(LOG, next.place));
-      return { promise, nodes: [node], record, explanation: nodeHistory(world, node, end) };
+      return { invariant, nodes: [node], record, explanation: nodeHistory(world, node, end) };
     }
     return undefined;
   };
   return {
     name: 'log-majority',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['durable', 'visible'],
     observe: (observation: Observation, world) => {
       if (observation.kind === 'visible') {

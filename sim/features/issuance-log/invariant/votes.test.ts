@@ -40,13 +40,13 @@ test('a lower promise, a dropped vote and a broken promise are reported', () => 
   vote(dropped, 0, 2);
   vote(broken, 1, 2);
   vote(broken, 1, 2, 'a', 1);
-  assert.equal([lowered.promises, dropped.promises, broken.promises], [BACK, BACK, BACK]);
+  assert.equal([lowered.invariants, dropped.invariants, broken.invariants], [BACK, BACK, BACK]);
 });
 
 test('promises for an earlier ballot do not count for a later one', () => {
   const history = proposed();
   vote(history, 0, 2, 'a');
-  assert.equal(history.promises, [
+  assert.equal(history.invariants, [
     'a batch is proposed only after a majority has promised its ballot',
   ]);
 });
@@ -54,27 +54,27 @@ test('promises for an earlier ballot do not count for a later one', () => {
 test('a ballot has one batch', () => {
   const history = proposed();
   vote(history, 1, 1, 'b');
-  assert.equal(history.promises, CHOSEN);
+  assert.equal(history.invariants, CHOSEN);
 });
 
 test('a proposal may not ignore a vote that every majority of promises reports', () => {
   const history = proposed();
   vote(history, 0, 2, 'a', 1);
   vote(history, 2, 2, 'b');
-  assert.equal(history.promises, [
+  assert.equal(history.invariants, [
     'a proposal repeats the latest vote that a majority of promises reports',
   ]);
 });
 
 test('a later ballot may propose another batch only if none was chosen', () => {
-  const promises = [undefined, 'a'].map((entry) => {
+  const invariants = [undefined, 'a'].map((entry) => {
     const history = proposed();
     vote(history, 1, 1, entry);
     vote(history, 1, 2, entry, 1);
     vote(history, 2, 2, 'b');
-    return history.promises;
+    return history.invariants;
   });
-  assert.equal(promises, [[], CHOSEN]);
+  assert.equal(invariants, [[], CHOSEN]);
 });
 
 test('only the chosen batch is appended', () => {
@@ -83,7 +83,7 @@ test('only the chosen batch is appended', () => {
   commit(history, 0, batchKey(LOG, 0), { entries: ['a'], voters });
   assert.equal(history.findings, []);
   commit(history, 2, batchKey(LOG, 0), { entries: ['b'], voters });
-  assert.equal(history.promises, CHOSEN);
+  assert.equal(history.invariants, CHOSEN);
 });
 
 test.run();

@@ -17,7 +17,7 @@ const PROMISED = 'a batch is proposed only after a majority has promised its bal
 const JUSTIFIED = 'a proposal repeats the latest vote that a majority of promises reports';
 const CHOSEN = 'one batch is chosen for each index';
 
-type Broken = readonly [promise: string, what: string];
+type Broken = readonly [invariant: string, what: string];
 
 interface Vote {
   readonly ballot: Ballot;
@@ -43,7 +43,7 @@ export function logVotes(): Checker {
   const instances = new Map<number, Instance>();
   return {
     name: 'log-votes',
-    believesPeers: true,
+    assumesHonestPeers: true,
     watches: ['disk', 'durable'],
     observe: (seen, world) => {
       if (seen.kind === 'disk') {
@@ -70,7 +70,7 @@ export function logVotes(): Checker {
       }
       if (broken === undefined) return undefined;
       const explanation = nodeHistory(world, node, `n${node} ${broken[1]}`);
-      return { promise: broken[0], nodes: [node], record: keyText(votesKey(LOG)), explanation };
+      return { invariant: broken[0], nodes: [node], record: keyText(votesKey(LOG)), explanation };
     },
   };
 }

@@ -21,7 +21,7 @@ interface Ordered {
   readonly revoked: readonly Record[];
 }
 
-const PROMISE = 'a CRL lists exactly the revoked certificates of its CA';
+const INVARIANT = 'a CRL lists exactly the revoked certificates of its CA';
 const REVOKED = { kind: 'certificate', state: 'revoked', limit: Number.MAX_SAFE_INTEGER };
 
 export function crlEntries(): Checker {
@@ -46,7 +46,7 @@ export function crlEntries(): Checker {
       if (error === undefined) return undefined;
       const [serial, what] = error;
       const explanation = nodeHistory(world, node, `n${node}: CRL ${input.number} ${what}`);
-      return { promise: PROMISE, nodes: [node], record: `certificate/${serial}`, explanation };
+      return { invariant: INVARIANT, nodes: [node], record: `certificate/${serial}`, explanation };
     },
   };
 }

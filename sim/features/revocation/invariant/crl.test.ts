@@ -25,7 +25,7 @@ const REVOKED = status('certificate/aa', 'revoked');
 function revoke(serial: string): WebRequest {
   const web: WebRequest = { method: 'POST', target: '/', contentType: '', body: '' };
   const certificate = toBase64Url(toUtf8(JSON.stringify({ serial })));
-  const nobody = { account: undefined, thumbprint: 't', nonce: undefined, bend: undefined };
+  const nobody = { account: undefined, thumbprint: 't', nonce: undefined, defect: undefined };
   noteRequest(web, {
     route: 'revoke-cert',
     ids: [],
@@ -41,17 +41,17 @@ test('RFC 5280 §5.2.3: a number that does not grow is seen', () => {
   history.visible(0, order(5));
   history.start(0);
   history.visible(0, order(5));
-  assert.equal(history.promises, ['list numbers only grow']);
+  assert.equal(history.invariants, ['list numbers only grow']);
 });
 
 test('RFC 5280 §5.2.3: two nodes that give two lists one number are seen', () => {
   const history = new History(crl());
   history.visible(0, order(5));
   history.visible(1, { ...order(5), tag: 1 });
-  assert.equal(history.promises, []);
+  assert.equal(history.invariants, []);
   history.visible(1, { ...order(6), tag: 1 });
   history.visible(0, { ...order(6), tag: 1 });
-  assert.equal(history.promises, ['no two lists have one number']);
+  assert.equal(history.invariants, ['no two lists have one number']);
 });
 
 test('a list without a revocation that was durable when it was ordered is seen', () => {

@@ -13,7 +13,7 @@ import { CommandAnswers } from '../../../check/command-answers.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import type { ListOrder } from '../../../lib/crypto.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { bodyOf, factsOf, problemOf } from '../../acme/client/exchange-metadata.ts';
+import { bodyOf, metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
 import { serialIn } from '../../acme/serial-number.ts';
 import { isLongExpired, readCrl } from './crl-entries.ts';
 
@@ -126,12 +126,12 @@ function orders(
   if (creator !== undefined && creator !== node) {
     const end = `n${node} builds CRL ${number} of CA ${ca}, a number that n${creator} has used`;
     const explanation = nodeHistory(world, node, end);
-    return { promise: 'no two lists have one number', nodes: [node, creator], explanation };
+    return { invariant: 'no two lists have one number', nodes: [node, creator], explanation };
   }
   if (number > before) return undefined;
   const end = `n${node} builds CRL ${number} of CA ${ca} after CRL ${before}`;
   return {
-    promise: 'list numbers only grow',
+    invariant: 'list numbers only grow',
     nodes: [node],
     explanation: nodeHistory(world, node, end),
   };
@@ -165,7 +165,7 @@ function asks(
   awaited: Map<number, Awaited>,
   { call, web }: Observed<'call'>,
 ): void {
-  const { route, payload } = factsOf(web);
+  const { route, payload } = metadataOf(web);
   if (route === 'crl')
     awaited.set(call, { acknowledged, count: acknowledged.size, recovered, failures });
   if (route !== 'revoke-cert') return;
@@ -222,7 +222,7 @@ function missing(
     const explanation = nodeHistory(world, node, end);
     const record = `certificate/${serial}`;
     return {
-      promise: 'a list holds every revocation before it',
+      invariant: 'a list holds every revocation before it',
       nodes: [node],
       record,
       explanation,

@@ -6,18 +6,18 @@ import type { Record } from '../../../../core/crdt/record.ts';
 import { recallOf, replacedMsOf } from '../../../../core/features/acme/records/recall.ts';
 import { certificateSpec, issuedMsOf } from '../../../../core/features/acme/records/records.ts';
 import type { Checker } from '../../../check/checker.ts';
-import { type Call, commandChecker, type Wrong } from '../../../check/command-checker.ts';
+import { type Call, commandChecker, type Wrong } from '../../operators/command-checker.ts';
 
 type Advance = Call<'advance-recalls'>;
 
 const GRACE_MS = 3_600_000;
-const PROMISE = 'a recall revokes a certificate when it is due, and not before';
+const INVARIANT = 'a recall revokes a certificate when it is due, and not before';
 
 export function recalls(): Checker {
   /** Every version of a certificate on any node: the job may have read an older one. */
   const versions = new Set<Record>();
   return commandChecker(
-    { name: 'recalls', promise: PROMISE, kind: 'advance-recalls' },
+    { name: 'recalls', invariant: INVARIANT, kind: 'advance-recalls' },
     (call) => {
       for (const serial of call.command.serials) {
         const what = wrongOutcome(call, serial);

@@ -2,7 +2,7 @@
 // notifications, audit lines, its own certificates and signed CA files. Also the EAB keys that
 // operators create at runtime.
 // Invariant: this file has its own random streams, so it affects no other decision of a seed.
-// Sending is in operator.ts; responses are checked in sim/features/acme/model/task.ts.
+// Sending is in operations.ts; responses are checked in sim/features/acme/model/task.ts.
 
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
@@ -10,21 +10,21 @@ import type { Command } from '../../../core/modules.ts';
 import { stream } from '../../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../../plan/plan.ts';
 import type { World } from '../../world/world.ts';
-import { GRANTS, pickedGrantKey } from '../acme/grants.ts';
-import { MADE_KIDS, madeSecret } from '../acme/rules.ts';
-import { planActs } from './plan.ts';
+import { planActs } from '../operators/plan.ts';
+import { GRANTS, pickedGrantKey } from './grants.ts';
+import { MADE_KIDS, madeSecret } from './rules.ts';
 
 const GAP = stream('task.gap');
 const FLOW = stream('task.flow');
 /** Servers send commands this many times as often as operators. */
 const MORE = 4;
 
-const KINDS = [
+export const TASK_KINDS = [
   ...['take-duty', 'take-duty', 'take-duty', 'take-duty', 'audit', 'audit'],
   ...['note-notices', 'own-certificate', 'ca-files', 'add-ca-file', 'create-eab'],
   ...['log-status', 'operators', 'leave'],
 ] as const;
-const TASKS: ReadonlySet<string> = new Set(KINDS);
+const TASKS: ReadonlySet<string> = new Set(TASK_KINDS);
 
 export type TaskCommand = Extract<
   Command,
@@ -52,7 +52,7 @@ export const planTasks: Planner = planActs(
   GAP,
   (draws, { nodes }, count) => {
     const sequence = draws.sequence(FLOW, count);
-    const [node, operation] = [sequence.below(nodes), sequence.pick(KINDS)];
+    const [node, operation] = [sequence.below(nodes), sequence.pick(TASK_KINDS)];
     const what =
       operation === 'take-duty' || operation === 'leave' ? {} : { pick: sequence.below(1000) };
     return { node, operation, with: what };

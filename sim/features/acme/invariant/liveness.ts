@@ -3,11 +3,11 @@
 // Detects: requests or results still outstanding after faults have stopped.
 // Misses: unfinished client flows (the run asks the clients) and lagging nodes (convergence.ts).
 
-import type { Effect } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/modules.ts';
-import type { Checker } from '../check/checker.ts';
-import { timeText } from '../check/explanation.ts';
-import type { WorldView } from '../world/world.ts';
+import type { Effect } from '../../../../core/contract/effect.ts';
+import type { Input } from '../../../../core/modules.ts';
+import type { Checker } from '../../../check/checker.ts';
+import { timeText } from '../../../check/explanation.ts';
+import type { WorldView } from '../../../world/world.ts';
 
 /** A process's unfinished work, with a description and start time. */
 type Open = Map<string, { readonly what: string; readonly atUs: number }>;

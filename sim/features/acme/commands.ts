@@ -1,7 +1,7 @@
 // Operator commands for the CA: chooses the certificate, account or EAB key to act on, and decides
 // whether a retry can still succeed.
 // Invariant: an operator picks the target from one node's disk and may send the command to any
-// node. Sending is in operator.ts; responses are checked in sim/features/acme/model/command.ts.
+// node. Sending is in operations.ts; responses are checked in sim/features/acme/model/command.ts.
 
 import type { Record } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
@@ -11,8 +11,8 @@ import type { Options } from '../../plan/options.ts';
 import type { OperatorDecision } from '../../plan/plan.ts';
 import { POLICY, SHARED_KID } from '../../world/build.ts';
 import type { WorldView } from '../../world/world.ts';
-import { pickedGrantKey } from '../acme/grants.ts';
-import { MADE_KIDS } from '../acme/rules.ts';
+import { pickedGrantKey } from './grants.ts';
+import { MADE_KIDS } from './rules.ts';
 
 /** The commands with which operators act on what clients have created. */
 export type CaCommand = Extract<Command, { kind: 'revoke' | 'deactivate' | 'revoke-eab' }>;

@@ -1,37 +1,60 @@
-// The default planners, actors and checkers of a run. Their order affects the trace, so only append
-// to these lists.
+// The list of features, and Akamu's workload, which is composed of them.
 
+import type { CheckerFactory } from './check/checker.ts';
 import type { MarkName } from './check/marks.ts';
 import { clients } from './features/acme/client/client.ts';
 import { planClients } from './features/acme/client/plan.ts';
+import { ACME } from './features/acme/feature.ts';
 import { planGrants } from './features/acme/grants.ts';
 import { planManual } from './features/acme/manual.ts';
-import { KV } from './features/kv/workload.ts';
-import { planJobs } from './features/notifications/jobs.ts';
-import { planLogins, planStaff } from './features/operators/accounts.ts';
-import { operators, planOperators, planRotations } from './features/operators/operator.ts';
-import { planTasks } from './features/operators/server-tasks.ts';
+import { planOperators } from './features/acme/operations.ts';
+import { planTasks } from './features/acme/server-tasks.ts';
+import { AUDIT } from './features/audit/feature.ts';
+import { CA } from './features/ca/feature.ts';
+import { CLUSTER } from './features/cluster/feature.ts';
+import { planRotations } from './features/cluster/operations.ts';
+import type { Feature } from './features/feature.ts';
+import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
+import { NOTIFICATIONS } from './features/notifications/feature.ts';
+import { planAccounts, planLogins } from './features/operators/accounts.ts';
+import { OPERATORS } from './features/operators/feature.ts';
+import { Operator } from './features/operators/operator.ts';
+import { REVOCATION } from './features/revocation/feature.ts';
+import { planJobs } from './features/revocation/jobs.ts';
 import { planRecalls } from './features/revocation/recalls.ts';
-import { CHECKERS } from './invariant/all.ts';
+import { REPLICATION_CHECKERS } from './invariant/all.ts';
 import { planDestruction } from './plan/destruction.ts';
 import { planFaults } from './plan/faults.ts';
-import { workloadFor } from './plan/focus.ts';
-import { inBursts, planAbsences } from './plan/long-runs.ts';
 import { planMembers } from './plan/members.ts';
-import type { Options } from './plan/options.ts';
-import { type Plan, type Planner, planOf } from './plan/plan.ts';
-import { disabledOptions, type WorkloadChoice, type WorkloadName } from './plan/workload.ts';
-import type { Setup } from './run.ts';
+import type { Planner } from './plan/plan.ts';
+import type { Workload } from './run.ts';
 import type { ActorFactory } from './world/world.ts';
 
-export { CHECKERS };
+export const FEATURES: readonly Feature[] = [
+  AUDIT,
+  OPERATORS,
+  ISSUANCE_LOG,
+  CA,
+  ACME,
+  REVOCATION,
+  CLUSTER,
+  NOTIFICATIONS,
+];
+
+/** If several checkers object to one event, the first in this list is reported first. */
+export const CHECKERS: readonly CheckerFactory[] = [
+  ...REPLICATION_CHECKERS,
+  ...FEATURES.flatMap(({ checkers }) => checkers),
+];
+
+/** Simultaneous decisions run in this order, which affects the trace, so only append. */
 export const PLANNERS: readonly Planner[] = [
   planFaults,
   planClients,
   planOperators,
   planRotations,
   planMembers,
-  planStaff,
+  planAccounts,
   planLogins,
   planRecalls,
   planTasks,
@@ -40,13 +63,14 @@ export const PLANNERS: readonly Planner[] = [
   planGrants,
   planManual,
 ];
-export const ACTORS: readonly ActorFactory[] = [clients, operators];
+
+const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
 
 /**
  * Marks that a swarm of at least REQUIRED_MARKS_SEEDS seeds must hit. Each occurs in one run in
  * twelve or more, so a miss means lost coverage: by chance, only one swarm in thousands misses.
  */
-export const REQUIRED_MARKS: readonly MarkName[] = [
+const REQUIRED_MARKS: readonly MarkName[] = [
   'records merged from a peer',
   'concurrent versions were joined',
   'a page was not the last',
@@ -87,34 +111,10 @@ export const REQUIRED_MARKS: readonly MarkName[] = [
   'records were settled',
   'the write slot of the log was taken over',
 ];
-export const REQUIRED_MARKS_SEEDS = 100;
 
-/** The plan for a seed, using the default planners. With `any`, the seed picks the workload. */
-export function defaultPlan(
-  seed: number,
-  overrides: Partial<Options> = {},
-  wanted: WorkloadChoice = 'acme',
-): Plan {
-  const workload = wanted === 'any' ? workloadFor(seed, overrides) : wanted;
-  const planners = [...workloadOf({ workload }).planners.map(inBursts), planAbsences];
-  const plan = planOf(seed, { ...overrides, ...disabledOptions(workload) }, planners);
-  return workload === 'acme' ? plan : { ...plan, workload };
-}
-
-export interface Workload extends Setup {
-  readonly planners: readonly Planner[];
-  readonly requiredMarks: readonly string[];
-}
-
-const WORKLOADS: { readonly [name in WorkloadName]: Workload } = {
-  acme: { planners: PLANNERS, actors: ACTORS, checkers: CHECKERS, requiredMarks: REQUIRED_MARKS },
-  kv: KV,
+export const AKAMU: Workload = {
+  planners: PLANNERS,
+  actors: ACTORS,
+  checkers: CHECKERS,
+  requiredMarks: REQUIRED_MARKS,
 };
-
-export function workloadOf({
-  workload = 'acme',
-}: {
-  readonly workload?: WorkloadName | undefined;
-}): Workload {
-  return WORKLOADS[workload];
-}

@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { MARKS } from '../check/marks.ts';
-import { situations } from '../check/situations.ts';
-import { History, response, status } from '../testing/history.ts';
-import { CHECKERS } from './all.ts';
+import { MARKS } from './check/marks.ts';
+import { situations } from './check/situations.ts';
+import { CHECKERS } from './features.ts';
+import { History, response, status } from './testing/history.ts';
 
 test('every checker has a name of its own', () => {
   const names = CHECKERS.map((make) => make().name);

@@ -2,8 +2,8 @@
 // that ask for it.
 
 import type { Plan } from '../plan/plan.ts';
-import { workloadOf } from '../registry.ts';
 import type { Setup } from '../run.ts';
+import { workloadOf } from '../workloads.ts';
 import { realCrypto } from './real-crypto.ts';
 
 export function setupOf(plan: Plan): Setup {

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Input } from '../../core/modules.ts';
-import { History, response } from '../testing/history.ts';
+import type { Input } from '../../../../core/modules.ts';
+import { History, response } from '../../../testing/history.ts';
 import { liveness } from './liveness.ts';
 
 const web = { method: 'GET', target: '/acme/directory', contentType: '', body: '' };

@@ -1,10 +1,10 @@
 // The frame of a checker that judges each successful command of one kind by the node's records.
 // Invariant: it follows certificates and notices only, so it costs little in runs without jobs.
 
-import type { Record } from '../../core/crdt/record.ts';
-import type { Command, ValueOf } from '../../core/modules.ts';
-import { bodyOf } from '../features/acme/client/exchange-metadata.ts';
-import { type Checker, type Finding, perProcess } from './checker.ts';
+import type { Record } from '../../../core/crdt/record.ts';
+import type { Command, ValueOf } from '../../../core/modules.ts';
+import { type Checker, type Finding, perProcess } from '../../check/checker.ts';
+import { bodyOf } from '../acme/client/exchange-metadata.ts';
 
 type Lookup = (kind: 'certificate' | 'notice', id: string) => Record | undefined;
 
@@ -22,7 +22,11 @@ export type Wrong = readonly [record: string, what: string];
 
 /** `judge` describes the violation, if there is one. `see` gets every record that a node stores. */
 export function commandChecker<K extends Command['kind']>(
-  { name, promise, kind }: { readonly name: string; readonly promise: string; readonly kind: K },
+  {
+    name,
+    invariant,
+    kind,
+  }: { readonly name: string; readonly invariant: string; readonly kind: K },
   judge: (call: Call<K>) => Wrong | undefined,
   see?: (record: Record) => void,
 ): Checker {
@@ -57,14 +61,14 @@ export function commandChecker<K extends Command['kind']>(
           const [before, after] = [lookupIn(previous), lookupIn(rows)];
           const wrong = judge({ command, value, wallMs: now.wallMs, before, after });
           const explanation = wrong ? [`n${node}: ${kind}: ${wrong[1]}`] : [];
-          finding ??= wrong && { promise, nodes: [node], record: wrong[0], explanation };
+          finding ??= wrong && { invariant, nodes: [node], record: wrong[0], explanation };
         }
         previous = rows;
       }
       return finding;
     },
   );
-  return { name, believesPeers: true, ...hooks };
+  return { name, assumesHonestPeers: true, ...hooks };
 }
 
 function lookupIn(rows: ReadonlyMap<string, Record>): Lookup {

@@ -1,0 +1,66 @@
+// The ACME server in the simulator.
+
+import type { Feature } from '../feature.ts';
+import { answers } from './invariant/answers.ts';
+import { availability } from './invariant/availability.ts';
+import { barriers } from './invariant/barriers.ts';
+import { control } from './invariant/control.ts';
+import { grants } from './invariant/grants.ts';
+import { liveness } from './invariant/liveness.ts';
+import { manualIssuance } from './invariant/manual-issuance.ts';
+import { monotonicitySeen } from './invariant/monotonicity-seen.ts';
+import { nonceSingleUse } from './invariant/nonce-single-use.ts';
+import { oneCertificate } from './invariant/one-certificate.ts';
+import { readYourWrites } from './invariant/read-your-writes.ts';
+import { refusals } from './invariant/refusals.ts';
+import { reportedKeys } from './invariant/reported-keys.ts';
+import { rules } from './invariant/rules.ts';
+import { sessions } from './invariant/sessions.ts';
+import { signerOutages } from './invariant/signer-outages.ts';
+import { staleReads } from './invariant/stale-reads.ts';
+import { takeovers } from './invariant/takeovers.ts';
+import { unreachableCreator } from './invariant/unreachable-creator.ts';
+import { CLUSTER } from './mutants/cluster.ts';
+import { GRANTS } from './mutants/grants.ts';
+import { GUARDS } from './mutants/guards.ts';
+import { HISTORY } from './mutants/history.ts';
+import { ISSUING } from './mutants/issuing.ts';
+import { MANUAL_MUTANTS } from './mutants/manual.ts';
+import { PROTOCOL } from './mutants/protocol.ts';
+import { RULES } from './mutants/rules.ts';
+import { ACME_OPERATIONS } from './operations.ts';
+
+export const ACME: Feature = {
+  checkers: [
+    monotonicitySeen,
+    oneCertificate,
+    nonceSingleUse,
+    readYourWrites,
+    liveness,
+    answers,
+    control,
+    sessions,
+    refusals,
+    unreachableCreator,
+    staleReads,
+    rules,
+    reportedKeys,
+    signerOutages,
+    barriers,
+    takeovers,
+    grants,
+    manualIssuance,
+    availability,
+  ],
+  mutants: [
+    ...HISTORY,
+    ...PROTOCOL,
+    ...ISSUING,
+    ...CLUSTER,
+    ...GUARDS,
+    ...RULES,
+    ...GRANTS,
+    ...MANUAL_MUTANTS,
+  ],
+  operations: ACME_OPERATIONS,
+};

@@ -1,0 +1,94 @@
+// What operators do with the ACME server. They fetch a node's CRL, chain, root and directory, as
+// monitoring does. They also revoke certificates and EAB keys, deactivate accounts and issue manually.
+// Invariant: monitoring changes no record. A command is retried on one node after another until one
+// confirms it or no node has its target any more. Targets are chosen in commands.ts.
+
+import { stream } from '../../lib/prng.ts';
+import type { Planner } from '../../plan/plan.ts';
+import { forAll, type Operating, type Operator, statusIn } from '../operators/operator.ts';
+import { planActs } from '../operators/plan.ts';
+import { plainRequest } from './client/request.ts';
+import type { CaCommand } from './commands.ts';
+import { commandOf, drawAct, idOf, isAct, isPossible } from './commands.ts';
+import { manualCommandOf } from './manual.ts';
+import { TASK_KINDS, taskCommandOf } from './server-tasks.ts';
+
+const GAP = stream('operator.gap');
+const WHERE = stream('operator.where');
+const WHAT = stream('operator.what');
+
+const TARGETS: { readonly [operation: string]: string } = {
+  list: '/ca/crl',
+  chain: '/ca/chain',
+  root: '/ca/root',
+  directory: '/acme/directory',
+};
+const OPERATIONS: readonly string[] = [
+  ...['list', 'list', 'chain', 'root', 'directory', 'status'],
+  ...['revoke', 'revoke', 'revoke', 'deactivate', 'revoke-eab'],
+];
+
+/** Plans operator actions for the safety phase. */
+export const planOperators: Planner = planActs(
+  ({ operatorsPerHour }) => operatorsPerHour,
+  GAP,
+  (draws, options, count) => {
+    const node = draws.below(options.nodes, WHERE, 0, count);
+    const operation = OPERATIONS[draws.below(OPERATIONS.length, WHAT, 0, count)]!;
+    const what = isAct(operation) ? drawAct(draws, options, operation, count) : {};
+    return { node, operation, with: what };
+  },
+);
+
+export const ACME_OPERATIONS: NonNullable<Operating['operations']> = {
+  ...forAll(Object.keys(TARGETS), (operator, { node }, name) =>
+    poll(operator, node, TARGETS[name]!),
+  ),
+  ...forAll(['revoke', 'deactivate', 'revoke-eab'], (operator, decision, kind) => {
+    const command = commandOf(operator.world, kind, decision.with);
+    if (command !== undefined) act(operator, decision.node, command);
+  }),
+  ...forAll(TASK_KINDS, (operator, decision, kind) => {
+    const { world } = operator;
+    const index = operator.member(decision.node);
+    operator.command(index, taskCommandOf(world, index, kind, decision.with), (reply) => {
+      if (statusIn(reply) === 200) world.mark(`a server was answered: ${kind}`, index);
+    });
+  }),
+  'issue-manually': (operator, { node, with: what }) =>
+    issue(operator, node, Number(what['pick'] ?? 0)),
+};
+
+/** Monitoring does not retry; it waits for its next poll. */
+function poll(operator: Operator, node: number, target: string): void {
+  const { world } = operator;
+  operator.send((replied) =>
+    world.send(world.options.clients, node, plainRequest(target), replied),
+  );
+}
+
+/** Tries only once: a second request would be for another certificate. */
+function issue(operator: Operator, at: number, pick: number): void {
+  const { world } = operator;
+  const index = operator.member(at);
+  operator.command(index, manualCommandOf(world, pick), (reply) => {
+    const status = statusIn(reply);
+    if (status === 200) world.mark('a certificate was issued manually', index);
+    if (status === 422) world.mark('manual issuance was denied', index);
+  });
+}
+
+/** Sends the command to one node after another, until it succeeds or its target is gone. */
+export function act(operator: Operator, at: number, command: CaCommand): void {
+  const { world } = operator;
+  const index = operator.member(at);
+  const what = `${command.kind} ${idOf(command)}`;
+  operator.command(index, command, (reply) => {
+    const status = statusIn(reply);
+    if (status === 200) world.mark(`an operator was obeyed: ${command.kind}`, index);
+    if (status === 404) world.mark('an operator named what a node did not know', index);
+    if (status === 200) world.note(`${what}: done`, { node: index });
+    else if (!isPossible(world, command)) world.note(`${what}: gone`, { node: index });
+    else operator.later(() => act(operator, at + 1, command));
+  });
+}

@@ -1,0 +1,98 @@
+// What operators do with the cluster: they read its status, rotate node keys and remove nodes.
+
+import { valueOf } from '../../../core/crdt/lattice.ts';
+import { readDescriptor } from '../../../core/gossip/descriptor.ts';
+import { stream } from '../../lib/prng.ts';
+import { isByzantine } from '../../plan/members.ts';
+import type { Planner } from '../../plan/plan.ts';
+import type { World } from '../../world/world.ts';
+import { type Operating, type Operator, statusIn } from '../operators/operator.ts';
+import { planActs } from '../operators/plan.ts';
+
+const ROTATION = stream('operator.rotation');
+
+/** Plans key rotations for the safety phase. */
+export const planRotations: Planner = planActs(
+  ({ rotationsPerHour, nodes }) => (nodes < 2 ? 0 : rotationsPerHour),
+  ROTATION,
+  (draws, { nodes }, count) => {
+    return { node: draws.below(nodes, ROTATION, 1, count), operation: 'rotate', with: {} };
+  },
+);
+
+export const CLUSTER_OPERATIONS: NonNullable<Operating['operations']> = {
+  status: (operator, { node }) => operator.command(node, { kind: 'status' }),
+  rotate: (operator, { node }) => rotate(operator, node),
+  remove: (operator, { node, with: what }) => remove(operator, node, what['node'] as number),
+  misregister: (operator, { node, with: what }) =>
+    misregister(operator, node, Number(what['of'] ?? 0)),
+};
+
+/**
+ * Removes Byzantine nodes: while one is a member, a request for a record that only it may hold
+ * never gets a final error. Also repeats removals that were lost to a restored disk.
+ */
+export function removeLostNodes(operator: Operator): void {
+  const { world } = operator;
+  const { nodes, cluster } = world;
+  for (const { index, id } of nodes) {
+    const isKnown = cluster.some(
+      ({ disk }) => disk.get('node', id)?.fields['status'] === 'removed',
+    );
+    if (isOut(world, index) && !isKnown) remove(operator, 0, index);
+  }
+}
+
+/** Removes a node, trying the other nodes in turn until one succeeds. */
+function remove(operator: Operator, at: number, removed: number): void {
+  const { world } = operator;
+  const others = world.cluster.filter(({ index }) => index !== removed);
+  const by = others[at % others.length];
+  // The last node cannot be removed: no other node could run the command.
+  if (by === undefined) return;
+  const { id, ownId } = world.nodes[removed]!;
+  // The node is gone, and every disk that recorded it has been lost.
+  if (isOut(world, removed) && others.every(({ disk }) => !disk.get('node', id))) return;
+  if (id !== (ownId ?? world.nodeName(removed))) {
+    // It runs on a clone of another node's disk, so that node would be removed instead.
+    operator.later(() => remove(operator, at, removed));
+    return;
+  }
+  operator.command(by.index, { kind: 'remove', node: id }, (reply) => {
+    const status = statusIn(reply);
+    if (status === 200) {
+      if (!world.isRetired(removed)) world.retire(removed);
+    } else operator.later(() => remove(operator, at + 1, removed));
+  });
+}
+
+/** Whether the node is cut off for the liveness phase: retired or Byzantine. */
+function isOut(world: World, node: number): boolean {
+  return world.isRetired(node) || isByzantine(node, world.options);
+}
+
+/** Registers a wrong key for a node. */
+function misregister(operator: Operator, at: number, of: number): void {
+  const { nodes } = operator.world;
+  const known = nodes[at]!.disk.get('node', nodes[of]!.id);
+  const descriptor = readDescriptor(valueOf(known?.fields['descriptor']));
+  if (descriptor === undefined) return;
+  const wrong = { ...descriptor, certificate: 'd3Jvbmc' };
+  operator.command(at, { kind: 'register', descriptor: wrong }, (reply) => {
+    const status = statusIn(reply);
+    if (status === 200) operator.world.mark('somebody wrote down a wrong key', at);
+  });
+}
+
+/** Tries only once: a periodic rotation can wait for its next turn. */
+function rotate(operator: Operator, node: number): void {
+  const { world } = operator;
+  operator.send(
+    (replied) => world.rotate(world.options.clients, node, replied),
+    (reply) => {
+      const status = statusIn(reply);
+      if (status === 200) world.mark('a key was replaced', node);
+      if (status === 409) world.mark('a key was not replaced yet', node);
+    },
+  );
+}

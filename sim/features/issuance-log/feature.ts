@@ -1,0 +1,14 @@
+// The issuance log in the simulator.
+
+import type { Feature } from '../feature.ts';
+import { logCompleteness } from './invariant/completeness.ts';
+import { logConsistency } from './invariant/consistency.ts';
+import { logContent } from './invariant/content.ts';
+import { logMajority } from './invariant/majority.ts';
+import { logVotes } from './invariant/votes.ts';
+import { MUTANTS } from './mutants.ts';
+
+export const ISSUANCE_LOG: Feature = {
+  checkers: [logContent, logMajority, logConsistency, logCompleteness, logVotes],
+  mutants: MUTANTS,
+};

@@ -1,0 +1,10 @@
+// Operator accounts in the simulator.
+
+import type { Feature } from '../feature.ts';
+import { ACCOUNT_OPERATIONS } from './accounts.ts';
+import { disabledOperators } from './invariant.ts';
+
+export const OPERATORS: Feature = {
+  checkers: [disabledOperators],
+  operations: ACCOUNT_OPERATIONS,
+};

@@ -1,0 +1,25 @@
+// CRLs and recalls in the simulator.
+
+import { act } from '../acme/operations.ts';
+import type { Feature } from '../feature.ts';
+import { forAll, job } from '../operators/operator.ts';
+import { crl } from './invariant/crl.ts';
+import { crlEntries } from './invariant/crl-entries.ts';
+import { recalls } from './invariant/recalls.ts';
+import { advanceRecalls, scheduleRecall } from './jobs.ts';
+import { MUTANTS } from './mutants.ts';
+import { RECALL_KINDS, recallCommandOf } from './recalls.ts';
+
+export const REVOCATION: Feature = {
+  checkers: [crl, crlEntries, recalls],
+  mutants: MUTANTS,
+  operations: {
+    ...forAll(RECALL_KINDS, (operator, { node, with: what }, kind) => {
+      const command = recallCommandOf(operator.world, kind, what);
+      if (command?.kind === 'revoke') act(operator, node, command);
+      else if (command !== undefined) operator.commandAny(node, command);
+    }),
+    'schedule-recall': job(scheduleRecall),
+    'advance-recalls': job(advanceRecalls),
+  },
+};

@@ -1,0 +1,38 @@
+// The workloads by name, and the plan that a seed generates for each.
+
+import { KV } from './features/kv/workload.ts';
+import { AKAMU } from './features.ts';
+import { workloadFor } from './plan/focus.ts';
+import { inBursts, planAbsences } from './plan/long-runs.ts';
+import type { Options } from './plan/options.ts';
+import { type Plan, planOf } from './plan/plan.ts';
+import { disabledOptions, type WorkloadChoice, type WorkloadName } from './plan/workload.ts';
+import type { Workload } from './run.ts';
+
+/** The size from which a swarm must hit the required marks of its workload. */
+export const REQUIRED_MARKS_SEEDS = 100;
+
+/** The plan for a seed, using the default planners. With `any`, the seed picks the workload. */
+export function defaultPlan(
+  seed: number,
+  overrides: Partial<Options> = {},
+  wanted: WorkloadChoice = 'acme',
+): Plan {
+  const workload = wanted === 'any' ? workloadFor(seed, overrides) : wanted;
+  const planners = [...workloadOf({ workload }).planners.map(inBursts), planAbsences];
+  const plan = planOf(seed, { ...overrides, ...disabledOptions(workload) }, planners);
+  return workload === 'acme' ? plan : { ...plan, workload };
+}
+
+const WORKLOADS: { readonly [name in WorkloadName]: Workload } = {
+  acme: AKAMU,
+  kv: KV,
+};
+
+export function workloadOf({
+  workload = 'acme',
+}: {
+  readonly workload?: WorkloadName | undefined;
+}): Workload {
+  return WORKLOADS[workload];
+}
