@@ -2,7 +2,6 @@
 // Invariant: one table names every metric, its labels and the values they may have; a value beyond
 // its bound is counted as "other", so the number of series is bounded whatever clients send.
 
-import { OFFERED_TYPES } from '../core/features/acme/contract/validation.ts';
 import { type ProcessSample, processSampler } from './process-sampler.ts';
 
 /** A label's allowed values: a closed set, or the maximum number of distinct values. */
@@ -55,7 +54,7 @@ export const METRICS = {
     type: 'counter',
     help: 'Challenge validations on this node, by type and outcome.',
     labels: {
-      type: OFFERED_TYPES as readonly string[],
+      type: ['email-reply-00', 'device-attest-01'],
       outcome: ['valid', 'invalid', 'retry'],
     },
   },

@@ -68,3 +68,9 @@ export function quote(value: string): string {
   const short = value.length > 80 ? `${value.slice(0, 79)}…` : value;
   return `"${printable(short)}"`;
 }
+
+/** One line of at most `maxCharacters`, with unprintable characters replaced by `?`. */
+export function cleaned(text: string, maxCharacters: number): string {
+  const line = printable(text.slice(0, maxCharacters + 1), '?').trim();
+  return line.length > maxCharacters ? `${line.slice(0, maxCharacters - 1)}…` : line;
+}

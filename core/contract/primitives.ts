@@ -5,11 +5,9 @@
 
 import type { AttestationQuestion, AttestedKey } from '../features/acme/contract/attestation.ts';
 import type { Reading } from '../lib/json.ts';
+import type { Jwk } from '../lib/jws-algorithm.ts';
 import type { DeviceName } from '../lib/names/device.ts';
 import type { Identifier } from '../lib/names/identifier.ts';
-
-/** A public key as a JSON Web Key (RFC 7517); only public members are ever kept. */
-export type Jwk = { readonly [member: string]: string };
 
 /** A validated public key. */
 export interface KeyFacts {

@@ -1,15 +1,15 @@
-// Verifying JWS signatures (RFC 7515 §5.2) with the algorithms of core/features/acme/web/jws-algorithm.ts:
+// Verifying JWS signatures (RFC 7515 §5.2) with the algorithms of core/lib/jws-algorithm.ts:
 // OpenSSL through node:crypto; ML-DSA has a file of its own.
 // Invariant: a hostile signature or key makes the answer false; nothing is ever thrown.
 
 import { constants, type KeyObject, verify } from 'node:crypto';
-import type { Jwk } from '../../core/contract/primitives.ts';
+import { fromBase64Url } from '../../core/lib/bytes.ts';
+import type { Jwk } from '../../core/lib/jws-algorithm.ts';
 import {
   keyFits,
   type SignatureAlgorithm,
   signatureAlgorithm,
-} from '../../core/features/acme/web/jws-algorithm.ts';
-import { fromBase64Url } from '../../core/lib/bytes.ts';
+} from '../../core/lib/jws-algorithm.ts';
 import { type MlDsaKind, verifyMlDsa } from './ml-dsa.ts';
 import type { PublicKeyCache } from './public-key-cache.ts';
 

@@ -2,7 +2,7 @@
 // Invariant: no command's words equal, or are a prefix of, another's. An option means the same in
 // every command, since it may come before the command.
 
-import { REVOCATION_REASONS } from '../../core/features/acme/records/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../core/lib/x509.ts';
 import { FOUND_COMMANDS } from '../features/acme/cli/commands.ts';
 import { handOverReply } from '../features/acme/cli/mail-reply.ts';
 import { deactivateAccount, revokeCertificate, revokeKey } from '../features/acme/cli/revoke.ts';

@@ -6,11 +6,11 @@ import { readDnsName, readIpAddress } from '../../core/lib/names/identifier.ts';
 import { parseNetwork } from '../../core/lib/names/ip-network.ts';
 import { objectionTo } from '../../core/lib/names/name-constraints.ts';
 import { isWildcard } from '../../io/address.ts';
+import { adds } from '../../io/http/address-policy.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { isLoopbackHost } from '../../io/own-addresses.ts';
 import { printable } from '../../io/printable.ts';
 import { type Complaint, checkFormat } from '../config/setting/format.ts';
-import { adds } from '../features/acme/validate/address-policy.ts';
 import type { Machine } from '../host/machine.ts';
 import { type OptionValues, textOption } from './command.ts';
 

@@ -5,8 +5,8 @@ import { spawnSync } from 'node:child_process';
 import { hostname, type NetworkInterfaceInfo } from 'node:os';
 import { readDnsName } from '../../core/lib/names/identifier.ts';
 import { networkText, parseNetwork, withoutHost } from '../../core/lib/names/ip-network.ts';
+import { refusalOf } from '../../io/http/address-policy.ts';
 import { type Interfaces, isLoopbackHost, ownAddresses } from '../../io/own-addresses.ts';
-import { refusalOf } from '../features/acme/validate/address-policy.ts';
 
 export interface Machine {
   /** The addresses at which other machines can reach it. */

@@ -3,9 +3,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect } from '../../core/contract/effect.ts';
+import { OFFERED_TYPES } from '../../core/features/acme/contract/validation.ts';
 import type { Input } from '../../core/modules.ts';
 import { ATTEMPT } from '../../core/testing/attempt.ts';
-import { createMetrics } from '../../io/metrics.ts';
+import { createMetrics, METRICS } from '../../io/metrics.ts';
 import { syncAgeOf, watchCore } from './meter.ts';
 
 const NOW = { wallMs: 0, monoMs: 0 };
@@ -77,6 +78,10 @@ test('the time since the last sync is 0 without peers, and grows while the core 
   assert.is(ageAt({ lags, syncedMonoMs: 19_500 }, 20_000), 0.5);
   assert.is(ageAt(undefined, 29_500), 10);
   assert.is(ageAt({ lags, syncedMonoMs: undefined }, 39_500), 20);
+});
+
+test('every challenge type has its own label value', () => {
+  assert.equal(METRICS.akamu_validations_total.labels.type, OFFERED_TYPES);
 });
 
 test.run();

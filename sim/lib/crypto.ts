@@ -6,7 +6,6 @@
 import type {
   CertificateFacts,
   CsrFacts,
-  Jwk,
   KeyFacts,
   Primitives,
 } from '../../core/contract/primitives.ts';
@@ -25,6 +24,7 @@ import {
   toUtf8,
 } from '../../core/lib/bytes.ts';
 import { bad, isJsonObject, parseJson, type Reading } from '../../core/lib/json.ts';
+import type { Jwk } from '../../core/lib/jws-algorithm.ts';
 import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { digestOf, keyedDigest } from './hash.ts';
 

@@ -4,7 +4,7 @@
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { DnsServer } from '../../server/features/acme/validate/testing/dns-server.ts';
+import { DnsServer } from '../../io/dns/testing/dns-server.ts';
 
 const MAX_BODY_CHARACTERS = 4_096;
 

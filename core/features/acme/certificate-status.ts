@@ -3,6 +3,7 @@
 // Invariant: a certificate is reported as unknown only after syncing with peers that may have it.
 
 import { formatTime } from '../../lib/time.ts';
+import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { askedCa } from './ca-certificates.ts';
 import { revocationReason } from './compromise.ts';
 import {
@@ -11,7 +12,6 @@ import {
   registerMember,
   storedStatus,
 } from './records/records.ts';
-import { REVOCATION_REASONS } from './records/revocation-reason.ts';
 import type { Call } from './request.ts';
 import { answer, type Outcome } from './web/answer.ts';
 import { problem } from './web/problem.ts';

@@ -10,6 +10,7 @@ import { toBase64 } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { pemBlock } from '../../lib/pem.ts';
+import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { audit } from '../audit/trail.ts';
 import { reusableAuthorizations } from './authorization.ts';
 import { openedCa } from './ca-certificates.ts';
@@ -24,7 +25,7 @@ import {
   SERVER,
   storedStatus,
 } from './records/records.ts';
-import { isRevocationReason, REVOCATION_REASONS, reasonName } from './records/revocation-reason.ts';
+import { isRevocationReason, reasonName } from './records/revocation-reason.ts';
 import type { Call } from './request.ts';
 import { answer, type Outcome } from './web/answer.ts';
 import { derMember, optionalMember, stringMember } from './web/member.ts';

@@ -7,9 +7,9 @@ import type { Transaction } from '../../contract/akamu.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../crdt/record.ts';
 import type { Json } from '../../lib/json.ts';
+import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { CERTIFICATE, COMPROMISED_KEY } from './records/kinds.ts';
 import { certificateSpec, registerMember } from './records/records.ts';
-import { REVOCATION_REASONS } from './records/revocation-reason.ts';
 
 export const COMPROMISED = 'this key was reported as compromised; generate a new key';
 

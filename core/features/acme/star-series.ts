@@ -5,6 +5,7 @@
 
 import type { Transaction } from '../../contract/akamu.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { standingRecall } from './records/recall.ts';
 import {
   certificateSpec,
@@ -13,7 +14,6 @@ import {
   registerMember,
   storedStatus,
 } from './records/records.ts';
-import { REVOCATION_REASONS } from './records/revocation-reason.ts';
 
 /** The delay after a failed attempt. It doubles with each failure. */
 const RETRY_MS = 60_000;

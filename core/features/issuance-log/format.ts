@@ -2,7 +2,7 @@
 // types. The sources are draft-ietf-plants-merkle-tree-certs (MTC; the editors' copy of August
 // 2026, after -05), c2sp.org/mtc-tlog of July 2026, tlog-cosignature of April 2026 and tlog-tiles
 // of June 2025. To follow a later revision, change these and review their uses. Stable definitions,
-// such as tree hashing (RFC 9162), are elsewhere.
+// such as tree hashing (RFC 9162), are elsewhere, and object identifiers are in io/pki/x509/oids.ts.
 
 export const FORMAT = {
   /** MTC, Issuance Logs: an index has 48 bits, as does the end of an interval. */
@@ -22,13 +22,4 @@ export const FORMAT = {
 
   /** tlog-cosignature, Format: the type of ML-DSA-44 signatures, which is part of the key's id. */
   cosignatureType: 6,
-
-  /** MTC, Certificate Format: id-alg-mtcProof, provisional until IANA assigns it. */
-  proofAlgorithm: '1.3.6.1.4.1.44363.47.0',
-  /** MTC, CA Identifiers: id-rdna-trustAnchorID, provisional; until then it holds a UTF8String. */
-  trustAnchorAttribute: '1.3.6.1.4.1.44363.47.1',
-  /** MTC, Representing CAs: id-pe-mtcCertificationAuthority, provisional. */
-  authorityExtension: '1.3.6.1.4.1.44363.47.2',
-  /** mtc-tlog, Parameters: id-mtcTlogPrefixURL. */
-  prefixUrlExtension: '1.3.6.1.4.1.64829.2.1',
 } as const;

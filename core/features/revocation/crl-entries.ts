@@ -6,9 +6,10 @@ import type { EffectOf } from '../../contract/effect.ts';
 import type { Selection } from '../../crdt/columns.ts';
 import type { Record } from '../../crdt/record.ts';
 import { DAY_MS } from '../../lib/time.ts';
+import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { isCompromised, revocationReason } from '../acme/compromise.ts';
 import { certificateSpec, registerMember } from '../acme/records/records.ts';
-import { isRevocationReason, REVOCATION_REASONS } from '../acme/records/revocation-reason.ts';
+import { isRevocationReason } from '../acme/records/revocation-reason.ts';
 
 export interface CrlEntry {
   /** In hexadecimal. */

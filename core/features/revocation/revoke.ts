@@ -4,6 +4,7 @@
 import type { Transaction } from '../../contract/akamu.ts';
 import { sameJson } from '../../crdt/canonical.ts';
 import type { Json } from '../../lib/json.ts';
+import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import { cancelWith } from '../acme/auto-renewal.ts';
 import { revoke } from '../acme/certificate.ts';
@@ -12,7 +13,7 @@ import { revocationReason } from '../acme/compromise.ts';
 import { CERTIFICATE } from '../acme/records/kinds.ts';
 import { standingRecall } from '../acme/records/recall.ts';
 import { certificateSpec, issuedCertificate, storedStatus } from '../acme/records/records.ts';
-import { isRevocationReason, REVOCATION_REASONS } from '../acme/records/revocation-reason.ts';
+import { isRevocationReason } from '../acme/records/revocation-reason.ts';
 import { isWithin } from '../operators/role.ts';
 
 export interface RevokeCommand {

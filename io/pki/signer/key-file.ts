@@ -11,7 +11,7 @@ import { knownDer, valuesIn } from '../der-kind.ts';
 import { decryptWithPassword, encryptWithPassword } from '../pbes2.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { type CaKey, readCaKey } from '../x509/keys.ts';
-import { about } from './about.ts';
+import { withKeyName } from './key-name.ts';
 import { type KeyAccess, passwordFileOf, readPassword, SET_PASSWORD } from './password.ts';
 
 const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
@@ -77,7 +77,7 @@ function decrypt(file: string, pem: string, access: KeyAccess): string {
   if (passwordFile === undefined) throw new FileError(file, 'is encrypted', SET_PASSWORD, 'ENOKEY');
   const plain = decrypted(
     pem,
-    about(file, () => readPassword(passwordFile)),
+    withKeyName(file, () => readPassword(passwordFile)),
   );
   if (plain !== undefined) return plain;
   const complaint = `${WRONG_PASSWORD} ${passwordFile}`;

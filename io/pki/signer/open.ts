@@ -4,8 +4,8 @@
 import { FileError } from '../../files/operator-file.ts';
 import { type CaKeyType, generateCaKey, type RandomBytes } from '../x509/keys.ts';
 import type { Signer } from '../x509/signer.ts';
-import { about } from './about.ts';
 import { keyFileText, loadKeyFile } from './key-file.ts';
+import { withKeyName } from './key-name.ts';
 import type { KeyAccess } from './password.ts';
 import { generateTokenKey, openTokenKey } from './token-key.ts';
 import { isTokenUri } from './token-uri.ts';
@@ -18,7 +18,7 @@ export interface NewKey {
 
 /** Undefined if there is no such key. Throws an OperatorError that starts with the location. */
 export function openSigner(location: string, access: KeyAccess): Signer | undefined {
-  if (isTokenUri(location)) return about(location, () => openTokenKey(location));
+  if (isTokenUri(location)) return withKeyName(location, () => openTokenKey(location));
   try {
     return loadKeyFile(location, access);
   } catch (error) {
@@ -35,7 +35,10 @@ export function createSigner(
   random: RandomBytes,
 ): NewKey {
   if (isTokenUri(location)) {
-    return { key: about(location, () => generateTokenKey(location, type)), content: undefined };
+    return {
+      key: withKeyName(location, () => generateTokenKey(location, type)),
+      content: undefined,
+    };
   }
   const key = generateCaKey(type, random);
   return { key, content: keyFileText(key, access) };

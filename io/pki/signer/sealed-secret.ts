@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { seal, unseal } from '../../crypto/sealing.ts';
 import { decryptWithPassword, encryptWithPassword } from '../pbes2.ts';
-import { about } from './about.ts';
+import { withKeyName } from './key-name.ts';
 import { type KeyAccess, passwordFileOf, readPassword } from './password.ts';
 import { tokenAt } from './token-key.ts';
 import { isTokenUri } from './token-uri.ts';
@@ -64,7 +64,7 @@ export function unsealSecret<T>(
 
 function sealingKey(uri: string, mode: 'create' | 'read'): Uint8Array | undefined {
   if (sealingKeys.has(uri)) return sealingKeys.get(uri);
-  const stored = about(uri, () => {
+  const stored = withKeyName(uri, () => {
     const token = tokenAt(uri);
     if (mode === 'read') return token.callSync('readSecret', LABEL);
     return token.callSync('keepSecret', LABEL, toBase64Url(randomBytes(32)));

@@ -9,7 +9,7 @@ import { OperatorError } from '../../operator-error.ts';
 import { type CaKey, type CaKeyType, publicHalfOf } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
 import { type Signer, SignerUnavailable, type Verifier } from '../x509/signer.ts';
-import { keyName } from './about.ts';
+import { keyName } from './key-name.ts';
 import { Token } from './token.ts';
 import { parseTokenUri } from './token-uri.ts';
 

@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { REVOCATION_REASONS } from '../../../core/features/acme/records/revocation-reason.ts';
 import { AssertionFailure } from '../../../core/lib/assert.ts';
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { planRoot } from '../../../server/features/ca/authority/profile.ts';
 import { contextTag, TAG } from '../der.ts';
 import { childrenOf, DerReader, isDer, readDer, timeOf, unsignedOf } from '../der-reader.ts';

@@ -2,8 +2,8 @@
 // Invariant: time and memory are linear in the entries. Nearly all of the time goes into encoding
 // them, which a caller can do in batches, so that a large CRL does not block the event loop.
 
-import { REVOCATION_REASONS } from '../../../core/features/acme/records/revocation-reason.ts';
 import { assert } from '../../../core/lib/assert.ts';
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { encode, explicit, integer, sequence, TAG, time, unsignedInteger } from '../der.ts';
 import { readDer } from '../der-reader.ts';
 import { authorityKeyIdentifier, extension } from './extensions.ts';

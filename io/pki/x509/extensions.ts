@@ -3,10 +3,10 @@
 // Never here: which certificate gets which extension (server/features/ca/authority/profile.ts), reading
 // (extension-reader.ts).
 
-import type { DottedOid } from '../../../core/features/acme/contract/issuance.ts';
 import { isDevice } from '../../../core/lib/names/device.ts';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import { ipToBytes } from '../../../core/lib/names/ip-address.ts';
+import type { DottedOid } from '../../../core/lib/x509.ts';
 import {
   boolean,
   contextTag,

@@ -2,8 +2,8 @@
 // Invariant: it equals what io/crypto computes for the same key as a JWK.
 
 import { hash } from 'node:crypto';
-import type { Jwk } from '../../../core/contract/primitives.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
+import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 import { TAG } from '../der.ts';
 import { readSequence, unsignedOf } from '../der-reader.ts';
 import type { PublicKey } from './public-key.ts';

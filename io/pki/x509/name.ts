@@ -2,8 +2,8 @@
 // names of CSRs.
 // Invariant: a name from a certificate is copied as bytes, never decoded and re-encoded.
 
-import { SUBJECT_PARTS, type SubjectPart } from '../../../core/features/acme/contract/issuance.ts';
 import { equalBytes, toHex } from '../../../core/lib/bytes.ts';
+import { SUBJECT_PARTS, type SubjectPart } from '../../../core/lib/x509.ts';
 import { characterString, sequence, setOf, TAG } from '../der.ts';
 import { childrenOf, objectIdentifierOf, readDer, readSequence, textOf } from '../der-reader.ts';
 import { encodedOid, OID } from './oids.ts';

@@ -3,7 +3,7 @@
 // deterministic response.
 
 import { hash } from 'node:crypto';
-import { REVOCATION_REASONS } from '../../../core/features/acme/records/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import {
   bitString,
   contextTag,

@@ -1,8 +1,7 @@
 // The object identifiers that this CA reads and writes, by name, with cached encodings.
 // Invariant: one row per identifier.
 
-import type { DottedOid } from '../../../core/features/acme/contract/issuance.ts';
-import { FORMAT } from '../../../core/features/issuance-log/format.ts';
+import type { DottedOid } from '../../../core/lib/x509.ts';
 import { objectIdentifier } from '../der.ts';
 
 export const OID = {
@@ -65,10 +64,14 @@ export const OID = {
   ecdsaWithSha512: '1.2.840.10045.4.3.4',
   // Unsigned certificates and log proofs (RFC 9925 §3.1; Merkle Tree Certificates).
   unsigned: '1.3.6.1.5.5.7.6.36',
-  mtcProof: FORMAT.proofAlgorithm as string,
-  trustAnchorId: FORMAT.trustAnchorAttribute as string,
-  mtcAuthority: FORMAT.authorityExtension as string,
-  mtcPrefixUrl: FORMAT.prefixUrlExtension as string,
+  /** MTC, Certificate Format: id-alg-mtcProof, provisional until IANA assigns it. */
+  mtcProof: '1.3.6.1.4.1.44363.47.0',
+  /** MTC, CA Identifiers: id-rdna-trustAnchorID, provisional; until then it holds a UTF8String. */
+  trustAnchorId: '1.3.6.1.4.1.44363.47.1',
+  /** MTC, Representing CAs: id-pe-mtcCertificationAuthority, provisional. */
+  mtcAuthority: '1.3.6.1.4.1.44363.47.2',
+  /** mtc-tlog, Parameters: id-mtcTlogPrefixURL. */
+  mtcPrefixUrl: '1.3.6.1.4.1.64829.2.1',
   // Hashes (RFC 5754 §2); SHA-1 only where OCSP clients name an issuer with it.
   sha1: '1.3.14.3.2.26',
   sha256: '2.16.840.1.101.3.4.2.1',

@@ -4,11 +4,11 @@
 
 import type {
   CertificateTerms,
-  DottedOid,
   LeafKeyUsage,
 } from '../../../core/features/acme/contract/issuance.ts';
 import type { Profile } from '../../../core/features/acme/contract/profile.ts';
 import { ownValue } from '../../../core/lib/json.ts';
+import type { DottedOid } from '../../../core/lib/x509.ts';
 import type { Log } from '../../../io/log.ts';
 import { profilesIn, validitySecsOf } from '../../config/index.ts';
 import type {

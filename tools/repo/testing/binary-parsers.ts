@@ -8,6 +8,8 @@ import {
 import { vector } from '../../../core/features/issuance-log/presentation.ts';
 import { concatBytes, toBase64, toUtf8 } from '../../../core/lib/bytes.ts';
 import { sha256 } from '../../../io/crypto/primitives.ts';
+import { readResponse } from '../../../io/dns/response.ts';
+import { writeAnswer } from '../../../io/dns/testing/dns-message.ts';
 import { decode as decodeCbor, encode as encodePeerCbor } from '../../../io/peer/channel/cbor.ts';
 import { readSigned, signContent } from '../../../io/peer/channel/signed-data.ts';
 import { readNodeCertificate } from '../../../io/peer/identity/node-certificate.ts';
@@ -48,7 +50,6 @@ import { summarize } from '../../../io/pki/x509/summary.ts';
 import { readChallengeCertificate } from '../../../server/features/acme/validate/acme-identifier.ts';
 import { readCbor } from '../../../server/features/acme/validate/cbor-reader.ts';
 import { readAttestation } from '../../../server/features/acme/validate/device-attest-01.ts';
-import { readResponse } from '../../../server/features/acme/validate/dns-response.ts';
 import {
   certified,
   encodeCbor,
@@ -57,7 +58,6 @@ import {
   root,
   stepObject,
 } from '../../../server/features/acme/validate/testing/device.ts';
-import { writeAnswer } from '../../../server/features/acme/validate/testing/dns-message.ts';
 import { FOR_ATTESTATIONS, tpmObject } from '../../../server/features/acme/validate/testing/tpm.ts';
 import { readPurposes } from '../../../server/features/ca/authority/chain-limits.ts';
 import { readBundle } from '../../../server/features/cluster/setup/invitation-file.ts';

@@ -23,6 +23,7 @@ import {
   parseListenAddress,
   parseSyslogAddress,
 } from '../../../io/address.ts';
+import { parseHosts } from '../../../io/dns/hosts-file.ts';
 import { readRecordingLine } from '../../../io/driver/recording.ts';
 import { packBeside, packText, unpack, unpackBeside } from '../../../io/peer/channel/content.ts';
 import { readHandshake, requestHandshake } from '../../../io/peer/channel/handshake.ts';
@@ -38,7 +39,6 @@ import { parseCommandLine } from '../../../server/cli/command-line.ts';
 import { COMMANDS } from '../../../server/cli/commands.ts';
 import { indexToml } from '../../../server/config/locate.ts';
 import { readConfig } from '../../../server/config/read.ts';
-import { parseHosts } from '../../../server/features/acme/validate/hosts-file.ts';
 import { ResponseReader } from '../../../server/features/acme/validate/http-response.ts';
 import {
   challengeTarget,

@@ -3,6 +3,7 @@
 // the order and the CSR under a CA-derived secret, and the validity comes from the order.
 
 import type { Identifier } from '../../../lib/names/identifier.ts';
+import type { DottedOid, SubjectPart } from '../../../lib/x509.ts';
 
 export interface IssueRequest {
   /** The id of the issuing `[[ca]]`. */
@@ -35,9 +36,6 @@ export interface LogProof {
   readonly signature: string;
 }
 
-/** An object identifier such as `1.3.6.1.5.5.7.3.1`. */
-export type DottedOid = `${number}.${string}`;
-
 /** emailProtection (RFC 5280 §4.2.1.12). */
 export const MAIL_PURPOSE: DottedOid = '1.3.6.1.5.5.7.3.4';
 
@@ -50,16 +48,6 @@ export const LEAF_KEY_USAGES = [
   'keyAgreement',
 ] as const;
 export type LeafKeyUsage = (typeof LEAF_KEY_USAGES)[number];
-
-/** Attributes of a subject (RFC 5280 appendix A.1), in the order they are written. */
-export const SUBJECT_PARTS = [
-  'country',
-  'state',
-  'locality',
-  'organization',
-  'organizationalUnit',
-] as const;
-export type SubjectPart = (typeof SUBJECT_PARTS)[number];
 
 /** The parts of a certificate that a profile determines. They are stored in the order. */
 export type CertificateTerms = {

@@ -1,23 +1,7 @@
 // Revocation reasons (RFC 5280 §5.3.1): the names and codes that a client or an operator may give.
-// Invariant: the codes are stored and signed, so they never change.
 
 import type { Json } from '../../../lib/json.ts';
-
-/**
- * 7 is unassigned. 8 (removeFromCRL) is omitted: in a full CRL, OpenSSL and others take it to mean
- * that the certificate is good.
- */
-export const REVOCATION_REASONS = {
-  unspecified: 0,
-  keyCompromise: 1,
-  cACompromise: 2,
-  affiliationChanged: 3,
-  superseded: 4,
-  cessationOfOperation: 5,
-  certificateHold: 6,
-  privilegeWithdrawn: 9,
-  aACompromise: 10,
-} as const;
+import { REVOCATION_REASONS } from '../../../lib/x509.ts';
 
 const CODES: ReadonlySet<Json | undefined> = new Set(Object.values(REVOCATION_REASONS));
 

@@ -4,10 +4,11 @@
 // Invariant: only the signed parts, the protected header and the payload, are ever used. Input that
 // two parsers could read differently is rejected.
 
-import type { Jwk, Primitives } from '../../../contract/primitives.ts';
+import type { Primitives } from '../../../contract/primitives.ts';
 import { equalBytes, fromBase64Url, textFromBase64Url } from '../../../lib/bytes.ts';
 import type { Json } from '../../../lib/json.ts';
 import { isJsonObject, type JsonObject, readJson } from '../../../lib/json.ts';
+import type { Jwk } from '../../../lib/jws-algorithm.ts';
 import {
   algorithmsFor,
   isMacAlgorithm,
@@ -16,7 +17,7 @@ import {
   MAC_ALGORITHMS,
   SIGNATURE_ALGORITHM_NAMES,
   signatureAlgorithm,
-} from './jws-algorithm.ts';
+} from '../../../lib/jws-algorithm.ts';
 import { optionalMember } from './member.ts';
 import { type Problem, problem } from './problem.ts';
 

@@ -1,7 +1,7 @@
 // The commands for searches and bulk revocation: `akamu cert`, `account`, `order`, `eab`, `stats`.
 // Part of the table in commands.ts, whose invariants apply.
 
-import { REVOCATION_REASONS } from '../../../../core/features/acme/records/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { Command, Option } from '../../../cli/command.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from '../../../cli/options.ts';
 import { showConfig, showStatistics } from '../../../cli/statistics.ts';

@@ -2,11 +2,9 @@
 // validated before the server is called, and repeating a command is not an error. Never here: the
 // effect on records (core/features/acme/commands.ts).
 
-import {
-  REVOCATION_REASONS,
-  reasonName,
-} from '../../../../core/features/acme/records/revocation-reason.ts';
+import { reasonName } from '../../../../core/features/acme/records/revocation-reason.ts';
 import { nearest } from '../../../../core/lib/suggest.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
 import {
   type Context,

@@ -2,7 +2,7 @@
 // Invariant: names in a certificate stay text, whatever they hold.
 
 import { MANUAL, SERVER } from '../../../../core/features/acme/records/records.ts';
-import { REVOCATION_REASONS } from '../../../../core/features/acme/records/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import {
   type Choice,
   certificateButtons,

@@ -7,8 +7,8 @@ import type {
   ValidationRequest,
   ValidationResult,
 } from '../../../../core/features/acme/contract/validation.ts';
+import type { CaaProperty } from '../../../../io/dns/response.ts';
 import { caaRefusal } from './caa.ts';
-import type { CaaProperty } from './dns-response.ts';
 import type { ValidationLimits } from './limits.ts';
 import { ChallengeWorld, expectFailure, SHORT } from './testing/challenge-world.ts';
 

@@ -5,12 +5,12 @@
 
 import type { CaaQuestion } from '../../../../core/features/acme/contract/validation.ts';
 import { domainOf } from '../../../../core/lib/names/mail-address.ts';
+import type { Resolver } from '../../../../io/dns/resolver.ts';
+import type { CaaProperty } from '../../../../io/dns/response.ts';
 import type { Attempt } from './attempt.ts';
-import type { CaaProperty } from './dns-response.ts';
-import { quoted, refused } from './failure.ts';
+import { lookupFailed, quoted, refused } from './failure.ts';
 import { isSameAccount, parseIssueValue, valuesOf } from './issue-value.ts';
 import type { ValidationLimits } from './limits.ts';
-import type { Resolver } from './resolver.ts';
 
 /** Tags that may be marked critical: those we enforce, and those that restrict nothing. */
 const KNOWN_TAGS: ReadonlySet<string> = new Set([
@@ -69,7 +69,9 @@ async function relevantSet(
   const climb = labels.map((_, index) => labels.slice(index).join('.'));
   for (let start = 0; start < climb.length; start += atOnce) {
     const step = climb.slice(start, start + atOnce);
-    const sets = await Promise.allSettled(step.map((ancestor) => resolver.caa(ancestor)));
+    const sets = await Promise.allSettled(
+      step.map((ancestor) => resolver.caa(ancestor).catch(lookupFailed)),
+    );
     for (const [index, set] of sets.entries()) {
       if (set.status === 'rejected') throw set.reason;
       if (set.value.length > 0) return { name: step[index]!, properties: set.value };

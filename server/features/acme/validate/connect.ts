@@ -7,12 +7,12 @@ import * as tls from 'node:tls';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
 import { withoutOpenSslPrefix } from '../../../../io/connection-error.ts';
-import type { Refusal } from './address-policy.ts';
+import type { Resolver } from '../../../../io/dns/resolver.ts';
+import type { Refusal } from '../../../../io/http/address-policy.ts';
+import { type HttpProxy, openTunnel, ProxyError, proxyFor } from '../../../../io/http/proxy.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, ProbeFailure, quoted, reasonOf, refused } from './failure.ts';
+import { failed, lookupFailed, type ProbeFailure, quoted, reasonOf, refused } from './failure.ts';
 import type { ValidationLimits } from './limits.ts';
-import { type HttpProxy, openTunnel, proxyFailure, proxyFor } from './proxy.ts';
-import type { Resolver } from './resolver.ts';
 
 /** The dependencies that all probes share. */
 export interface ProbeTools {
@@ -29,7 +29,7 @@ export interface Connection<S extends net.Socket = net.Socket> {
   readonly peer: string;
 }
 
-export interface TlsWishes {
+export interface TlsOptions {
   /** The SNI name; absent for an IP address (RFC 6066 §3). */
   readonly serverName?: string;
   /** The only ALPN protocol offered. */
@@ -64,7 +64,7 @@ export async function connectWithTls(
   attempt: Attempt,
   host: string,
   port: number,
-  { serverName, protocol }: TlsWishes,
+  { serverName, protocol }: TlsOptions,
 ): Promise<Connection<tls.TLSSocket>> {
   // One socket from the start: Node 20 crashes when a TLS socket is laid over a TCP socket and the
   // lower one is destroyed first.
@@ -113,7 +113,7 @@ async function firstReachable<S extends net.Socket>(
       await connected(socket, tools.limits.connectMs);
       return { socket, peer };
     } catch (error) {
-      if (error instanceof ProbeFailure) throw error;
+      if (error instanceof ProxyError) throw proxyFailure(error);
       errors.push(`${peer}: ${reasonOf(error)}`);
     }
   }
@@ -132,13 +132,19 @@ async function tunneled<S extends net.Socket>(
   // Destroys only the upper socket, which closes the tunnel too. Node 20 crashes on the reverse.
   attempt.own({ destroy: () => (upper ?? tunnel).destroy() });
   await connected(tunnel, limits.connectMs).catch((error: unknown) => {
-    throw proxyFailure(`is unreachable (${errorCode(error) ?? reasonOf(error)})`);
+    throw new ProxyError(`is unreachable (${errorCode(error) ?? reasonOf(error)})`);
   });
   await openTunnel(tunnel, proxy, target, limits);
   if (tunnel.destroyed) throw new Error('the proxy closed the connection');
   upper = open.over(tunnel);
   // An error after the attempt ended must find a listener.
   return upper.on('error', () => {});
+}
+
+/** A failure that the client cannot fix. It omits the proxy's address, which is internal. */
+function proxyFailure({ message }: ProxyError): ProbeFailure {
+  const detail = `the CA's proxy ${message}; its operator must check validation_proxy`;
+  return failed('serverInternal', detail);
 }
 
 async function allowedAddresses(
@@ -156,7 +162,7 @@ async function allowedAddresses(
     );
   }
   attempt.begin('dns', `looking up A and AAAA for ${host}`);
-  const addresses = await resolver.addresses(host);
+  const addresses = await resolver.addresses(host).catch(lookupFailed);
   const allowed: string[] = [];
   const refusals: string[] = [];
   for (const address of addresses) {
@@ -217,8 +223,8 @@ function handshake({ socket, peer }: Connection<tls.TLSSocket>): Promise<void> {
 }
 
 function handshakeFailure(peer: string, error: Error): ProbeFailure {
-  const told = withoutOpenSslPrefix(reasonOf(error));
-  return failed('tls', `TLS handshake with ${peer} failed: ${quoted(told)}`);
+  const reason = withoutOpenSslPrefix(reasonOf(error));
+  return failed('tls', `TLS handshake with ${peer} failed: ${quoted(reason)}`);
 }
 
 let context: tls.SecureContext | undefined;

@@ -17,6 +17,7 @@ import type { DeviceName } from '../../../../core/lib/names/device.ts';
 import { TAG } from '../../../../io/pki/der.ts';
 import { childrenOf, DerError, readDer } from '../../../../io/pki/der-reader.ts';
 import { OTHER_NAME, readDeviceName } from '../../../../io/pki/device-name.ts';
+import { cleaned } from '../../../../io/printable.ts';
 import type { Proof, Statement } from './attestation.ts';
 import { readApple } from './attestation-apple.ts';
 import {
@@ -28,7 +29,7 @@ import {
 import { readStep } from './attestation-step.ts';
 import { readTpm } from './attestation-tpm.ts';
 import { CborError, type CborMap, type CborValue, readCbor } from './cbor-reader.ts';
-import { cleaned, quoted } from './failure.ts';
+import { quoted } from './failure.ts';
 
 type Reader = (statement: Statement, certificate: AttestingCertificate) => Proof;
 

@@ -4,9 +4,9 @@ import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { newKeyPair } from '../../../../io/crypto/key-pair.ts';
+import { NoSuchRecord } from '../../../../io/dns/resolver.ts';
 import { doubtOfDkim } from './dkim.ts';
 import { readMail } from './mail-message.ts';
-import { NoSuchRecord } from './resolver.ts';
 
 const DOMAIN = 'football.example.com';
 const SIGNED_MS = 1_528_637_909_000;
@@ -59,7 +59,7 @@ async function doubt(
   const mail = readMail(Buffer.from(text, 'latin1'));
   if (typeof mail === 'string') throw new Error(mail);
   const texts = async (place: string): Promise<readonly string[]> => {
-    if (keys[place] === undefined) throw new NoSuchRecord('dns', `nothing at ${place}`, false);
+    if (keys[place] === undefined) throw new NoSuchRecord(`nothing at ${place}`);
     return [keys[place]];
   };
   const found = await doubtOfDkim(mail, domain, { texts }, nowMs);

@@ -4,9 +4,9 @@
 
 import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { errorMessage } from '../../../../core/lib/errors.ts';
+import { NoSuchRecord, type Resolver } from '../../../../io/dns/resolver.ts';
 import { quoted } from './failure.ts';
 import type { Entity, HeaderField } from './mail-message.ts';
-import { NoSuchRecord, type Resolver } from './resolver.ts';
 
 /** Why verification failed. `mayPass`: the cause is DNS, so a later retry may succeed. */
 export interface Doubt {

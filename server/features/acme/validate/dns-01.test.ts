@@ -7,13 +7,13 @@ import type {
   ValidationRequest,
   ValidationResult,
 } from '../../../../core/features/acme/contract/validation.ts';
+import { DnsServer } from '../../../../io/dns/testing/dns-server.ts';
 import {
   ChallengeWorld,
   expectFailure,
   KEY_AUTHORIZATION,
   SHORT,
 } from './testing/challenge-world.ts';
-import { DnsServer } from './testing/dns-server.ts';
 
 const world = new ChallengeWorld();
 const DIGEST = createHash('sha256').update(KEY_AUTHORIZATION).digest('base64url');

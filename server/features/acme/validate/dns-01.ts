@@ -4,10 +4,10 @@
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';
+import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, quoted, refused } from './failure.ts';
+import { failed, lookupFailed, quoted, refused } from './failure.ts';
 import { invisibleDifference } from './invisible.ts';
-import type { Resolver } from './resolver.ts';
 
 const LISTED_VALUES = 3;
 
@@ -32,7 +32,7 @@ export async function requireDigest(
   keyAuthorization: string,
 ): Promise<void> {
   attempt.begin('dns', `looking up TXT for ${owner}`);
-  const values = await resolver.texts(owner);
+  const values = await resolver.texts(owner).catch(lookupFailed);
   const expected = createHash('sha256').update(keyAuthorization).digest('base64url');
   if (values.includes(expected)) return;
   for (const value of values) {

@@ -5,10 +5,10 @@
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';
+import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { Attempt } from './attempt.ts';
 import { requireDigest } from './dns-01.ts';
 import { ProbeFailure, refused } from './failure.ts';
-import type { Resolver } from './resolver.ts';
 
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
 const LABEL_BYTES = 10;

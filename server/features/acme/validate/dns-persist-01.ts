@@ -8,11 +8,11 @@ import type {
   ValidationRequest,
   WantedRecord,
 } from '../../../../core/features/acme/contract/validation.ts';
+import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, ProbeFailure, quoted, refused } from './failure.ts';
+import { failed, lookupFailed, ProbeFailure, quoted, refused } from './failure.ts';
 import { invisibleCharacterIn } from './invisible.ts';
 import { type IssueValue, isSameAccount, parseIssueValue, valuesOf } from './issue-value.ts';
-import type { Resolver } from './resolver.ts';
 
 /** §4.1: a record that repeats one of these parameters is invalid. */
 const RECOGNIZED = ['accountdigest', 'policy', 'persistUntil'] as const;
@@ -53,7 +53,7 @@ async function textsAt(
   wanted: string,
 ): Promise<readonly string[]> {
   try {
-    return await resolver.texts(owner);
+    return await resolver.texts(owner).catch(lookupFailed);
   } catch (error) {
     if (!(error instanceof ProbeFailure)) throw error;
     const { problem, message, final } = error;

@@ -1,10 +1,11 @@
 // Validation failures, and helpers for quoting untrusted text in their messages.
-// Invariant: `cleaned` returns one bounded line without control characters.
+// Invariant: a message is one bounded line without control characters.
 
 import type { ValidationFailure } from '../../../../core/features/acme/contract/validation.ts';
 import { errorCode, errorMessage } from '../../../../core/lib/errors.ts';
 import { ownValue } from '../../../../core/lib/json.ts';
-import { printable } from '../../../../io/printable.ts';
+import { LookupError } from '../../../../io/dns/resolver.ts';
+import { cleaned } from '../../../../io/printable.ts';
 
 const DETAIL_CHARACTERS = 700;
 const QUOTE_CHARACTERS = 100;
@@ -33,6 +34,11 @@ export function refused(problem: ValidationFailure, detail: string): ProbeFailur
   return new ProbeFailure(problem, detail, true);
 }
 
+/** Rethrows an error from the resolver as a transient failure. */
+export function lookupFailed(error: unknown): never {
+  throw error instanceof LookupError ? failed('dns', error.message) : error;
+}
+
 /** Untrusted bytes or text, sanitized, truncated and in double quotes. */
 export function quoted(
   content: Uint8Array | string,
@@ -40,12 +46,6 @@ export function quoted(
 ): string {
   const text = typeof content === 'string' ? content : utf8Prefix(content, maxCharacters);
   return `"${cleaned(text, maxCharacters)}"`;
-}
-
-/** One line of at most `maxCharacters`, with unprintable characters replaced by `?`. */
-export function cleaned(text: string, maxCharacters: number): string {
-  const line = printable(text.slice(0, maxCharacters + 1), '?').trim();
-  return line.length > maxCharacters ? `${line.slice(0, maxCharacters - 1)}…` : line;
 }
 
 /** The message of any thrown value. Node's system error codes are spelled out. */

@@ -4,11 +4,11 @@ import { createServer } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ValidationResult } from '../../../../core/features/acme/contract/validation.ts';
-import { type Refusal, refusalOf } from './address-policy.ts';
+import { createResolver } from '../../../../io/dns/resolver.ts';
+import { type Refusal, refusalOf } from '../../../../io/http/address-policy.ts';
 import { AttemptSet } from './attempt.ts';
 import { probeHttp01 } from './http-01.ts';
 import { validationLimits } from './limits.ts';
-import { createResolver } from './resolver.ts';
 import {
   CHALLENGE_PATH,
   ChallengeWorld,

@@ -3,21 +3,15 @@
 // Never here: ports and policy, which the operator configures.
 
 import { assert } from '../../../../core/lib/assert.ts';
+import { DNS_LIMITS, type DnsLimits } from '../../../../io/dns/limits.ts';
 
-export interface ValidationLimits {
+export interface ValidationLimits extends DnsLimits {
   /** The timeout for one validation, including its time in the queue. */
   readonly overallMs: number;
   /** The timeout for one attempt: DNS, connections, redirects, the response and CAA. */
   readonly attemptMs: number;
   /** The timeout for connecting to one address before trying the next. */
   readonly connectMs: number;
-  /** The initial DNS timeout, which increases on retries. */
-  readonly dnsTimeoutMs: number;
-  readonly dnsTries: number;
-  /** How long a DNS server that timed out is asked last. */
-  readonly dnsBackOffMs: number;
-  /** How long to wait for the other address family once one has resolved (RFC 8305 §3). */
-  readonly otherFamilyMs: number;
   /** The delays between CAA retries while a client waits for its certificate. */
   readonly retryDelaysMs: readonly number[];
   /** The maximum number of concurrent attempts. */
@@ -34,21 +28,15 @@ export interface ValidationLimits {
   /** A key authorization is about 90 bytes, so a longer body than this cannot be one. */
   readonly bodyBytes: number;
   readonly urlCharacters: number;
-  /** How many CNAMEs we follow when the DNS server does not. */
-  readonly cnames: number;
   /** CAA lookups sent at the same time while climbing the tree. */
   readonly caaLookups: number;
-  readonly hostsFileBytes: number;
 }
 
 export const VALIDATION_LIMITS: ValidationLimits = {
+  ...DNS_LIMITS,
   overallMs: 30_000,
   attemptMs: 10_000,
   connectMs: 3_000,
-  dnsTimeoutMs: 2_000,
-  dnsTries: 2,
-  dnsBackOffMs: 30_000,
-  otherFamilyMs: 50,
   retryDelaysMs: [500, 1_000, 2_000],
   concurrent: 256,
   queued: 4_096,
@@ -58,9 +46,7 @@ export const VALIDATION_LIMITS: ValidationLimits = {
   headBytes: 16_384,
   bodyBytes: 4_096,
   urlCharacters: 2_048,
-  cnames: 8,
   caaLookups: 4,
-  hostsFileBytes: 1_048_576,
 };
 
 /** The default limits with overrides. Throws if they are inconsistent. */

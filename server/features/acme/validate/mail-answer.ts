@@ -8,11 +8,11 @@ import { bad } from '../../../../core/lib/json.ts';
 import { readIdentifier } from '../../../../core/lib/names/identifier.ts';
 import { domainOf } from '../../../../core/lib/names/mail-address.ts';
 import { trimEnd } from '../../../../core/lib/text.ts';
+import type { Resolver } from '../../../../io/dns/resolver.ts';
 import { isSignedBy } from './authentication-results.ts';
 import { doubtOfDkim } from './dkim.ts';
 import { messageIdOf } from './email-reply-00.ts';
 import { decodedWords, type Entity, plainTexts, readMail, valuesOf } from './mail-message.ts';
-import type { Resolver } from './resolver.ts';
 
 export type MailAnswer = Omit<MailReplyCommand, 'kind'>;
 

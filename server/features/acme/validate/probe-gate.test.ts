@@ -2,8 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { cleaned } from '../../../../io/printable.ts';
 import { AttemptSet } from './attempt.ts';
-import { cleaned, failed, quoted } from './failure.ts';
+import { failed, quoted } from './failure.ts';
 import { ProbeGate } from './probe-gate.ts';
 
 test('who does not want to wait longer goes away and holds nothing', async () => {

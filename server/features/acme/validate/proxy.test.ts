@@ -6,7 +6,7 @@ import { connect, createServer as createTcpServer } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
-import { proxyAt } from './proxy.ts';
+import { proxyAt } from '../../../../io/http/proxy.ts';
 import { ChallengeWorld, expectFailure, KEY_AUTHORIZATION } from './testing/challenge-world.ts';
 import type { ValidatorOptions } from './validator.ts';
 

@@ -11,7 +11,9 @@ import {
 } from '../../../../core/features/acme/contract/validation.ts';
 import { readIdentifier } from '../../../../core/lib/names/identifier.ts';
 import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
-import { type Allowed, refusalOf } from './address-policy.ts';
+import { createResolver, type Resolver } from '../../../../io/dns/resolver.ts';
+import { type Allowed, refusalOf } from '../../../../io/http/address-policy.ts';
+import type { HttpProxy } from '../../../../io/http/proxy.ts';
 import { type Attempt, AttemptSet } from './attempt.ts';
 import { checkCaa } from './caa.ts';
 import { probeDns01 } from './dns-01.ts';
@@ -22,8 +24,6 @@ import { failed, ProbeFailure, reasonOf, refused } from './failure.ts';
 import { type Http01Tools, probeHttp01 } from './http-01.ts';
 import { type ValidationLimits, validationLimits } from './limits.ts';
 import { ProbeGate } from './probe-gate.ts';
-import type { HttpProxy } from './proxy.ts';
-import { createResolver, type Resolver } from './resolver.ts';
 import { probeTlsAlpn01, type TlsAlpn01Tools } from './tls-alpn-01.ts';
 
 export interface ValidatorOptions {

@@ -7,11 +7,11 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { readDnsName } from '../../../../core/lib/names/identifier.ts';
 import { parseListenAddress } from '../../../../io/address.ts';
+import { allowedBy, refusalOf } from '../../../../io/http/address-policy.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { DEFAULT_CONFIG_FILE } from '../../../config/index.ts';
 import type { Config } from '../../../config/setting/config.ts';
 import type { Machine } from '../../../host/machine.ts';
-import { allowedBy, refusalOf } from '../validate/address-policy.ts';
 import { BLANKS, certbotLines, directoryUrl } from './client-commands.ts';
 
 /** The text to print; empty if no person would read it. */

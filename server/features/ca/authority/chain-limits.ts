@@ -3,9 +3,9 @@
 // Invariant: a constraint that cannot be represented here is made stricter, never looser.
 // Never here: checking a name (core/lib/names/name-constraints.ts).
 
-import type { DottedOid } from '../../../../core/features/acme/contract/issuance.ts';
 import { networkText } from '../../../../core/lib/names/ip-network.ts';
 import type { NameConstraints, Subtrees } from '../../../../core/lib/names/name-constraints.ts';
+import type { DottedOid } from '../../../../core/lib/x509.ts';
 import { contextTag, TAG } from '../../../../io/pki/der.ts';
 import {
   childrenOf,

@@ -2,7 +2,7 @@
 // Windows reject a leaf without an acceptable policy once a CA has set requireExplicitPolicy.
 // Invariant: a leaf claims a policy only if the chain requires one.
 
-import type { DottedOid } from '../../../../core/features/acme/contract/issuance.ts';
+import type { DottedOid } from '../../../../core/lib/x509.ts';
 import { contextTag, TAG } from '../../../../io/pki/der.ts';
 import {
   childrenOf,

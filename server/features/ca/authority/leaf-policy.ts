@@ -4,12 +4,12 @@
 
 import type {
   CertificateTerms,
-  DottedOid,
   LeafKeyUsage,
 } from '../../../../core/features/acme/contract/issuance.ts';
 import { isDevice, partsOf } from '../../../../core/lib/names/device.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { DottedOid } from '../../../../core/lib/x509.ts';
 import {
   authorityInfoAccess,
   certificatePolicies,

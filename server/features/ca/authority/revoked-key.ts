@@ -3,8 +3,8 @@
 // Invariant: revocation sticks to the key. Neither a new certificate for it nor a later CRL without
 // the entry undoes it. The exception is a renewed certificate that was revoked as `superseded`.
 
-import { REVOCATION_REASONS } from '../../../../core/features/acme/records/revocation-reason.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import { readableCertificates } from './chain-record.ts';

@@ -1,7 +1,7 @@
 // The command table for renewing a CA, and for replacing and protecting its keys. The handlers are
 // loaded on first use.
 
-import { REVOCATION_REASONS } from '../../../../core/features/acme/records/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { type Command, later, type Option } from '../../../cli/command.ts';
 import { JSON_OPTION, SERVER_CONFIG } from '../../../cli/options.ts';
 

@@ -8,8 +8,8 @@ import { replaceFile } from '../../../../io/files/durable-files.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { readCertificates } from '../../../../io/pki/credentials.ts';
-import { about, keyName } from '../../../../io/pki/signer/about.ts';
 import { keyFileText, loadKeyFile, WRONG_PASSWORD } from '../../../../io/pki/signer/key-file.ts';
+import { keyName, withKeyName } from '../../../../io/pki/signer/key-name.ts';
 import {
   type KeyAccess,
   passwordFileOf,
@@ -88,7 +88,7 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
       throw new OperatorError(`${setting} of CA ${ca.id} is a file; set it to a pkcs11: URI first`);
     }
     if (file === undefined) {
-      about(uri, () => adopt(uri));
+      withKeyName(uri, () => adopt(uri));
       context.print(`prepared ${keyName(uri)}\n`);
       return;
     }
@@ -96,7 +96,7 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     const certificates = readCertFile('certificate file', certFile)?.certificates;
     if (certificates !== undefined) issuerOf(key, certificates, file, certFile);
     if (certificates !== undefined && !isRoot) await refuseReplaced(command, key, file);
-    about(uri, () => copyInto(uri, key));
+    withKeyName(uri, () => copyInto(uri, key));
     context.print(`copied ${file} to ${keyName(uri)}\n`);
     context.tell(
       `next: ${isRoot ? '' : 'restart this node, then '}move ${shellWord(file)} off this host\n`,

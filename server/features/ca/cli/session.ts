@@ -7,7 +7,7 @@ import { LIMITS } from '../../../../core/contract/limits.ts';
 import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
 import { lasting } from '../../../../core/lib/time.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
-import { keyName } from '../../../../io/pki/signer/about.ts';
+import { keyName } from '../../../../io/pki/signer/key-name.ts';
 import { createSigner } from '../../../../io/pki/signer/open.ts';
 import { isListOf } from '../../../../io/pki/x509/crl-reader.ts';
 import { type CaKey, generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';

@@ -7,7 +7,7 @@
 
 import type { WebRequest } from '../../../../core/contract/input.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import { REVOCATION_REASONS } from '../../../../core/features/acme/records/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { CommandAnswers, type Told } from '../../../check/command-answers.ts';
 import { about } from '../../../check/explanation.ts';

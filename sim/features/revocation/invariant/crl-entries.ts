@@ -5,13 +5,11 @@
 import type { EffectOf } from '../../../../core/contract/effect.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { certificateSpec, registerMember } from '../../../../core/features/acme/records/records.ts';
-import {
-  isRevocationReason,
-  REVOCATION_REASONS,
-} from '../../../../core/features/acme/records/revocation-reason.ts';
+import { isRevocationReason } from '../../../../core/features/acme/records/revocation-reason.ts';
 import type { CrlEntry } from '../../../../core/features/revocation/crl-entries.ts';
 import { fromUtf8 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import type { ListOrder } from '../../../lib/crypto.ts';

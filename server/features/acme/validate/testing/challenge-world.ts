@@ -10,10 +10,10 @@ import type {
   ValidationRequest,
   ValidationResult,
 } from '../../../../../core/features/acme/contract/validation.ts';
+import { DnsServer } from '../../../../../io/dns/testing/dns-server.ts';
 import type { ValidationLimits } from '../limits.ts';
 import { createValidator, type Validator, type ValidatorOptions } from '../validator.ts';
 import { makeChallengeCertificate } from './certificate.ts';
-import { DnsServer } from './dns-server.ts';
 
 export const TOKEN = 'evaGxfADs6pSRb2LAv9IZf17Dt3juxGJ-PCt92wr-oA';
 export const KEY_AUTHORIZATION: string = `${TOKEN}.9jg46WB3rR_AHD-EBXdN7cBkH1WOu0tA3M9fm21mqTI`;

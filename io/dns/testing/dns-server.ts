@@ -4,7 +4,7 @@
 
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
-import { freeStablePort } from '../../../../../tools/rig/ports.ts';
+import { freeStablePort } from '../../../tools/rig/ports.ts';
 import {
   type DnsAnswer,
   type DnsQuestion,

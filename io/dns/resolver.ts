@@ -1,25 +1,31 @@
-// DNS lookups for validation (RFC 1035): addresses, TXT and CAA, sent directly to the configured
+// DNS lookups (RFC 1035): addresses, TXT and CAA, sent directly to the configured
 // servers. Invariant: nothing is cached, because a validation must see what is published now, and
 // names are always absolute, so no search list applies.
 // If no servers are configured, the system's are used (/etc/resolv.conf), and addresses are looked
 // up in the hosts file first. getaddrinfo is avoided because it applies search lists, cannot be
 // cancelled and blocks threads that the rest of the process needs.
 
-import { errorCode } from '../../../../core/lib/errors.ts';
-import { ownValue } from '../../../../core/lib/json.ts';
-import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
-import { isLoopbackHost, ownAddresses } from '../../../../io/own-addresses.ts';
-import { firstOf } from '../../../../io/printable.ts';
-import type { CaaProperty, DnsResponse } from './dns-response.ts';
-import { DnsServers } from './dns-servers.ts';
-import { cleaned, failed, ProbeFailure } from './failure.ts';
+import { errorCode } from '../../core/lib/errors.ts';
+import { ownValue } from '../../core/lib/json.ts';
+import { canonicalIp } from '../../core/lib/names/ip-address.ts';
+import { isLoopbackHost, ownAddresses } from '../own-addresses.ts';
+import { cleaned, firstOf } from '../printable.ts';
 import { FileStamp, HOSTS_FILE, HostsFile } from './hosts-file.ts';
-import type { ValidationLimits } from './limits.ts';
+import type { DnsLimits } from './limits.ts';
+import type { CaaProperty, DnsResponse } from './response.ts';
+import { DnsServers } from './servers.ts';
+
+/** A failed lookup. Its message is one bounded line, although it may quote the response. */
+export class LookupError extends Error {
+  constructor(detail: string) {
+    super(cleaned(detail, 700));
+  }
+}
 
 /** The server answered that no such record exists. */
-export class NoSuchRecord extends ProbeFailure {}
+export class NoSuchRecord extends LookupError {}
 
-/** All methods follow CNAMEs, and reject with a ProbeFailure of problem `dns`. */
+/** All methods follow CNAMEs, and reject with a LookupError. */
 export interface Resolver {
   /** IPv6 addresses, then IPv4, in RFC 5952 form; at least one. */
   addresses(name: string): Promise<readonly string[]>;
@@ -34,7 +40,7 @@ export interface Resolver {
 export interface ResolverOptions {
   /** `address`, `address:port` or `[address]:port`, in order of preference. Default: the system's. */
   readonly dnsServers?: readonly string[];
-  readonly limits: ValidationLimits;
+  readonly limits: DnsLimits;
   readonly hostsFile?: string;
   /** This machine's externally visible addresses. Default: those of its network interfaces. */
   readonly ownAddresses?: () => readonly string[];
@@ -70,7 +76,7 @@ interface Step<T> {
 }
 
 class DnsResolver implements Resolver {
-  readonly #limits: ValidationLimits;
+  readonly #limits: DnsLimits;
   readonly #configured: boolean;
   readonly #hosts: HostsFile;
   readonly #ownAddresses: () => readonly string[];
@@ -130,14 +136,16 @@ class DnsResolver implements Resolver {
     for (let followed = 0; followed <= this.#limits.cnames; followed++) {
       const where = owner === name ? name : `${owner} (the CNAME target of ${name})`;
       const step = await lookUp(owner).catch((error: unknown) => {
-        throw failed('dns', lookupError(types, where, errorCode(error)));
+        throw new LookupError(describeError(types, where, errorCode(error)));
       });
       const { alias, referral } = step.response ?? {};
       if (referral !== undefined) throw unfollowed(types, where, referral);
       if (step.records.length > 0 || alias === undefined) return { ...step, where };
       owner = alias;
     }
-    throw failed('dns', `looking up ${types} for ${name}: more than ${this.#limits.cnames} CNAMEs`);
+    throw new LookupError(
+      `looking up ${types} for ${name}: more than ${this.#limits.cnames} CNAMEs`,
+    );
   }
 
   /** If c-ares finds no records, repeats the query to see whether it hid a CNAME or a referral. */
@@ -215,14 +223,10 @@ function absence(
   isMissing: boolean | undefined,
   noData: string,
 ): NoSuchRecord {
-  return new NoSuchRecord(
-    'dns',
-    isMissing ? lookupError(types, where, 'ENOTFOUND') : noData,
-    false,
-  );
+  return new NoSuchRecord(isMissing ? describeError(types, where, 'ENOTFOUND') : noData);
 }
 
-function lookupError(types: string, where: string, code = 'unknown'): string {
+function describeError(types: string, where: string, code = 'unknown'): string {
   const reason = ownValue(DNS_ERRORS, code) ?? `the lookup failed (${cleaned(code, 40)})`;
   return `looking up ${types} for ${where}: ${reason}`;
 }
@@ -231,13 +235,13 @@ function unfollowed(
   types: string,
   where: string,
   { zone, servers }: NonNullable<DnsResponse['referral']>,
-): ProbeFailure {
+): LookupError {
   const what =
     zone === ''
       ? "the CA's DNS server does not serve this zone"
       : `${zone} is delegated to ${firstOf(servers, 3).join(', ')}, and the CA's DNS server does not follow delegations`;
   const fix = "the CA's operator must set dns_resolver_addr to a recursive resolver";
-  return failed('dns', `looking up ${types} for ${where}: ${what}; ${fix}`);
+  return new LookupError(`looking up ${types} for ${where}: ${what}; ${fix}`);
 }
 
 function isAbsence(error: unknown): boolean {

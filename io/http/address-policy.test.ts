@@ -3,13 +3,13 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { bytesToIp, ipToBytes } from '../../../../core/lib/names/ip-address.ts';
+import { bytesToIp, ipToBytes } from '../../core/lib/names/ip-address.ts';
 import {
   covers,
   type IpNetwork,
   parseNetwork,
   withoutHost,
-} from '../../../../core/lib/names/ip-network.ts';
+} from '../../core/lib/names/ip-network.ts';
 import { refusalOf } from './address-policy.ts';
 
 /** First and last address of each private block. */

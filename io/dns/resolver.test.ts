@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HostsFile, parseHosts } from './hosts-file.ts';
-import { validationLimits } from './limits.ts';
+import { DNS_LIMITS } from './limits.ts';
 import { createResolver } from './resolver.ts';
 import { DnsServer } from './testing/dns-server.ts';
 
@@ -54,7 +54,7 @@ test('no more of a hosts file is read than the limit', () => {
 
 test('without DNS servers the hosts file comes first, IPv6 before IPv4', async () => {
   writeFileSync(path, '192.0.2.1 both.test\n2001:db8::1 both.test\n');
-  const resolver = createResolver({ limits: validationLimits(), hostsFile: path });
+  const resolver = createResolver({ limits: DNS_LIMITS, hostsFile: path });
   assert.equal(await resolver.addresses('both.test'), ['2001:db8::1', '192.0.2.1']);
   resolver.cancel();
 });
@@ -62,7 +62,7 @@ test('without DNS servers the hosts file comes first, IPv6 before IPv4', async (
 test('a name that the hosts file gives to loopback has the addresses of the machine too', async () => {
   writeFileSync(path, '127.0.1.1 ca.test\n127.0.0.1 localhost\n192.0.2.1 other.test\n');
   const own = { ownAddresses: () => ['192.0.2.9', '2001:db8::9'] };
-  const resolver = createResolver({ limits: validationLimits(), hostsFile: path, ...own });
+  const resolver = createResolver({ limits: DNS_LIMITS, hostsFile: path, ...own });
   assert.equal(await resolver.addresses('ca.test'), ['2001:db8::9', '127.0.1.1', '192.0.2.9']);
   assert.equal(await resolver.addresses('localhost'), ['127.0.0.1']);
   assert.equal(await resolver.addresses('other.test'), ['192.0.2.1']);
@@ -73,7 +73,7 @@ test('with DNS servers the hosts file is not looked at', async () => {
   writeFileSync(path, '192.0.2.1 both.test\n');
   dns.set('both.test', 'A', ['192.0.2.7', '192.0.2.8']);
   dns.set('both.test', 'AAAA', ['2001:db8::7']);
-  const options = { limits: validationLimits(), hostsFile: path, dnsServers: [server] };
+  const options = { limits: DNS_LIMITS, hostsFile: path, dnsServers: [server] };
   const resolver = createResolver(options);
   const addresses = await resolver.addresses('both.test');
   assert.is(addresses[0], '2001:db8::7');
@@ -81,7 +81,7 @@ test('with DNS servers the hosts file is not looked at', async () => {
 });
 
 test('answers are never cached, whatever their time to live', async () => {
-  const resolver = createResolver({ limits: validationLimits(), dnsServers: [server] });
+  const resolver = createResolver({ limits: DNS_LIMITS, dnsServers: [server] });
   dns.set('fresh.test', 'A', ['192.0.2.1']);
   assert.equal(await resolver.addresses('fresh.test'), ['192.0.2.1']);
   dns.set('fresh.test', 'A', ['192.0.2.2']);
@@ -92,14 +92,14 @@ test('answers are never cached, whatever their time to live', async () => {
 });
 
 test('a name is asked for as it is: no search list applies', async () => {
-  const resolver = createResolver({ limits: validationLimits(), dnsServers: [server] });
+  const resolver = createResolver({ limits: DNS_LIMITS, dnsServers: [server] });
   await resolver.addresses('single').catch(() => undefined);
   const asked = dns.asked.filter((line) => line.startsWith('single'));
   assert.equal([...new Set(asked)].sort(), ['single A', 'single AAAA']);
 });
 
 test('cancelling fails what is under way', async () => {
-  const resolver = createResolver({ limits: validationLimits(), dnsServers: [server] });
+  const resolver = createResolver({ limits: DNS_LIMITS, dnsServers: [server] });
   dns.misbehave('stuck.test', 'silent');
   const pending = resolver.addresses('stuck.test').catch((error: unknown) => String(error));
   resolver.cancel();

@@ -1,11 +1,13 @@
-// Reaches the host being validated through an HTTP proxy, with CONNECT (RFC 9110 §9.3.6).
+// Reaches a host through an HTTP proxy, with CONNECT (RFC 9110 §9.3.6).
 // Invariant: the proxy is given an address that the policy has approved, never a name to resolve.
 // That rules out a proxied GET, where the proxy replaces the Host header with the URL's address.
 
 import type { Socket } from 'node:net';
-import { ipToBytes } from '../../../../core/lib/names/ip-address.ts';
-import { covers, type IpNetwork, parseNetwork } from '../../../../core/lib/names/ip-network.ts';
-import { failed, type ProbeFailure } from './failure.ts';
+import { ipToBytes } from '../../core/lib/names/ip-address.ts';
+import { covers, type IpNetwork, parseNetwork } from '../../core/lib/names/ip-network.ts';
+
+/** A failure of the proxy or its settings. The message completes "the proxy …". */
+export class ProxyError extends Error {}
 
 export interface HttpProxy {
   readonly host: string;
@@ -34,8 +36,8 @@ export function proxyFor(address: string, proxy: HttpProxy | undefined): HttpPro
 }
 
 /**
- * Asks the proxy on `socket` for a tunnel to `peer` (`address:port`). Rejects with a ProbeFailure
- * if the CA's settings are at fault, and with an Error if another address may work.
+ * Asks the proxy on `socket` for a tunnel to `peer` (`address:port`). Rejects with a ProxyError
+ * if the proxy is unusable, and with an Error if another address may work.
  */
 export function openTunnel(
   socket: Socket,
@@ -66,18 +68,10 @@ export function openTunnel(
   }).finally(() => cleanUp());
 }
 
-/** A failure that the client cannot fix. It omits the proxy's address, which is internal. */
-export function proxyFailure(what: string): ProbeFailure {
-  return failed(
-    'serverInternal',
-    `the CA's proxy ${what}; its operator must check validation_proxy`,
-  );
-}
-
 function rejection(status: string | undefined, peer: string): Error {
-  if (status === undefined) return proxyFailure('sent a response that is not HTTP');
+  if (status === undefined) return new ProxyError('sent a response that is not HTTP');
   if (status === '407' || status === '401')
-    return proxyFailure(`rejected the login (HTTP ${status})`);
+    return new ProxyError(`rejected the login (HTTP ${status})`);
   const advice = status === '403' ? `; it must allow CONNECT to ${peer}` : '';
   return new Error(`the proxy returned HTTP ${status}${advice}`);
 }

@@ -10,7 +10,7 @@ export function keyName(location: string): string {
 }
 
 /** Runs an action, and starts the message of its OperatorError with the key's name. */
-export function about<T>(location: string, action: () => T): T {
+export function withKeyName<T>(location: string, action: () => T): T {
   try {
     return action();
   } catch (error) {

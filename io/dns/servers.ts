@@ -3,19 +3,19 @@
 
 import { promises as dns } from 'node:dns';
 import { setMaxListeners } from 'node:events';
-import { errorCode } from '../../../../core/lib/errors.ts';
-import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
-import { listenText, parseHostPort } from '../../../../io/address.ts';
-import { type DnsAddress, queryDns } from './dns-query.ts';
-import { DnsError, type DnsResponse, type RecordType } from './dns-response.ts';
-import type { ValidationLimits } from './limits.ts';
+import { errorCode } from '../../core/lib/errors.ts';
+import { canonicalIp } from '../../core/lib/names/ip-address.ts';
+import { listenText, parseHostPort } from '../address.ts';
+import type { DnsLimits } from './limits.ts';
+import { type DnsAddress, queryDns } from './query.ts';
+import { DnsError, type DnsResponse, type RecordType } from './response.ts';
 
 const DNS_PORT = 53;
 /** The c-ares error codes that another server would repeat. */
 const FINAL: ReadonlySet<string> = new Set(['ENOTFOUND', 'ENODATA', 'EBADNAME', 'ECANCELLED']);
 
 export class DnsServers {
-  readonly #limits: ValidationLimits;
+  readonly #limits: DnsLimits;
   readonly #channels: readonly dns.Resolver[];
   readonly #addresses: readonly DnsAddress[];
   /** When a server last timed out, by its channel or address. */
@@ -23,7 +23,7 @@ export class DnsServers {
   #canceled = new AbortController();
 
   /** Without `configured` servers, uses the system's. Throws a RangeError for an invalid one. */
-  constructor(configured: readonly string[], limits: ValidationLimits) {
+  constructor(configured: readonly string[], limits: DnsLimits) {
     this.#limits = limits;
     const timeout = limits.dnsTimeoutMs;
     const system = () => new dns.Resolver({ timeout, tries: limits.dnsTries });

@@ -4,9 +4,9 @@ import { createSocket } from 'node:dgram';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseHostPort } from '../../../../io/address.ts';
-import { queryDns } from './dns-query.ts';
-import { DnsError, readResponse } from './dns-response.ts';
+import { parseHostPort } from '../address.ts';
+import { queryDns } from './query.ts';
+import { DnsError, readResponse } from './response.ts';
 import { readQuestion, writeAnswer } from './testing/dns-message.ts';
 import { DnsServer } from './testing/dns-server.ts';
 

@@ -2,7 +2,8 @@
 // and, for external account bindings only, MACs (RFC 8555 §7.3.4). `none` is not supported.
 // Invariant: this table is the only description of each algorithm. Cryptography is in the shell.
 
-import type { Jwk } from '../../../contract/primitives.ts';
+/** A public key as a JSON Web Key (RFC 7517); only public members are ever kept. */
+export type Jwk = { readonly [member: string]: string };
 
 export interface SignatureAlgorithm {
   /** The required key type of the JWK. */

@@ -2,9 +2,9 @@
 // Invariant: the first matching row decides, and each family ends with a catch-all row.
 // Never here: host names, which are checked by the address that they resolve to.
 
-import { assert } from '../../../../core/lib/assert.ts';
-import { ipToBytes } from '../../../../core/lib/names/ip-address.ts';
-import { covers, type IpNetwork, parseNetwork } from '../../../../core/lib/names/ip-network.ts';
+import { assert } from '../../core/lib/assert.ts';
+import { ipToBytes } from '../../core/lib/names/ip-address.ts';
+import { covers, type IpNetwork, parseNetwork } from '../../core/lib/names/ip-network.ts';
 
 /**
  * `public`: always allowed. `private`: allowed if the operator allows private addresses or a

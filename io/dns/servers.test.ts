@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type ValidationLimits, validationLimits } from './limits.ts';
+import { DNS_LIMITS, type DnsLimits } from './limits.ts';
 import { createResolver, type Resolver } from './resolver.ts';
 import { DnsServer } from './testing/dns-server.ts';
 
@@ -26,9 +26,9 @@ function publish(server: DnsServer, name: string): void {
   server.set(name, 'CAA', [FORBID]);
 }
 
-function resolverOf(dnsServers: string[], limits: Partial<ValidationLimits> = {}): Resolver {
+function resolverOf(dnsServers: string[], limits: Partial<DnsLimits> = {}): Resolver {
   return createResolver({
-    limits: validationLimits({ dnsTimeoutMs: 20_000, ...limits }),
+    limits: { ...DNS_LIMITS, dnsTimeoutMs: 20_000, ...limits },
     dnsServers,
   });
 }

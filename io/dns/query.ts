@@ -12,7 +12,7 @@ import {
   RECORD_TYPES,
   type RecordType,
   readResponse,
-} from './dns-response.ts';
+} from './response.ts';
 
 export interface DnsAddress {
   readonly host: string;

@@ -3,7 +3,7 @@
 // and rereads it if so.
 
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
-import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
+import { canonicalIp } from '../../core/lib/names/ip-address.ts';
 
 export const HOSTS_FILE: string =
   process.platform === 'win32'
