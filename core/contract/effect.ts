@@ -8,6 +8,7 @@ import type { AuditPassage, AuditTold } from '../features/audit/contract.ts';
 import type { LogOrder } from '../features/issuance-log/contract.ts';
 import type { Json } from '../lib/json.ts';
 import type { RuntimeEffect } from '../runtime/contract.ts';
+import type { Call } from '../runtime/peer-call.ts';
 import type { AuditChain, EventKind } from './event.ts';
 
 export interface WebResponse {
@@ -32,6 +33,32 @@ export type HandedBack = 'not taken' | 'yours';
 
 /** The response to a forwarded request, as it is sent between nodes. */
 export type Relayed = Pick<WebResponse, 'status' | 'headers' | 'body'>;
+
+/** Forwards a client's POST to the issuer of its nonce or the creator of its object. */
+export type RelayCall = Call<'relay', ForwardedPost> & { readonly request: number };
+
+export interface ForwardedPost {
+  /** Path and query, as the client sent them. */
+  readonly target: string;
+  /** Of the media type `application/jose+json`. */
+  readonly body: string;
+  /** The sender issued the nonce and has spent it. */
+  readonly isSpent: boolean;
+  /** As in `WebRequest`. */
+  readonly client?: string;
+}
+
+/** Has a request's nonce spent by the node that issued it. */
+export type RedeemCall = Call<'redeem', Redemption> & { readonly request: number };
+
+export interface Redemption {
+  readonly nonces: readonly string[];
+  /** A piggybacked sync request for the issuer's writes that the sender lacks. */
+  readonly ask: Json;
+}
+
+/** Asks a member about the issuance log. */
+export type PollCall = Call<'poll', { readonly question: Json }>;
 
 export type FeatureEffect =
   /** Make one validation attempt; comes back as `validated`. */
@@ -58,42 +85,9 @@ export type FeatureEffect =
       readonly thisUpdateMs: number;
       readonly nextUpdateMs: number;
     }
-  /**
-   * Forward a client's POST to the issuer of its nonce or the creator of its object; comes back as
-   * `relayed` or `unrelayed`.
-   */
-  | {
-      readonly kind: 'relay';
-      readonly request: number;
-      readonly peer: string;
-      readonly url: string;
-      /** Path and query, as the client sent them. */
-      readonly target: string;
-      /** Of the media type `application/jose+json`. */
-      readonly body: string;
-      /** This node issued the nonce and has spent it. */
-      readonly isSpent: boolean;
-      /** As in `WebRequest`. */
-      readonly client?: string;
-    }
-  /** Have a request's nonce spent by the node that issued it; comes back as `redeemed` or `unredeemed`. */
-  | {
-      readonly kind: 'redeem';
-      readonly request: number;
-      readonly peer: string;
-      readonly url: string;
-      /** As the client sent it. */
-      readonly nonce: string;
-      /** A piggybacked sync request for the issuer's writes that this node lacks. */
-      readonly ask: Json;
-    }
-  /** Ask a member about the issuance log; comes back as `polled` or `unpolled`. */
-  | {
-      readonly kind: 'poll';
-      readonly peer: string;
-      readonly url: string;
-      readonly question: Json;
-    }
+  | RelayCall
+  | RedeemCall
+  | PollCall
   /** Sign the issuance log as it is here; comes back as `log-signed`. */
   | { readonly kind: 'sign-log'; readonly order: LogOrder }
   /** Lines were appended to the audit log. `told`: the delivery positions stored before that. */
@@ -120,7 +114,7 @@ export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;
  * in flight while this one is persisted, and a client does not wait for other clients' writes.
  */
 export function goesAhead(effect: Effect): boolean {
-  if (effect.kind === 'relay' || effect.kind === 'redeem') return true;
+  if (effect.kind === 'call') return effect.method !== 'poll';
   if (effect.kind === 'respond') return effect.response.from !== undefined;
   if (effect.kind !== 'send-sync' || effect.push !== null) return false;
   return (effect.ask as { readonly cursor?: Json }).cursor != null;

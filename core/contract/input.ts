@@ -4,7 +4,8 @@ import type { IssueAnswer } from '../features/acme/contract/issuance.ts';
 import type { ValidationRequest, ValidationResult } from '../features/acme/contract/validation.ts';
 import type { LogOrder, SignedLog } from '../features/issuance-log/contract.ts';
 import type { Json } from '../lib/json.ts';
-import type { HandedBack, Relayed } from './effect.ts';
+import type { CallEnded, IncomingCall } from '../runtime/peer-call.ts';
+import type { PollCall, RedeemCall, RelayCall, Relayed } from './effect.ts';
 
 /** A request to the public listener, with what the HTTP edge already knows about it. */
 export interface WebRequest {
@@ -34,12 +35,6 @@ export interface Via {
   /** That node issued the nonce and has spent it. */
   readonly isSpent: boolean;
 }
-
-/**
- * Why a peer did not respond: it handed the request back, it does not support the message, or the
- * outcome is unknown (`lost`). A request that was never delivered is `not taken`.
- */
-export type Unanswered = HandedBack | 'not understood' | 'lost';
 
 export type InputOf<K extends FeatureInput['kind']> = Extract<FeatureInput, { kind: K }>;
 
@@ -77,53 +72,9 @@ export type FeatureInput =
       /** Serials revoked for key compromise by an older version, which did not record the keys. */
       readonly unnoted?: readonly string[];
     }
-  /** The outcome of a forwarded request. */
-  | {
-      readonly kind: 'relayed';
-      readonly request: number;
-      readonly from: string;
-      readonly answer: Relayed;
-    }
-  | {
-      readonly kind: 'unrelayed';
-      readonly request: number;
-      readonly peer: string;
-      readonly why: Unanswered;
-    }
-  /** A peer asks to redeem this node's nonces. Respond with a `reply` for the same exchange. */
-  | {
-      readonly kind: 'redeem-asked';
-      readonly exchange: number;
-      readonly from: string;
-      readonly nonces: readonly string[];
-      readonly ask: Json;
-    }
-  /** The outcome of redeeming a nonce with its issuer. */
-  | {
-      readonly kind: 'redeemed';
-      readonly request: number;
-      readonly from: string;
-      readonly answer: Json;
-    }
-  | { readonly kind: 'unredeemed'; readonly request: number; readonly reason: string }
-  /** A peer asks about the issuance log. Respond with a `reply` for the same exchange. */
-  | {
-      readonly kind: 'poll-asked';
-      readonly exchange: number;
-      readonly from: string;
-      readonly question: Json;
-    }
-  /** The outcome of this node's question about the issuance log. */
-  | {
-      readonly kind: 'polled';
-      readonly from: string;
-      readonly question: Json;
-      readonly answer: Json;
-    }
-  | {
-      readonly kind: 'unpolled';
-      readonly peer: string;
-      readonly question: Json;
-      readonly why: Unanswered;
-    }
+  | CallEnded<RelayCall, Relayed>
+  | CallEnded<RedeemCall, Json>
+  | IncomingCall<RedeemCall>
+  | CallEnded<PollCall, Json>
+  | IncomingCall<PollCall>
   | { readonly kind: 'log-signed'; readonly order: LogOrder; readonly signed: SignedLog };

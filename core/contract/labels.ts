@@ -13,7 +13,11 @@ const RELEASED: ReadonlyMap<string, string> = new Map([
   ['result', 'respond'],
 ]);
 
-/** The public name of a kind of input or effect. */
-export function labelOf(kind: string): string {
-  return RELEASED.get(kind) ?? kind;
+/** The public name of an input or effect. A peer call is named after its method. */
+export function labelOf(event: { readonly kind: string; readonly method?: string }): string {
+  const { kind, method } = event;
+  if (method === undefined) return RELEASED.get(kind) ?? kind;
+  if (kind === 'call') return method;
+  if (kind === 'incoming-call') return `${method}-asked`;
+  return 'answer' in event ? `${method}ed` : `un${method}ed`;
 }

@@ -5,6 +5,7 @@ import { HLC_ZERO, nextTimestamp } from '../crdt/hlc.ts';
 import { deletion, pullEverything, type ReplicaState } from '../crdt/replica.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Input } from '../modules.ts';
+import { incomingRedeem, polled } from '../testing/calls.ts';
 import { Client, path, read, serialIn } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { EMPTY_ASK, EMPTY_PAGE } from '../testing/empty-page.ts';
@@ -130,7 +131,7 @@ function unclear(kind: 'send-sync' | 'push' | 'redemption'): Input {
   const page = { ...EMPTY_PAGE, base: vector, isEstablished: false };
   const push = kind === 'push' ? page : null;
   if (kind !== 'redemption') return { kind: 'sync-request', exchange: 77, from: 'a', ask, push };
-  return { kind: 'redeem-asked', exchange: 77, from: 'a', nonces: ['nonsense'], ask };
+  return incomingRedeem(77, 'a', ['nonsense'], ask);
 }
 
 test('an account made elsewhere a moment ago is found, whatever nonce is used', () => {
@@ -311,7 +312,7 @@ test('a member that comes back while the others are asked is not taken to have b
   const nonce = client.nonce();
   const { settle } = b;
   b.settle = (isAnswered) => {
-    b.submit({ kind: 'polled', from: 'a', question: null, answer: null });
+    b.submit(polled('a', null, null));
     settle?.(isAnswered);
   };
   assert.is(client.revoke(pem, {}, { nonce }).status, 503);

@@ -6,6 +6,7 @@ import { toHex } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Command } from '../modules.ts';
+import { incomingRedeem } from '../testing/calls.ts';
 import { Client, type JsonBody, read } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { nodeRecord } from '../testing/node-record.ts';
@@ -253,7 +254,7 @@ test('what a removed node says is not taken in', () => {
   const { ask } = a.effects.find(({ kind }) => kind === 'send-sync') as { readonly ask: Json };
   a.submit({ kind: 'sync-response', from: 'b', page });
   a.submit({ kind: 'sync-request', exchange: 901, from: 'b', ask, push: page });
-  a.submit({ kind: 'redeem-asked', exchange: 902, from: 'b', nonces: ['n'], ask });
+  a.submit(incomingRedeem(902, 'b', ['n'], ask));
   assert.is(a.database.has('node/x'), false);
   const tells = a.effects.filter((effect) => effect.kind === 'reply' && effect.exchange > 900);
   assert.equal(tells, []);

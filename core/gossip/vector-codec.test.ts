@@ -201,11 +201,11 @@ test('a nonce is redeemed with a short ask and a short answer, however many orig
   const nonce = client.nonce();
   client.rig = cluster.rig('b');
   client.post('/acme/new-order', { identifiers: [] }, { nonce });
-  const redeem = cluster.rig('b').effects.findLast(({ kind }) => kind === 'redeem');
+  const redeem = cluster.rig('b').effects.findLast(({ kind }) => kind === 'call');
   const tell = cluster.rig('a').effects.findLast((effect) => {
     return effect.kind === 'reply' && JSON.stringify(effect.page).includes('verdict');
   });
-  assert.ok(redeem?.kind === 'redeem' && tell?.kind === 'reply');
+  assert.ok(redeem?.kind === 'call' && redeem.method === 'redeem' && tell?.kind === 'reply');
   assert.ok(JSON.stringify(redeem).length < 1_500, `${JSON.stringify(redeem).length}`);
   assert.ok(JSON.stringify(tell).length < 8_000, `${JSON.stringify(tell).length}`);
 });

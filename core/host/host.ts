@@ -153,7 +153,7 @@ export class Host {
     let opened = 0;
     const begin = (exchange: number): void => {
       opened = exchange;
-      if (request.kind === 'poll-asked') this.#polls.add(exchange);
+      if ('method' in request && request.method === 'poll') this.#polls.add(exchange);
       this.submit({ ...request, exchange });
     };
     this.#exchanges.open(EXCHANGE_TIMEOUT_MS, begin, (outcome) => {
@@ -201,9 +201,7 @@ export class Host {
         this.#sync(effect);
         break;
       case 'send-handshake':
-      case 'relay':
-      case 'redeem':
-      case 'poll':
+      case 'call':
         ports.call(effect, (outcome) => this.submit(inputOf(effect, outcome)));
         break;
       case 'validate':
@@ -247,7 +245,7 @@ export class Host {
     this.#reverse.send(call, (outcome, isReversed) => {
       const input = inputOf(call, outcome);
       this.submit(isReversed && input.kind === 'sync-response' ? { ...input, isReversed } : input);
-      if ('answer' in outcome && !isReversed) this.#poller.accept(call, outcome.answer);
+      if ('answer' in outcome && !isReversed) this.#poller.accept(call, outcome.answer as Json);
     });
   }
 
@@ -277,7 +275,7 @@ export class Host {
 
   #revealsVotes(effect: Effect): boolean {
     if (effect.kind === 'reply') return this.#polls.has(effect.exchange);
-    return effect.kind === 'poll' || effect.kind === 'sign-log';
+    return effect.kind === 'call' ? effect.method === 'poll' : effect.kind === 'sign-log';
   }
 
   /**

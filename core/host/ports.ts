@@ -9,8 +9,9 @@ import type { Input } from '../modules.ts';
 import type { Loaded } from '../runtime/contract.ts';
 import type { StartTimer } from '../runtime/exchanges.ts';
 import type { ExecutorPorts } from '../runtime/executor.ts';
+import type { CallOutcome } from '../runtime/peer-call.ts';
 import type { WatchdogPorts } from '../runtime/storage-watchdog.ts';
-import type { CallOutcome, PeerCall } from './peer-calls.ts';
+import type { PeerCall } from './peer-calls.ts';
 
 export type CrlOrder = Omit<EffectOf<'build-crl'>, 'kind'>;
 export type BuiltList = Pick<Extract<Input, { kind: 'crl-built' }>, 'der' | 'unnoted'>;

@@ -4,7 +4,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
-import type { CallOutcome, PeerCall } from './peer-calls.ts';
+import type { CallOutcome } from '../runtime/peer-call.ts';
+import type { PeerCall } from './peer-calls.ts';
 import { ReversePoller } from './reverse-poller.ts';
 import { ReverseSync, type SyncCall } from './reverse-sync.ts';
 

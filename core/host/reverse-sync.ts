@@ -17,7 +17,7 @@ import { protocolIn } from '../gossip/protocol.ts';
 import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { type Ended, Exchanges } from '../runtime/exchanges.ts';
-import type { CallOutcome } from './peer-calls.ts';
+import type { CallOutcome } from '../runtime/peer-call.ts';
 import type { HostPorts } from './ports.ts';
 
 export type SyncCall = EffectOf<'send-sync'>;

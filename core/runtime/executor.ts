@@ -22,7 +22,7 @@ export interface EffectTable<E> {
   perform(effect: E): void;
 }
 
-/** A point at which the simulator can crash a process. `next` is the kind of an effect. */
+/** A point at which the simulator can crash a process. `next` is an effect's kind or method. */
 export type Boundary =
   /** Before effect number `index` of a step. */
   | { readonly at: 'effect'; readonly index: number; readonly next: string }
@@ -143,7 +143,7 @@ export class Executor<I, E extends { readonly kind: string }> {
     const effects = this.#machine.step(this.#ports.now(), input);
     for (let index = 0; index < effects.length && !this.#isHalted; index++) {
       const effect = effects[index]!;
-      this.#ports.probe?.boundary({ at: 'effect', index, next: effect.kind });
+      this.#ports.probe?.boundary({ at: 'effect', index, next: nameOf(effect) });
       if (!this.#isHalted) this.#dispatch(effect);
     }
   }
@@ -185,7 +185,7 @@ export class Executor<I, E extends { readonly kind: string }> {
     try {
       if (typeof entry === 'function') entry();
       else {
-        this.#ports.probe?.boundary({ at: 'visible', next: entry.kind });
+        this.#ports.probe?.boundary({ at: 'visible', next: nameOf(entry) });
         this.#perform(entry);
       }
     } catch (error) {
@@ -198,4 +198,8 @@ export class Executor<I, E extends { readonly kind: string }> {
     this.#ports.probe?.performing(effect);
     this.#table.perform(effect);
   }
+}
+
+function nameOf(effect: { readonly kind: string; readonly method?: string }): string {
+  return effect.method ?? effect.kind;
 }

@@ -25,6 +25,8 @@ export interface Outcome<A extends App = App> {
   readonly wait?: Wait | undefined;
 }
 
+export type Handler<A extends App, I> = (tx: Transaction<A>, input: I) => Outcome<A> | void;
+
 export interface Command<A extends App = App, Input = never, T = object> {
   /** `by` names the operator, and is undefined for a caller on this host. */
   readonly run: (tx: Transaction<A>, input: Input, by: string | undefined) => Result<T> | Wait;
@@ -96,7 +98,14 @@ export interface Module<A extends App = App> {
     readonly [name: string]: ((tx: Transaction<A>, key: RecordKey) => void) | null;
   };
   readonly inputs?: {
-    readonly [I in A['input'] as I['kind']]?: (tx: Transaction<A>, input: I) => Outcome<A> | void;
+    readonly [I in Exclude<A['input'], { method: string }> as I['kind']]?: Handler<A, I>;
+  };
+  /** The handlers for either end of its peer calls, by method. */
+  readonly methods?: {
+    readonly [M in Extract<A['input'], { method: string }>['method']]?: {
+      readonly incoming?: Handler<A, Extract<A['input'], { kind: 'incoming-call'; method: M }>>;
+      readonly ended: Handler<A, Extract<A['input'], { kind: 'call-ended'; method: M }>>;
+    };
   };
   /** The response to a client request that the runtime has to fail. One module has this. */
   errorResponse?(node: Context<A>, input: A['input'], cause: RequestFailure): A['response'];

@@ -231,7 +231,7 @@ export class Node<A extends App, Command extends Named> {
   }
 
   #startInput(input: A['input']): void {
-    const handle = this.#registry.inputs.get(input.kind);
+    const handle = this.#registry.handlerOf(input);
     assert(handle !== undefined, `a module handles ${input.kind}`);
     this.#start(input.kind, (tx) => handle(tx, input), { input });
   }

@@ -1,5 +1,5 @@
 // The tables of a set of modules, merged for dispatch.
-// Invariant: each command, job and input has exactly one handler.
+// Invariant: each command, job, input and method has exactly one handler.
 
 import type { RecordKey } from '../crdt/record.ts';
 import { Schema } from '../crdt/schema.ts';
@@ -9,18 +9,20 @@ import { assert } from '../lib/assert.ts';
 import type { Context } from './context.ts';
 import type { App } from './contract.ts';
 import { runtimeJobs, takeOverWork } from './jobs.ts';
-import type { Command, Job, Module, Outcome, RequestFailure, Work } from './module.ts';
+import type { Command, Handler, Job, Module, RequestFailure, Work } from './module.ts';
 import type { Transaction } from './transaction.ts';
 
-type Handler<A extends App> = (tx: Transaction<A>, input: A['input']) => Outcome<A> | undefined;
+type InputHandler<A extends App> = Handler<A, A['input']>;
+type Method<A extends App> = { readonly [end in 'incoming' | 'ended']?: InputHandler<A> };
 
 export class Registry<A extends App> {
   readonly modules: readonly Module<A>[];
   readonly schema: Schema;
   readonly commands: ReadonlyMap<string, Command<A>>;
   readonly jobs: ReadonlyMap<string, Job<A>>;
-  readonly inputs: ReadonlyMap<string, Handler<A>>;
   readonly work: ReadonlyMap<string, Work<A>>;
+  readonly #inputs: ReadonlyMap<string, InputHandler<A>>;
+  readonly #methods: ReadonlyMap<string, Method<A>>;
   readonly #leases: ReadonlyMap<string, ((tx: Transaction<A>, key: RecordKey) => void) | null>;
 
   /** The simulator passes the `schema` of an earlier release in place of the modules' own. */
@@ -32,11 +34,19 @@ export class Registry<A extends App> {
     this.commands = merged(modules.flatMap(({ commands = {} }) => Object.entries(commands)));
     const jobs = modules.flatMap(({ jobs = {} }) => Object.entries(jobs));
     this.jobs = merged([...jobs, ...runtimeJobs(this.schema, work)]);
-    this.inputs = merged(
-      modules.flatMap(({ inputs }) => Object.entries(inputs ?? {}) as [string, Handler<A>][]),
+    this.#inputs = merged(
+      modules.flatMap(({ inputs }) => Object.entries(inputs ?? {}) as [string, InputHandler<A>][]),
+    );
+    this.#methods = merged(
+      modules.flatMap(({ methods }) => Object.entries(methods ?? {}) as [string, Method<A>][]),
     );
     this.work = merged(work.map((each) => [each.kind, each]));
     this.#leases = merged(modules.flatMap(({ leases = {} }) => Object.entries(leases)));
+  }
+
+  handlerOf({ kind, method }: A['input'] & { method?: string }): InputHandler<A> | undefined {
+    if (method === undefined) return this.#inputs.get(kind);
+    return this.#methods.get(method)?.[kind === 'call-ended' ? 'ended' : 'incoming'];
   }
 
   errorResponse(node: Context<A>, input: A['input'], cause: RequestFailure): A['response'] {

@@ -2,10 +2,12 @@
 // Invariant: messages arrive in the order they were sent. Never here: other faults; the simulator
 // has them.
 
+import type { RelayCall } from '../contract/effect.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import { PROTOCOL } from '../gossip/protocol.ts';
-import type { Json } from '../lib/json.ts';
-import type { Input } from '../modules.ts';
+import { inputOf } from '../host/peer-calls.ts';
+import type { CallOutcome } from '../runtime/peer-call.ts';
+import { incomingPoll } from './calls.ts';
 import { Rig, type RigOptions } from './rig.ts';
 
 const PAGE = { records: 50, bytes: 100_000 };
@@ -23,9 +25,9 @@ export class Cluster {
   /** The protocol version that a node speaks from its next start, if not the current one. */
   readonly protocols = new Map<string, number>();
   /** Who is to be answered, and about the nonce of which request, if it was asked about one. */
-  readonly #askers = new Map<
+  readonly #callers = new Map<
     number,
-    { readonly from: string; readonly request?: number; readonly question?: Json }
+    { from: string; message: Extract<Message, { peer: string }> }
   >();
   #exchanges = 0;
   /** The side each node is on; nothing travels from one side to another. */
@@ -173,7 +175,7 @@ export class Cluster {
 
   #deliverOne(from: string, message: Rig['outbox'][number]): void {
     this.messages++;
-    if (message.kind === 'reply') this.#tell(from, message);
+    if (message.kind === 'reply') this.#reply(from, message);
     else {
       const route = this.routes.get(message.url);
       const to = route?.(from) ?? message.url.slice(URL_PREFIX.length);
@@ -181,7 +183,7 @@ export class Cluster {
       const isMisrouted = route !== undefined && 'peer' in message && message.peer !== to;
       if (this.drops(from, to, message)) return;
       if (this.#reaches(from, to) && !isMisrouted) this.#call(from, to, message);
-      else this.rig(from).submit(failureOf(message));
+      else this.rig(from).submit(inputOf(message, NOT_TAKEN));
     }
   }
 
@@ -193,75 +195,62 @@ export class Cluster {
       this.rig(from).submit({ kind: 'handshake', url, descriptor: this.#descriptorOf(to) });
       return;
     }
-    if (message.kind === 'relay') {
+    if (message.kind === 'call' && message.method === 'relay') {
       this.#relay(from, to, message);
       return;
     }
     const exchange = ++this.#exchanges;
-    if (message.kind === 'poll') {
-      const { question } = message;
-      if (this.older.has(to)) {
-        this.rig(from).submit({ kind: 'unpolled', peer: to, question, why: 'not understood' });
-        return;
-      }
-      this.#askers.set(exchange, { from, question });
-      called.submit({ kind: 'poll-asked', exchange, from, question });
+    this.#callers.set(exchange, { from, message });
+    if (message.kind === 'send-sync') {
+      called.submit({ kind: 'sync-request', exchange, from, ask: message.ask, push: message.push });
+    } else if (message.method === 'redeem') {
+      called.submit({
+        kind: 'incoming-call',
+        method: 'redeem',
+        exchange,
+        from,
+        body: message.body,
+      });
+    } else {
+      if (this.older.has(to)) this.rig(from).submit(inputOf(message, NOT_UNDERSTOOD));
+      else called.submit(incomingPoll(exchange, from, message.body.question));
       return;
     }
-    const { ask } = message;
-    if (message.kind === 'send-sync') {
-      this.#askers.set(exchange, { from });
-      called.submit({ kind: 'sync-request', exchange, from, ask, push: message.push });
-    } else {
-      const { nonce, request } = message;
-      this.#askers.set(exchange, { from, request });
-      called.submit({ kind: 'redeem-asked', exchange, from, nonces: [nonce], ask });
-    }
     // A node that was removed answers nothing more: whoever called it gives up.
-    if (/removed/.test(called.node.unready ?? '')) this.rig(from).submit(failureOf(message));
+    if (/removed/.test(called.node.unready ?? ''))
+      this.rig(from).submit(inputOf(message, NOT_TAKEN));
   }
 
-  #tell(from: string, { exchange, page }: Extract<Rig['outbox'][number], { kind: 'reply' }>): void {
-    const asker = this.#askers.get(exchange)!;
-    const { request, question } = asker;
-    const rig = this.rigs.get(asker.from);
-    if (question !== undefined) rig?.submit({ kind: 'polled', from, question, answer: page });
-    else if (request === undefined) rig?.submit({ kind: 'sync-response', from, page });
-    else rig?.submit({ kind: 'redeemed', request, from, answer: page });
+  #reply(
+    from: string,
+    { exchange, page }: Extract<Rig['outbox'][number], { kind: 'reply' }>,
+  ): void {
+    const caller = this.#callers.get(exchange)!;
+    this.rigs
+      .get(caller.from)
+      ?.submit(inputOf({ ...caller.message, peer: from }, { answer: page }));
   }
 
-  #relay(from: string, to: string, message: Extract<Message, { kind: 'relay' }>): void {
-    const { request, peer, target, body, isSpent } = message;
+  #relay(from: string, to: string, call: RelayCall): void {
+    const { target, body, isSpent } = call.body;
     if (this.older.has(from) || this.older.has(to)) {
-      this.rig(from).submit({ kind: 'unrelayed', request, peer, why: 'not understood' });
+      this.rig(from).submit(inputOf(call, NOT_UNDERSTOOD));
       return;
     }
     const web = { method: 'POST', target, contentType: 'application/jose+json', body };
     this.rig(to).take(web, { from, isSpent }, (answer) => {
       // An answer that finds its way barred is lost.
-      const asker = this.#reaches(to, from) ? this.rigs.get(from) : undefined;
-      if (answer.handedBack !== undefined) {
-        asker?.submit({ kind: 'unrelayed', request, peer, why: answer.handedBack });
-      } else asker?.submit({ kind: 'relayed', request, from: to, answer });
+      const caller = this.#reaches(to, from) ? this.rigs.get(from) : undefined;
+      const why = answer.handedBack;
+      caller?.submit(inputOf(call, why === undefined ? { answer } : { why, reason: why }));
     });
   }
 }
 
 type Message = Exclude<Rig['outbox'][number], { kind: 'reply' }>;
 
-/** What the core hears of a call that reaches nobody. */
-function failureOf(message: Message): Input {
-  const reason = 'nobody answers';
-  if (message.kind === 'send-handshake')
-    return { kind: 'handshake-failed', url: message.url, reason };
-  if (message.kind === 'send-sync') return { kind: 'unreachable', peer: message.peer, reason };
-  if (message.kind === 'poll') {
-    return { kind: 'unpolled', peer: message.peer, question: message.question, why: 'not taken' };
-  }
-  const { request, peer } = message;
-  if (message.kind === 'redeem') return { kind: 'unredeemed', request, reason };
-  return { kind: 'unrelayed', request, peer, why: 'not taken' };
-}
+const NOT_TAKEN: CallOutcome = { why: 'not taken', reason: 'nobody answers' };
+const NOT_UNDERSTOOD: CallOutcome = { why: 'not understood', reason: 'an older release' };
 
 const URL_PREFIX = 'http://';
 

@@ -140,10 +140,8 @@ export class Rig {
   readonly logs: Extract<Effect, { kind: 'log' }>[] = [];
   readonly effects: Effect[] = [];
   /** Messages to peers, in order; a test takes them out. */
-  readonly outbox: Extract<
-    Effect,
-    { kind: 'send-sync' | 'reply' | 'send-handshake' | 'relay' | 'redeem' | 'poll' }
-  >[] = [];
+  readonly outbox: Extract<Effect, { kind: 'send-sync' | 'reply' | 'send-handshake' | 'call' }>[] =
+    [];
   /** The file beside the key of the issuance log. */
   voteFile: string | undefined;
   /** Otherwise the test fails if a handler writes an invalid record, whatever its input was. */
@@ -350,9 +348,7 @@ export class Rig {
       case 'send-sync':
       case 'reply':
       case 'send-handshake':
-      case 'relay':
-      case 'redeem':
-      case 'poll':
+      case 'call':
         this.outbox.push(effect);
         return undefined;
       case 'sign-log': {

@@ -4,8 +4,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect, Relayed, WebResponse } from '../../core/contract/effect.ts';
-import type { Unanswered } from '../../core/contract/input.ts';
 import type { Input } from '../../core/modules.ts';
+import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import { Driver, type Ports } from './driver.ts';
 
 const WEB = { method: 'POST', target: '/', contentType: 'application/jose+json', body: '{}' };
@@ -21,7 +21,7 @@ interface Played {
 /** `play`: what the core wants done upon an input. */
 function driverOf(
   play: (input: Input) => readonly Effect[],
-  relay: () => Promise<Relayed | Unanswered> = async () => 'lost',
+  call: () => Promise<CallOutcome> = async () => ({ why: 'lost', reason: '' }),
   more: Partial<Ports> = {},
 ): Played {
   const inputs: Input[] = [];
@@ -36,7 +36,7 @@ function driverOf(
         });
       },
     },
-    peers: { relay },
+    peers: { call },
     watch: { input() {}, effect() {}, commit() {} },
     fail: (error: unknown) => {
       throw error;
@@ -78,13 +78,21 @@ test('a request says who has handed it on, if anybody has', () => {
 
 test('whatever comes of a request that was handed on is one input', async () => {
   const answer: Relayed = { status: 200, headers: [], body: '' };
-  const about = { request: 1, target: '/', body: '{}', isSpent: false };
-  const effect: Effect = { kind: 'relay', peer: 'other', url: 'http://other', ...about };
-  const gone = { kind: 'unrelayed', request: 1, peer: 'other' } as const;
+  const body = { target: '/', body: '{}', isSpent: false };
+  const effect = {
+    kind: 'call',
+    method: 'relay',
+    request: 1,
+    peer: 'other',
+    url: 'http://other',
+    body,
+  } as const;
+  const ended = { ...effect, kind: 'call-ended' };
+  const yours = { why: 'yours', reason: '' } as const;
   for (const [outcome, input] of [
-    [async () => answer, { kind: 'relayed', request: 1, from: 'other', answer }],
-    [async () => 'yours' as const, { ...gone, why: 'yours' }],
-    [async () => Promise.reject(new Error('a bug')), { ...gone, why: 'lost' }],
+    [async () => ({ answer }), { ...ended, from: 'other', answer }],
+    [async () => yours, { ...ended, ...yours }],
+    [async () => Promise.reject(new Error('a bug')), { ...ended, why: 'lost', reason: 'a bug' }],
   ] as const) {
     const play = ({ kind }: Input): readonly Effect[] => (kind === 'boot' ? [WRITE, effect] : []);
     const { inputs } = driverOf(play, outcome);
@@ -96,7 +104,13 @@ test('whatever comes of a request that was handed on is one input', async () => 
 test('votes that are not beside the key are told to nobody, and everything else goes on', async () => {
   const asked: string[] = [];
   const order = { log: 'log', size: 1, hash: new Uint8Array(), subtrees: [] };
-  const poll: Effect = { kind: 'poll', peer: 'other', url: 'http://other', question: 'vote' };
+  const poll: Effect = {
+    kind: 'call',
+    method: 'poll',
+    peer: 'other',
+    url: 'http://other',
+    body: { question: 'vote' },
+  };
   let isKept = false;
   const key = {
     sign: () => {
@@ -109,7 +123,7 @@ test('votes that are not beside the key are told to nobody, and everything else 
     },
   };
   const play = (input: Input): readonly Effect[] => {
-    if (input.kind === 'poll-asked') {
+    if (input.kind === 'incoming-call') {
       const tell: Effect = { kind: 'reply', exchange: input.exchange, page: 'votes' };
       return [{ ...WRITE, sidecar: 'a 1' }, tell, poll, { kind: 'sign-log', order }];
     }
@@ -118,9 +132,9 @@ test('votes that are not beside the key are told to nobody, and everything else 
   };
   const { driver, written } = driverOf(play, undefined, {
     peers: {
-      poll: async () => {
+      call: async () => {
         asked.push('votes');
-        return 'answer';
+        return { answer: null };
       },
     } as unknown as NonNullable<Ports['peers']>,
     logKey: () => key,
@@ -128,10 +142,17 @@ test('votes that are not beside the key are told to nobody, and everything else 
   });
   const told: unknown[] = [];
   const ask = (): void => {
-    void driver.serve({ kind: 'poll-asked', from: 'other', question: 'question' }).then(
-      (answer) => told.push(answer),
-      () => {},
-    );
+    void driver
+      .serve({
+        kind: 'incoming-call',
+        method: 'poll',
+        from: 'other',
+        body: { question: 'question' },
+      })
+      .then(
+        (answer) => told.push(answer),
+        () => {},
+      );
   };
   ask();
   await turn();

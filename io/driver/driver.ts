@@ -2,8 +2,8 @@
 // and Node's timers to the callback ports of core/host, and offers promises to the server.
 // Ordering and durability rules belong in core/runtime and core/host, which the simulator runs too.
 
-import type { Effect, EffectOf, Relayed } from '../../core/contract/effect.ts';
-import type { Unanswered, Via, WebRequest } from '../../core/contract/input.ts';
+import type { Effect, EffectOf } from '../../core/contract/effect.ts';
+import type { Via, WebRequest } from '../../core/contract/input.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import type {
   CaaQuestion,
@@ -13,7 +13,7 @@ import type {
 import type { LogOrder, SignedLog } from '../../core/features/issuance-log/contract.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { type Answered, Host } from '../../core/host/host.ts';
-import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
+import type { PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
 import type { BuiltList, CrlOrder, HostPorts, Unavailable } from '../../core/host/ports.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -21,6 +21,7 @@ import type { Now } from '../../core/lib/time.ts';
 import type { Command, Input, ResultOf } from '../../core/modules.ts';
 import { EXCHANGE_FAULTS, type ExchangeFaultReason } from '../../core/runtime/exchanges.ts';
 import type { StateMachine } from '../../core/runtime/executor.ts';
+import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Store } from '../store/store.ts';
 import { batchOf, joinBatches } from './batch.ts';
 
@@ -40,9 +41,7 @@ export interface LogKey {
 export interface PeerPort {
   readonly ask: (effect: EffectOf<'send-sync'>) => Promise<Json>;
   readonly introduce: (url: string) => Promise<NodeDescriptor>;
-  readonly relay: (effect: EffectOf<'relay'>) => Promise<Relayed | Unanswered>;
-  readonly redeem: (effect: EffectOf<'redeem'>) => Promise<Json>;
-  readonly poll: (effect: EffectOf<'poll'>) => Promise<{ readonly answer: Json } | Unanswered>;
+  readonly call: (call: EffectOf<'call'>) => Promise<CallOutcome>;
   /** From now on, accept messages from exactly these nodes. */
   readonly members: (effect: EffectOf<'members'>) => void;
 }
@@ -251,16 +250,8 @@ async function outcomeOf(call: PeerCall, peers: PeerPort): Promise<CallOutcome> 
       return { answer: await peers.ask(call) };
     case 'send-handshake':
       return { answer: await peers.introduce(call.url) };
-    case 'redeem':
-      return { answer: await peers.redeem(call) };
-    case 'relay': {
-      const answer = await peers.relay(call);
-      return typeof answer === 'string' ? { why: answer, reason: answer } : { answer };
-    }
-    case 'poll': {
-      const outcome = await peers.poll(call);
-      return typeof outcome === 'string' ? { why: outcome, reason: outcome } : outcome;
-    }
+    case 'call':
+      return await peers.call(call);
   }
 }
 

@@ -7,9 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Relayed } from '../../core/contract/effect.ts';
-import type { Unanswered } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Unanswered } from '../../core/runtime/peer-call.ts';
 import { until } from '../../server/testing/member.ts';
 import { createLog } from '../log.ts';
 import { createMetrics } from '../metrics.ts';
@@ -121,12 +121,20 @@ async function meetAndRun(
   const ask = (isBrief: boolean): Promise<Json> => {
     return calls.ask({ kind: 'send-sync', ...to, push: null, isBrief });
   };
-  const redeem = (): Promise<Json> => {
-    return calls.redeem({ kind: 'redeem', request: 1, ...to, nonce: 'n' });
+  const call = { kind: 'call', request: 1, peer: theirs.node, url } as const;
+  const redeem = async (): Promise<Json> => {
+    const outcome = await calls.call({
+      ...call,
+      method: 'redeem',
+      body: { nonces: ['n'], ask: 1 },
+    });
+    if ('why' in outcome) throw new Error(outcome.reason);
+    return outcome.answer as Json;
   };
-  const relay = (at = url): Promise<Relayed | Unanswered> => {
-    const request = { request: 1, target: '/acme/new-order', isSpent: false, body: '{}' };
-    return calls.relay({ kind: 'relay', peer: theirs.node, url: at, ...request });
+  const relay = async (at = url): Promise<Relayed | Unanswered> => {
+    const body = { target: '/acme/new-order', isSpent: false, body: '{}' };
+    const outcome = await calls.call({ ...call, method: 'relay', url: at, body });
+    return 'why' in outcome ? outcome.why : (outcome.answer as Relayed);
   };
   const doubt = (): void => assert.ok(own.heardBoot(theirs.node, 'A'.repeat(22)));
   const insteadOf = (): string | undefined => {

@@ -2,12 +2,12 @@
 // operators. Every call has a timeout, and a response is used only if the channel verifies it. The
 // core decides which peer to call and when.
 
-import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
-import type { Unanswered } from '../../core/contract/input.ts';
+import type { EffectOf } from '../../core/contract/effect.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { isReversePoll } from '../../core/host/reverse-sync.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
 import type { PeerPort } from '../driver/driver.ts';
 import type { ClientTls } from '../files/client-tls.ts';
 import type { Metrics } from '../metrics.ts';
@@ -145,36 +145,22 @@ export class Calls implements PeerPort {
     return page;
   };
 
-  readonly redeem = async (effect: EffectOf<'redeem'>): Promise<Json> => {
+  readonly call = async (call: EffectOf<'call'>): Promise<CallOutcome> => {
     const startMs = performance.now();
-    const { peer, url, nonce, ask } = effect;
-    this.#asks.set(peer, ask);
-    const { json } = await this.#hurry(peer, url, { kind: 'redeem', nonces: [nonce], ask });
-    const seconds = (performance.now() - startMs) / 1000;
-    this.#metrics.observe('akamu_gossip_redemption_seconds', seconds);
-    return json;
-  };
-
-  readonly relay = async (effect: EffectOf<'relay'>): Promise<Relayed | Unanswered> => {
-    const startMs = performance.now();
-    const { peer, url } = effect;
+    const { method, peer, url, body } = call;
+    if ('ask' in body) this.#asks.set(peer, body.ask);
     try {
-      const content = await this.#hurry(peer, url, effect);
-      const outcome = await this.#opened(url, async () => readOutcome(content));
-      const seconds = (performance.now() - startMs) / 1000;
-      this.#metrics.observe('akamu_gossip_relay_seconds', seconds);
-      return outcome;
+      const content = await this.#hurry(peer, url, { kind: method, ...body } as FastCall);
+      if (method === 'poll') return { answer: content.json };
+      const answer =
+        method === 'relay' ? await this.#opened(url, async () => readOutcome(content)) : undefined;
+      const metric = answer ? 'akamu_gossip_relay_seconds' : 'akamu_gossip_redemption_seconds';
+      this.#metrics.observe(metric, (performance.now() - startMs) / 1000);
+      return typeof answer === 'string'
+        ? { why: answer, reason: answer }
+        : { answer: answer ?? content.json };
     } catch (error) {
-      return whyOf(error);
-    }
-  };
-
-  readonly poll = async (effect: EffectOf<'poll'>): Promise<{ answer: Json } | Unanswered> => {
-    const { peer, url, question } = effect;
-    try {
-      return { answer: (await this.#hurry(peer, url, { kind: 'poll', question })).json };
-    } catch (error) {
-      return whyOf(error);
+      return { why: whyOf(error), reason: (error as Error).message };
     }
   };
 

@@ -144,7 +144,8 @@ const SILENT: ReadonlySet<string> = new Set([
 ]);
 
 function countInput(metrics: Metrics, input: Input): void {
-  metrics.increment('akamu_core_inputs_total', { kind: labelOf(input.kind) });
+  const kind = labelOf(input);
+  metrics.increment('akamu_core_inputs_total', { kind });
   switch (input.kind) {
     case 'command':
       if (SILENT.has(input.command.kind)) return;
@@ -159,16 +160,13 @@ function countInput(metrics: Metrics, input: Input): void {
     case 'sync-request':
       metrics.increment('akamu_gossip_asked_total');
       return;
-    case 'relayed':
-      metrics.increment('akamu_gossip_relays_total', { outcome: 'relayed' });
-      return;
-    case 'unrelayed':
-      metrics.increment('akamu_gossip_relays_total', { outcome: input.why });
-      return;
-    case 'redeemed':
-    case 'unredeemed':
-      metrics.increment('akamu_gossip_redemptions_total', { outcome: input.kind });
-      return;
+    case 'call-ended':
+      if (input.method === 'relay') {
+        const outcome = 'why' in input ? input.why : kind;
+        metrics.increment('akamu_gossip_relays_total', { outcome });
+      } else if (input.method === 'redeem') {
+        metrics.increment('akamu_gossip_redemptions_total', { outcome: kind });
+      }
   }
 }
 

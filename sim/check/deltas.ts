@@ -19,7 +19,8 @@ export function recordsIn(input: Input): readonly Record[] {
 function deltaIn(input: Input): Json | undefined {
   if (input.kind === 'sync-response') return input.page;
   if (input.kind === 'sync-request') return input.push;
-  return input.kind === 'redeemed' && isJsonObject(input.answer) ? input.answer['page'] : undefined;
+  if (!('answer' in input) || input.method !== 'redeem') return undefined;
+  return isJsonObject(input.answer) ? input.answer['page'] : undefined;
 }
 
 function decode(entries: Json | undefined): readonly Record[] {

@@ -95,7 +95,7 @@ const SHOWN: ReadonlySet<string> = new Set<Effect['kind']>([
   'respond',
   'send-sync',
   'reply',
-  'poll',
+  'call',
   'build-crl',
   'sign-log',
   'audited',

@@ -5,6 +5,7 @@ import type { Lease } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Input } from '../../core/modules.ts';
+import { redeemed } from '../../core/testing/calls.ts';
 import { History, response } from '../testing/history.ts';
 import { leases } from './leases.ts';
 
@@ -60,7 +61,7 @@ function deliveries(record: Record): readonly Input[] {
   return [
     { kind: 'sync-response', from: 'n0', page },
     { kind: 'sync-request', from: 'n0', exchange: 1, ask: {}, push: page },
-    { kind: 'redeemed', from: 'n0', request: 1, answer: { page } },
+    redeemed(1, 'n0', { page }),
   ];
 }
 

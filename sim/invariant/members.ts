@@ -41,7 +41,8 @@ function judge(
   const { disk } = world.nodes[node]!;
   const status = disk.get('node', from)?.fields['status'];
   const isRequest = input.kind === 'request';
-  const isCall = isRequest || input.kind === 'sync-request' || input.kind === 'redeem-asked';
+  const isRedemption = input.kind === 'incoming-call' && input.method === 'redeem';
+  const isCall = isRequest || input.kind === 'sync-request' || isRedemption;
   if (status === undefined && !recorded.has(from) && isCall) {
     return found(world, node, from, `accepts a call from ${from}, which never sent a handshake`);
   }

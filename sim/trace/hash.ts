@@ -36,7 +36,7 @@ export function foldObservation(hash: RunningHash, seen: Observation): void {
       return;
     case 'visible':
       hash.number(seen.node);
-      hash.text(labelOf(seen.effect.kind));
+      hash.text(labelOf(seen.effect));
       return;
     case 'crash':
       hash.number(seen.node);
@@ -95,7 +95,7 @@ export function foldObservation(hash: RunningHash, seen: Observation): void {
 
 /** Messages from clients and peers are hashed when sent, so here they are only identified. */
 function foldInput(hash: RunningHash, input: Input): void {
-  hash.text(labelOf(input.kind));
+  hash.text(labelOf(input));
   switch (input.kind) {
     case 'request':
     case 'abandon':
@@ -136,22 +136,13 @@ function foldInput(hash: RunningHash, input: Input): void {
     case 'handshake-failed':
       hash.text(input.url);
       return;
-    case 'redeem-asked':
+    case 'incoming-call':
       hash.text(input.from);
-      for (const nonce of input.nonces) hash.text(nonce);
+      if (input.method === 'redeem') for (const nonce of input.body.nonces) hash.text(nonce);
       return;
-    case 'relayed':
-    case 'unrelayed':
-    case 'redeemed':
-    case 'unredeemed':
-      hash.number(input.request);
-      return;
-    case 'poll-asked':
-    case 'polled':
-      hash.text(input.from);
-      return;
-    case 'unpolled':
-      hash.text(input.peer);
+    case 'call-ended':
+      if ('request' in input) hash.number(input.request);
+      else hash.text(input.peer);
       return;
     case 'log-signed':
       hash.number(input.order.size);
@@ -166,7 +157,7 @@ function foldInput(hash: RunningHash, input: Input): void {
 
 /** Responses and sync payloads are hashed as messages, and records once durable or lost. */
 function foldEffect(hash: RunningHash, effect: Effect): void {
-  hash.text(labelOf(effect.kind));
+  hash.text(labelOf(effect));
   switch (effect.kind) {
     case 'persist':
       for (const record of effect.records) foldDot(hash, record);
@@ -205,13 +196,9 @@ function foldEffect(hash: RunningHash, effect: Effect): void {
     case 'send-handshake':
       hash.text(effect.url);
       return;
-    case 'relay':
-    case 'redeem':
+    case 'call':
       hash.text(effect.peer);
-      hash.number(effect.request);
-      return;
-    case 'poll':
-      hash.text(effect.peer);
+      if ('request' in effect) hash.number(effect.request);
       return;
     case 'sign-log':
       hash.number(effect.order.size);

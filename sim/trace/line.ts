@@ -162,25 +162,19 @@ export function inputText(input: Input): string {
       return `${input.kind} ${input.ca} ${input.number}`;
     case 'sync-request':
     case 'sync-response':
-      return `${labelOf(input.kind)} by ${input.from}`;
+      return `${labelOf(input)} by ${input.from}`;
     case 'unreachable':
       return `${input.kind} ${input.peer}`;
     case 'handshake':
       return `introduced ${input.descriptor.node}`;
     case 'handshake-failed':
       return `unintroduced ${input.url}`;
-    case 'redeem-asked':
-      return `redeem-asked by ${input.from}`;
-    case 'relayed':
-    case 'unrelayed':
-    case 'redeemed':
-    case 'unredeemed':
-      return `${input.kind} ${input.request}`;
-    case 'poll-asked':
-    case 'polled':
-      return `${input.kind} by ${input.from} ${pollText(input.question)}`;
-    case 'unpolled':
-      return `unpolled ${input.peer} ${pollText(input.question)}`;
+    case 'incoming-call':
+    case 'call-ended': {
+      if ('request' in input) return `${labelOf(input)} ${input.request}`;
+      const text = `${labelOf(input)} ${'from' in input ? `by ${input.from}` : input.peer}`;
+      return input.method === 'poll' ? `${text} ${pollText(input.body.question)}` : text;
+    }
     case 'log-signed':
       return `log-signed ${input.order.size}`;
     case 'command':
@@ -216,11 +210,9 @@ function effectText(effect: Effect): string {
       return `tell ${effect.exchange}`;
     case 'send-handshake':
       return `introduce ${effect.url}`;
-    case 'relay':
-    case 'redeem':
-      return `${effect.kind} ${effect.request} at ${effect.peer}`;
-    case 'poll':
-      return `poll ${effect.peer} ${pollText(effect.question)}`;
+    case 'call':
+      if (effect.method === 'poll') return `poll ${effect.peer} ${pollText(effect.body.question)}`;
+      return `${effect.method} ${effect.request} at ${effect.peer}`;
     case 'sign-log':
       return `sign-log ${effect.order.size}`;
     case 'audited':
@@ -272,13 +264,13 @@ function pointText(point: CrashPoint): string {
     case 'idle':
       return 'between events';
     case 'effect':
-      return `before effect ${point.index}, ${labelOf(point.next)}`;
+      return `before effect ${point.index}, ${labelOf({ kind: point.next })}`;
     case 'commit':
       return 'before a commit';
     case 'durable':
       return 'after a commit';
     case 'visible':
-      return `before ${labelOf(point.next)} is visible`;
+      return `before ${labelOf({ kind: point.next })} is visible`;
     default:
       return unreachable(point);
   }

@@ -5,11 +5,12 @@
 import type { EffectOf } from '../../core/contract/effect.ts';
 import { isFresh } from '../../core/host/freshness.ts';
 import type { Host } from '../../core/host/host.ts';
-import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
+import type { PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
 import { PeerClocks } from '../../core/host/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
+import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import type { Release } from '../release/description.ts';
 import { releaseAt } from '../release/release.ts';
@@ -60,12 +61,13 @@ export class Peers {
   }
 
   call(call: PeerCall, done: (outcome: CallOutcome) => void): void {
-    if (!knowsCall(this.#release, call.kind)) {
+    const method = call.kind === 'call' ? call.method : call.kind;
+    if (!knowsCall(this.#release, method)) {
       // Nothing is sent. The core falls back to what this release did without the call.
       this.#owner.startTimer(0, () => done({ ...LOST, why: 'not understood' }));
       return;
     }
-    const isShort = call.kind === 'relay' || call.kind === 'poll';
+    const isShort = method === 'relay' || method === 'poll';
     const to = machineAt(call.url, this.#env);
     if (to === undefined) {
       this.#owner.startTimer(0, () => done({ ...LOST, why: 'not taken' }));
@@ -126,12 +128,14 @@ export class Peers {
       }
       case 'send-handshake':
         return { kind: 'introduce', ...header, hello: hello! };
+    }
+    switch (call.method) {
       case 'redeem':
-        return { kind: 'redeem', ...header, nonce: call.nonce, ask: call.ask };
+        return { kind: 'redeem', ...header, nonce: call.body.nonces[0]!, ask: call.body.ask };
       case 'poll':
-        return { kind: 'poll', ...header, peer: call.peer, question: call.question };
+        return { kind: 'poll', ...header, peer: call.peer, question: call.body.question };
       case 'relay': {
-        const { target, body, isSpent } = call;
+        const { target, body, isSpent } = call.body;
         // Checkers recognize a request by the object that its client created.
         const given = this.#owner.connections.requestOf(call.request);
         const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
@@ -283,8 +287,10 @@ export class Peers {
 }
 
 function requestOf(from: string, content: ContentOf<'ask' | 'redeem' | 'poll'>): PeerRequest {
-  if (content.kind === 'poll') return { kind: 'poll-asked', from, question: content.question };
+  const call = { kind: 'incoming-call', from } as const;
+  if (content.kind === 'poll')
+    return { ...call, method: 'poll', body: { question: content.question } };
   const { ask } = content;
   if (content.kind === 'ask') return { kind: 'sync-request', from, ask, push: content.push };
-  return { kind: 'redeem-asked', from, nonces: [content.nonce], ask };
+  return { ...call, method: 'redeem', body: { nonces: [content.nonce], ask } };
 }

@@ -4,6 +4,7 @@ import type { Transaction } from '../../contract/akamu.ts';
 import { LIMITS } from '../../contract/limits.ts';
 import type { First } from '../../crdt/lattice.ts';
 import { toBase64 } from '../../lib/bytes.ts';
+import { incomingPoll } from '../../testing/calls.ts';
 import { path } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';
@@ -202,7 +203,7 @@ test('a member cannot have another entry written for an order', () => {
   const { votes, head } = rig.record('log.votes', 'log').fields as unknown as DurableVotes;
   const batch = { entries: [`${orderName(order!.id, at)} AAAAAA==`], voters: ['a', 'b'] };
   const question = { log: 'log', place: votes.place, head, kind: 'accept', epoch: 99, batch };
-  rig.submit({ kind: 'poll-asked', exchange: 1, from: 'b', question });
+  rig.submit(incomingPoll(1, 'b', question));
   assert.ok(rig.logs.some(({ message }) => /does not match the certificate/.test(message)));
 });
 

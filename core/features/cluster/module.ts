@@ -29,12 +29,9 @@ export const cluster = {
       run: (tx) => void tx.gossip({ kind: 'settings', settings: tx.policy.fingerprints ?? {} }),
     },
   },
-  inputs: {
-    relayed: receiveForwarded,
-    unrelayed: receiveForwarded,
-    redeemed: receiveRedemption,
-    unredeemed: receiveRedemption,
-    'redeem-asked': answerRedemption,
+  methods: {
+    relay: { ended: receiveForwarded },
+    redeem: { incoming: answerRedemption, ended: receiveRedemption },
   },
 } satisfies Module;
 

@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert';
 import type { Transaction } from '../../contract/akamu.ts';
 import { LIMITS } from '../../contract/limits.ts';
 import { toBase64, toUtf8 } from '../../lib/bytes.ts';
+import { incomingPoll } from '../../testing/calls.ts';
 import { issue } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';
@@ -224,7 +225,7 @@ test('a member cannot have a certificate pass for another', () => {
   const [serial] = certificatesOf(rig);
   const batch = { entries: [`${serial} AAAAAA==`], voters: ['a', 'b'] };
   const question = { log: 'log', place: votes.place, head, kind: 'accept', epoch: 9, batch };
-  rig.submit({ kind: 'poll-asked', exchange: 1, from: 'b', question });
+  rig.submit(incomingPoll(1, 'b', question));
   assert.ok(rig.logs.some(({ message }) => /does not match the certificate/.test(message)));
   assert.is((rig.record('log.votes', 'log').fields['votes'] as unknown as Votes).accepted, null);
 });
@@ -239,7 +240,7 @@ test('a node that stands where no batch begins has another log, and hears so', (
     [4],
   );
   const question = { log: 'log', place: 2, head: toBase64(new Uint8Array(32)), kind: 'learn' };
-  rig.submit({ kind: 'poll-asked', exchange: 1, from: 'b', question });
+  rig.submit(incomingPoll(1, 'b', question));
   assert.ok(rig.logs.some(({ message }) => /has conflicting/.test(message)));
 });
 

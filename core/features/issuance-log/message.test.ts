@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64 } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
+import { incomingPoll } from '../../testing/calls.ts';
 import { Rig } from '../../testing/rig.ts';
 import {
   answerToJson,
@@ -109,12 +110,7 @@ test('whatever a peer asks, it gets one answer, and the node goes on', () => {
   fc.assert(
     fc.property(asked, (question) => {
       rig.outbox.length = 0;
-      rig.submit({
-        kind: 'poll-asked',
-        exchange: ++exchange,
-        from: 'b',
-        question: question as Json,
-      });
+      rig.submit(incomingPoll(++exchange, 'b', question as Json));
       for (let waited = 0; waited < 3; waited++) rig.advance(1000);
       const told = rig.outbox.filter(({ kind }) => kind === 'reply');
       assert.is(told.length, 1);

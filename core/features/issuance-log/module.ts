@@ -36,22 +36,22 @@ export const issuanceLog = {
     },
   },
   leases: { log: slotExpired },
-  inputs: {
-    'poll-asked': (tx, input) => {
-      if (tx.node.gossip?.membership.removed.has(input.from)) return {};
-      const log = logOf(tx.node)?.log;
-      const after = answerPoll(tx, log, input, tx.unready === undefined);
-      return after === 'wait' ? { wait: { key: growthKey(log!), ms: LIMITS.logRetryMs } } : {};
-    },
-    polled: (tx, input) => {
-      const log = startedLog(tx);
-      if (log !== undefined) takeAnswer(tx, tx.node.gossip!, log, input);
-    },
-    unpolled: (tx, { peer, question, why }) => {
-      const log = startedLog(tx);
-      if (log === undefined) return;
-      if (why === 'not understood') tx.gossip({ kind: 'legacy', peer });
-      missAnswer(tx, tx.node.gossip!, log, readQuestion(question, log.slot!.node)!, peer);
+  methods: {
+    poll: {
+      incoming: (tx, input) => {
+        if (tx.node.gossip?.membership.removed.has(input.from)) return {};
+        const log = logOf(tx.node)?.log;
+        const after = answerPoll(tx, log, input, tx.unready === undefined);
+        return after === 'wait' ? { wait: { key: growthKey(log!), ms: LIMITS.logRetryMs } } : {};
+      },
+      ended: (tx, input) => {
+        const log = startedLog(tx);
+        if (log === undefined) return;
+        if ('answer' in input) return takeAnswer(tx, tx.node.gossip!, log, input);
+        const { peer, body, why } = input;
+        if (why === 'not understood') tx.gossip({ kind: 'legacy', peer });
+        missAnswer(tx, tx.node.gossip!, log, readQuestion(body.question, log.slot!.node)!, peer);
+      },
     },
   },
   configured: followPolicy,

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64 } from '../../lib/bytes.ts';
+import { incomingPoll, polled } from '../../testing/calls.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { nullEntry } from './entry.ts';
 import type { DurableVotes } from './issuance-log.ts';
@@ -26,16 +27,21 @@ test('"the same" is the batch that was asked about, not one that was accepted si
     const ballot = { epoch: epoch + later, node: from };
     const asked = { kind: 'accept', place, ballot, batch } as const;
     const question = questionToJson({ log: LOG.id, place, head, kind: 'vote', question: asked });
-    rig.submit({ kind: 'poll-asked', exchange: later, from, question });
+    rig.submit(incomingPoll(later, from, question));
   };
   const inquiry = () => {
     rig.advance(LOG.intervalMs);
-    const polls = rig.outbox.splice(0).filter((message) => message.kind === 'poll');
+    const polls = rig.outbox
+      .splice(0)
+      .filter((message) => message.kind === 'call' && message.method === 'poll');
     assert.is(polls.length, 4);
     return (batch: Batch | 'same') => {
       const answer = answerToJson({ ...NO_ANSWER, size: place + 1, batch });
-      for (const { peer, question } of polls) {
-        rig.submit({ kind: 'polled', from: peer, question, answer });
+      for (const {
+        peer,
+        body: { question },
+      } of polls) {
+        rig.submit(polled(peer, question, answer));
       }
     };
   };

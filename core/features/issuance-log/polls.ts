@@ -3,10 +3,12 @@
 // together, and a response applies only to its own request.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import type { InputOf } from '../../contract/input.ts';
+import type { PollCall } from '../../contract/effect.ts';
 import { LIMITS } from '../../contract/limits.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
 import { toBase64 } from '../../lib/bytes.ts';
+import type { Json } from '../../lib/json.ts';
+import type { CallEnded, IncomingCall } from '../../runtime/peer-call.ts';
 import { isFalse } from './composed.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { Learner, type Word } from './learner.ts';
@@ -26,7 +28,8 @@ import type { SlotEffect } from './write-slot.ts';
 
 function ask(tx: Transaction, cluster: Gossip, to: string, question: LogQuestion): void {
   const url = cluster.membership.urlOf(to);
-  tx.emit({ kind: 'poll', peer: to, url, question: questionToJson(question) });
+  const body = { question: questionToJson(question) };
+  tx.emit({ kind: 'call', method: 'poll', peer: to, url, body });
 }
 
 /** Sends the requests that a Paxos step has produced. */
@@ -70,14 +73,14 @@ export function inquire(tx: Transaction, cluster: Gossip, log: IssuanceLog): voi
 export function answerPoll(
   tx: Transaction,
   log: IssuanceLog | undefined,
-  input: InputOf<'poll-asked'>,
+  input: IncomingCall<PollCall>,
   isReady: boolean,
 ): 'wait' | undefined {
   const { exchange, from } = input;
   const tell = (answer: LogAnswer): undefined => {
     tx.emit({ kind: 'reply', exchange, page: answerToJson(answer) });
   };
-  const asked = readQuestion(input.question, from);
+  const asked = readQuestion(input.body.question, from);
   if (log?.durable === undefined || asked === undefined) return tell(NO_ANSWER);
   if (asked.log !== log.policy.id) {
     noteOther(tx, log, from);
@@ -120,11 +123,11 @@ export function takeAnswer(
   tx: Transaction,
   cluster: Gossip,
   log: IssuanceLog,
-  input: InputOf<'polled'>,
+  input: Extract<CallEnded<PollCall, Json>, { answer: Json }>,
 ): void {
   const { from } = input;
   const { place } = log.durable!.votes;
-  const asked = readQuestion(input.question, cluster.membership.self.node)!;
+  const asked = readQuestion(input.body.question, cluster.membership.self.node)!;
   const answer = readAnswer(input.answer, asked);
   if (answer === undefined) {
     tx.log('error', 'gossip', 'peer sent an invalid issuance log response', {

@@ -88,7 +88,7 @@ test('voters that have accepted another batch learn the chosen one from its last
   const cluster = new Cluster([...'abcde'], { policy: { log: LOG } });
   cluster.run(6);
   cluster.drops = (_, to, message) => {
-    const isAccept = message.kind === 'poll' && JSON.stringify(message).includes('"entries"');
+    const isAccept = message.kind === 'call' && JSON.stringify(message).includes('"entries"');
     if (isAccept && to === 'b') cluster.split([...'ab'], [...'cde']);
     return false;
   };

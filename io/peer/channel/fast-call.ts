@@ -3,10 +3,10 @@
 // only those response headers that a node would set itself.
 
 import type { Relayed } from '../../../core/contract/effect.ts';
-import type { Unanswered } from '../../../core/contract/input.ts';
 import { LIMITS } from '../../../core/contract/limits.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
+import type { Unanswered } from '../../../core/runtime/peer-call.ts';
 import type { FastCall } from './channel.ts';
 import { type Content, decodeText, membersOf } from './content.ts';
 import { refuse } from './refusal.ts';

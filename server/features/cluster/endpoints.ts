@@ -5,8 +5,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Relayed, WebResponse } from '../../../core/contract/effect.ts';
-import type { Unanswered } from '../../../core/contract/input.ts';
+import type { PeerRequest } from '../../../core/host/peer-calls.ts';
 import { formatHttpDate } from '../../../core/lib/time.ts';
+import type { Unanswered } from '../../../core/runtime/peer-call.ts';
 import { type Driver, ExchangeFault } from '../../../io/driver/driver.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { Calls } from '../../../io/peer/calls.ts';
@@ -104,9 +105,11 @@ async function answerFast(
     case 'sync':
       return { json: await driver.serve({ ...call, kind: 'sync-request', from }) };
     case 'redeem':
-      return { json: await driver.serve({ ...call, kind: 'redeem-asked', from }) };
-    case 'poll':
-      return { json: await driver.serve({ ...call, kind: 'poll-asked', from }) };
+    case 'poll': {
+      const { kind: method, ...body } = call;
+      const request = { kind: 'incoming-call', method, from, body } as PeerRequest;
+      return { json: await driver.serve(request) };
+    }
     case 'relay':
       return outcomeContent(await answerRequest(side, caller, from, call));
   }

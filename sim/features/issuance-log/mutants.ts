@@ -26,8 +26,8 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 10,
     options: { ...OPTIONS, partitionsPerHour: 400, crashesPerHour: 200, faultSecs: 3 },
     build: onInput((input, { machine }) => {
-      if (input.kind !== 'polled') return input;
-      const { kind, place, epoch, batch } = input.question as Members;
+      if (!('answer' in input) || input.method !== 'poll') return input;
+      const { kind, place, epoch, batch } = input.body.question as Members;
       if (kind !== 'promise' && kind !== 'accept') return input;
       const ballot = { epoch: epoch!, node: machine.id };
       const accepted = kind === 'accept' ? { ...ballot, batch: batch! } : null;
@@ -79,7 +79,7 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 3,
     options: { ...OPTIONS, crashesPerHour: 200 },
     build: onInput((input) => {
-      if (input.kind !== 'polled') return input;
+      if (!('answer' in input) || input.method !== 'poll') return input;
       const answer = membersOf(input.answer);
       const batch = membersOf(answer?.['batch']);
       const entries = batch?.['entries'] as readonly Json[] | undefined;

@@ -3,6 +3,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { labelOf } from '../../../contract/labels.ts';
 import { LIMITS } from '../../../contract/limits.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
@@ -248,7 +249,7 @@ function travelling(target: string, payload: JsonBody | undefined): () => Reply 
   const b = cluster.rig('b');
   b.settle = () => {};
   const { id } = client.begin(target, payload, { nonce });
-  assert.is(b.outbox.splice(0).at(-1)?.kind, 'relay');
+  assert.is(labelOf(b.outbox.splice(0).at(-1)!), 'relay');
   b.advance(LIMITS.relayMs - 1);
   assert.is(b.response(id), undefined);
   b.advance(LIMITS.waitCheckMs);
@@ -314,7 +315,7 @@ test('a node of an older version is asked about the nonce, until it starts as a 
     const before = b.effects.length;
     const nonce = nonceOf(client, cluster.rig('a'));
     assert.is(client.post(target, undefined, { nonce }).status, 200);
-    const sent = b.effects.slice(before).map(({ kind }) => kind);
+    const sent = b.effects.slice(before).map(labelOf);
     return sent.filter((kind) => kind === 'relay' || kind === 'redeem');
   };
   assert.equal(kinds(), ['relay', 'redeem']);

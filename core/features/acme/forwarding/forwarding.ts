@@ -15,7 +15,7 @@
 // and never to an unresponsive node until that node has been heard from again.
 
 import type { Context, Transaction } from '../../../contract/akamu.ts';
-import type { Relayed } from '../../../contract/effect.ts';
+import type { RedeemCall, RelayCall, Relayed } from '../../../contract/effect.ts';
 import type { InputOf, WebRequest } from '../../../contract/input.ts';
 import { LIMITS } from '../../../contract/limits.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
@@ -23,7 +23,9 @@ import { covers, EMPTY_VECTOR } from '../../../crdt/version-vector.ts';
 import { issuerOf } from '../../../gossip/descriptor.ts';
 import type { Gossip } from '../../../gossip/gossip.ts';
 import { toHex } from '../../../lib/bytes.ts';
+import type { Json } from '../../../lib/json.ts';
 import { slot } from '../../../runtime/context.ts';
+import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
 import { taggedIn, tagOf } from '../records/creator.ts';
 import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
@@ -31,7 +33,7 @@ import { noncesOf } from '../web/nonce.ts';
 import { Problem, problem } from '../web/problem.ts';
 
 export type ClientRequest = InputOf<'request'>;
-type News = InputOf<'relayed' | 'unrelayed' | 'redeemed' | 'unredeemed'>;
+type Ended = CallEnded<RelayCall, Relayed> | CallEnded<RedeemCall, Json>;
 
 /** Which node serves the request: `to`, or this one, perhaps in place of the object's creator. */
 type Forwarding =
@@ -43,7 +45,7 @@ interface Progress {
   jws?: OuterJws;
   forwarding?: Forwarding;
   /** The outcome of its last call to a peer. */
-  news?: News;
+  ended?: Ended;
   /** Its nonce was spent by another node, or here before it was forwarded. */
   isNonceSpent?: boolean;
 }
@@ -80,27 +82,29 @@ export function isServedInstead(tx: Transaction): boolean {
   return forwarding?.to === undefined && forwarding?.isInstead === true;
 }
 
-/** Registers a call to a peer. Returns what the request waits for. */
-export function awaitCall(tx: Transaction, call: 'relay' | 'redeem', request: number) {
-  const id = `${call} ${request}`;
+/** Calls a peer for a request. Returns what the request waits for. */
+export function startCall(tx: Transaction, call: RelayCall | RedeemCall) {
+  const id = `${call.method} ${call.request}`;
+  tx.emit(call);
   callsOf(tx.node).set(id, progressOf(tx.memory));
   return { kind: 'wait', key: { kind: 'call', id }, ms: LIMITS.relayMs } as const;
 }
 
 /** Hands the outcome of a call to its request. */
-export function endCall(tx: Transaction, call: 'relay' | 'redeem', news: News): void {
-  const [calls, id] = [callsOf(tx.node), `${call} ${news.request}`];
+export function endCall(tx: Transaction, ended: Ended): void {
+  const [calls, id] = [callsOf(tx.node), `${ended.method} ${ended.request}`];
   const progress = calls.get(id);
-  if (progress !== undefined) progress.news = news;
+  if (progress !== undefined) progress.ended = ended;
   calls.delete(id);
   tx.notify({ kind: 'call', id });
 }
 
-export function receiveForwarded(tx: Transaction, news: InputOf<'relayed' | 'unrelayed'>): void {
-  if (news.kind === 'unrelayed' && news.why !== 'yours') {
-    tx.gossip({ kind: news.why === 'not understood' ? 'legacy' : 'unresponsive', peer: news.peer });
+export function receiveForwarded(tx: Transaction, ended: CallEnded<RelayCall, Relayed>): void {
+  if ('why' in ended && ended.why !== 'yours') {
+    const { why, peer } = ended;
+    tx.gossip({ kind: why === 'not understood' ? 'legacy' : 'unresponsive', peer });
   }
-  endCall(tx, 'relay', news);
+  endCall(tx, ended);
 }
 
 function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewhere | undefined {
@@ -182,10 +186,9 @@ function send(
   const url = cluster.membership.urlOf(peer);
   const { target, client } = web;
   const from = client === undefined ? {} : { client };
-  const body = String(web.body);
-  tx.emit({ kind: 'relay', request, peer, url, target, body, isSpent, ...from });
+  const body = { target, body: String(web.body), isSpent, ...from };
   progressOf(tx.memory).forwarding = { to: peer, isSpent };
-  return awaitCall(tx, 'relay', request);
+  return startCall(tx, { kind: 'call', method: 'relay', request, peer, url, body });
 }
 
 function conclude(
@@ -195,10 +198,10 @@ function conclude(
   web: WebRequest,
 ): Elsewhere | undefined {
   const progress = progressOf(tx.memory);
-  const { news, jws } = progress;
+  const { ended, jws } = progress;
   tx.memory.waited = false;
-  if (news?.kind === 'relayed') {
-    const isLacking = news.answer.status === 404 || news.answer.status === 503;
+  if (ended?.method === 'relay' && 'answer' in ended) {
+    const isLacking = ended.answer.status === 404 || ended.answer.status === 503;
     if (isLacking && isKnownHereAlone(tx, cluster, web)) {
       throw problem(
         'badNonce',
@@ -206,9 +209,9 @@ function conclude(
       );
     }
     tx.mark(isSpent ? 'the maker of an object answered' : 'the issuer of a nonce answered');
-    return { kind: 'relayed', from: news.from, answer: news.answer };
+    return { kind: 'relayed', from: ended.from, answer: ended.answer };
   }
-  const why = news?.kind === 'unrelayed' ? news.why : 'lost';
+  const why = ended?.method === 'relay' ? ended.why : 'lost';
   progress.forwarding = { isInstead: isSpent };
   if (why === 'yours') {
     tx.mark('a request came back to the maker of its object');

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../../../lib/limits.ts';
+import { polled } from '../../../testing/calls.ts';
 import { Client, path } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 
@@ -66,8 +67,7 @@ function readWhileStopping(...peers: readonly string[]) {
   const survivor = cluster.rig('b');
   const advance = survivor.advance.bind(survivor);
   survivor.advance = (ms) => {
-    for (const from of peers)
-      survivor.submit({ kind: 'polled', from, question: null, answer: null });
+    for (const from of peers) survivor.submit(polled(from, null, null));
     advance(ms);
   };
   client.rig = survivor;

@@ -3,10 +3,11 @@
 // Never here: the other side (redeem.ts).
 
 import type { Transaction } from '../../../contract/akamu.ts';
-import type { InputOf } from '../../../contract/input.ts';
+import type { RedeemCall } from '../../../contract/effect.ts';
 import { LIMITS } from '../../../contract/limits.ts';
 import type { Json } from '../../../lib/json.ts';
 import { slot } from '../../../runtime/context.ts';
+import type { IncomingCall } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
 import { noncesOf } from '../web/nonce.ts';
 
@@ -14,7 +15,7 @@ const verdictsOf = slot((_: Memory): Json[] => []);
 
 export function answerRedemption(
   tx: Transaction,
-  { exchange, from, nonces, ask }: InputOf<'redeem-asked'>,
+  { exchange, from, body: { nonces, ask } }: IncomingCall<RedeemCall>,
 ): void {
   const { membership } = tx.node.gossip ?? {};
   if (membership === undefined || membership.isRemoved || membership.removed.has(from)) return;

@@ -4,6 +4,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromBase64Url } from '../../../lib/bytes.ts';
 import type { Json } from '../../../lib/json.ts';
+import { endOf } from '../../../runtime/peer-call.ts';
+import { redeemed } from '../../../testing/calls.ts';
 import { Client, path, type Reply, read } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 import type { Rig } from '../../../testing/rig.ts';
@@ -55,12 +57,13 @@ function parked(cluster: Cluster): {
   const b = cluster.rig('b');
   b.settle = () => {};
   const { id } = client.begin('/acme/new-order', ORDER, { nonce });
-  const first = b.outbox.splice(0).find(({ kind }) => kind === 'relay' || kind === 'redeem');
-  if (first?.kind === 'relay') {
-    b.submit({ kind: 'unrelayed', request: id, peer: 'a', why: 'not understood' });
-  }
-  const redeem = first?.kind === 'redeem' ? first : b.outbox.splice(0).at(-1);
-  assert.ok(redeem?.kind === 'redeem' && redeem.peer === 'a', 'the issuer is asked');
+  const first = b.outbox.splice(0).find((message) => message.kind === 'call');
+  if (first?.method === 'relay') b.submit(endOf(first, { why: 'not understood', reason: '' }));
+  const call = first?.method === 'redeem' ? first : b.outbox.splice(0).at(-1);
+  assert.ok(
+    call?.kind === 'call' && call.method === 'redeem' && call.peer === 'a',
+    'the issuer is asked',
+  );
   const reply = (): Reply | undefined => {
     const response = b.response(id);
     return response && read(response);
@@ -130,7 +133,7 @@ test('what a hostile issuer answers lets no request run', () => {
   ];
   for (const answer of hostile) {
     const { b, id, reply } = parked(started(['a', 'b']));
-    b.submit({ kind: 'redeemed', request: id, from: 'a', answer });
+    b.submit(redeemed(id, 'a', answer));
     assert.is(problemOf(reply()!), 'badNonce', JSON.stringify(answer).slice(0, 80));
     assert.ok(reply()!.text.length < 400, 'it does not speak through us');
   }
@@ -139,7 +142,7 @@ test('what a hostile issuer answers lets no request run', () => {
 test('a page that makes no sense does not hold up a request whose nonce was spent', () => {
   const cluster = started();
   const { b, id, reply } = parked(cluster);
-  b.submit({ kind: 'redeemed', request: id, from: 'a', answer: said(SPENT, []) });
+  b.submit(redeemed(id, 'a', said(SPENT, [])));
   // The account is not here yet: the members are asked, and have it.
   assert.is(reply(), undefined);
   cluster.deliver();
@@ -152,14 +155,14 @@ test('an answer that comes twice, or after the client has gone, is taken once', 
   const cluster = started();
   const { b, id, reply } = parked(cluster);
   const answer = said({ verdict: 'a reason', upTo: null });
-  b.submit({ kind: 'redeemed', request: id, from: 'a', answer });
+  b.submit(redeemed(id, 'a', answer));
   const first = reply();
   assert.match(first!.text, /a reason/);
-  b.submit({ kind: 'redeemed', request: id, from: 'a', answer: said(SPENT) });
+  b.submit(redeemed(id, 'a', said(SPENT)));
   assert.equal(reply()?.text, first?.text);
   const gone = parked(cluster);
   b.submit({ kind: 'abandon', request: gone.id });
-  b.submit({ kind: 'redeemed', request: gone.id, from: 'a', answer });
+  b.submit(redeemed(gone.id, 'a', answer));
   assert.is(gone.reply(), undefined);
   assert.is(b.node.gauges.parked, 0);
 });

@@ -4,7 +4,7 @@
 // Invariant: a request runs only after the issuer has responded `spent`.
 
 import type { Transaction } from '../../../contract/akamu.ts';
-import type { InputOf } from '../../../contract/input.ts';
+import type { RedeemCall } from '../../../contract/effect.ts';
 import { LIMITS } from '../../../contract/limits.ts';
 import type { Dot, RecordKey } from '../../../crdt/record.ts';
 import { vectorOf } from '../../../crdt/replica.ts';
@@ -13,9 +13,10 @@ import type { Gossip } from '../../../gossip/gossip.ts';
 import { isJsonObject, type Json } from '../../../lib/json.ts';
 import { slot } from '../../../runtime/context.ts';
 import { syncKey } from '../../../runtime/node.ts';
+import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
 import { problem } from '../web/problem.ts';
-import { awaitCall, endCall, progressOf } from './forwarding.ts';
+import { endCall, progressOf, startCall } from './forwarding.ts';
 
 interface Wait {
   readonly kind: 'wait';
@@ -69,30 +70,30 @@ function ask(
   const peer = membership.withIssuer(issuer);
   if (peer === undefined) throw problem('badNonce', 'the node that issued this nonce is unknown');
   const ask = tx.gossip({ kind: 'piggyback-start', peer })!;
-  tx.emit({ kind: 'redeem', request, peer, url: membership.urlOf(peer), nonce, ask });
+  const [url, body] = [membership.urlOf(peer), { nonces: [nonce], ask }];
   stateOf(tx.memory).redemption = 'asked';
-  return awaitCall(tx, 'redeem', request);
+  return startCall(tx, { kind: 'call', method: 'redeem', request, peer, url, body });
 }
 
 /** The issuer's verdict. Throws badNonce unless the nonce was spent. */
 function verdictOf(tx: Transaction): Spent {
-  const { news } = progressOf(tx.memory);
-  if (news?.kind !== 'redeemed') {
+  const { ended } = progressOf(tx.memory);
+  if (ended?.method !== 'redeem' || 'why' in ended) {
     throw problem('badNonce', 'the node that issued this nonce is unreachable');
   }
-  const said = readAnswer(news.answer);
+  const said = readAnswer(ended.answer);
   if (said?.verdict !== 'spent') throw problem('badNonce', plain(said?.verdict));
   tx.mark('a nonce was redeemed remotely');
   const untilMonoMs = tx.now.monoMs + LIMITS.coverageMs;
-  return { issuer: news.from, upTo: said.upTo, untilMonoMs };
+  return { issuer: ended.from, upTo: said.upTo, untilMonoMs };
 }
 
 /** Merges the delta that the issuer has sent along, and lets the request continue. */
-export function receiveRedemption(tx: Transaction, news: InputOf<'redeemed' | 'unredeemed'>): void {
-  endCall(tx, 'redeem', news);
-  if (news.kind === 'unredeemed') return;
-  const { from } = news;
-  const page = readAnswer(news.answer)?.page;
+export function receiveRedemption(tx: Transaction, ended: CallEnded<RedeemCall, Json>): void {
+  endCall(tx, ended);
+  if ('why' in ended) return;
+  const { from } = ended;
+  const page = readAnswer(ended.answer)?.page;
   if (page === undefined)
     tx.log('warn', 'gossip', 'peer sent an invalid nonce response', { peer: from });
   else if (page !== null) tx.gossip({ kind: 'piggyback-response', from, page });

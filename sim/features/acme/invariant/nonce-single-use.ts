@@ -111,7 +111,7 @@ function judge(
   };
   let finding: Finding | undefined;
   for (const effect of effects) {
-    if (effect.kind === 'relay' && effect.isSpent) {
+    if (effect.kind === 'call' && effect.method === 'relay' && effect.body.isSpent) {
       const open = book.open.get(effect.request)!;
       open.hasGone = true;
       if (ledger.accepted.has(open.nonce)) finding ??= found(world, node, open.nonce, AGAIN);

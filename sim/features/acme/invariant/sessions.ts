@@ -60,7 +60,8 @@ function take(
 ): void {
   if (input.kind === 'abandon') open.delete(input.request);
   // The request was handed back to its object's creator.
-  if (input.kind === 'unrelayed' && input.why === 'yours') open.delete(input.request);
+  if ('why' in input && input.method === 'relay' && input.why === 'yours')
+    open.delete(input.request);
   if (input.kind !== 'request' || input.web.method !== 'POST') return;
   // A forwarded request reaches the authority on its object, which may lack the other records.
   if (input.via !== undefined) return;

@@ -13,6 +13,7 @@ import { Peers } from '../../../../core/gossip/peers.ts';
 import { Leases } from '../../../../core/lease/leases.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { Loaded } from '../../../../core/runtime/contract.ts';
+import { endOf } from '../../../../core/runtime/peer-call.ts';
 import { Transaction } from '../../../../core/runtime/transaction.ts';
 import {
   type Members,
@@ -86,7 +87,12 @@ export const CLUSTER: readonly Mutant[] = [
     seeds: 2,
     options: OLDER,
     build: onInput((input) => {
-      if (input.kind !== 'redeemed' || membersOf(input.answer) === undefined) return input;
+      if (
+        !('answer' in input) ||
+        input.method !== 'redeem' ||
+        membersOf(input.answer) === undefined
+      )
+        return input;
       const answer = input.answer as Members;
       const verdicts = (answer['verdicts'] as readonly Members[]).map((each) => {
         return { ...each, upTo: null };
@@ -103,7 +109,7 @@ export const CLUSTER: readonly Mutant[] = [
     build: onStep((step) => {
       let last: Relayed | undefined;
       return (now, input) => {
-        if (input.kind !== 'relayed') return step(now, input);
+        if (!('answer' in input) || input.method !== 'relay') return step(now, input);
         const answer = last ?? input.answer;
         last = input.answer;
         return step(now, { ...input, answer });
@@ -297,10 +303,9 @@ function spendingOnlyHere(): readonly Patch[] {
 function redeemsAlone(step: Step): Step {
   const alone: Step = (now, input) => {
     return step(now, input).flatMap((effect) => {
-      if (effect.kind !== 'redeem') return [effect];
+      if (effect.kind !== 'call' || effect.method !== 'redeem') return [effect];
       const answer: Json = { verdicts: [{ verdict: 'spent', upTo: null }], page: null };
-      const { request, peer: from } = effect;
-      return alone(now, { kind: 'redeemed', request, from, answer });
+      return alone(now, endOf(effect, { answer }));
     });
   };
   return alone;
@@ -310,9 +315,9 @@ function redeemsAlone(step: Step): Step {
 function servesItself(step: Step): Step {
   const alone: Step = (now, input) => {
     return step(now, input).flatMap((effect) => {
-      if (effect.kind !== 'relay' || !effect.isSpent) return [effect];
-      const { request, peer } = effect;
-      return alone(now, { kind: 'unrelayed', request, peer, why: 'not taken' });
+      if (effect.kind !== 'call' || effect.method !== 'relay' || !effect.body.isSpent)
+        return [effect];
+      return alone(now, endOf(effect, { why: 'not taken', reason: 'unreachable' }));
     });
   };
   return alone;

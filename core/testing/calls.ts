@@ -1,0 +1,22 @@
+// The inputs of peer calls, for tests that play the peer.
+
+import type { Json } from '../lib/json.ts';
+import type { Input } from '../modules.ts';
+import { endOf } from '../runtime/peer-call.ts';
+
+export function incomingPoll(exchange: number, from: string, question: Json): Input {
+  return { kind: 'incoming-call', method: 'poll', exchange, from, body: { question } };
+}
+
+export function incomingRedeem(exchange: number, from: string, nonces: string[], ask: Json): Input {
+  return { kind: 'incoming-call', method: 'redeem', exchange, from, body: { nonces, ask } };
+}
+
+export function polled(peer: string, question: Json, answer: Json): Input {
+  return endOf({ kind: 'call', method: 'poll', peer, url: '', body: { question } }, { answer });
+}
+
+export function redeemed(request: number, peer: string, answer: Json): Input {
+  const body = { nonces: [], ask: null };
+  return endOf({ kind: 'call', method: 'redeem', request, peer, url: '', body }, { answer });
+}
