@@ -21,7 +21,7 @@ import type { Config } from './config/setting/config.ts';
 import { sharedSettings } from './config/shared.ts';
 import { attestationPolicy, attestationRoots } from './features/acme/attestation.ts';
 import { mailWayOf } from './features/acme/mail.ts';
-import { issuingFrom, policyOf } from './features/acme/policy.ts';
+import { policyOf } from './features/acme/policy.ts';
 import { warnOfProfiles } from './features/acme/profiles.ts';
 import { StatisticsService } from './features/acme/queries/statistics.ts';
 import { readAttestation } from './features/acme/validate/device-attest-01.ts';
@@ -33,20 +33,21 @@ import { Syslog } from './features/audit/syslog.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from './features/ca/authorities.ts';
 import type { CertificateAuthority, OpenedCa } from './features/ca/authority/ca.ts';
 import { localCopies, shareCopies } from './features/ca/copies.ts';
+import { issuingFrom } from './features/ca/issuers.ts';
 import { OutboundTls } from './features/ca/outbound-tls.ts';
 import { isWithdrawn } from './features/ca/own-revocation.ts';
 import { tellOfEnds } from './features/ca/watch.ts';
 import type { ClusterOptions } from './features/cluster/join.ts';
 import { type NodeSecret, openSecret } from './features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from './features/cluster/options.ts';
-import { keepLog } from './features/issuance-log/open.ts';
+import { logReader } from './features/issuance-log/log-signer.ts';
 import { LogUpkeep } from './features/issuance-log/upkeep.ts';
 import { type Channel, channelsOf, syslogChannel } from './features/notifications/channels.ts';
 import { ServiceManager } from './host/service-manager.ts';
 import { watchCore } from './http/meter.ts';
-import { Engine } from './node/engine.ts';
 import { LiveConfig, type Reloaded } from './node/live-config.ts';
 import { openReader, openStore } from './node/store.ts';
+import { ServerEngine } from './serve-engine.ts';
 
 interface NodeOptions {
   readonly config: Config;
@@ -71,7 +72,7 @@ export class ServerNode {
   readonly metrics: Metrics = createMetrics();
   readonly validator: Validator;
   readonly issuanceLog: LogUpkeep;
-  readonly engine: Engine;
+  readonly engine: ServerEngine;
   readonly serviceManager: ServiceManager;
   readonly reader: Reader;
   readonly statistics: StatisticsService;
@@ -106,16 +107,17 @@ export class ServerNode {
     this.audit = audit;
     this.validator = openValidator(config, log);
     this.validator.sendBy(mailWayOf(config, this.#outbound.to('smtp'), log));
-    const reader = (id: string) => this.engine.logReader(id);
+    const reader = (id: string) => logReader(this.engine.operator(), id);
     const tls = this.#outbound.to('cosigners');
     this.issuanceLog = new LogUpkeep({ config, authorities, reader, log, tls });
     this.#attestationRoots = attestationRoots(config.attestation);
     this.#policy = this.#buildPolicy(config);
     this.engine = this.#createEngine();
-    keepLog(this.engine, this.issuanceLog.opened);
+    this.engine.logSigner.opened = this.issuanceLog.opened;
     audit.view = this.engine.operator;
     const apply = (next: Config): void => this.configure(next);
-    const canImpose = (): boolean => !config.gossip || this.engine.hasFeature('eab-policy');
+    const canImpose = (): boolean =>
+      !config.gossip || this.engine.running?.node.hasFeature('eab-policy') === true;
     this.live = new LiveConfig(config, readConfig, apply, log, audit.report, canImpose);
     this.serviceManager = new ServiceManager(process.env, log);
     this.reader = openReader(config.database);
@@ -144,7 +146,7 @@ export class ServerNode {
     return [...this.channels(), syslogChannel(auditSyslog, this.#outbound.to('syslog'))];
   };
 
-  /** See `Engine.start`. */
+  /** See `ServerEngine.start`. */
   async start(beforeWait?: () => Promise<void>): Promise<void> {
     await this.engine.start(beforeWait);
     await rememberAuthorities(this.store, this.authorities);
@@ -179,7 +181,7 @@ export class ServerNode {
   /** Rereads the configuration file. `by` names the operator who asked. */
   reload(by?: string): Reloaded {
     const reloaded = this.serviceManager.whileReloading(() => this.live.reload(by));
-    const settingsDrift = this.config.gossip && this.engine.settingsDrift;
+    const settingsDrift = this.config.gossip && this.engine.running?.node.settingsDrift;
     return reloaded.ok && settingsDrift ? { ...reloaded, settingsDrift } : reloaded;
   }
 
@@ -207,10 +209,10 @@ export class ServerNode {
     return policy;
   }
 
-  #createEngine(): Engine {
+  #createEngine(): ServerEngine {
     const { config, store, authorities, validator, log } = this;
     const readers = { readCsr, readCertificate, readAttestation, judgeSpki: readPublicKey };
-    return new Engine(
+    return new ServerEngine(
       {
         // A restart after a failure needs a new connection.
         open: async (how) => (how.mustExist ? await openStore(config.database, how) : store),

@@ -2,7 +2,7 @@
 // watchers of the CA files and the disk.
 
 import { parseDatabaseUrl } from './config/index.ts';
-import { watchAuthorities } from './features/ca/watch.ts';
+import { currentCaFiles, watchAuthorities } from './features/ca/watch.ts';
 import { noticeTasks } from './features/notifications/job.ts';
 import { recallTask } from './features/revocation/recall-job.ts';
 import { roomOf, watchDisk } from './host/disk.ts';
@@ -38,10 +38,10 @@ export class BackgroundTasks {
   async start(): Promise<void> {
     const { issuanceLog, engine, store, live, authorities, caSource, log, metrics } = this.#node;
     const changed = (): void => this.#node.configure();
-    await issuanceLog.begin(engine, store, changed);
+    await issuanceLog.begin(engine.logSigner, store, changed);
     const config = () => live.current;
     const watch = {
-      ...{ config, authorities, files: engine.caFiles, log, metrics },
+      ...{ config, authorities, files: () => currentCaFiles(engine.operator()), log, metrics },
       secret: () => this.#node.secret.current,
       changed: (): void => {
         changed();

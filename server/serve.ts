@@ -8,6 +8,7 @@ import type { Log } from '../io/log.ts';
 import type { LoadResult } from './config/index.ts';
 import type { Config } from './config/setting/config.ts';
 import { greeting } from './features/acme/welcome/greeting.ts';
+import { operatorIssuer } from './features/ca/operator-certificate.ts';
 import { welcomeFirstOperator } from './features/operators/first-operator.ts';
 import { thisMachine } from './host/machine.ts';
 import { type Signals, sleepUntilSignal, terminate } from './host/signals.ts';
@@ -101,7 +102,7 @@ async function listenUntilStopped(
     engine,
     report,
     first: listeners.firstLogin,
-    authority: () => node.issuer(),
+    issue: operatorIssuer(() => node.issuer(), engine.record),
     print: process.stderr.isTTY ? (text) => void process.stderr.write(text) : undefined,
   });
   const signal = await stopped;

@@ -104,7 +104,7 @@ test('a rebuilt node has no error for its own URL once its former self is replac
   const rebuilt = await start({ name: 'c', port, gossip });
   await rebuilt.ready();
   await until(
-    () => rebuilt.engine.gauges?.lags.size === 1,
+    () => rebuilt.engine.running?.node.gauges?.lags.size === 1,
     () => rebuilt.lines.join('\n'),
   );
   assert.equal(await reasons(rebuilt), {});

@@ -16,7 +16,7 @@ import type { Metrics } from '../../io/metrics.ts';
 import type { ChannelStats } from '../../io/peer/channel/channel.ts';
 import type { StoreStats } from '../../io/store/store.ts';
 import { tellRefusal } from '../features/acme/http/refusal-log.ts';
-import type { Engine } from '../node/engine.ts';
+import type { ServerEngine } from '../serve-engine.ts';
 import type { Observer } from './server.ts';
 
 /** Counts the core's inputs and effects. */
@@ -47,14 +47,16 @@ export function observeRequests(metrics: Metrics, log: Log): Observer {
 }
 
 /** Returns a function that updates the gauges and renders all metrics. */
-export function exposition(metrics: Metrics, engine: Engine): () => string {
+export function exposition(metrics: Metrics, engine: ServerEngine): () => string {
   let seen = { reads: 0, commits: 0, recordsWritten: 0 };
   let sealed = { bytesIn: 0, bytesOut: 0 };
   const syncAge = syncAgeOf(hostNow().monoMs);
   return () => {
-    const { storeStats, gauges, channelStats, settingsDrift } = engine;
+    const { node, store, membership } = engine.running ?? {};
+    const [storeStats, channelStats] = [store?.stats(), membership?.channel.stats()];
+    const { gauges, settingsDrift } = node ?? {};
     if (channelStats !== undefined) sealed = countSealed(metrics, sealed, channelStats);
-    const isLogStill = (engine.logFault ?? gauges?.logStopped) !== undefined;
+    const isLogStill = (engine.logSigner.error ?? gauges?.logStopped) !== undefined;
     metrics.set('akamu_log_stands_still', isLogStill ? 1 : 0);
     metrics.set('akamu_ready', engine.fault === undefined ? 1 : 0);
     if (gauges !== undefined) {

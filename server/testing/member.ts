@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LogPolicy } from '../../core/features/issuance-log/contract.ts';
 import type { Fingerprints } from '../../core/gossip/contract.ts';
 import { createPrimitives } from '../../io/crypto/primitives.ts';
+import type { LogKey } from '../../io/driver/driver.ts';
 import { listen } from '../../io/http/listen.ts';
 import { createLog, type Log } from '../../io/log.ts';
 import { createMetrics, type Metrics } from '../../io/metrics.ts';
@@ -39,9 +40,9 @@ import { adminServer } from '../http/admin.ts';
 import { gossipListener } from '../http/admin-listener.ts';
 import { speakTlsToo } from '../http/dual-protocol.ts';
 import { exposition, watchCore } from '../http/meter.ts';
-import { Engine } from '../node/engine.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
+import { ServerEngine } from '../serve-engine.ts';
 
 export const BASE_URL = 'https://acme.test';
 
@@ -88,7 +89,7 @@ const LIMIT_MS = 60_000;
 export class Member {
   readonly url: string;
   readonly lines: readonly string[];
-  readonly engine: Engine;
+  readonly engine: ServerEngine;
   readonly first: FirstLogin;
   readonly audit: AuditLog;
   readonly authority: CertificateAuthority;
@@ -103,7 +104,7 @@ export class Member {
   private constructor(
     url: string,
     parts: {
-      engine: Engine;
+      engine: ServerEngine;
       metrics: Metrics;
       server: Server;
       lines: readonly string[];
@@ -182,7 +183,7 @@ export class Member {
       metrics,
       settings: () => sharedSettings(config),
     };
-    const engine = new Engine(
+    const engine = new ServerEngine(
       {
         open: (how) => openStore(database, how),
         primitives: createPrimitives({ readCsr, readCertificate, judgeSpki: readPublicKey }, () =>
@@ -266,11 +267,12 @@ export class Member {
   /** Has it keep an issuance log; the key signs nothing but sizes, the file beside it is real. */
   keepLog(log: LogPolicy, directory: string): void {
     const file = new VoteFile(directory, log.id);
-    this.engine.logKey = {
+    const key: LogKey = {
       sign: ({ size }) => ({ note: `${log.id} ${size}`, signatures: [] }),
       voteFile: () => file.read(),
       writeVoteFile: (text) => file.write(text),
     };
+    this.engine.logSigner.opened = { key };
     this.engine.configure({ ...this.#policy, log }, undefined);
   }
 

@@ -20,10 +20,11 @@ test('one file emits the issue effect, and it asks the gate', () => {
 });
 
 test('only the host passes orders to the signer', () => {
-  assert.equal(filesWith(/\.(?:issue|issueLogged)\((?:request|\{)/), [
+  assert.equal(filesWith(/\.issue\((?:request|\{)/), [
     'core/host/host.ts',
     'io/driver/driver.ts',
-    'server/node/engine.ts',
+    'server/features/ca/issuers.ts',
+    'server/serve-engine.ts',
   ]);
 });
 

@@ -5,7 +5,7 @@ import type { CaPolicy, Policy } from '../../../core/contract/policy.ts';
 import { MAIL_PURPOSE } from '../../../core/features/acme/contract/issuance.ts';
 import { MTC_PROFILE, type Profile } from '../../../core/features/acme/contract/profile.ts';
 import { CHALLENGE_TYPES } from '../../../core/features/acme/contract/validation.ts';
-import { issuingFirst, issuingOf } from '../../../core/features/ca/rollover.ts';
+import { issuingFirst } from '../../../core/features/ca/rollover.ts';
 import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
 import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -13,32 +13,10 @@ import { OID } from '../../../io/pki/x509/oids.ts';
 import { defaultFirst } from '../../config/derived.ts';
 import { issuesWithoutProfile } from '../../config/index.ts';
 import type { CaConfig, Config } from '../../config/setting/config.ts';
-import type { CertificateAuthority, OpenedCa } from '../ca/authority/ca.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { type Authorities, issuingFrom } from '../ca/issuers.ts';
 import { profilesOf } from './profiles.ts';
 import { rulesOf } from './rules.ts';
-
-/** The opened CAs by id. */
-export type Authorities = ReadonlyMap<string, OpenedCa>;
-
-/** Looks up a configured CA, or one of its successors, by ID. */
-export function authorityOf(
-  authorities: Authorities,
-  id: string,
-): CertificateAuthority | undefined {
-  const opened = authorities.get(id.split('.')[0]!);
-  return opened?.id === id ? opened : opened?.heirs.find((heir) => heir.id === id);
-}
-
-/** Looks up the issuing CA by a configured ID; undefined if that CA is not open yet. */
-export function issuingFrom(
-  authorities: Authorities,
-  nowMs: number,
-): (id: string) => CertificateAuthority | undefined {
-  return (id) => {
-    const opened = authorities.get(id);
-    return opened && issuingOf(opened, nowMs);
-  };
-}
 
 /** The policy at time `nowMs`. The issuing CA comes first. */
 export function policyOf(

@@ -13,7 +13,6 @@ import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-datab
 import { readConfig } from '../../config/index.ts';
 import type { Config } from '../../config/setting/config.ts';
 import { openStore } from '../../node/store.ts';
-import type { Authorities } from '../acme/policy.ts';
 import {
   openAuthorities,
   refuseByClock,
@@ -22,6 +21,7 @@ import {
 } from './authorities.ts';
 import { firstSecret } from './authority/cluster-secret-file.ts';
 import { CaError } from './authority/config.ts';
+import type { Authorities } from './issuers.ts';
 
 interface Scene {
   readonly directory: string;

@@ -24,7 +24,6 @@ import type { CaConfig, Config, DatabaseConfig } from '../../config/setting/conf
 import { implausible } from '../../host/build-date.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import { databaseName, openReader } from '../../node/store.ts';
-import type { Authorities } from '../acme/policy.ts';
 import { caAddresses, heirAddresses } from './addresses.ts';
 import { type CertificateAuthority, type OpenedCa, openCa } from './authority/ca.ts';
 import { firstSecret, readSecretFile } from './authority/cluster-secret-file.ts';
@@ -33,6 +32,7 @@ import type { CaHistory, KeyCopy } from './authority/create.ts';
 import type { Lineage } from './authority/database-match.ts';
 import { copyOf } from './authority/replaced-key.ts';
 import { localCopy, sharedCopy } from './copies.ts';
+import type { Authorities } from './issuers.ts';
 import { hostOf } from './own-certificate.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */

@@ -6,10 +6,10 @@ import type { Driver } from '../../../io/driver/driver.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
-import type { Authorities } from '../acme/policy.ts';
 import { readableCertificates } from './authority/chain-record.ts';
 import type { KeyCopy } from './authority/create.ts';
 import { copyOf } from './authority/replaced-key.ts';
+import type { Authorities } from './issuers.ts';
 
 /** The metadata entry `ca-key/ID` holds this node's copy, as JSON. */
 const LOCAL = 'ca-key/';

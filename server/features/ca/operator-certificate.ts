@@ -17,6 +17,7 @@ import { keyIdOf } from '../../../io/pki/x509/issuer.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { encodeName, MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
+import type { FirstOperatorOptions } from '../operators/first-operator.ts';
 import type { CertificateAuthority } from './authority/ca.ts';
 import { serialText } from './authority/issue.ts';
 import { policyClaims } from './authority/leaf-policy.ts';
@@ -29,6 +30,17 @@ export interface OperatorIdentity extends TlsIdentity {
   /** SHA-256 of the certificate in base64url, as stored in the operator's record. */
   readonly fingerprint: string;
   readonly own: OwnCertificate;
+}
+
+/** Issues the first operator's certificate, which is stored only once that operator exists. */
+export function operatorIssuer(
+  issuing: () => CertificateAuthority,
+  store: (own: OwnCertificate) => void,
+): FirstOperatorOptions['issue'] {
+  return (name) => {
+    const { own, ...identity } = issueToOperator(name, issuing(), Date.now());
+    return { ...identity, record: () => store(own) };
+  };
 }
 
 export function issueToOperator(

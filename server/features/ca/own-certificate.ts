@@ -20,6 +20,7 @@ import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
+import type { OperatorSide } from '../../node/engine.ts';
 import type { CertificateAuthority } from './authority/ca.ts';
 import { positiveSerial, wholeSecond } from './authority/profile.ts';
 
@@ -27,6 +28,23 @@ const LIFETIME_MS = 30 * DAY_MS;
 
 /** The data to store about such a certificate. */
 export type OwnCertificate = Omit<OwnCertificateCommand, 'kind'>;
+
+/** Retries storing each certificate until it is durable, across restarts of the core. */
+export class OwnCertificateQueue {
+  readonly #pending: OwnCertificate[] = [];
+
+  add(own: OwnCertificate): void {
+    this.#pending.push(own);
+  }
+
+  flush(node: Pick<OperatorSide, 'command'>): void {
+    for (const own of this.#pending.splice(0)) {
+      void node.command({ kind: 'own-certificate', ...own }).then((result) => {
+        if (!result?.ok) this.add(own);
+      });
+    }
+  }
+}
 
 /** Throws with a reason for the operator. */
 export function issueToServer(

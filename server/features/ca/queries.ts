@@ -13,11 +13,11 @@ import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { type CertificateSummary, summarize } from '../../../io/pki/x509/summary.ts';
 import { isRetired, issuesWithoutProfile } from '../../config/index.ts';
 import type { CaConfig, Config } from '../../config/setting/config.ts';
-import { type Authorities, issuingFrom } from '../acme/policy.ts';
 import { profilesOf } from '../acme/profiles.ts';
 import { caAddresses, heirAddresses } from './addresses.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { predatesRotation } from './authority/sealed-key.ts';
+import { type Authorities, issuingFrom } from './issuers.ts';
 
 export interface ChainCertificate extends CertificateSummary {
   readonly role: 'intermediate' | 'root';

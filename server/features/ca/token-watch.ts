@@ -7,7 +7,7 @@ import type { WebRequest } from '../../../core/contract/input.ts';
 import { caUrl } from '../../../core/features/acme/contract/ca-paths.ts';
 import type { Log } from '../../../io/log.ts';
 import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';
-import type { Authorities } from '../acme/policy.ts';
+import type { Authorities } from './issuers.ts';
 
 /** In checks, which are two seconds apart. A token that has failed is probed at every check. */
 const PROBE_EVERY = 3;

@@ -12,9 +12,10 @@ import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts'
 import { toPem } from '../../../io/pki/pem.ts';
 import { isRetired } from '../../config/index.ts';
 import type { Config } from '../../config/setting/config.ts';
-import type { Authorities } from '../acme/policy.ts';
-import { type CaFiles, type CaSource, reopenAuthorities } from './authorities.ts';
+import type { OperatorView } from '../../node/engine.ts';
+import { type CaFiles, type CaSource, readCaFiles, reopenAuthorities } from './authorities.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import type { Authorities } from './issuers.ts';
 
 export interface Watched {
   readonly config: () => Config;
@@ -61,6 +62,11 @@ export function watchAuthorities(watched: Watched, first: CaSource): () => void 
   }, CHECK_MS);
   timer.unref();
   return () => clearInterval(timer);
+}
+
+/** The files that operators added to CAs; undefined while the database is unavailable. */
+export async function currentCaFiles(node: OperatorView): Promise<CaFiles | undefined> {
+  return node === 'stopped' ? undefined : readCaFiles(node.records).catch(() => undefined);
 }
 
 /** Their number is not enough: an invalid file may be set aside just as a new one arrives. */

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../../core/gossip/gossip.ts';
+import type { Result } from '../../../core/runtime/result.ts';
 import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
@@ -26,6 +27,20 @@ import type { SharedSettings } from '../../config/shared.ts';
 import type { NodeSecret } from './node-secret.ts';
 import { channelLimits, gossipOptions } from './options.ts';
 import type { RotationOptions } from './rotation.ts';
+
+declare module '../../node/engine.ts' {
+  interface OperatorSide {
+    /** Undefined in single-node mode. */
+    readonly cluster: ClusterSide | undefined;
+  }
+}
+
+export interface ClusterSide {
+  readonly descriptor: NodeDescriptor;
+  readonly calls: Pick<Calls, 'skewSecs' | 'fault' | 'reasons' | 'whoIs'>;
+  /** Rotates the node's KEM key. Resolves to undefined if the node stopped first. */
+  readonly rotate: (by?: string) => Promise<Result | undefined>;
+}
 
 /** How long startup waits to find out whether this node is already running elsewhere. */
 const COPY_WAIT_MS = 3_000;

@@ -18,6 +18,7 @@ import { openCa } from '../ca/authority/ca.ts';
 import type { LaterFile } from '../ca/authority/create.ts';
 import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts';
 import { identitySource } from '../ca/server-identity.ts';
+import { currentCaFiles } from '../ca/watch.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-secret-'));
 test.after(() => rmSync(directory, { recursive: true }));
@@ -128,7 +129,7 @@ test('replaced files keep the secret and the first key, also on a node that is a
   });
   assert.is(after['default'], before['default']);
   assert.is(Object.keys(after).length, 2);
-  const files = await host.run((node) => node.engine.caFiles());
+  const files = await host.run((node) => currentCaFiles(node.engine.operator()));
   assert.is(files?.length, 2, 'a restart shares nothing new');
   const added = new Host('added');
   added.copy(host, 'key', 'cert', 'cluster-secret');

@@ -13,13 +13,13 @@ import { defaultFirst } from '../../config/derived.ts';
 import { clusterSecretFile } from '../../config/secret-file.ts';
 import type { Config } from '../../config/setting/config.ts';
 import { databaseName } from '../../node/store.ts';
-import type { Authorities } from '../acme/policy.ts';
 import {
   firstSecret,
   readSecretFile,
   type SavedSecret,
   writeSecretFile,
 } from '../ca/authority/cluster-secret-file.ts';
+import type { Authorities } from '../ca/issuers.ts';
 
 /** The metadata entry with the fingerprint of the secret that the database was last used with. */
 const FINGERPRINT = 'cluster-secret';

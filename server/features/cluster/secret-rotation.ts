@@ -18,6 +18,12 @@ import { scanRecords } from '../../node/scan-records.ts';
 import type { Membership } from './join.ts';
 import { MAKE_WRITABLE, type NodeSecret } from './node-secret.ts';
 
+declare module '../../node/engine.ts' {
+  interface OperatorSide {
+    readonly rekey: Pick<SecretRotation, 'start' | 'status'>;
+  }
+}
+
 export interface SecretRotationOptions {
   readonly secret: NodeSecret;
   readonly driver: Pick<Driver, 'command'>;

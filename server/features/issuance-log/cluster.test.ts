@@ -7,12 +7,13 @@ import * as assert from 'uvu/assert';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { type Member, until } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
+import { logReader } from './log-signer.ts';
 import type { LogStatus } from './schemas.ts';
 
 const LOG = 'log';
 
 async function loggedOn(member: Member): Promise<readonly string[]> {
-  const reader = member.engine.logReader(LOG)!;
+  const reader = logReader(member.engine.operator(), LOG)!;
   const size = (await reader.checkpoint())?.size ?? 0;
   const entries = (await reader.entries(0)).slice(0, size);
   return entries.map(({ serial, entry }) => `${serial} ${Buffer.from(entry).toString('hex')}`);

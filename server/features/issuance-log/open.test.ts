@@ -14,13 +14,15 @@ import { readConfig } from '../../config/index.ts';
 import type { Config } from '../../config/setting/config.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { BASE_URL, Member, until } from '../../testing/member.ts';
-import { type Authorities, policyOf } from '../acme/policy.ts';
+import { policyOf } from '../acme/policy.ts';
+import type { Authorities } from '../ca/issuers.ts';
 import { auditLog, type Passage } from './auditor/audit.ts';
 import type { LogSource } from './auditor/source.ts';
 import { readLogAuthority } from './authority-certificate.ts';
 import { entryOf, faultOfProof } from './certificate-proof.ts';
 import { answerTo, LOG_PATH } from './endpoints.ts';
-import { foundLog, keepLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
+import { logReader } from './log-signer.ts';
+import { foundLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
 
 const QUIET = { info: () => {}, warn: () => {} } as unknown as Log;
 
@@ -110,9 +112,9 @@ test('certificates that clients get are in the log, signed by the CA or proven b
   const member = await Member.start({ directory: folder, name: 'a', gossip: { peers: [] } });
   const { engine, authorities: cas } = member;
   foundLog(config(), member.node, QUIET);
-  const log = openNodeLog(config(), cas, (id) => engine.logReader(id), QUIET)!;
+  const log = openNodeLog(config(), cas, (id) => logReader(engine.operator(), id), QUIET)!;
   try {
-    keepLog(engine, log);
+    engine.logSigner.opened = log;
     engine.configure(policyOf(config(), cas, Date.now(), log.policy), []);
     const client = new AcmeClient();
     await client.register(member);

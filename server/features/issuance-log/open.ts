@@ -13,10 +13,10 @@ import type { LogReader } from '../../../io/store/log-reader.ts';
 import { callsPeers } from '../../config/derived.ts';
 import { logKeyFile, trustAnchorIdOf } from '../../config/log-settings.ts';
 import type { Config } from '../../config/setting/config.ts';
-import type { Authorities } from '../acme/policy.ts';
 import { heirAddresses } from '../ca/addresses.ts';
 import { fingerprint, plainConfig } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
+import type { Authorities } from '../ca/issuers.ts';
 import { type CosignerStatus, Cosigners } from './cosigners.ts';
 import { LOG_PATH, type LogView } from './endpoints.ts';
 import { inFolder } from './folder.ts';
@@ -108,15 +108,6 @@ function requireSameLog(votes: VoteFile, file: string): void {
       'restore the previous value. To start a new log instead, move ' +
       `${votesFile(dirname(file))} away`,
   );
-}
-
-/** Gives the engine the log's key and issuer. Call before applying a policy that uses them. */
-export function keepLog(
-  engine: { logKey: SigningKey | undefined; issueLogged: LogCa['issue'] | undefined },
-  log: NodeLog | undefined,
-): void {
-  engine.logKey = log?.key;
-  engine.issueLogged = log?.issue;
 }
 
 /** The default CA's settings, but with a separate CRL. */

@@ -52,7 +52,7 @@ export const LOG_ROUTES: readonly Route[] = [
       },
     },
     run: async ({ node, server, query: { find } }) => {
-      if (node.log === undefined) return done({ isOn: false, fault: node.logFault ?? null });
+      if (node.log === undefined) return done({ isOn: false, fault: node.logError ?? null });
       const answer = await node.command({ kind: 'log-status' });
       if (!answer?.ok) return answer;
       return found(showLog(node.log, answer.value, server, find));

@@ -10,6 +10,7 @@ import { AcmeClient } from '../../testing/acme-client.ts';
 import { BASE_URL, Member, until } from '../../testing/member.ts';
 import { policyOf } from '../acme/policy.ts';
 import { answerTo, LOG_PATH } from './endpoints.ts';
+import { logReader } from './log-signer.ts';
 import { LogUpkeep } from './upkeep.ts';
 
 interface Context {
@@ -44,7 +45,7 @@ async function withNode(
 ): Promise<void> {
   const member = await Member.start({ directory: folder, name: 'a', gossip: { peers: [] } });
   const { engine, authorities } = member;
-  const reader = (id: string): ReturnType<typeof engine.logReader> => engine.logReader(id);
+  const reader = (id: string) => logReader(engine.operator(), id);
   const upkeep = new LogUpkeep({ config, authorities, reader, log });
   try {
     const changed = (): void => {
@@ -55,7 +56,7 @@ async function withNode(
       if (!isOpen) throw new Error('the database is closed');
       return new Map([['node', member.node]]);
     };
-    await upkeep.begin(engine, { meta }, changed, OFTEN_MS);
+    await upkeep.begin(engine.logSigner, { meta }, changed, OFTEN_MS);
     // After a failure the node has opened another one.
     isOpen = false;
     await run(member, upkeep);
@@ -88,7 +89,7 @@ test('when no vote can be written the log alone pauses, and goes on by itself', 
     mkdirSync(inTheWay);
     await client.certificate([member], 'b.example.com');
     await until(
-      () => member.engine.logFault !== undefined,
+      () => member.engine.logSigner.error !== undefined,
       () => member.lines.join('\n'),
     );
     await client.certificate([member], 'c.example.com');
@@ -102,7 +103,7 @@ test('when no vote can be written the log alone pauses, and goes on by itself', 
       assert.ok(told[0]!.includes(part));
     rmdirSync(inTheWay);
     await grows(member, upkeep, size + 1);
-    assert.is(member.engine.logFault, undefined);
+    assert.is(member.engine.logSigner.error, undefined);
   });
 });
 
@@ -120,7 +121,7 @@ test('where the votes cannot be read any more the log alone pauses, and nothing 
     const { engine, authorities } = member;
     engine.configure(policyOf(config, authorities, Date.now(), upkeep.policy), []);
     await until(
-      () => engine.logFault?.includes('EISDIR') === true,
+      () => engine.logSigner.error?.includes('EISDIR') === true,
       () => member.lines.join('\n'),
     );
     await client.certificate([member], 'b.example.com');

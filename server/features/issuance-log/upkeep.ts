@@ -12,10 +12,10 @@ import type { LogReader } from '../../../io/store/log-reader.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { logKeyFile } from '../../config/log-settings.ts';
 import type { Config } from '../../config/setting/config.ts';
-import type { Engine } from '../../node/engine.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { FolderFault, folderFault } from './folder.ts';
-import { foundLog, keepLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
+import type { LogSigner } from './log-signer.ts';
+import { foundLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
 
 export interface LogHost {
   readonly config: Config;
@@ -25,8 +25,6 @@ export interface LogHost {
   /** For connections to cosigners. */
   readonly tls?: ClientTls;
 }
-
-type LogEngine = Pick<Engine, 'logKey' | 'issueLogged' | 'logFailed' | 'logFault'>;
 
 const AGAIN_MS = 5_000;
 const FIX =
@@ -70,17 +68,17 @@ export class LogUpkeep {
    * the log as needed. `changed` applies the new policy.
    */
   async begin(
-    engine: LogEngine,
+    signer: LogSigner,
     store: Pick<Store, 'meta'>,
     changed: () => void,
     everyMs: number = AGAIN_MS,
   ): Promise<void> {
     const tell = (): void => {
-      engine.logFault = this.#fault?.message;
-      if (this.#fault === undefined) keepLog(engine, this.#opened);
+      signer.error = this.#fault?.message;
+      if (this.#fault === undefined) signer.opened = this.#opened;
       changed();
     };
-    engine.logFailed = (error) => {
+    signer.onError = (error) => {
       this.#pause(folderFault(`cannot write to ${dirname(this.#file)}`, error));
       tell();
     };
@@ -88,7 +86,7 @@ export class LogUpkeep {
     const node = (await store.meta()).get('node');
     assert(node !== undefined, 'a node that has started has an id');
     if (this.#isNew && this.#tryAgain(node, foreseen)) tell();
-    engine.logFault = this.#fault?.message;
+    signer.error = this.#fault?.message;
     const look = (): void => {
       if (this.#fault === undefined) return;
       if (!this.#tryAgain(node, (error) => folderFault('cannot open it', error))) return;

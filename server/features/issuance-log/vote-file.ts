@@ -14,9 +14,7 @@ import {
 } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Policy } from '../../../core/contract/policy.ts';
 import { errorCode } from '../../../core/lib/errors.ts';
-import type { LogKey } from '../../../io/driver/driver.ts';
 import { replaceFile } from '../../../io/files/durable-files.ts';
 
 const NAME = 'log-votes';
@@ -93,22 +91,5 @@ export class VoteFile {
 
   #named(text: string): string {
     return `${text.trimEnd()} ${this.#log}\n`;
-  }
-}
-
-/** Adds the vote file's current content to a policy. If it is unreadable, the log is disabled. */
-export function withVotes(
-  policy: Policy,
-  node: { readonly logKey: LogKey | undefined; readonly logFailed: (error: unknown) => void },
-): Policy {
-  const { log, ...rest } = policy;
-  if (log === undefined) return policy;
-  try {
-    const voteFile = node.logKey?.voteFile();
-    return voteFile === undefined ? policy : { ...rest, log: { ...log, voteFile } };
-  } catch (error) {
-    // Deferred, because the policy that logFailed applies must come after this one.
-    setImmediate(() => node.logFailed(error));
-    return rest;
   }
 }

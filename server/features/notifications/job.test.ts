@@ -177,17 +177,17 @@ test('a log that stands still is told of once, with what to do, and again after 
 
 test('a node that cannot write beside the key of the log tells of itself', async () => {
   const side = member.engine.operator() as OperatorSide;
-  let logFault: string | undefined = 'cannot write to /ca: EROFS';
+  let logError: string | undefined = 'cannot write to /ca: EROFS';
   const withLog = configure(
     `webhook_url = "${byHook.notices.webhookUrl}"\n[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"`,
   );
-  const look = node(withLog, ROOM, () => ({ ...side, logFault }));
+  const look = node(withLog, ROOM, () => ({ ...side, logError }));
   const start = Date.now();
   hooked.length = 0;
   for (const seconds of [0, 30]) await look(start + seconds * 1000);
   assert.is(hooked.length, 1);
   assert.match(hooked[0]!.text, /log is paused on ca\.test[\s\S]*EROFS[\s\S]*To fix: /);
-  logFault = undefined;
+  logError = undefined;
   await look(start + 60_000);
   assert.is(hooked.length, 1);
 });

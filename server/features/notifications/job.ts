@@ -11,7 +11,7 @@ import type { Config } from '../../config/setting/config.ts';
 import type { Room } from '../../host/disk.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { Task } from '../../node/jobs.ts';
-import type { Authorities } from '../acme/policy.ts';
+import type { Authorities } from '../ca/issuers.ts';
 import {
   type Alert,
   endingCas,
@@ -101,11 +101,11 @@ class NotificationService {
   async tellOfItself(node: OperatorSide): Promise<void> {
     const room = await this.#options.room();
     const { baseUrl, mtc } = this.#options.config();
-    const { cluster, logFault } = node;
+    const { cluster, logError } = node;
     const name = new URL(cluster?.descriptor.url ?? baseUrl).host;
     const all = [
       ...(room === undefined ? [] : [fullDisk(name, room)]),
-      ...(mtc.enabled ? [pausedLog(name, logFault)] : []),
+      ...(mtc.enabled ? [pausedLog(name, logError)] : []),
     ];
     if (all.length === 0) return;
     await this.#deliver(node, all, false);

@@ -10,6 +10,7 @@ import * as assert from 'uvu/assert';
 import { readConfig } from '../../config/index.ts';
 import type { Config } from '../../config/setting/config.ts';
 import { Member } from '../../testing/member.ts';
+import { operatorIssuer } from '../ca/operator-certificate.ts';
 import { welcomeFirstOperator } from './first-operator.ts';
 
 let directory = '';
@@ -32,7 +33,8 @@ async function welcome(member: Member, text: string, isTerminal = true): Promise
   };
   const { engine, first, authority } = member;
   const { report } = member.audit;
-  const options = { config: configOf(text), engine, first, report, authority: () => authority };
+  const issue = operatorIssuer(() => authority, engine.record);
+  const options = { config: configOf(text), engine, first, report, issue };
   await welcomeFirstOperator({ ...options, print: isTerminal ? print : undefined });
   return printed;
 }

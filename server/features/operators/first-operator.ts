@@ -13,17 +13,17 @@ import { accountOf } from '../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { readCertificates } from '../../../io/pki/credentials.ts';
 import type { Config } from '../../config/setting/config.ts';
+import type { TlsIdentity } from '../../http/tls.ts';
 import type { Engine } from '../../node/engine.ts';
 import type { Report } from '../audit/audit-log.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
-import { issueToOperator } from '../ca/operator-certificate.ts';
 import type { FirstLogin } from './first-login.ts';
 import { newToken } from './token.ts';
 
 export interface FirstOperatorOptions {
   readonly config: Config;
-  readonly engine: Pick<Engine, 'operator' | 'fault' | 'record'>;
-  readonly authority: () => CertificateAuthority;
+  readonly engine: Pick<Engine, 'operator' | 'fault'>;
+  /** Issues a client certificate. `record` stores it in the database. */
+  readonly issue: (name: string) => TlsIdentity & { fingerprint: string; record: () => void };
   readonly first: FirstLogin;
   readonly report: Report;
   /** Prints to the terminal that started the server; undefined if there is none. */
@@ -79,7 +79,7 @@ function originOf({ admin, baseUrl }: Config): string {
 
 /** Renames the files into place only once the operator exists; until then they are useless. */
 async function certify(
-  { config, engine, authority, report }: FirstOperatorOptions,
+  { config, engine, issue, report }: FirstOperatorOptions,
   certFile: string,
   keyFile: string,
 ): Promise<void> {
@@ -96,7 +96,7 @@ async function certify(
     if (await create(engine, name, bytes.toString('base64url'))) report(written);
     return;
   }
-  const issued = issueToOperator(name, authority(), Date.now());
+  const issued = issue(name);
   const files = [
     { path: keyFile, content: issued.key, mode: 0o600 },
     { path: certFile, content: issued.cert, mode: 0o644 },
@@ -104,7 +104,7 @@ async function certify(
   try {
     for (const file of files) writePending(file);
     if (!(await create(engine, name, issued.fingerprint))) return;
-    engine.record(issued.own);
+    issued.record();
     for (const { path } of files) settle(path);
     report(written);
   } finally {

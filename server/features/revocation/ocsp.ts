@@ -25,10 +25,10 @@ import {
 import type { PublicKey } from '../../../io/pki/x509/public-key.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import type { Answerer } from '../../node/engine.ts';
-import type { Authorities } from '../acme/policy.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/authority/ca.ts';
 import { MAX_ANSWER_MS, type Responder, responderAt } from '../ca/authority/responder.ts';
 import { type RootAuthority, rootAbove } from '../ca/authority/root-responder.ts';
+import type { Authorities } from '../ca/issuers.ts';
 
 export interface OcspAnswer {
   readonly der: Uint8Array;

@@ -19,6 +19,7 @@ import type { CaConfig } from '../authority/config.ts';
 import { newKey } from '../authority/key-bundle.ts';
 import { renewalFiles, rootListFile } from '../authority/testing/ceremony.ts';
 import { sharedCopy } from '../copies.ts';
+import { currentCaFiles } from '../watch.ts';
 
 const PATH = '/admin/ca/default/files';
 const door = () => ({ nowMs: Date.now(), random: randomBytes });
@@ -117,7 +118,9 @@ test('hundreds of stored files hide neither a new key nor a revocation', () => {
       assert.is(code, 0, err);
       if (args[0] === 'root-list') assert.match(out.replace(/\s+/g, ' '), `revoked: ${serial}`);
     }
-    const later = (await node.engine.caFiles())!.filter(({ ca }) => ca === 'default');
+    const later = (await currentCaFiles(node.engine.operator()))!.filter(
+      ({ ca }) => ca === 'default',
+    );
     const ca = openCa(config, { ...door(), later });
     assert.equal([ca.revocation?.serial, ca.heirs.length], [serial, 1]);
   });

@@ -1,0 +1,46 @@
+// Looks up the issuers of a node's CAs, and signs the certificates that the core orders.
+
+import type { IssueAnswer, IssueRequest } from '../../../core/features/acme/contract/issuance.ts';
+import { issuingOf } from '../../../core/features/ca/rollover.ts';
+import type { Unavailable } from '../../../core/host/ports.ts';
+import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
+import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+
+/** The opened CAs by id. */
+export type Authorities = ReadonlyMap<string, OpenedCa>;
+
+/** Looks up a configured CA, or one of its successors, by ID. */
+export function authorityOf(
+  authorities: Authorities,
+  id: string,
+): CertificateAuthority | undefined {
+  const opened = authorities.get(id.split('.')[0]!);
+  return opened?.id === id ? opened : opened?.heirs.find((heir) => heir.id === id);
+}
+
+/** Looks up the issuing CA by a configured ID; undefined if that CA is not open yet. */
+export function issuingFrom(
+  authorities: Authorities,
+  nowMs: number,
+): (id: string) => CertificateAuthority | undefined {
+  return (id) => {
+    const opened = authorities.get(id);
+    return opened && issuingOf(opened, nowMs);
+  };
+}
+
+export async function issueCertificate(
+  authorities: Authorities,
+  request: IssueRequest,
+): Promise<IssueAnswer | Unavailable> {
+  const authority = authorityOf(authorities, request.ca);
+  if (authority !== undefined) return authority.issue(request).catch(unavailable);
+  const detail = `this order's CA "${request.ca}" is no longer configured`;
+  return { ok: false, problem: 'serverInternal', detail };
+}
+
+/** Turns a token outage into a result that the core retries, and rethrows other errors. */
+export function unavailable(error: unknown): Unavailable {
+  if (error instanceof SignerUnavailable) return 'unavailable';
+  throw error;
+}

@@ -1,0 +1,57 @@
+// The issuance log's effect handlers. The engine has them from its start, but they get their key
+// only when the log opens. Invariant: the key is set before a policy with a log is applied.
+
+import type { Policy } from '../../../core/contract/policy.ts';
+import type { IssueRequest } from '../../../core/features/acme/contract/issuance.ts';
+import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
+import type { LogKey } from '../../../io/driver/driver.ts';
+import { LogReader } from '../../../io/store/log-reader.ts';
+import type { OperatorView } from '../../node/engine.ts';
+import type { LogCa } from './log-ca.ts';
+
+declare module '../../node/engine.ts' {
+  interface OperatorSide {
+    /** Undefined where there is no issuance log. */
+    readonly log: LogReader | undefined;
+    /** Why the issuance log is paused on this node, if it is. */
+    readonly logError?: string | undefined;
+  }
+}
+
+export class LogSigner {
+  opened: { readonly key: LogKey; readonly issue?: LogCa['issue'] } | undefined;
+  /** Why the log is paused on this node. */
+  error: string | undefined;
+  /** Called when the vote file fails. */
+  onError: (error: unknown) => void = (error) => {
+    throw error;
+  };
+
+  get key(): LogKey | undefined {
+    return this.opened?.key;
+  }
+
+  /** Issues a Merkle Tree certificate. Undefined if the request is for another CA. */
+  issue(request: IssueRequest): ReturnType<LogCa['issue']> | undefined {
+    return request.ca === LOG_CA ? this.opened?.issue?.(request) : undefined;
+  }
+
+  /** Adds the vote file's current content to a policy. If it is unreadable, the log is disabled. */
+  withVotes(policy: Policy): Policy {
+    const { log, ...rest } = policy;
+    if (log === undefined) return policy;
+    try {
+      const voteFile = this.key?.voteFile();
+      return voteFile === undefined ? policy : { ...rest, log: { ...log, voteFile } };
+    } catch (error) {
+      // Deferred, because the policy that onError applies must come after this one.
+      setImmediate(() => this.onError(error));
+      return rest;
+    }
+  }
+}
+
+/** This node's copy of a log; undefined while the database is unavailable. */
+export function logReader(node: OperatorView, log: string): LogReader | undefined {
+  return node === 'stopped' ? undefined : new LogReader(node.records, log);
+}

@@ -1,0 +1,193 @@
+// Supervises a node: opens the database and boots the core from its durable state. If the database
+// fails, the node stops acknowledging requests and restarts (fail-stop, then recovery). If it hangs,
+// the node is out of service until it responds, without a restart.
+// Invariant: a failed driver never responds again, and its successor sees only durable state.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../core/lib/errors.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import type { StorageOperation } from '../../core/runtime/storage-watchdog.ts';
+import type { Driver, Ports } from '../../io/driver/driver.ts';
+import type { Log } from '../../io/log.ts';
+import { accountOf } from '../../io/operator-error.ts';
+import { type Store, StoreError } from '../../io/store/store.ts';
+
+/** One run of the core, from a boot to the next failure. */
+export interface Run {
+  readonly store: Store;
+  readonly driver: Pick<Driver, 'isStalled' | 'checkStorage' | 'fail' | 'close'>;
+  /** Periodic upkeep. A rejection restarts the node, unless the database is only overloaded. */
+  readonly check: () => Promise<void>;
+}
+
+/** What the supervisor offers to the function that boots the core. */
+export interface Boot {
+  readonly store: Store;
+  /** For the driver. */
+  readonly ports: Pick<Ports, 'stalled' | 'recovered' | 'fail'>;
+  /** Aborted when the supervisor closes. */
+  readonly signal: AbortSignal;
+  /** Reports why the boot has to wait for minutes. */
+  readonly announceWait: (fault: string, reason: string) => Promise<void>;
+  /** Registers a cleanup, which runs before the database closes, even if the boot fails. */
+  readonly defer: (cleanup: () => Promise<void>) => void;
+}
+
+export interface SupervisorOptions<R extends Run> {
+  /** After a failure the database must already exist; creating an empty one would hide its loss. */
+  readonly open: (options: { readonly mustExist: boolean }) => Promise<Store>;
+  readonly boot: (boot: Boot) => Promise<R>;
+  /** Keeps backing off if the node fails again soon after a recovery, because starts are limited. */
+  readonly savesStarts: boolean;
+  readonly log: Log;
+}
+
+/** Delays between attempts to reopen the database. The last one repeats. */
+const RETRY_MS = [100, 500, 1000, 2000, 5000] as const;
+/** A node that has run for this long since its recovery is stable. */
+const STABLE_MS = 10_000;
+
+const STALLS: { readonly [operation in StorageOperation]: string } = {
+  commit: 'a database commit',
+  read: 'a database read',
+  sidecar: "a write to the issuance log's vote file",
+};
+
+export class Supervisor<R extends Run> {
+  readonly #options: SupervisorOptions<R>;
+  readonly #closed = new AbortController();
+  #current: { readonly run: R; readonly release: () => Promise<void> } | undefined;
+  #outage: { readonly fault: string; readonly reason?: string | undefined } = { fault: 'starting' };
+  /** Attempts to reopen the database, since the node last ran stably. */
+  #attempts = 0;
+  #recoveredMs = 0;
+
+  constructor(options: SupervisorOptions<R>) {
+    this.#options = options;
+  }
+
+  get running(): R | undefined {
+    return this.#current?.run;
+  }
+
+  /** True while storage hangs, so that the database cannot be closed either. */
+  get isStalled(): boolean {
+    return this.running?.driver.isStalled ?? false;
+  }
+
+  /** The running node, unless its storage hangs: whatever used it would hang too. */
+  get usable(): R | undefined {
+    return this.isStalled ? undefined : this.running;
+  }
+
+  /** Why there is no usable node. */
+  get outage(): { readonly fault: string; readonly reason?: string | undefined } {
+    return this.#outage;
+  }
+
+  /** Boots for the first time. Rejects without retrying: an operator is watching. */
+  start(beforeWait?: () => Promise<void>): Promise<void> {
+    return this.#boot({ mustExist: false }, beforeWait);
+  }
+
+  /** Must be called every `storageCheckMs`. */
+  check(): void {
+    this.running?.driver.checkStorage();
+    const run = this.usable;
+    if (run === undefined) return;
+    Promise.all([run.store.check(), run.check()]).catch((error: unknown) => {
+      const isBusy = error instanceof StoreError && error.fault === 'overloaded';
+      if (!isBusy && run === this.running) run.driver.fail(error);
+    });
+  }
+
+  /** Finishes acknowledged work and closes the database. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    const current = this.#current;
+    this.#current = undefined;
+    this.#outage = { ...this.#outage, fault: 'stopping' };
+    await current?.run.driver.close();
+    await current?.release();
+  }
+
+  async #boot(
+    how: { readonly mustExist: boolean },
+    beforeWait?: () => Promise<void>,
+  ): Promise<void> {
+    const { open, boot, log } = this.#options;
+    const { signal } = this.#closed;
+    const store = await open(how);
+    const cleanups: (() => Promise<void>)[] = [];
+    const release = async (): Promise<void> => {
+      for (const cleanup of cleanups) await cleanup().catch(() => {});
+      await store.close();
+    };
+    try {
+      const run = await boot({
+        store,
+        signal,
+        ports: {
+          stalled: (operation) => this.#reportStall(operation),
+          recovered: () => log.info('node', 'storage is responding again'),
+          fail: (error) => void this.#recover(error),
+        },
+        announceWait: async (fault, reason) => {
+          this.#outage = { fault, reason };
+          await beforeWait?.();
+        },
+        defer: (cleanup) => cleanups.push(cleanup),
+      });
+      if (signal.aborted) await release();
+      else this.#current = { run, release };
+    } catch (error) {
+      // Their threads would keep the process alive after a failed start.
+      await release().catch(() => {});
+      throw error;
+    }
+  }
+
+  #reportStall(operation: StorageOperation): void {
+    const fault = 'storage is not responding';
+    const reason = `${STALLS[operation]} has not finished in ${LIMITS.storageDeadlineMs / 1000} s`;
+    this.#outage = { fault, reason };
+    const fix = 'check the disk or the database server; the node resumes by itself';
+    this.#options.log.error('node', `${fault}; returning 503 until it does`, { reason, fix });
+  }
+
+  async #recover(error: unknown): Promise<void> {
+    const failed = this.#current;
+    this.#current = undefined;
+    const part = error instanceof StoreError ? 'the database' : 'an internal component';
+    this.#outage = { fault: `${part} failed; recovering`, reason: errorMessage(error) };
+    const message = 'request processing failed; restarting from the last committed state';
+    this.#options.log.error('node', message, { reason: accountOf(error) });
+    await failed?.release().catch(() => {});
+    await this.#restart();
+  }
+
+  async #restart(): Promise<void> {
+    const { savesStarts, log } = this.#options;
+    if (!savesStarts || performance.now() - this.#recoveredMs >= STABLE_MS) this.#attempts = 0;
+    const { signal } = this.#closed;
+    let logged: string | undefined;
+    while (!signal.aborted) {
+      const delayMs = RETRY_MS[Math.min(this.#attempts++, RETRY_MS.length - 1)]!;
+      // Unreferenced, so that the timer does not keep an otherwise finished process alive.
+      await sleep(delayMs, undefined, { ref: false });
+      if (signal.aborted) return;
+      try {
+        await this.#boot({ mustExist: true });
+        this.#recoveredMs = performance.now();
+        log.info('node', 'recovered');
+        return;
+      } catch (error) {
+        if (signal.aborted) return;
+        const reason = errorMessage(error);
+        this.#outage = { fault: 'cannot open the database; retrying', reason };
+        if (reason !== logged) log.error('node', 'cannot open the database', { reason });
+        logged = reason;
+      }
+    }
+  }
+}

@@ -1,0 +1,280 @@
+// Connects the core to the features' effect handlers and to its peers, at every boot that the
+// supervisor (node/supervisor.ts) asks for, and tells from all of them whether the node is ready.
+
+import { randomBytes } from 'node:crypto';
+import type { NodeOptions } from '../core/contract/akamu.ts';
+import type { Policy } from '../core/contract/policy.ts';
+import type { Primitives } from '../core/contract/primitives.ts';
+import type { GossipOptions } from '../core/gossip/gossip.ts';
+import { fromBase64Url, toHex } from '../core/lib/bytes.ts';
+import { LIMITS } from '../core/lib/limits.ts';
+import { Node } from '../core/node.ts';
+import { Driver, type Ports, type Watch } from '../io/driver/driver.ts';
+import { recordedNode, type Steppable } from '../io/driver/recorder.ts';
+import { entropy, hostNow } from '../io/host.ts';
+import type { LogFields } from '../io/log.ts';
+import { Handover } from '../io/peer/handover.ts';
+import { Notices, say } from '../io/peer/peer-log.ts';
+import { LogReader } from '../io/store/log-reader.ts';
+import type { Validator } from './features/acme/validate/validator.ts';
+import {
+  type Authorities,
+  authorityOf,
+  issueCertificate,
+  unavailable,
+} from './features/ca/issuers.ts';
+import type { OwnCertificate } from './features/ca/own-certificate.ts';
+import { OwnCertificateQueue } from './features/ca/own-certificate.ts';
+import { TokenWatch } from './features/ca/token-watch.ts';
+import type { PeerView } from './features/cluster/endpoints.ts';
+import {
+  type ClusterOptions,
+  joinCluster,
+  leaveCluster,
+  type Membership,
+} from './features/cluster/join.ts';
+import type { NodeSecret } from './features/cluster/node-secret.ts';
+import { PeerWatch } from './features/cluster/peer-watch.ts';
+import { createRotation, type KeyRotation } from './features/cluster/rotation.ts';
+import { SecretRotation } from './features/cluster/secret-rotation.ts';
+import { awaitStart, saveStartBudget } from './features/cluster/start-budget.ts';
+import { LogSigner } from './features/issuance-log/log-signer.ts';
+import { buildList } from './features/revocation/crl-source.ts';
+import type { Answerer, Engine, OperatorView } from './node/engine.ts';
+import { loadIdentity, type NodeIdentity } from './node/identity.ts';
+import { type Boot, type Run, Supervisor, type SupervisorOptions } from './node/supervisor.ts';
+
+export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' | 'log'> {
+  readonly primitives: Primitives;
+  readonly authorities: Authorities;
+  readonly secret: NodeSecret;
+  readonly validator: Validator;
+  readonly audited: Ports['audited'];
+  readonly watch: Watch;
+  /** Undefined in single-node mode. */
+  readonly cluster: ClusterOptions | undefined;
+  /** Where the flight recorder writes; undefined: nothing is recorded. */
+  readonly recordDir: string | undefined;
+  /** Lifts the limit on how often a cluster node starts. */
+  readonly unlimitedStarts?: boolean;
+}
+
+interface Running extends Run {
+  readonly node: Node;
+  readonly driver: Driver;
+  readonly membership: Membership | undefined;
+  readonly rotation: KeyRotation | undefined;
+  readonly rekey: SecretRotation;
+}
+
+export class ServerEngine implements Engine {
+  readonly logSigner: LogSigner = new LogSigner();
+  readonly #options: EngineOptions;
+  readonly #supervisor: Supervisor<Running>;
+  readonly #handover = new Handover();
+  readonly #ownCertificates = new OwnCertificateQueue();
+  readonly #tokens: TokenWatch;
+  readonly #peerWatch: PeerWatch;
+  #policy: Policy;
+  /** The peer URLs, once they have been reconfigured. */
+  #peers: readonly string[] | undefined;
+  /** The listeners have opened ahead of the rest of the server, and must not serve yet. */
+  #isStarting = false;
+  #isStopping = false;
+  #checks: NodeJS.Timeout | undefined;
+
+  constructor(options: EngineOptions, policy: Policy) {
+    const { open, authorities, cluster, log } = options;
+    this.#options = options;
+    this.#policy = policy;
+    const savesStarts = cluster !== undefined;
+    this.#supervisor = new Supervisor({ open, boot: (boot) => this.#boot(boot), savesStarts, log });
+    this.#tokens = new TokenWatch(authorities, (web) => void this.answer(web, () => {}), log);
+    this.#peerWatch = new PeerWatch(log);
+  }
+
+  /** Calls `beforeWait` if the node has started too often, and has to wait for minutes. */
+  async start(beforeWait?: () => Promise<void>): Promise<void> {
+    await this.#supervisor.start(async () => {
+      this.#isStarting = beforeWait !== undefined;
+      await beforeWait?.();
+    });
+    this.#checks = setInterval(() => this.#check(), LIMITS.storageCheckMs).unref();
+  }
+
+  /** Undefined while the database is unavailable. */
+  get running(): Running | undefined {
+    return this.#supervisor.running;
+  }
+
+  get isStalled(): boolean {
+    return this.#supervisor.isStalled;
+  }
+
+  get fault(): string | undefined {
+    const { usable, outage } = this.#supervisor;
+    if (usable === undefined) return outage.fault;
+    if (this.#isStarting) return 'starting';
+    if (this.#isStopping) return 'stopping';
+    return this.#peerWatch.clockError ?? usable.node.unready ?? this.#tokens.outage?.fault;
+  }
+
+  get reason(): string | undefined {
+    const { usable, outage } = this.#supervisor;
+    if (usable === undefined) return outage.reason;
+    if (usable.node.ready) return this.#tokens.outage?.reason;
+    const reasons = [...(usable.membership?.calls.reasons ?? [])];
+    return reasons.length === 0 ? undefined : reasons.map((each) => each.join(': ')).join('\n');
+  }
+
+  readonly answer: Answerer = (web, answered) => {
+    const driver = this.running?.driver;
+    if (driver !== undefined && this.#peerWatch.clockError === undefined && !this.#isStarting)
+      return driver.request(web, answered);
+    answered(undefined);
+    return () => {};
+  };
+
+  /** The view of this node for handling peer requests. */
+  readonly gossip = (): PeerView => {
+    const { cluster } = this.#options;
+    const { usable } = this.#supervisor;
+    if (cluster === undefined) return 'alone';
+    if (usable?.membership === undefined) return 'stopped';
+    const { driver, membership } = usable;
+    return { driver, handover: this.#handover, settings: cluster.settings, ...membership };
+  };
+
+  readonly operator = (): OperatorView => {
+    const { usable } = this.#supervisor;
+    if (usable === undefined) return 'stopped';
+    const { driver, membership, rotation, rekey, store } = usable;
+    const { log } = this.#policy;
+    return {
+      command: (command, by) => driver.command(command, by),
+      records: store,
+      cluster: membership && {
+        descriptor: membership.descriptor,
+        calls: membership.calls,
+        rotate: (by) => new Promise((resolve) => rotation!.run(resolve, by)),
+      },
+      rekey,
+      log: log && new LogReader(store, log.id),
+      logError: this.logSigner.error,
+    };
+  };
+
+  /** Queues one of the server's own certificates to be stored as soon as possible. */
+  readonly record = (own: OwnCertificate): void => this.#ownCertificates.add(own);
+
+  /** Applies a new policy and peer list. */
+  configure(policy: Policy, peers: readonly string[] | undefined): void {
+    this.#policy = policy;
+    this.#peers = peers;
+    const current = this.logSigner.withVotes(policy);
+    this.running?.driver.submit({ kind: 'configure', policy: current, peers });
+  }
+
+  /** Lets the node serve after a start that had to wait. */
+  announceStart(): void {
+    this.#isStarting = false;
+  }
+
+  /** Reports the node as not ready, although it still serves. */
+  announceStop(): void {
+    this.#isStopping = true;
+  }
+
+  /**
+   * Hands work and records to peers before stopping, and waits for forwarded requests to end. A
+   * second call hands over their writes too. Returns the URLs of the peers that are still behind.
+   */
+  async leave(): Promise<readonly string[]> {
+    this.announceStop();
+    const forwarded = this.#handover.begin();
+    const result = await this.#supervisor.usable?.driver.command({ kind: 'leave' });
+    await forwarded;
+    return result?.ok ? (result.value.lacking ?? []) : [];
+  }
+
+  close(): Promise<void> {
+    clearInterval(this.#checks);
+    return this.#supervisor.close();
+  }
+
+  #check(): void {
+    this.#supervisor.check();
+    const { running, usable } = this.#supervisor;
+    this.#peerWatch.check(running?.membership?.calls, usable?.node.context.gossip);
+    if (usable !== undefined) this.#ownCertificates.flush(usable.driver);
+    this.#tokens.check();
+  }
+
+  async #boot(boot: Boot): Promise<Running> {
+    const { cluster, secret, unlimitedStarts, log } = this.#options;
+    const { store } = boot;
+    const budget = cluster && !unlimitedStarts ? await awaitStart(boot, log) : undefined;
+    const running = () => (this.running?.store === store ? this.running : undefined);
+    const membership =
+      cluster &&
+      (await joinCluster(store, cluster, secret, {
+        died: (error) => running()?.driver.fail(error),
+        outdated: (later) => running()?.rotation?.renew(later),
+      }));
+    if (membership !== undefined) boot.defer(() => leaveCluster(membership));
+    const bootId = new Uint8Array(randomBytes(4));
+    const identity = await loadIdentity(store, toHex(bootId), membership?.descriptor.node);
+    // As late as possible: an attempt that fails before this takes no origin, and is free.
+    if (budget !== undefined) await saveStartBudget(store, budget);
+    const { node, door } = this.#createNode(bootId, identity, membership?.gossip);
+    const driver = new Driver(door, this.#ports(boot, membership));
+    const rotation = membership && createRotation(driver, membership.rotation);
+    const rekey = new SecretRotation({ secret, driver, store, membership, log });
+    return { store, node, driver, membership, rotation, rekey, check: () => rekey.follow() };
+  }
+
+  #createNode(
+    boot: Uint8Array,
+    identity: NodeIdentity,
+    gossip: GossipOptions | undefined,
+  ): { readonly node: Node; readonly door: Steppable } {
+    const { primitives, secret, recordDir: dir, log } = this.#options;
+    const issuer = fromBase64Url(identity.node)!.slice(0, 8);
+    const options: NodeOptions = {
+      ...identity,
+      ...(gossip && { gossip: { ...gossip, peers: this.#peers ?? gossip.peers } }),
+      policy: this.logSigner.withVotes(this.#policy),
+      primitives,
+      nonces: { issuer, boot, key: secret.current.key('nonces') },
+    };
+    if (dir === undefined) {
+      const node = new Node(options);
+      return { node, door: node };
+    }
+    const warn = (message: string, fields: LogFields): void => log.warn('debug', message, fields);
+    return recordedNode(options, { dir, name: toHex(boot), log: warn }, hostNow().wallMs);
+  }
+
+  #ports({ store, ports }: Boot, membership: Membership | undefined): Ports {
+    const { authorities, validator, log, audited, watch } = this.#options;
+    const { logSigner } = this;
+    const notices = new Notices(log);
+    return {
+      ...ports,
+      now: hostNow,
+      entropy,
+      store,
+      ...(membership && { peers: membership.calls }),
+      validate: (request) => validator.validate(request),
+      permit: (questions) => validator.permit(questions),
+      issue: async (request) => logSigner.issue(request) ?? issueCertificate(authorities, request),
+      logKey: () => logSigner.key,
+      logFailed: (error) => logSigner.onError(error),
+      buildCrl: (order) =>
+        buildList(store, authorityOf(authorities, order.ca)!, order).catch(unavailable),
+      log: (line) => say(log, notices, line),
+      audited,
+      watch,
+    };
+  }
+}
