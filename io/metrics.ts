@@ -54,7 +54,15 @@ export const METRICS = {
     type: 'counter',
     help: 'Challenge validations on this node, by type and outcome.',
     labels: {
-      type: ['email-reply-00', 'device-attest-01'],
+      type: [
+        'http-01',
+        'dns-01',
+        'tls-alpn-01',
+        'dns-account-01',
+        'dns-persist-01',
+        'email-reply-00',
+        'device-attest-01',
+      ],
       outcome: ['valid', 'invalid', 'retry'],
     },
   },
