@@ -3,8 +3,8 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from './contract/limits.ts';
 import type { Record } from './crdt/record.ts';
+import { LIMITS } from './lib/limits.ts';
 import { Client } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
 import type { Rig } from './testing/rig.ts';

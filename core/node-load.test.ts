@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect } from './contract/effect.ts';
-import { LIMITS } from './contract/limits.ts';
+import { ACME_LIMITS } from './features/acme/limits.ts';
 import { Client, path, read, unlearned } from './testing/client.ts';
 import { accepted, refused } from './testing/expect.ts';
 import { Rig } from './testing/rig.ts';
@@ -18,10 +18,10 @@ const fillsIndex = ({ selections }: Extract<Effect, { kind: 'load' }>): boolean 
 test('a hundred names whose authorizations are cold are loaded together', () => {
   const rig = new Rig({ limits: { cacheRecords: 1024 } });
   const client = Client.registered(rig);
-  client.prove(client.order(names(LIMITS.orderIdentifiers)).body);
-  for (let i = 0; i < 12; i++) client.order(names(LIMITS.orderIdentifiers, `other${i}-`));
+  client.prove(client.order(names(ACME_LIMITS.orderIdentifiers)).body);
+  for (let i = 0; i < 12; i++) client.order(names(ACME_LIMITS.orderIdentifiers, `other${i}-`));
   const before = rig.loads;
-  const reply = accepted(client.order(names(LIMITS.orderIdentifiers)), 201);
+  const reply = accepted(client.order(names(ACME_LIMITS.orderIdentifiers)), 201);
   assert.is(reply.body['status'], 'ready');
   assert.ok(rig.loads > before, 'the authorizations were still warm');
   assert.ok(rig.loads - before <= 3, `${rig.loads - before} loads`);
@@ -30,10 +30,10 @@ test('a hundred names whose authorizations are cold are loaded together', () => 
 test('a hundred names are searched together while the index is being filled', () => {
   const early = new Rig();
   const client = Client.registered(early);
-  client.prove(client.order(names(LIMITS.orderIdentifiers)).body);
+  client.prove(client.order(names(ACME_LIMITS.orderIdentifiers)).body);
   client.rig = new Rig({ database: early.database, holds: fillsIndex });
   assert.ok(client.rig.node.ready, 'it serves meanwhile');
-  const reply = accepted(client.order(names(LIMITS.orderIdentifiers)), 201);
+  const reply = accepted(client.order(names(ACME_LIMITS.orderIdentifiers)), 201);
   assert.is(reply.body['status'], 'ready');
   assert.ok(client.rig.loads < 16, `${client.rig.loads} loads`);
 });
@@ -41,10 +41,10 @@ test('a hundred names are searched together while the index is being filled', ()
 test('a hundred cold names of a certificate are loaded together when another revokes it', () => {
   const rig = new Rig({ limits: { cacheRecords: 1024 } });
   const owner = Client.registered(rig);
-  const { pem } = owner.certificate(names(LIMITS.orderIdentifiers));
+  const { pem } = owner.certificate(names(ACME_LIMITS.orderIdentifiers));
   const other = Client.registered(rig);
-  other.prove(other.order(names(LIMITS.orderIdentifiers)).body);
-  for (let i = 0; i < 12; i++) owner.order(names(LIMITS.orderIdentifiers, `other${i}-`));
+  other.prove(other.order(names(ACME_LIMITS.orderIdentifiers)).body);
+  for (let i = 0; i < 12; i++) owner.order(names(ACME_LIMITS.orderIdentifiers, `other${i}-`));
   accepted(other.revoke(pem));
 });
 

@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from './contract/limits.ts';
+import { ACME_LIMITS } from './features/acme/limits.ts';
+import { LIMITS } from './lib/limits.ts';
 import { Client, path, type Reply, read, unlearned } from './testing/client.ts';
 import { accepted, refused } from './testing/expect.ts';
 import { Rig } from './testing/rig.ts';
@@ -23,7 +24,7 @@ test('when too many wait a request is turned away with 503, Retry-After and a no
   const { rig, client, target } = fullRig();
   assert.is(rig.node.gauges.parked, LIMITS.parkedInputs);
   const reply: Reply = refused(client.post(target, undefined), 'serverInternal', /too busy/, 503);
-  assert.is(reply.header('retry-after'), String(LIMITS.retryAfterSecs));
+  assert.is(reply.header('retry-after'), String(ACME_LIMITS.retryAfterSecs));
   const nonce = reply.header('replay-nonce')!;
   assert.match(nonce, /./);
   accepted(client.post(path(client.kid), undefined, { nonce }));
@@ -39,7 +40,7 @@ test('when too many wait, a request that needs a cold record is turned away', ()
   const { rig, client } = fullRig();
   const target = '/acme/order/never-seen';
   refused(client.post(target, undefined), 'serverInternal', /too busy/, 503);
-  rig.advance(LIMITS.finalizeWaitMs);
+  rig.advance(ACME_LIMITS.finalizeWaitMs);
   refused(client.post(target, undefined), 'malformed', /order not found/, 404);
 });
 
@@ -72,7 +73,7 @@ test('a client that went away while it waited is not answered', () => {
   assert.is(rig.node.gauges.parked, 1);
   rig.submit({ kind: 'abandon', request: id });
   rig.submit({ kind: 'abandon', request: 12_345 });
-  rig.advance(LIMITS.longPollMs);
+  rig.advance(ACME_LIMITS.longPollMs);
   assert.is(rig.response(id), undefined);
   assert.is(rig.node.gauges.parked, 0);
 });

@@ -4,15 +4,24 @@
 // Invariant: it ends within a timeout. If no peer hears of it, the leases expire as after a crash.
 
 import type { Module, Transaction } from './contract/akamu.ts';
-import { LIMITS } from './contract/limits.ts';
 import { vectorOf } from './crdt/replica.ts';
 import { EMPTY_VECTOR, hasNewsOf, withDot } from './crdt/version-vector.ts';
 import { logOf } from './features/issuance-log/replica.ts';
+import { LIMITS } from './lib/limits.ts';
 import { slot } from './runtime/context.ts';
 import { release } from './runtime/leases.ts';
 import type { Wait } from './runtime/module.ts';
 import { done, type Result } from './runtime/result.ts';
 import type { Memory } from './runtime/transaction.ts';
+
+export const SHUTDOWN_LIMITS = {
+  /** How long a stopping node waits for its peers to learn of the leases it has released. */
+  leaveMs: 2_000,
+  /** How many leases it releases. */
+  leftAtOnce: 256,
+  /** For how long it then stays away from cluster-wide work. */
+  awayMs: 30_000,
+} as const;
 
 export const shutdown = { commands: { leave: { run: leave, runsUnready: true } } } satisfies Module;
 
@@ -40,7 +49,7 @@ function leave(
     if (to === undefined) tx.gossip({ kind: 'retry-peers' });
   }
   const { left } = progress;
-  const untilMonoMs = (progress.untilMonoMs ??= now.monoMs + LIMITS.leaveMs);
+  const untilMonoMs = (progress.untilMonoMs ??= now.monoMs + SHUTDOWN_LIMITS.leaveMs);
   // Including the writes of this step.
   const last = { origin: replica.origin, seq: replica.seq + tx.drafts.size };
   const vector = withDot(vectorOf(replica), last);
@@ -60,9 +69,9 @@ function leave(
 function releaseAll(tx: Transaction): number {
   const own = tx.node.leases!.own.filter(({ kind }) => kind !== 'authorization');
   const released = tx
-    .records(own.slice(0, LIMITS.leftAtOnce))
+    .records(own.slice(0, SHUTDOWN_LIMITS.leftAtOnce))
     .filter((record) => record && release(tx, record));
   const { log } = logOf(tx.node) ?? {};
-  if (log !== undefined) log.awayMonoMs = tx.now.monoMs + LIMITS.awayMs;
+  if (log !== undefined) log.awayMonoMs = tx.now.monoMs + SHUTDOWN_LIMITS.awayMs;
   return released.length;
 }

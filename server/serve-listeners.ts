@@ -4,8 +4,8 @@
 import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import { hostname } from 'node:os';
-import { LIMITS } from '../core/contract/limits.ts';
-import { caById } from '../core/contract/policy.ts';
+import { ACME_LIMITS } from '../core/features/acme/limits.ts';
+import { caById } from '../core/features/ca/policy.ts';
 import { drain, endKeepAlive } from '../io/http/listen.ts';
 import { Refusals } from './api/refusals.ts';
 import type { ServerSide } from './api/route.ts';
@@ -101,7 +101,7 @@ export class NodeListeners {
     // A finalize request also waits for its certificate.
     await Promise.all([
       engine.leave(),
-      drain(acme, DRAIN_MS, LIMITS.finalizeWaitMs),
+      drain(acme, DRAIN_MS, ACME_LIMITS.finalizeWaitMs),
       drain(ca, DRAIN_MS),
     ]);
     for (const peer of await engine.leave()) {

@@ -2,7 +2,7 @@
 // readers, and the policy that follows the configuration. It opens no listeners.
 
 import { hostname } from 'node:os';
-import type { Policy } from '../core/contract/policy.ts';
+import type { Policy } from '../core/features/acme/policy.ts';
 import { issuingOf } from '../core/features/ca/rollover.ts';
 import { createPrimitives } from '../io/crypto/primitives.ts';
 import type { ClientTls } from '../io/files/client-tls.ts';

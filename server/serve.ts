@@ -13,6 +13,7 @@ import { welcomeFirstOperator } from './features/operators/first-operator.ts';
 import { thisMachine } from './host/machine.ts';
 import { type Signals, sleepUntilSignal, terminate } from './host/signals.ts';
 import { requireFree } from './http/listeners.ts';
+import { nodeEvent } from './node/events.ts';
 import { awaitStore, logSqliteDriver, warnIfStartHangs } from './node/store.ts';
 import { NodeListeners } from './serve-listeners.ts';
 import { ServerNode } from './serve-node.ts';
@@ -95,7 +96,7 @@ async function listenUntilStopped(
     signals.onStop = resolve;
   });
   serviceManager.ready();
-  report({ ...addresses, kind: 'node-started' });
+  report(nodeEvent({ ...addresses, kind: 'node-started' }));
   process.stderr.write(greeting(config, thisMachine()));
   void welcomeFirstOperator({
     config,
@@ -106,7 +107,7 @@ async function listenUntilStopped(
     print: process.stderr.isTTY ? (text) => void process.stderr.write(text) : undefined,
   });
   const signal = await stopped;
-  report({ kind: 'node-stopping', signal });
+  report(nodeEvent({ kind: 'node-stopping', signal }));
   serviceManager.stopping();
   await serveUntilRebalanced(node, listeners);
   limitShutdown(node, signal);

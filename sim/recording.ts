@@ -4,7 +4,7 @@
 
 import type { NodeOptions } from '../core/contract/akamu.ts';
 import type { Effect } from '../core/contract/effect.ts';
-import type { Primitives } from '../core/contract/primitives.ts';
+import type { Primitives } from '../core/lib/primitives.ts';
 import type { Now } from '../core/lib/time.ts';
 import type { Input } from '../core/modules.ts';
 import { Node } from '../core/node.ts';

@@ -1,14 +1,13 @@
 // The types that Akamu plugs into the generic runtime, and the runtime's types with them filled in.
 
+import type { Policy } from '../features/acme/policy.ts';
+import type { Primitives } from '../lib/primitives.ts';
 import type { Context as RuntimeContext } from '../runtime/context.ts';
 import type { Options } from '../runtime/contract.ts';
 import type { Module as RuntimeModule } from '../runtime/module.ts';
 import type { Transaction as RuntimeTransaction } from '../runtime/transaction.ts';
 import type { FeatureEffect, WebResponse } from './effect.ts';
-import type { EventKind } from './event.ts';
 import type { FeatureInput } from './input.ts';
-import type { Policy } from './policy.ts';
-import type { Primitives } from './primitives.ts';
 
 export interface NonceIdentity {
   /** 8 bytes that name this node. */
@@ -31,7 +30,7 @@ export interface Akamu {
   readonly input: FeatureInput;
   readonly effect: FeatureEffect;
   readonly response: WebResponse;
-  readonly event: EventKind;
+  readonly event: string;
 }
 
 export type Context = RuntimeContext<Akamu>;

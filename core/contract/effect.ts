@@ -6,10 +6,10 @@ import type { IssueRequest } from '../features/acme/contract/issuance.ts';
 import type { CaaQuestion, ValidationRequest } from '../features/acme/contract/validation.ts';
 import type { AuditPassage, AuditTold } from '../features/audit/contract.ts';
 import type { LogOrder } from '../features/issuance-log/contract.ts';
+import type { AuditChain } from '../lib/event.ts';
 import type { Json } from '../lib/json.ts';
 import type { RuntimeEffect } from '../runtime/contract.ts';
 import type { Call } from '../runtime/peer-call.ts';
-import type { AuditChain, EventKind } from './event.ts';
 
 export interface WebResponse {
   readonly status: number;
@@ -102,7 +102,7 @@ export type FeatureEffect =
 export type Effect = RuntimeEffect<{
   effect: FeatureEffect;
   response: WebResponse;
-  event: EventKind;
+  event: string;
 }>;
 
 export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;

@@ -35,6 +35,14 @@ export function gateOf(membership: MembershipView, feature: Feature): Gate {
   return { feature, enabled: isLoaded && hasOpened && waitsFor.length === 0, waitsFor };
 }
 
+/** The gate as a running node sees it. A single node has every feature. */
+export function featureGate(
+  { gossip }: { readonly gossip: { readonly membership: MembershipView } | undefined },
+  feature: Feature,
+): Gate {
+  return gossip ? gateOf(gossip.membership, feature) : { feature, enabled: true, waitsFor: [] };
+}
+
 export function allGates(membership: MembershipView): readonly Gate[] {
   const features = Object.keys(FEATURES) as Feature[];
   return features.map((feature) => gateOf(membership, feature));

@@ -1,4 +1,4 @@
-// The bounds of replication and of the runtime. Features add theirs in core/contract/limits.ts.
+// The bounds of replication and of the runtime. Features add theirs in their own folders.
 // Invariant: every queue, cache and retry loop in these layers is bounded by one of them.
 // The simulator varies them between runs (sim/plan/limits.ts), so read a limit where it is used, and
 // do not copy it into a module-level constant.

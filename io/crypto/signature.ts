@@ -4,8 +4,8 @@
 
 import { constants, type KeyObject, verify } from 'node:crypto';
 import { fromBase64Url } from '../../core/lib/bytes.ts';
-import type { Jwk } from '../../core/lib/jws-algorithm.ts';
 import {
+  type Jwk,
   keyFits,
   type SignatureAlgorithm,
   signatureAlgorithm,

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Relayed } from '../../core/contract/effect.ts';
-import { LIMITS } from '../../core/contract/limits.ts';
+import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Unanswered } from '../../core/runtime/peer-call.ts';
 import { until } from '../../server/testing/member.ts';
@@ -343,7 +343,7 @@ test('a request that is not answered costs a client no more than its node has fo
     const arrived = ignoreFastCalls(peer);
     const outcome = relay();
     await arrived;
-    (await findTimeout(LIMITS.relayedMs + 1, LIMITS.relayMs))();
+    (await findTimeout(ACME_LIMITS.relayedMs + 1, ACME_LIMITS.relayMs))();
     assert.is(await outcome, 'lost');
   });
 });

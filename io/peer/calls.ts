@@ -3,7 +3,7 @@
 // core decides which peer to call and when.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
-import { LIMITS } from '../../core/contract/limits.ts';
+import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { isReversePoll } from '../../core/host/reverse-sync.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -49,7 +49,7 @@ const SEALED_EVERY_MS = 60_000;
 /** After a fast sync gets no response, syncs with that peer are sealed for this long. */
 const FAST_PAUSE_MS = 5_000;
 /** Timeout for calls that a client waits on: slightly shorter than the core's own. */
-const HURRIED_MS = LIMITS.relayMs - 500;
+const HURRIED_MS = ACME_LIMITS.relayMs - 500;
 /** Plain connections per peer. A forwarded request can occupy one for seconds. */
 const FAST_CONNECTIONS = 256;
 const OWN_URL_EVERY_MS = 60_000;

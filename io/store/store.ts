@@ -4,10 +4,10 @@
 // Never here: SQL, or the meaning of any record kind.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
-import { LIMITS } from '../../core/contract/limits.ts';
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import { OperatorError } from '../operator-error.ts';
 

@@ -2,12 +2,11 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { describe } from '../../core/contract/event.ts';
 import type { Role } from '../../core/features/operators/role.ts';
+import type { Report } from '../../core/lib/event.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { LogFields } from '../../io/log.ts';
 import { UI } from '../console/paths.ts';
-import type { Report } from '../features/audit/audit-log.ts';
 import { newToken } from '../features/operators/token.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
@@ -22,8 +21,7 @@ const REVOKE = { method: 'POST', path: '/admin/revoke' } as const;
 function open(): { refusals: Refusals; lines: LogFields[]; clock: { nowMs: number } } {
   const lines: LogFields[] = [];
   const clock = { nowMs: 0 };
-  const report: Report = (event) => {
-    const { name, fields } = describe(event);
+  const report: Report = ({ name, fields }) => {
     assert.is(name, 'operator: act refused');
     lines.push(fields);
   };

@@ -3,8 +3,9 @@
 // minute, then after two, backing off to once an hour. Never here: permissions
 // (server/api/routes.ts), the rate limiter (io/peer/rate-limited-log.ts).
 
+import type { Report } from '../../core/lib/event.ts';
 import { type Pace, Paced } from '../../io/peer/rate-limited-log.ts';
-import type { Report } from '../features/audit/audit-log.ts';
+import { apiEvent } from './events.ts';
 import type { Caller, Route } from './route.ts';
 
 const MINUTE_MS = 60_000;
@@ -35,7 +36,9 @@ export class Refusals {
     this.#timer ??= setInterval(() => this.tell(), MINUTE_MS).unref();
     return this.#paced.add(`${who.id ?? who.name} ${act}`, (count) => {
       const caller = { role: who.role, cas: who.cas?.join(' '), by: who.name, id: who.id, from };
-      this.#report({ kind: 'access-denied', act, ...caller, times: count > 1 ? count : undefined });
+      this.#report(
+        apiEvent({ kind: 'access-denied', act, ...caller, times: count > 1 ? count : undefined }),
+      );
     });
   }
 

@@ -3,7 +3,7 @@
 // error here, because the server may run on another host or as another user.
 
 import { existsSync } from 'node:fs';
-import { ATTESTATION_FORMATS } from '../../core/features/acme/contract/attestation.ts';
+import { ATTESTATION_FORMATS } from '../../core/lib/attestation.ts';
 import { parseDatabaseUrl } from '../../io/address.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';

@@ -3,7 +3,7 @@
 // Invariant: the other node cannot choose paths on this machine, except those of external secrets.
 
 import { stringify } from 'smol-toml';
-import { ATTESTATION_FORMATS } from '../../core/features/acme/contract/attestation.ts';
+import { ATTESTATION_FORMATS } from '../../core/lib/attestation.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
 import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../io/address.ts';
 import { SECRET_FILE_NAME } from './secret-file.ts';

@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { ATTESTATION_FORMATS } from '../../core/features/acme/contract/attestation.ts';
+import { ATTESTATION_FORMATS } from '../../core/lib/attestation.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
 import { logKeyFile } from './log-settings.ts';

@@ -3,12 +3,12 @@
 // (io/metrics.ts).
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { EventKind } from '../../core/contract/event.ts';
-import { labelOf } from '../../core/contract/labels.ts';
 import type { AttemptedType } from '../../core/features/acme/contract/validation.ts';
+import type { AcmeEventKind } from '../../core/features/acme/events.ts';
 import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Input } from '../../core/modules.ts';
 import type { Gauges } from '../../core/node.ts';
+import { labelOf } from '../../core/runtime/labels.ts';
 import type { Watch } from '../../io/driver/driver.ts';
 import { hostNow } from '../../io/host.ts';
 import type { Log } from '../../io/log.ts';
@@ -29,7 +29,8 @@ export function watchCore(metrics: Metrics): Watch {
     },
     effect: (effect) => {
       if (cause?.kind === 'validated') countAttempt(metrics, cause.attempt.type, effect);
-      if (effect.kind === 'log' && effect.event !== undefined) countEvent(metrics, effect.event);
+      if (effect.kind === 'log' && effect.event !== undefined)
+        countEvent(metrics, effect.event as AcmeEventKind);
       if (effect.kind === 'release')
         metrics.increment('akamu_gossip_acknowledgements_total', { outcome: effect.outcome });
     },
@@ -193,7 +194,7 @@ function countExchange(
 }
 
 /** Counted from events, because records also change later and arrive from other nodes. */
-function countEvent(metrics: Metrics, event: EventKind): void {
+function countEvent(metrics: Metrics, event: AcmeEventKind): void {
   const validation = (type: string, outcome: string): void => {
     metrics.increment('akamu_validations_total', { type, outcome });
   };

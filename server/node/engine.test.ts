@@ -11,6 +11,7 @@ import { saveStartBudget } from '../features/cluster/start-budget.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 import type { OperatorSide } from './engine.ts';
+import { nodeEvent } from './events.ts';
 
 function storeOf({ engine }: Member): Store {
   return (engine.operator() as OperatorSide).records as Store;
@@ -49,7 +50,7 @@ test('a node whose commit hangs turns away clients and peers, and resumes withou
     store.commit = (batch) => released.then(() => commit(batch));
     const { storageDeadlineMs } = LIMITS;
     Object.assign(LIMITS, { storageDeadlineMs: LIMITS.storageCheckMs });
-    member.audit.report({ kind: 'node-stopping', signal: 'none' });
+    member.audit.report(nodeEvent({ kind: 'node-stopping', signal: 'none' }));
     await member.audit.settled();
     Object.assign(LIMITS, { storageDeadlineMs });
     assert.equal([engine.fault, engine.gossip()], ['storage is not responding', 'stopped']);

@@ -4,10 +4,10 @@ import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../core/contract/limits.ts';
-import type { Policy } from '../../core/contract/policy.ts';
 import type { IssueRequest } from '../../core/features/acme/contract/issuance.ts';
+import type { Policy } from '../../core/features/acme/policy.ts';
 import * as logged from '../../core/features/acme/testing/logged-order.ts';
+import { LOG_LIMITS } from '../../core/features/issuance-log/limits.ts';
 import type { Identifier } from '../../core/lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../core/lib/time.ts';
 import { Client, type JsonBody, path } from '../../core/testing/client.ts';
@@ -239,7 +239,7 @@ const PATHS: { readonly [path: string]: (sections: Sections, name: Name) => numb
     run.finalize(run.ready({ profile: 'mtc' }));
     run.reload();
     const count = signedBy(rig, () => {
-      for (let step = 0; step < 4; step++) rig.advance(LIMITS.logSignPauseMs);
+      for (let step = 0; step < 4; step++) rig.advance(LOG_LIMITS.logSignPauseMs);
     });
     assert.equal(rig.select({ kind: 'order', state: 'processing', limit: 9 }), []);
     return count;

@@ -3,6 +3,7 @@
 // can be reloaded (reload.ts).
 
 import type { Drift } from '../../core/gossip/settings-drift.ts';
+import type { Report } from '../../core/lib/event.ts';
 import type { Log } from '../../io/log.ts';
 import {
   type ConfigError,
@@ -14,7 +15,7 @@ import {
   unenforceableProfiles,
 } from '../config/index.ts';
 import type { Config } from '../config/setting/config.ts';
-import type { Report } from '../features/audit/audit-log.ts';
+import { nodeEvent } from './events.ts';
 import { reloadChanges } from './reload.ts';
 
 /** The result of a reload. Settings are named as in the file: `section.key`. */
@@ -77,7 +78,9 @@ export class LiveConfig {
     this.#putInForce(next);
     this.#current = next;
     this.#log.setLevel(next.log.level);
-    this.#report({ kind: 'config-reloaded', changed: changed.join(', ') || undefined, by });
+    this.#report(
+      nodeEvent({ kind: 'config-reloaded', changed: changed.join(', ') || undefined, by }),
+    );
     for (const key of needRestart) {
       this.#log.warn('config', 'setting changed; restart to apply it', { key });
     }

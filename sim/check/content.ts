@@ -2,12 +2,12 @@
 // record may have been swept.
 // Invariant: versions are compared by lattice-model.ts, independently of the merge code.
 
-import { LIMITS } from '../../core/contract/limits.ts';
 import { timestampMs } from '../../core/crdt/hlc.ts';
 import type { First } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
 import type { WorldView } from '../world/world.ts';
 import { isAtMost } from './lattice-model.ts';

@@ -109,7 +109,7 @@ export function usageText(called: string): string {
     ...definitions(faults),
     '',
     'Internal limits, with their defaults. They are explained in core/lib/limits.ts',
-    'and core/contract/limits.ts.',
+    'and core/features/*/limits.ts.',
     '',
     ...columns(limitRows).map((line) => `  ${line}`),
     '',

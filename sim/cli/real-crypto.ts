@@ -3,9 +3,9 @@
 // reproducible as with the fake cryptography. It uses no randomness and no files.
 
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
-import type { Primitives } from '../../core/contract/primitives.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
 import type { Identifier } from '../../core/lib/names/identifier.ts';
+import type { Primitives } from '../../core/lib/primitives.ts';
 import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { toPem } from '../../io/pki/pem.ts';
 import { readCertificate, signCertificate } from '../../io/pki/x509/certificate.ts';

@@ -3,18 +3,9 @@
 // signature is a keyed hash of the message, so a forged or corrupted one is rejected. With
 // --real-crypto, sim/cli injects real cryptography instead.
 
-import type {
-  CertificateFacts,
-  CsrFacts,
-  KeyFacts,
-  Primitives,
-} from '../../core/contract/primitives.ts';
-import type {
-  AttestationQuestion,
-  AttestedKey,
-} from '../../core/features/acme/contract/attestation.ts';
 import type { IssueRequest, IssueResult } from '../../core/features/acme/contract/issuance.ts';
 import type { CrlEntry } from '../../core/features/revocation/crl-entries.ts';
+import type { AttestationQuestion, AttestedKey } from '../../core/lib/attestation.ts';
 import {
   fromBase64Url,
   fromUtf8,
@@ -26,6 +17,12 @@ import {
 import { bad, isJsonObject, parseJson, type Reading } from '../../core/lib/json.ts';
 import type { Jwk } from '../../core/lib/jws-algorithm.ts';
 import type { Identifier } from '../../core/lib/names/identifier.ts';
+import type {
+  CertificateFacts,
+  CsrFacts,
+  KeyFacts,
+  Primitives,
+} from '../../core/lib/primitives.ts';
 import { digestOf, keyedDigest } from './hash.ts';
 
 /** A key pair of a client. */

@@ -5,9 +5,9 @@
 // themselves are in the other files of this folder.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Primitives } from '../../core/contract/primitives.ts';
 import type { Draft, Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Primitives } from '../../core/lib/primitives.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Command, Input } from '../../core/modules.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';

@@ -6,8 +6,15 @@
 // or the lag of the vote file; the relay and sync timeouts, which must fit each other; and bounds
 // that only a misbehaving peer reaches. Sweep times have no variants, because focus.ts sets both.
 
-import { LIMITS } from '../../core/contract/limits.ts';
+import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
+import { AUDIT_LIMITS } from '../../core/features/audit/limits.ts';
+import { LOG_LIMITS } from '../../core/features/issuance-log/limits.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import { SHUTDOWN_LIMITS } from '../../core/shutdown.ts';
 import type { OptionSpec } from './option-spec.ts';
+
+export const LIMIT_TABLES = [LIMITS, AUDIT_LIMITS, LOG_LIMITS, ACME_LIMITS, SHUTDOWN_LIMITS];
+const DEFAULTS = { ...LIMITS, ...AUDIT_LIMITS, ...LOG_LIMITS, ...ACME_LIMITS, ...SHUTDOWN_LIMITS };
 
 /** The values that a seed may pick in place of each limit. */
 const VARIANTS = {
@@ -79,7 +86,7 @@ const VARIANTS = {
   logRetryMs: [200, 5000],
   logSignPauseMs: [100, 5000],
   leftAtOnce: [1],
-} as const satisfies { readonly [name in keyof typeof LIMITS]?: readonly number[] };
+} as const satisfies { readonly [name in keyof typeof DEFAULTS]?: readonly number[] };
 
 export type LimitName = keyof typeof VARIANTS;
 
@@ -88,7 +95,7 @@ export const LIMIT_NAMES = Object.keys(VARIANTS) as readonly LimitName[];
 export const LIMIT_OPTIONS = Object.fromEntries(
   LIMIT_NAMES.map((name): [LimitName, OptionSpec] => {
     const variants: readonly number[] = VARIANTS[name];
-    const value = LIMITS[name];
+    const value = DEFAULTS[name];
     const spec = {
       default: value,
       min: variants.length === 0 ? 1000 : Math.min(value, ...variants),

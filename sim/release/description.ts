@@ -2,10 +2,10 @@
 // Invariant: a description takes no kind, field or message from the current code, so a change to
 // one meets the old rules in the simulator. release.test.ts compares it with the compiled release.
 
-import type { Policy } from '../../core/contract/policy.ts';
 import type { Kind } from '../../core/crdt/kind.ts';
 import type { Fields } from '../../core/crdt/record.ts';
 import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
+import type { Policy } from '../../core/features/acme/policy.ts';
 
 /** The members of a JSON object. `true` stands for a value that is not looked into. */
 export interface Members {

@@ -1,7 +1,8 @@
 // The configuration of nodes in a cluster with earlier releases.
 // Invariant: a node never has a setting that its release lacks, whatever a reload asks for.
 
-import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
+import type { Policy } from '../../core/features/acme/policy.ts';
+import type { CaPolicy } from '../../core/features/ca/policy.ts';
 import type { Options } from '../plan/options.ts';
 import type { Release } from './description.ts';
 import { firstRelease } from './release.ts';

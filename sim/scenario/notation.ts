@@ -58,7 +58,7 @@ export const WORD: Notation = asIs((value) => {
 export const TABLE: Notation = asIs((value) => {
   return jsonOf(expect(isJsonObject(value), value, 'a table such as { names = ["a.example"] }'));
 });
-/** Members of the policy (core/contract/policy.ts) that a reload changes. */
+/** Members of the policy (core/features/acme/policy.ts) that a reload changes. */
 export const POLICY: Notation = asIs((value, world) => {
   const given = TABLE.read(value, world) as { readonly [member: string]: Json };
   for (const [name, one] of Object.entries(given)) {

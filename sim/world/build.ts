@@ -3,9 +3,9 @@
 // Invariant: a process starts from the disk and the configuration, with no other past state.
 // Effects are performed in shell.ts.
 
-import type { Policy } from '../../core/contract/policy.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
+import type { Policy } from '../../core/features/acme/policy.ts';
 import { DURABILITIES, type Durability } from '../../core/gossip/contract.ts';
 import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';

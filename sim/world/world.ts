@@ -3,13 +3,13 @@
 // is in sim/run.ts and the files that it composes.
 
 import type { WebRequest } from '../../core/contract/input.ts';
-import type { Policy } from '../../core/contract/policy.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type {
   ValidationRequest,
   ValidationResult,
 } from '../../core/features/acme/contract/validation.ts';
+import type { Policy } from '../../core/features/acme/policy.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Command } from '../../core/modules.ts';
 import type { VoteFile } from '../features/issuance-log/key.ts';

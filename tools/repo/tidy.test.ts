@@ -142,7 +142,9 @@ test('every ACME problem type is provoked by a test', () => {
 });
 
 test('every limit of the core is used', () => {
-  const tables = ['core/lib/limits.ts', 'core/contract/limits.ts'];
+  const tables = SHIPPED.map(({ path }) => path).filter((path) => {
+    return /^core\/.*\/limits\.ts$/.test(path);
+  });
   const table = tables.map((path) => readFileSync(join(ROOT, path), 'utf8')).join('');
   const names = [...table.matchAll(/^ {2}(\w+): [\d_]+,$/gm)].map((match) => match[1]!);
   const unused = names.filter((name) => {

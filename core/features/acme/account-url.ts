@@ -2,7 +2,7 @@
 // Invariant: the host in the URL is ignored, so accounts survive a change of the CA's address. The
 // signature with the account key is what authenticates a request.
 
-import type { Policy } from '../../contract/policy.ts';
+import type { Policy } from './policy.ts';
 
 const ACCOUNT_URL = /^https?:\/\/[^?#]*\/acme\/account\/([A-Za-z0-9_-]{1,64})$/;
 

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { valueOf } from '../../crdt/lattice.ts';
 import { Client, path, type Reply } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { BASE_URL, PRIMITIVES, Rig } from '../../testing/rig.ts';
 import { accountIdsFor } from './account.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 const TERMS = 'https://ca.test/terms';
 
@@ -42,7 +42,7 @@ test('RFC 8555 §7.3: contacts that are no mailto of one plain address are refus
     'mailto:a@example.com\r\nBcc: b@example.com',
     'mailto:a\u0001@example.com',
     'mailto:a\u007f@example.com',
-    `mailto:${'a'.repeat(LIMITS.contactLength)}@example.com`,
+    `mailto:${'a'.repeat(ACME_LIMITS.contactLength)}@example.com`,
   ];
   for (const contact of invalid) {
     refused(client.register({ contact: [contact] }), 'invalidContact', /contact/);
@@ -50,7 +50,7 @@ test('RFC 8555 §7.3: contacts that are no mailto of one plain address are refus
   for (const contact of ['tel:+12025551212', 'https://example.com/', 'MAIL:a@example.com']) {
     refused(client.register({ contact: [contact] }), 'unsupportedContact', /use mailto/);
   }
-  const many = new Array(LIMITS.contacts + 1).fill('mailto:a@example.com');
+  const many = new Array(ACME_LIMITS.contacts + 1).fill('mailto:a@example.com');
   refused(client.register({ contact: many }), 'invalidContact', /at most 10/);
   assert.is(rig.persists, 0);
 });
@@ -225,10 +225,10 @@ test('RFC 8555 §7.1.2.1: orders of a hundred names each come on pages of ten', 
 
 test('RFC 8555 §7.1.2.1: a list of exactly one page has no next page', () => {
   const { client } = registered();
-  for (let i = 0; i < LIMITS.ordersPage; i++) client.order([`n${i}.example.com`]);
+  for (let i = 0; i < ACME_LIMITS.ordersPage; i++) client.order([`n${i}.example.com`]);
   assert.equal(
     orderPages(client).map((page) => page.length),
-    [LIMITS.ordersPage],
+    [ACME_LIMITS.ordersPage],
   );
 });
 

@@ -5,19 +5,19 @@
 // with its peers before it binds a key. A partitioned node binds the key anyway.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import type { Actor } from '../../contract/event.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
-import type { Primitives } from '../../contract/primitives.ts';
 import { first, last, valueOf } from '../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../crdt/record.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { toId } from '../../lib/id.ts';
 import type { JsonObject } from '../../lib/json.ts';
-import { audit } from '../audit/trail.ts';
+import type { Primitives } from '../../lib/primitives.ts';
 import { accountUrl } from './account-url.ts';
 import { compromiseRefusal } from './compromise.ts';
+import type { Actor } from './events.ts';
+import { audit } from './events.ts';
 import { bindExternalAccount } from './external-account.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 import { ACCOUNT, KEY } from './records/kinds.ts';
 import {
   accountKey,
@@ -96,7 +96,7 @@ export function listOrders({ tx, policy, signed, ids, query }: Call): Outcome {
     kind: 'order',
     owner: id,
     ...(after !== undefined && { afterId: after }),
-    limit: LIMITS.ordersPage + 1,
+    limit: ACME_LIMITS.ordersPage + 1,
   });
   const seen = found.slice(0, pageLength(found));
   const page = seen.filter((order) => orderSpec(order).renewalOf === undefined);
@@ -186,7 +186,10 @@ function pageLength(orders: readonly Draft[]): number {
   let toRead = 0;
   const end = orders.findIndex((order, index) => {
     toRead += orderSpec(order).authorizations.length;
-    return index === LIMITS.ordersPage || (index > 0 && toRead > LIMITS.ordersPageAuthorizations);
+    return (
+      index === ACME_LIMITS.ordersPage ||
+      (index > 0 && toRead > ACME_LIMITS.ordersPageAuthorizations)
+    );
   });
   return end < 0 ? orders.length : end;
 }
@@ -233,8 +236,8 @@ function readContacts(payload: JsonObject): string[] {
   if (!Array.isArray(contact) || !contact.every((entry) => typeof entry === 'string')) {
     throw problem('malformed', '"contact" must be an array of strings');
   }
-  if (contact.length > LIMITS.contacts) {
-    throw problem('invalidContact', `an account can have at most ${LIMITS.contacts} contacts`);
+  if (contact.length > ACME_LIMITS.contacts) {
+    throw problem('invalidContact', `an account can have at most ${ACME_LIMITS.contacts} contacts`);
   }
   // getssl puts a space after the colon, and clients without an address send an empty one.
   const urls = (contact as string[]).map((url) => url.replace(/^(mailto:) +/i, '$1'));
@@ -253,7 +256,7 @@ function checkContact(url: string): void {
   }
   const address = url.slice('mailto:'.length);
   const wellFormed = /^[^\s\p{Cc}@,?<>"()\\]+@[^\s\p{Cc}@,?<>"()\\]+$/u.test(address);
-  if (!wellFormed || url.length > LIMITS.contactLength) {
+  if (!wellFormed || url.length > ACME_LIMITS.contactLength) {
     throw problem(
       'invalidContact',
       'a mailto contact must be a single email address without header fields',

@@ -11,12 +11,12 @@ import {
   stepObject,
   yubikey,
 } from '../../../server/features/acme/validate/testing/device.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { toBase64, toBase64Url } from '../../lib/bytes.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { Client, type JsonBody, path, type Reply } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 const ROOT = root();
 const SLOT = certified(ROOT, { extensions: yubikey(77) });
@@ -107,7 +107,7 @@ test('§5: an answer without an attestation is malformed, and the challenge stay
   refused(owner.post(url, {}), 'malformed', /must include .* "attObj"/);
   refused(owner.post(url, { attObj: 7 }), 'malformed', /must be a string/);
   refused(owner.post(url, { attObj: 'a=b' }), 'malformed', /not unpadded base64url/);
-  const long = 'A'.repeat(LIMITS.attestationLength + 1);
+  const long = 'A'.repeat(ACME_LIMITS.attestationLength + 1);
   refused(owner.post(url, { attObj: long }), 'malformed', /is longer than/);
   assert.is(owner.attest(order).body['status'], 'valid');
 });

@@ -4,14 +4,14 @@
 // Invariant: a certificate that names a device has the key that was attested for its order.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url } from '../../lib/bytes.ts';
 import { type DeviceName, isDevice, partsOf } from '../../lib/names/device.ts';
 import { type IdentifierReading, identifierKey } from '../../lib/names/identifier.ts';
-import { audit } from '../audit/trail.ts';
+import { audit } from './events.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 import { AUTHORIZATION } from './records/kinds.ts';
 import {
   accountKey,
@@ -100,8 +100,8 @@ function attestationObject(text: string | undefined): Uint8Array {
       'the device-attest-01 response must include the device\'s attestation in "attObj"';
     throw problem('malformed', detail);
   }
-  const tooLong = `"attObj" is longer than ${LIMITS.attestationLength} characters`;
-  if (text.length > LIMITS.attestationLength) throw problem('malformed', tooLong);
+  const tooLong = `"attObj" is longer than ${ACME_LIMITS.attestationLength} characters`;
+  if (text.length > ACME_LIMITS.attestationLength) throw problem('malformed', tooLong);
   const bytes = fromBase64Url(text);
   if (bytes !== undefined) return bytes;
   throw problem('malformed', '"attObj" is not unpadded base64url');

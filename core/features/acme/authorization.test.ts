@@ -1,10 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client, type JsonBody, path, read } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 const NAME = { type: 'dns', value: 'a.example.com' };
 
@@ -213,7 +214,7 @@ test('RFC 8555 §7.5.1: while a challenge is probed a look waits a moment for th
   client.prove({ authorizations: [`https://ca.test${target}`] });
   const waiting = client.begin(target, undefined);
   assert.is(waiting.response, undefined);
-  rig.advance(LIMITS.longPollMs);
+  rig.advance(ACME_LIMITS.longPollMs);
   const reply = accepted(read(rig.response(waiting.id)!));
   assert.is(reply.body['status'], 'pending');
   assert.is(reply.body['challenges'][0].status, 'pending');

@@ -3,8 +3,6 @@
 // Invariant: an authorization's identifier never starts with `*.`; `wildcard` is set instead.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
 import type { Selection } from '../../crdt/columns.ts';
 import { first, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
@@ -12,7 +10,6 @@ import type { JsonObject } from '../../lib/json.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import { type Identifier, isWildcard } from '../../lib/names/identifier.ts';
 import { formatTime } from '../../lib/time.ts';
-import { audit } from '../audit/trail.ts';
 import { retryAfterSecs } from './attempts.ts';
 import {
   CHALLENGE_TYPES,
@@ -20,11 +17,14 @@ import {
   isForDomains,
   type OfferedType,
 } from './contract/validation.ts';
+import { audit } from './events.ts';
 import { requireFresh } from './forwarding/fresh-reads.ts';
 import { readCertifiable } from './gate.ts';
 import { grantingKey } from './grant.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { askByMail } from './mail-reply.ts';
 import { recordMembers } from './persistent-record.ts';
+import type { Policy } from './policy.ts';
 import { chosenIssuer } from './profile.ts';
 import { newObjectId } from './records/creator.ts';
 import { AUTHORIZATION } from './records/kinds.ts';
@@ -94,7 +94,7 @@ export function updateAuthorization({ tx, policy, signed, ids }: Call): Outcome 
   const { payload } = signed!;
   if (payload !== undefined) deactivate(tx, authorization, payload);
   else if (activeChallenge(authorization) !== undefined && !tx.memory.waited) {
-    return waitFor('authorization', authorization.id, LIMITS.longPollMs);
+    return waitFor('authorization', authorization.id, ACME_LIMITS.longPollMs);
   }
   return answer(200, {
     ...authorizationAnswer(tx, policy, tx.get('authorization', authorization.id)!),
@@ -159,7 +159,7 @@ function findCovers(
 
 /** The minimum remaining lifetime for reuse: the client needs time to complete its order. */
 export function lastsFor({ orderExpiryMs, authorizationExpiryMs }: Policy): number {
-  return Math.min(orderExpiryMs, authorizationExpiryMs / 2, LIMITS.reuseMinMs);
+  return Math.min(orderExpiryMs, authorizationExpiryMs / 2, ACME_LIMITS.reuseMinMs);
 }
 
 interface AuthorizationOptions {
@@ -301,7 +301,7 @@ function validSelection(tx: Transaction, account: string, value: string): Select
     name: value,
     state: 'valid',
     expiresAfterMs: tx.startedMs,
-    limit: LIMITS.reuseCandidates,
+    limit: ACME_LIMITS.reuseCandidates,
   };
 }
 

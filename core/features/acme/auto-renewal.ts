@@ -3,12 +3,13 @@
 // Invariant: an order is accepted only if the CA, as configured now, can honor it.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import type { CaPolicy, Policy } from '../../contract/policy.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { Json, JsonObject } from '../../lib/json.ts';
 import { CLOCK_GRACE_MS, formatTime, lasting } from '../../lib/time.ts';
+import type { CaPolicy } from '../ca/policy.ts';
 import { MTC_PROFILE } from './contract/profile.ts';
+import type { Policy } from './policy.ts';
 import { type AutoRenewal, overlapMs } from './records/auto-renewal.ts';
 import { ORDER } from './records/kinds.ts';
 import { certificateSpec, orderSpec, storedStatus } from './records/records.ts';

@@ -2,10 +2,12 @@
 // missing issuer (RFC 5280 §4.2.2.1: one certificate in DER). The CRLs for leaves are in crl.ts.
 // Invariant: nothing here touches a record.
 
-import { type CaPolicy, caById, defaultCa, issuingCa, type Policy } from '../../contract/policy.ts';
 import { assert } from '../../lib/assert.ts';
 import { fromBase64 } from '../../lib/bytes.ts';
 import { scanPem } from '../../lib/pem.ts';
+import type { CaPolicy } from '../ca/policy.ts';
+import { caById, defaultCa, issuingCa } from '../ca/policy.ts';
+import type { Policy } from './policy.ts';
 import type { Call } from './request.ts';
 import { answer, type Outcome } from './web/answer.ts';
 import { problem } from './web/problem.ts';

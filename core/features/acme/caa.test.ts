@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { CaPolicy } from '../../contract/policy.ts';
 import { formatTime } from '../../lib/time.ts';
 import { Client, path } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, plainIssue, Rig } from '../../testing/rig.ts';
+import type { CaPolicy } from '../ca/policy.ts';
 import type { CaaQuestion } from './contract/validation.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,17 +1,18 @@
 // Selects the names that need a CAA check before signing (RFC 8659 §4). Validation has already
 // checked CAA, but that result is good only for a limited time and for one CA: an authorization can
 // be reused weeks later, and the default CA may have changed by then.
-// Invariant: a CA certifies a name only if CAA allowed it within the last LIMITS.caaFreshMs.
+// Invariant: a CA certifies a name only if CAA allowed it within the last ACME_LIMITS.caaFreshMs.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import { caById, type Policy } from '../../contract/policy.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { Json } from '../../lib/json.ts';
 import { type Identifier, identifierKey, isWildcard } from '../../lib/names/identifier.ts';
+import { caById } from '../ca/policy.ts';
 import { accountUrl } from './account-url.ts';
 import type { IssueRequest } from './contract/issuance.ts';
 import { ATTEMPTED_TYPES, type AttemptedType, type CaaQuestion } from './contract/validation.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 import { authorizationsOf, caOf, nameKey, orderSpec, registerMember } from './records/records.ts';
 
 /** The CAA checks needed before this order is signed; none if all results are fresh. */
@@ -81,5 +82,5 @@ function isFresh(authorization: Draft | undefined, ca: string, nowMs: number): b
   if (authorization === undefined) return false;
   const atMs = Number(registerMember(authorization, 'validated', 'atMs') ?? 0);
   const isSameCa = registerMember(authorization, 'validated', 'ca') === ca;
-  return isSameCa && nowMs < atMs + LIMITS.caaFreshMs;
+  return isSameCa && nowMs < atMs + ACME_LIMITS.caaFreshMs;
 }

@@ -2,8 +2,6 @@
 // Invariant: the status is monotonic, so a revocation cannot be undone.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import type { Actor } from '../../contract/event.ts';
-import { type CaPolicy, issuingCa, type Policy } from '../../contract/policy.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { toBase64 } from '../../lib/bytes.ts';
@@ -11,11 +9,13 @@ import type { Json } from '../../lib/json.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { pemBlock } from '../../lib/pem.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
-import { audit } from '../audit/trail.ts';
+import { type CaPolicy, issuingCa } from '../ca/policy.ts';
 import { reusableAuthorizations } from './authorization.ts';
 import { openedCa } from './ca-certificates.ts';
 import { isCompromised, reportCompromise } from './compromise.ts';
 import type { IssuedCertificate } from './contract/issuance.ts';
+import { type Actor, audit } from './events.ts';
+import type { Policy } from './policy.ts';
 import { certificatePath } from './records/creator.ts';
 import { CERTIFICATE } from './records/kinds.ts';
 import {

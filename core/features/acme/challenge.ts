@@ -4,10 +4,10 @@
 
 import type { Transaction } from '../../contract/akamu.ts';
 import type { InputOf } from '../../contract/input.ts';
-import { issuingCa, type Policy } from '../../contract/policy.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { claimed, holdsLease, isLeasedElsewhere, renewed } from '../../runtime/leases.ts';
+import { issuingCa } from '../ca/policy.ts';
 import { accountUrl } from './account-url.ts';
 import { failuresOf, pauseMs, pausesMs, retryAfterSecs } from './attempts.ts';
 import { takeAttestation } from './attestation.ts';
@@ -25,6 +25,7 @@ import {
 } from './contract/validation.ts';
 import { mailRequest } from './mail-reply.ts';
 import { chosenDomain, judged, requireSameDomain, wantedRecord } from './persistent-record.ts';
+import type { Policy } from './policy.ts';
 import { validationIdentities } from './profile.ts';
 import { AUTHORIZATION } from './records/kinds.ts';
 import {

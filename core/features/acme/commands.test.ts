@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import type { Command } from '../../modules.ts';
 import { Client, derOf, type Reply, read, serialIn } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';

@@ -3,15 +3,15 @@
 // reported as missing only after a sync barrier.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
+import { featureGate } from '../../gossip/gates.ts';
 import { fromBase64Url } from '../../lib/bytes.ts';
 import type { Refusal } from '../../runtime/result.ts';
 import { done, peersUnreachable, refusal } from '../../runtime/result.ts';
-import { featureGate } from '../cluster/features.ts';
 import { deactivate } from './account.ts';
 import { readGrant } from './contract/grant.ts';
 import { createKey, revokeKey } from './external-account.ts';
 import { grantObjection } from './grant.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { profileFaultForKey } from './profile.ts';
 import type { EabPolicy } from './records/kinds.ts';
 import { accountStatus } from './records/records.ts';
@@ -80,8 +80,8 @@ function readEabPolicy(tx: Transaction, { kid, grants: typed = [], profile }: Ne
     }
     grants.add(reading.value);
   }
-  if (grants.size > LIMITS.grants) {
-    const error = `an EAB key can have at most ${LIMITS.grants} grants`;
+  if (grants.size > ACME_LIMITS.grants) {
+    const error = `an EAB key can have at most ${ACME_LIMITS.grants} grants`;
     return refusal(
       'invalid_request',
       error,

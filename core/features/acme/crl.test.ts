@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { Client, type Reply, read, serialIn } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { type ListOrder, POLICY, Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 const fetch = (client: Client, target = '/ca/crl'): Reply => client.get(target);
 const ask = (rig: Rig): number => {
@@ -41,7 +41,7 @@ test('a list that is not ready in time is 503', () => {
   slowLists(rig);
   const id = ask(rig);
   assert.is(rig.response(id), undefined);
-  rig.advance(LIMITS.finalizeWaitMs);
+  rig.advance(ACME_LIMITS.finalizeWaitMs);
   refused(read(rig.response(id)!), 'serverInternal', /not ready yet/, 503);
 });
 

@@ -12,15 +12,15 @@
 // Invariant: a CRL number is durable before the CRL is served, and never decreases.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { CaPolicy } from '../../contract/policy.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { CRL_LABEL, pemBlock } from '../../lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../../lib/time.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Memory } from '../../runtime/transaction.ts';
+import type { CaPolicy } from '../ca/policy.ts';
 import { askedCa } from './ca-certificates.ts';
 import type { CrlCache } from './crl-cache.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { CRL } from './records/kinds.ts';
 import type { Call } from './request.ts';
 import { hasOutage, isBackingOff, noteSignerFailed, noteSignerWorks } from './signer-outage.ts';
@@ -36,7 +36,7 @@ export function revocationList(call: Call): Outcome {
   const { tx } = call;
   const ca = askedCa(call);
   const list = freshCrl(tx, ca);
-  if (list === undefined) return waitFor('crl', ca.id, LIMITS.finalizeWaitMs);
+  if (list === undefined) return waitFor('crl', ca.id, ACME_LIMITS.finalizeWaitMs);
   return crlAnswer(list.der, 'application/pkix-crl', `${list.number}-${tagOf(tx)}`);
 }
 
@@ -54,7 +54,7 @@ export function chainCrls(call: Call): Outcome {
   tx.need(issuers.map((ca) => ({ kind: 'crl', id: ca.id })));
   const lists = issuers.map((ca) => freshCrl(tx, ca));
   const pending = issuers[lists.indexOf(undefined)];
-  if (pending !== undefined) return waitFor('crl', pending.id, LIMITS.finalizeWaitMs);
+  if (pending !== undefined) return waitFor('crl', pending.id, ACME_LIMITS.finalizeWaitMs);
   const ofRoots = [...new Set(issuers.flatMap(({ rootListDer }) => rootListDer ?? []))];
   const blocks = [
     ...issuers.map((ca) => crlsOf(tx.node).pem(ca.id)),

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { MAX_SET_MEMBERS } from '../../crdt/lattice.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { Client, type Reply } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';

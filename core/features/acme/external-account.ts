@@ -13,18 +13,18 @@
 // Invariant: a secret leaves this file only sealed, hashed or as a MAC key.
 
 import type { Context, Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
-import type { KeyFacts } from '../../contract/primitives.ts';
 import type { Patch } from '../../crdt/kind.ts';
 import { first, last, MAX_SET_MEMBERS, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { featureGate } from '../../gossip/gates.ts';
 import { fromBase64Url, toBase64Url } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
+import { LIMITS } from '../../lib/limits.ts';
+import type { KeyFacts } from '../../lib/primitives.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Page } from '../../runtime/module.ts';
-import { audit } from '../audit/trail.ts';
-import { featureGate } from '../cluster/features.ts';
+import { audit } from './events.ts';
+import type { Policy } from './policy.ts';
 import {
   agreedFingerprint,
   entriesOf,

@@ -1,12 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { toBase64Url, toUtf8 } from '../../lib/bytes.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, PRIMITIVES, plainIssue, Rig } from '../../testing/rig.ts';
 import type { IssueRequest } from './contract/issuance.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 const NAMES: readonly Identifier[] = [
   { type: 'dns', value: 'a.example.com' },
@@ -63,7 +63,7 @@ test('RFC 8555 §7.4: a CSR that is none or too large is badCSR', () => {
   for (const csr of ['', 'AAAA', toBase64Url(toUtf8('{}'))]) {
     refused(made.finalize(csr), 'badCSR', /not what the test CA reads/);
   }
-  refused(made.finalize('A'.repeat(LIMITS.csrLength + 4)), 'badCSR', /too large/);
+  refused(made.finalize('A'.repeat(ACME_LIMITS.csrLength + 4)), 'badCSR', /too large/);
 });
 
 test('RFC 8555 §7.4: a CSR with other names than the order is badCSR, and says which', () => {
@@ -197,7 +197,7 @@ test('RFC 8555 §7.4: a certificate that takes long is answered processing with 
   made.rig.issuer = () => undefined;
   const { id, response } = made.client.begin(path(made.order['finalize']), { csr: CSR });
   assert.is(response, undefined);
-  made.rig.advance(LIMITS.finalizeWaitMs - 1);
+  made.rig.advance(ACME_LIMITS.finalizeWaitMs - 1);
   assert.is(made.rig.response(id), undefined);
   made.rig.advance(1);
   const reply = accepted(read(made.rig.response(id)!));

@@ -3,8 +3,6 @@
 // Invariant: an order accepts only one CSR, and repeating the request returns the same response.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
 import type { Patch, Value } from '../../crdt/kind.ts';
 import { type First, first, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
@@ -13,7 +11,6 @@ import { csrNamesMistake } from '../../lib/names/identifier.ts';
 import { slot } from '../../runtime/context.ts';
 import { claimed, holdsLease, isLeasedElsewhere, release } from '../../runtime/leases.ts';
 import type { Memory } from '../../runtime/transaction.ts';
-import { audit } from '../audit/trail.ts';
 import { isAccountKey, placesOfKey } from './account.ts';
 import { requireAttestedKey } from './attestation.ts';
 import { openedCa } from './ca-certificates.ts';
@@ -25,11 +22,14 @@ import {
   type IssueResult,
   issueProblemOf,
 } from './contract/issuance.ts';
+import { audit } from './events.ts';
 import type { Denial } from './gate.ts';
 import { denialOf, loadForGate, problemFor, requestCertificate } from './issue.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { awaitEntry, needsAbsentLog, type ProvenOrder } from './logged-order.ts';
 import { orderAnswer, ownOrder } from './order.ts';
 import { requireLasting } from './persistent-record.ts';
+import type { Policy } from './policy.ts';
 import { CERTIFICATE, ORDER } from './records/kinds.ts';
 import {
   accountKey,
@@ -59,14 +59,14 @@ export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
     requireLasting(order, authorizationsOf(tx, orderSpec(order).authorizations));
     decide(tx, policy, order, checkCsr(tx, account, order, csr));
     attemptOf(tx.memory).hasStartedIssuance = true;
-    return waitFor('order', order.id, LIMITS.finalizeWaitMs);
+    return waitFor('order', order.id, ACME_LIMITS.finalizeWaitMs);
   }
   if (registerMember(order, 'csr', 'csr') !== csr) throw notReady(status);
   if (status === 'processing' && isLeasedElsewhere(tx, order)) {
     tx.mark('a lease was refused to a retry');
   }
   if (status === 'processing' && !tx.memory.waited) {
-    return waitFor('order', order.id, LIMITS.finalizeWaitMs);
+    return waitFor('order', order.id, ACME_LIMITS.finalizeWaitMs);
   }
   const { error } = order.fields;
   if (status === 'invalid' && error !== undefined) {
@@ -234,7 +234,7 @@ function checkCsr(
   order: Draft,
   csr: string,
 ): Value<typeof ORDER, 'csr'> {
-  if (csr.length > LIMITS.csrLength) throw problem('badCSR', 'the CSR is too large');
+  if (csr.length > ACME_LIMITS.csrLength) throw problem('badCSR', 'the CSR is too large');
   const devices = orderSpec(order).identifiers.filter(isDevice);
   const reading = tx.primitives.readCsr(derMember(csr, 'csr'), devices);
   if (!reading.ok) throw problem('badCSR', reading.reason);

@@ -2,7 +2,6 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Policy } from '../../contract/policy.ts';
 import { type First, valueOf } from '../../crdt/lattice.ts';
 import type { Record } from '../../crdt/record.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
@@ -12,6 +11,7 @@ import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, POLICY, Rig } from '../../testing/rig.ts';
 import type { Profile } from './contract/profile.ts';
 import { gate, type OrderApplication } from './gate.ts';
+import type { Policy } from './policy.ts';
 
 const [CA] = POLICY.cas;
 const NAME = { type: 'dns', value: 'a.example' } as const;

@@ -3,7 +3,6 @@
 // Invariant: a pure function of its arguments, and a check that cannot be made denies.
 // Never here: loading records, proof of control, DNS. CAA is looked up after the gate (caa.ts).
 
-import { type CaPolicy, caById, type Policy } from '../../contract/policy.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import {
@@ -15,12 +14,15 @@ import {
 import { mappedIpv4 } from '../../lib/names/ip-address.ts';
 import { domainOf } from '../../lib/names/mail-address.ts';
 import { constraintAgainst } from '../../lib/names/name-constraints.ts';
+import type { CaPolicy } from '../ca/policy.ts';
+import { caById } from '../ca/policy.ts';
 import { aLabelFault } from './a-label.ts';
 import { refusalOfDevice } from './attestation.ts';
 import { COMPROMISED } from './compromise.ts';
 import type { CertificateTerms, IssueProblem } from './contract/issuance.ts';
 import { isGranting } from './grant.ts';
 import { refusalOfAddress } from './mail-reply.ts';
+import type { Policy } from './policy.ts';
 import { caForProfile, issuerDenial, profileDenial } from './profile.ts';
 import type { AccountStatus } from './records/records.ts';
 import { imposedProfile, ruleAgainst } from './rules.ts';

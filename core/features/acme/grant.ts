@@ -6,13 +6,13 @@
 // Invariant: a node that knows of a key's revocation signs nothing on the strength of its grants.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import type { Policy } from '../../contract/policy.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { featureGate } from '../../gossip/gates.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { parseNetwork } from '../../lib/names/ip-network.ts';
 import { objectionTo } from '../../lib/names/name-constraints.ts';
-import { featureGate } from '../cluster/features.ts';
 import { grantCovers } from './contract/grant.ts';
+import type { Policy } from './policy.ts';
 import { ACCOUNT } from './records/kinds.ts';
 import { eabRecordOf, MANUAL, storedStatus } from './records/records.ts';
 

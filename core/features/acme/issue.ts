@@ -3,7 +3,6 @@
 // Invariant: no other file emits that effect (tools/repo/gate.test.ts).
 
 import type { Transaction } from '../../contract/akamu.ts';
-import type { Policy } from '../../contract/policy.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url } from '../../lib/bytes.ts';
 import { isDevice } from '../../lib/names/device.ts';
@@ -11,6 +10,7 @@ import { caaQuestions, unprovenCaaQuestions } from './caa.ts';
 import { compromiseOf, compromiseRefusal } from './compromise.ts';
 import type { IssueRequest, LogProof } from './contract/issuance.ts';
 import { type Denial, gate, type SubjectKey } from './gate.ts';
+import type { Policy } from './policy.ts';
 import { termOf } from './records/auto-renewal.ts';
 import {
   accountStatus,

@@ -2,10 +2,10 @@
 // to no account, and the old key can never create another account.
 
 import { first, last } from '../../crdt/lattice.ts';
-import { audit } from '../audit/trail.ts';
 import { accountOfKey } from './account.ts';
 import { accountIdIn, accountUrl } from './account-url.ts';
 import { compromiseRefusal } from './compromise.ts';
+import { audit } from './events.ts';
 import { keysWith } from './persistent-record.ts';
 import { ACCOUNT, KEY } from './records/kinds.ts';
 import { accountKey } from './records/records.ts';

@@ -2,8 +2,8 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { Rig } from '../../testing/rig.ts';
+import { LOG_LIMITS } from '../issuance-log/limits.ts';
 import { issuer, ordered, policy } from './testing/logged-order.ts';
 
 test('however many orders wait, each of them gets its certificate', () => {
@@ -12,7 +12,7 @@ test('however many orders wait, each of them gets its certificate', () => {
   const { url } = ordered(before, 'a.test');
   const { database, facts } = before;
   const one = before.record('order', url.split('/').at(-1)!);
-  for (let number = 0; number < LIMITS.loggedOrders + 200; number++) {
+  for (let number = 0; number < LOG_LIMITS.loggedOrders + 200; number++) {
     const id = `${one.id.slice(0, -5)}${10_000 + number}`;
     database.set(`order/${id}`, { ...one, id });
   }

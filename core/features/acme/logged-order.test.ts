@@ -1,7 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { First } from '../../crdt/lattice.ts';
 import { toBase64 } from '../../lib/bytes.ts';
 import { incomingPoll } from '../../testing/calls.ts';
@@ -9,6 +8,7 @@ import { path } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';
 import type { DurableVotes } from '../issuance-log/issuance-log.ts';
+import { LOG_LIMITS } from '../issuance-log/limits.ts';
 import { logOf } from '../issuance-log/replica.ts';
 import { batchesFrom, entriesOfTile, orderName, serialAt } from '../issuance-log/rows.ts';
 import { takeProvenOrders } from './logged-order.ts';
@@ -22,8 +22,8 @@ function entriesOf(rig: Rig): readonly string[] {
 test('an order gets its certificate once the log has its entry, and that at once', () => {
   const rig = new Rig({ node: 'a', policy, issuer });
   const { client, url } = ordered(rig, 'a.test');
-  rig.advance(LIMITS.logSignPauseMs);
-  rig.advance(LIMITS.logSignPauseMs);
+  rig.advance(LOG_LIMITS.logSignPauseMs);
+  rig.advance(LOG_LIMITS.logSignPauseMs);
   const order = client.post(url, undefined).body;
   assert.is(order['status'], 'valid');
   const serial = serialAt(1);
@@ -37,7 +37,7 @@ test('an order gets its certificate once the log has its entry, and that at once
 test('in another log no certificate takes the serial number that a former one has given', () => {
   const before = new Rig({ node: 'a', policy, issuer });
   const former = ordered(before, 'a.test');
-  for (let step = 0; step < 4; step++) before.advance(LIMITS.logSignPauseMs);
+  for (let step = 0; step < 4; step++) before.advance(LOG_LIMITS.logSignPauseMs);
   const url = path(former.client.post(former.url, undefined).body['certificate']);
   const { text } = former.client.post(url, undefined);
   const { database, facts } = before;
@@ -48,7 +48,7 @@ test('in another log no certificate takes the serial number that a former one ha
   const log = { ...policy.log, id: 'next' };
   const rig = new Rig({ node: 'a', policy: { ...policy, log }, issuer, database, facts });
   const { client, url: next } = ordered(rig, 'b.test');
-  for (let step = 0; step < 4; step++) rig.advance(LIMITS.logSignPauseMs);
+  for (let step = 0; step < 4; step++) rig.advance(LOG_LIMITS.logSignPauseMs);
   const order = client.post(next, undefined).body;
   assert.is(order['status'], 'valid');
   assert.is.not(path(order['certificate']), url);
@@ -63,7 +63,7 @@ test('without the log the order waits until there is one, or it has expired', ()
   assert.is(status, 'processing');
   const late = { database: new Map(rig.database), facts: new Map(rig.facts) };
   rig.submit({ kind: 'configure', policy: { ...rig.policy, log } });
-  for (let step = 0; step < 4; step++) rig.advance(LIMITS.logSignPauseMs);
+  for (let step = 0; step < 4; step++) rig.advance(LOG_LIMITS.logSignPauseMs);
   assert.is(client.post(url, undefined).body['status'], 'valid');
 
   const [order] = rig.select({ kind: 'order', limit: 1 });
@@ -124,15 +124,15 @@ test('a node that dies between entry and certificate goes on with the same entry
     },
   });
   const { client, url, status } = ordered(rig, 'a.test');
-  rig.advance(LIMITS.logSignPauseMs);
-  rig.advance(LIMITS.logSignPauseMs);
+  rig.advance(LOG_LIMITS.logSignPauseMs);
+  rig.advance(LOG_LIMITS.logSignPauseMs);
   assert.is(status, 'processing');
   const before = entriesOf(rig);
   assert.is(before.length, 1);
   const { database, facts } = rig;
   const next = new Rig({ node: 'a', policy, issuer, database, facts });
-  next.advance(LIMITS.logSignPauseMs);
-  next.advance(LIMITS.logSignPauseMs);
+  next.advance(LOG_LIMITS.logSignPauseMs);
+  next.advance(LOG_LIMITS.logSignPauseMs);
   client.rig = next;
   assert.is(client.post(url, undefined).body['status'], 'valid');
   assert.equal(entriesOf(next), before);
@@ -171,7 +171,7 @@ test('an order that is denied after a restart does not hold up those proven with
   });
   ordered(rig, 'a.test');
   ordered(rig, 'b.test');
-  for (let i = 0; i < 3; i++) rig.advance(LIMITS.logSignPauseMs);
+  for (let i = 0; i < 3; i++) rig.advance(LOG_LIMITS.logSignPauseMs);
   const next = new Rig({ node: 'a', policy, issuer, database: rig.database, facts: rig.facts });
   const rules = { excluded: { dns: ['a.test'] }, bindings: new Map(), accounts: new Map() };
   next.submit({ kind: 'configure', policy: { ...next.policy, rules } });

@@ -3,17 +3,18 @@
 // Invariant: an order gets one entry, however often and on whichever nodes it is issued.
 
 import type { Context, Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import { caById, type Policy } from '../../contract/policy.ts';
 import { type First, first } from '../../crdt/lattice.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
 import { toBase64 } from '../../lib/bytes.ts';
+import { caById } from '../ca/policy.ts';
 import { tilesOf } from '../issuance-log/append.ts';
 import { LOG_CA, type LogOrder, type SignedLog } from '../issuance-log/contract.ts';
 import { inclusionProof } from '../issuance-log/proof.ts';
 import { logOf } from '../issuance-log/replica.ts';
 import { orderIn, orderName, placeKey, placeOf } from '../issuance-log/rows.ts';
 import type { LogProof } from './contract/issuance.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 import { ORDER } from './records/kinds.ts';
 import { caOf, orderSpec } from './records/records.ts';
 
@@ -76,7 +77,7 @@ export function takeProvenOrders(
     });
     return at < 0 ? [] : [{ name, place, at }];
   });
-  const done = all.slice(0, LIMITS.provenOrders);
+  const done = all.slice(0, ACME_LIMITS.provenOrders);
   // Load them in one batch: each cache miss would restart the transaction.
   tx.need(done.map(({ name }) => ({ kind: 'order', id: orderIn(name)! })));
   for (const { name, place, at } of done) {

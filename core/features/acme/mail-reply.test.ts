@@ -3,13 +3,13 @@
 import { hash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { MailPolicy } from '../../contract/policy.ts';
 import { OWNERSHIP_TTL_MS } from '../../lease/leases.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
 import type { ValidationRequest } from './contract/validation.ts';
+import type { MailPolicy } from './policy.ts';
 
 const MAIL: MailPolicy = {
   from: 'acme@ca.test',

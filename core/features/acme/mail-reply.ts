@@ -4,7 +4,6 @@
 // digest invalidates the challenge, which prevents guessing (§6).
 
 import type { Transaction } from '../../contract/akamu.ts';
-import type { Policy } from '../../contract/policy.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
@@ -12,9 +11,10 @@ import { type IdentifierReading, unsupported } from '../../lib/names/identifier.
 import { domainOf, isSameAddress } from '../../lib/names/mail-address.ts';
 import { claimed } from '../../runtime/leases.ts';
 import { done, peersUnreachable } from '../../runtime/result.ts';
-import { audit } from '../audit/trail.ts';
 import { accountUrl } from './account-url.ts';
 import type { ValidationRequest } from './contract/validation.ts';
+import { audit } from './events.ts';
+import type { Policy } from './policy.ts';
 import { validationIdentities } from './profile.ts';
 import { AUTHORIZATION } from './records/kinds.ts';
 import {

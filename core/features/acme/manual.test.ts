@@ -1,14 +1,14 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { type Reply, read } from '../../testing/client.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../testing/rig.ts';
 import type { IssueRequest } from './contract/issuance.ts';
 import type { Profile } from './contract/profile.ts';
+import { ACME_LIMITS } from './limits.ts';
 import type { ManualCommand } from './manual.ts';
+import type { Policy } from './policy.ts';
 import { mailTerms } from './profile.ts';
 import { certificateSpec } from './records/records.ts';
 
@@ -175,7 +175,7 @@ test('the gate is asked again after signing', () => {
 test('a signature that comes after the timeout is dropped', () => {
   const rig = new Rig();
   const finish = slowly(rig);
-  rig.advance(LIMITS.finalizeWaitMs);
+  rig.advance(ACME_LIMITS.finalizeWaitMs);
   assert.is(finish().body['code'], 'unavailable');
   assert.is(certificates(rig), 0);
 });

@@ -4,30 +4,31 @@
 // line commit together. A signature that comes after a timeout or a restart never leaves the node.
 
 import type { Context, Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import { type CaPolicy, caById, issuingCa } from '../../contract/policy.ts';
-import type { CsrFacts } from '../../contract/primitives.ts';
 import type { RecordKey } from '../../crdt/record.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../lib/names/identifier.ts';
+import type { CsrFacts } from '../../lib/primitives.ts';
 import { DAY_MS, lasting } from '../../lib/time.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Wait } from '../../runtime/module.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import type { Memory } from '../../runtime/transaction.ts';
-import { audit } from '../audit/trail.ts';
+import type { CaPolicy } from '../ca/policy.ts';
+import { caById, issuingCa } from '../ca/policy.ts';
 import { LOG_CA } from '../issuance-log/contract.ts';
 import { isWithin } from '../operators/role.ts';
 import { isAccountKey } from './account.ts';
 import { chainOf, storeWithoutOrder } from './certificate.ts';
 import { LOCAL } from './commands.ts';
 import type { IssueAnswer, IssueRequest } from './contract/issuance.ts';
+import { audit } from './events.ts';
 import {
   MANUAL_ACCOUNT,
   type ManualRequest,
   manualDenial,
   requestManualCertificate,
 } from './issue.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { requireOneKind } from './order.ts';
 import { readPeriod } from './period.ts';
 import { chosenIssuer, hasDirectory, mailTerms, takesOrders } from './profile.ts';
@@ -110,7 +111,7 @@ function begin(tx: Transaction, command: ManualCommand, signing: Signing): Wait 
   const { order } = asked.request;
   signing.asked = asked;
   waitingOf(tx.node).set(order, signing);
-  return { key: keyOf(order), ms: LIMITS.finalizeWaitMs };
+  return { key: keyOf(order), ms: ACME_LIMITS.finalizeWaitMs };
 }
 
 function conclude(
@@ -146,8 +147,8 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
   if (identifiers.some(isDevice)) {
     throw problem('rejectedIdentifier', 'a device identifier requires an attestation');
   }
-  if (identifiers.length > LIMITS.orderIdentifiers) {
-    const detail = `a certificate can have at most ${LIMITS.orderIdentifiers} names`;
+  if (identifiers.length > ACME_LIMITS.orderIdentifiers) {
+    const detail = `a certificate can have at most ${ACME_LIMITS.orderIdentifiers} names`;
     throw problem('rejectedIdentifier', detail);
   }
   if (isAccountKey(tx, key.thumbprint)) {

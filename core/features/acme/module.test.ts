@@ -1,9 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { Client, path } from '../../testing/client.ts';
 import { encodeCsr, Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 const BUSY = 'order processing';
 
@@ -17,7 +18,7 @@ test('a node is not ready before what was under way has been taken up', () => {
 test('the index is filled page by page, with pauses, and then no new name is looked up', () => {
   const early = new Rig();
   const client = Client.registered(early);
-  const count = LIMITS.indexPage + 50;
+  const count = ACME_LIMITS.indexPage + 50;
   for (let i = 0; i < count; i += 50) {
     const names = Array.from({ length: 50 }, (_, j) => `n${i + j}.example`);
     client.prove(client.order(names).body);
@@ -178,8 +179,8 @@ test('a wake is asked for at the next sweep, and sooner while somebody waits', (
   assert.is(lastWake(), LIMITS.waitCheckMs);
   rig.advance(LIMITS.waitCheckMs);
   assert.is(lastWake(), LIMITS.waitCheckMs, 'it still waits');
-  rig.advance(LIMITS.longPollMs);
-  assert.ok(lastWake() > LIMITS.longPollMs, 'nobody waits any more');
+  rig.advance(ACME_LIMITS.longPollMs);
+  assert.ok(lastWake() > ACME_LIMITS.longPollMs, 'nobody waits any more');
 });
 
 test.run();

@@ -2,7 +2,6 @@
 // records as they are stored.
 
 import type { Akamu, Context, Module, Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { keyOf, type Record } from '../../crdt/record.ts';
 import { forPage } from '../../runtime/jobs.ts';
 import type { Commit, Page } from '../../runtime/module.ts';
@@ -14,9 +13,11 @@ import { abandonList, concludeList } from './crl.ts';
 import { disableIfRemoved, publishKeys } from './external-account.ts';
 import { concludeIssuance, requestProven, resumeIssuance } from './finalize.ts';
 import { loadForGate } from './issue.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { needsAbsentLog, noteEntry, takeProvenOrders } from './logged-order.ts';
 import { takeMailReply } from './mail-reply.ts';
 import { issueManually, previewManually, takeManualAnswer } from './manual.ts';
+import { recordOwnCertificate } from './own-certificate.ts';
 import { falseCertificate, isDisputed } from './records/genuine-certificate.ts';
 import {
   ACCOUNT,
@@ -61,6 +62,7 @@ export const acme = {
     'revoke-eab': { run: revokeEabKey, isAcknowledged: true },
     'issue-manually': { run: issueManually, isAcknowledged: true },
     'preview-manually': { run: previewManually },
+    'own-certificate': { run: recordOwnCertificate },
     'mail-reply': { run: takeMailReply },
   },
   jobs: {
@@ -146,7 +148,7 @@ function indexAuthorizations(tx: Transaction, page: Page): Page | undefined {
   const index = (rows: readonly Record[]): void => {
     for (const row of rows) reusable.write(row, tx.now.wallMs);
   };
-  const next = forPage(tx, page, valid, index, LIMITS.indexPage);
+  const next = forPage(tx, page, valid, index, ACME_LIMITS.indexPage);
   if (next === undefined) reusable.markLoaded(page.nowMs);
   return next;
 }

@@ -1,10 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client, type JsonBody, path } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { BASE_URL, encodeCsr, type POLICY, Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 function registered(policy: Partial<typeof POLICY> = {}): { client: Client; rig: Rig } {
   const rig = new Rig({ policy });
@@ -25,7 +26,10 @@ test('RFC 8555 §7.4: an order without identifiers is malformed', () => {
 
 test('RFC 8555 §7.4: an order of too many identifiers is malformed', () => {
   const { client } = registered();
-  const names = Array.from({ length: LIMITS.orderIdentifiers + 1 }, (_, i) => `n${i}.example.com`);
+  const names = Array.from(
+    { length: ACME_LIMITS.orderIdentifiers + 1 },
+    (_, i) => `n${i}.example.com`,
+  );
   refused(client.order(names), 'malformed', /at most 100/);
   accepted(client.order(names.slice(1)), 201);
 });
@@ -152,7 +156,7 @@ test('RFC 8555 §7.1.6: processing while the certificate is being made, with Ret
   client.begin(path(order.body['finalize']), { csr });
   const waiting = client.begin(path(order.header('location')!), undefined);
   assert.is(waiting.response, undefined);
-  rig.advance(LIMITS.longPollMs);
+  rig.advance(ACME_LIMITS.longPollMs);
   const response = rig.response(waiting.id)!;
   assert.is(JSON.parse(String(response.body)).status, 'processing');
   assert.ok(response.headers.some(([name, value]) => name === 'Retry-After' && value === '1'));

@@ -3,22 +3,23 @@
 // Invariant: the stored status never depends on the time or on the order's authorizations.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { CaPolicy, Policy } from '../../contract/policy.ts';
 import { first, last, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { Json, JsonObject } from '../../lib/json.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../lib/names/identifier.ts';
 import { formatTime, graceOf } from '../../lib/time.ts';
-import { audit } from '../audit/trail.ts';
+import type { CaPolicy } from '../ca/policy.ts';
 import { createAuthorization, lastsFor, reusableAuthorizations } from './authorization.ts';
 import { readAutoRenewal, renewalBody } from './auto-renewal.ts';
+import { audit } from './events.ts';
 import { requireFresh } from './forwarding/fresh-reads.ts';
 import { readCertifiable } from './gate.ts';
 import { grantingKey } from './grant.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { askByMail } from './mail-reply.ts';
 import { readPeriod } from './period.ts';
+import type { Policy } from './policy.ts';
 import { type Choice, chosenIssuer, mailTerms, requireFitting } from './profile.ts';
 import { certificatePath, newObjectId } from './records/creator.ts';
 import { CERTIFICATE, ORDER } from './records/kinds.ts';
@@ -114,7 +115,7 @@ export function getOrder({ tx, policy, signed, ids }: Call): Outcome {
   const order = ownOrder(tx, signed!.account!.id, ids[0]!);
   const status = orderStatus(tx, order);
   if (status === 'processing' && !tx.memory.waited) {
-    return waitFor('order', order.id, LIMITS.longPollMs);
+    return waitFor('order', order.id, ACME_LIMITS.longPollMs);
   }
   return answer(200, orderAnswer(tx, policy, order));
 }
@@ -128,7 +129,7 @@ export function orderAnswer(
   return {
     body: orderBody(tx, policy, order),
     location: orderUrl(policy, order.id),
-    ...(orderStatus(tx, order) === 'processing' && { retryAfterSecs: LIMITS.retryAfterSecs }),
+    ...(orderStatus(tx, order) === 'processing' && { retryAfterSecs: ACME_LIMITS.retryAfterSecs }),
   };
 }
 
@@ -205,8 +206,11 @@ function readIdentifiers(
   if (!Array.isArray(input) || input.length === 0) {
     throw problem('malformed', '"identifiers" must be an array with at least one identifier');
   }
-  if (input.length > LIMITS.orderIdentifiers) {
-    throw problem('malformed', `an order can have at most ${LIMITS.orderIdentifiers} identifiers`);
+  if (input.length > ACME_LIMITS.orderIdentifiers) {
+    throw problem(
+      'malformed',
+      `an order can have at most ${ACME_LIMITS.orderIdentifiers} identifiers`,
+    );
   }
   const refused: Problem[] = [];
   const identifiers: Identifier[] = [];

@@ -2,9 +2,9 @@
 // when the order is created, so that every node issues the same certificate for it.
 // Invariant: the period lies within that of the CA certificate.
 
-import type { CaPolicy } from '../../contract/policy.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import { formatTime, graceOf, lasting } from '../../lib/time.ts';
+import type { CaPolicy } from '../ca/policy.ts';
 import { caDenial } from './gate.ts';
 import { optionalTime } from './web/member.ts';
 import { type Problem, problem } from './web/problem.ts';

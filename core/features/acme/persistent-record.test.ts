@@ -2,14 +2,14 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
 import { MAX_SET_MEMBERS } from '../../crdt/lattice.ts';
 import { formatTime } from '../../lib/time.ts';
 import { Client, type JsonBody, path, type Reply } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
 import type { ValidationRequest, ValidationResult } from './contract/validation.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 
 const TYPE = 'dns-persist-01';
 const OFFERED: Partial<Policy> = { challengeTypes: ['dns-01', TYPE] };
@@ -242,8 +242,8 @@ test('§4.2: further key changes succeed, and never displace an earlier key', ()
     return made.asked.at(-1)!.record!.thumbprints.slice(1);
   };
   const warnings = () => made.rig.logs.filter(({ message }) => /earlier keys/.test(message));
-  const kept = formerKeysAfter(LIMITS.formerKeys);
-  assert.equal([kept.length, warnings().length], [LIMITS.formerKeys, 0]);
+  const kept = formerKeysAfter(ACME_LIMITS.formerKeys);
+  assert.equal([kept.length, warnings().length], [ACME_LIMITS.formerKeys, 0]);
   assert.equal(formerKeysAfter(MAX_SET_MEMBERS), kept);
   assert.is(warnings().length, MAX_SET_MEMBERS);
 });

@@ -9,15 +9,16 @@
 // Invariant: a record covers other names only if it says so, and only for the account it names.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import { issuingCa, type Policy } from '../../contract/policy.ts';
 import { unite, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import { readDnsName } from '../../lib/names/identifier.ts';
 import { formatTime } from '../../lib/time.ts';
+import { issuingCa } from '../ca/policy.ts';
 import { accountUrl } from './account-url.ts';
 import type { ValidationResult, WantedRecord } from './contract/validation.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 import {
   type AuthorizationSpec,
   accountKey,
@@ -115,7 +116,7 @@ export function wantedRecord(policy: Policy, authorization: Draft, account: Draf
  */
 export function keysWith(tx: Transaction, account: Draft, thumbprint: string): readonly string[] {
   const keys = formerKeys(account);
-  if (keys.length < LIMITS.formerKeys || keys.includes(thumbprint)) {
+  if (keys.length < ACME_LIMITS.formerKeys || keys.includes(thumbprint)) {
     return unite(keys, [thumbprint]);
   }
   tx.log('warn', 'acme', 'an account has too many earlier keys to remember another', {

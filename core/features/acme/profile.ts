@@ -2,13 +2,15 @@
 // Certificate contents are in server/features/ca/authority. Invariant: an order gets the profile that it requests or is
 // rejected, and a profile's restrictions apply in every directory.
 
-import { type CaPolicy, caById, issuingCa, type Policy } from '../../contract/policy.ts';
 import { compareText } from '../../crdt/canonical.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
+import type { CaPolicy } from '../ca/policy.ts';
+import { caById, issuingCa } from '../ca/policy.ts';
 import { LOG_CA } from '../issuance-log/contract.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from './contract/issuance.ts';
 import type { Profile, Scope } from './contract/profile.ts';
+import type { Policy } from './policy.ts';
 import { eabRecordOf, registerMember } from './records/records.ts';
 import type { Call } from './request.ts';
 import { imposedProfile } from './rules.ts';

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { fromHex, toBase64Url } from '../../lib/bytes.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { Client, serialIn } from '../../testing/client.ts';
 import { refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 /** The renewal id of a certificate by its URL, as RFC 9773 §4.1 makes it. */
 function renewalId(url: string): string {
@@ -135,7 +135,7 @@ test('RFC 9773 §5: a renewal is exempt from rate limits once its window opens',
 test('an account cannot place exempt renewals without end', () => {
   const { rig, renew } = limited();
   rig.advance(61 * 86_400_000);
-  for (let i = 0; i < LIMITS.exemptRenewals; i++) assert.is(renew().status, 201);
+  for (let i = 0; i < ACME_LIMITS.exemptRenewals; i++) assert.is(renew().status, 201);
   refused(renew(), 'rateLimited', /1 orders/);
 });
 

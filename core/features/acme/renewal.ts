@@ -3,11 +3,12 @@
 // Invariant: a certificate records one order as its replacement, the first that was finalized.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { caById, type Policy } from '../../contract/policy.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url, toHex } from '../../lib/bytes.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
+import { caById } from '../ca/policy.ts';
+import type { Policy } from './policy.ts';
 import { recallOf } from './records/recall.ts';
 import {
   certificateSpec,

@@ -4,16 +4,16 @@
 
 import type { Transaction } from '../../contract/akamu.ts';
 import type { WebRequest } from '../../contract/input.ts';
-import type { Policy } from '../../contract/policy.ts';
-import type { KeyFacts } from '../../contract/primitives.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { assert } from '../../lib/assert.ts';
 import type { JsonObject } from '../../lib/json.ts';
+import type { KeyFacts } from '../../lib/primitives.ts';
 import { accountIdIn } from './account-url.ts';
 import type { Scope } from './contract/profile.ts';
 import type { ClientRequest } from './forwarding/forwarding.ts';
 import { progressOf } from './forwarding/forwarding.ts';
 import { redeem } from './forwarding/redeem.ts';
+import type { Policy } from './policy.ts';
 import { accountKey, accountStatus } from './records/records.ts';
 import type { Outcome } from './web/answer.ts';
 import { isPostAsGet, type OuterJws, parseOuter, parsePayload, verifyJws } from './web/jws.ts';

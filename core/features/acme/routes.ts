@@ -5,7 +5,6 @@
 import type { Akamu, Context, Transaction } from '../../contract/akamu.ts';
 import type { WebResponse } from '../../contract/effect.ts';
 import type { WebRequest } from '../../contract/input.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
 import type { Memory } from '../../runtime/transaction.ts';
@@ -34,6 +33,7 @@ import { directory, newNonce, scopedBy } from './directory.ts';
 import { finalizeOrder } from './finalize.ts';
 import { type ClientRequest, isServedInstead, relay } from './forwarding/forwarding.ts';
 import { changeKey } from './key-change.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { newOrder } from './order.ts';
 import { renewalInformation } from './renewal.ts';
 import type { Call } from './request.ts';
@@ -181,7 +181,7 @@ function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | unde
   if (via !== undefined) {
     tx.gossip({ kind: 'heard', peer: via.from });
     tx.memory.deadlineMonoMs =
-      tx.now.monoMs + (via.isSpent ? LIMITS.relayedSpentMs : LIMITS.relayedMs);
+      tx.now.monoMs + (via.isSpent ? ACME_LIMITS.relayedSpentMs : ACME_LIMITS.relayedMs);
   }
   const mayAnswer = gossip.awaited(tx) === undefined || !asksForRecords(web);
   if (mayAnswer && !gossip.membership.isRemoved) return undefined;

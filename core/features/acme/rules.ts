@@ -3,16 +3,16 @@
 // says when to retry.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
 import type { Last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { featureGate } from '../../gossip/gates.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import { domainOf, mailboxOf } from '../../lib/names/mail-address.ts';
 import { objectionTo } from '../../lib/names/name-constraints.ts';
 import { DAY_MS } from '../../lib/time.ts';
-import { featureGate } from '../cluster/features.ts';
 import type { Rules } from './contract/rules.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 import { ACCOUNT, eabPolicyOf } from './records/kinds.ts';
 import { ALONE, nameRateKey, type RateKey } from './records/rates.ts';
 import { registerMember } from './records/records.ts';
@@ -125,7 +125,7 @@ export function hasExemptionsLeft(
 ): boolean {
   return names.every((name) => {
     const key = nameRateKey(account, name);
-    return ratesOf(tx.node).waitMs(key, LIMITS.exemptRenewals, tx.now.monoMs) === 0;
+    return ratesOf(tx.node).waitMs(key, ACME_LIMITS.exemptRenewals, tx.now.monoMs) === 0;
   });
 }
 

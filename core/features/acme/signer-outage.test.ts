@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { Client, path, read, serialIn } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { storedStatus } from './records/records.ts';
 
 /** Gives a node a signer that fails while `isDown` is set. `settle` delivers its failures. */
@@ -92,7 +92,7 @@ test('the last signed CRL is served during an outage, and a fresh one after it',
 test('without a CRL that is still valid, the answer is 503', () => {
   const rig = new Rig();
   refused(fetchUnsigned(rig), 'serverInternal', /cannot be signed right now/, 503);
-  rig.advance(LIMITS.finalizeWaitMs);
+  rig.advance(ACME_LIMITS.finalizeWaitMs);
   accepted(new Client(rig).get('/ca/crl'));
   rig.advance(POLICY.cas[0].crlNextUpdateMs);
   refused(fetchUnsigned(rig), 'serverInternal', /cannot be signed right now/, 503);

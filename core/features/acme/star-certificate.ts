@@ -6,18 +6,20 @@
 // Invariant: once an order is canceled or has expired, no certificate of it is issued or served.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
-import { type CaPolicy, caById, type Policy } from '../../contract/policy.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { formatHttpDate } from '../../lib/time.ts';
 import { claimed } from '../../runtime/leases.ts';
-import { audit } from '../audit/trail.ts';
+import type { CaPolicy } from '../ca/policy.ts';
+import { caById } from '../ca/policy.ts';
 import { cancel, canceledMsOf } from './auto-renewal.ts';
 import { chainOf } from './certificate.ts';
 import { issueProblemOf } from './contract/issuance.ts';
+import { audit } from './events.ts';
 import { problemFor, requestCertificate } from './issue.ts';
+import { ACME_LIMITS } from './limits.ts';
 import { getOrder, orderAnswer, ownOrder } from './order.ts';
+import type { Policy } from './policy.ts';
 import { indexAt, termOf } from './records/auto-renewal.ts';
 import { ORDER } from './records/kinds.ts';
 import {
@@ -70,10 +72,10 @@ export function currentCertificate(call: Call): Outcome {
   const before = isDue ? (found.past ?? lastOf(tx, order, index - 1)) : undefined;
   const obstacle = isDue ? renew(call, order, index, { id: found.id, before }) : undefined;
   if (isDue && obstacle === undefined) {
-    return waitFor('order', found.id, LIMITS.finalizeWaitMs);
+    return waitFor('order', found.id, ACME_LIMITS.finalizeWaitMs);
   }
   if (found.kind === 'under way' && !tx.memory.waited) {
-    return waitFor('order', found.id, LIMITS.finalizeWaitMs);
+    return waitFor('order', found.id, ACME_LIMITS.finalizeWaitMs);
   }
   const serial = found.kind === 'issued' ? found.serial : lastGood(tx, order, index, found);
   if (serial === undefined) throw obstacle ?? notRenewed(found, tx.now.wallMs);
@@ -134,7 +136,7 @@ function requireCertificate(tx: Transaction, order: Draft): void {
 
 function notRenewed(found: Found, nowMs: number): Problem {
   const isFailed = found.kind === 'open' && found.failed !== undefined;
-  const waitMs = isFailed ? found.fromMs - nowMs : LIMITS.retryAfterSecs * 1000;
+  const waitMs = isFailed ? found.fromMs - nowMs : ACME_LIMITS.retryAfterSecs * 1000;
   const headers = { 'Retry-After': String(Math.ceil(waitMs / 1000)) };
   if (!isFailed) {
     const detail = 'the next certificate is being issued; try again';

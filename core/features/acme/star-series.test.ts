@@ -2,13 +2,13 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Policy } from '../../contract/policy.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client, derOf, type JsonBody, path, type Reply } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { Rig } from '../../testing/rig.ts';
 import type { IssueRequest } from './contract/issuance.ts';
+import type { Policy } from './policy.ts';
 
 const OFFER: Partial<Policy> = {
   autoRenewal: { minLifetimeMs: DAY_MS, maxDurationMs: 365 * DAY_MS },

@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Policy } from '../../contract/policy.ts';
 import { valueOf } from '../../crdt/lattice.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client, derOf, type JsonBody, path, type Reply } from '../../testing/client.ts';
@@ -9,6 +8,7 @@ import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
 import type { IssueRequest } from './contract/issuance.ts';
 import { MTC_PROFILE, type Profile } from './contract/profile.ts';
+import type { Policy } from './policy.ts';
 
 const DAY_SECS = 86_400;
 const OFFER: Partial<Policy> = {

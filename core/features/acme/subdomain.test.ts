@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Selection } from '../../crdt/columns.ts';
 import { Client, type JsonBody, path } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
+import { ACME_LIMITS } from './limits.ts';
 
 const allowing = (rest: object = {}): Client => {
   return Client.registered(new Rig({ policy: { allowsSubdomains: true, ...rest } }));
@@ -59,7 +59,7 @@ test('an order of 100 deep names looks for few domains above them, and for each 
   const hosts = Array.from({ length: 100 }, (_, index) => `host-${index}`);
   assert.is(searchesFor(hosts.map((host) => `${host}.example.org`)), 102);
   const deep = hosts.map((host) => `${'a.'.repeat(110)}${host}.example.org`);
-  const most = hosts.length * (1 + LIMITS.domainLabels);
+  const most = hosts.length * (1 + ACME_LIMITS.domainLabels);
   const searches = searchesFor(deep);
   assert.ok(searches > hosts.length && searches <= most, `${searches} searches`);
 });

@@ -2,8 +2,6 @@
 // Invariant: only DNS challenges can authorize subdomains, and only if the operator allows it. CAA
 // is still checked for each name.
 
-import { LIMITS } from '../../contract/limits.ts';
-import type { Policy } from '../../contract/policy.ts';
 import type { Json, JsonObject } from '../../lib/json.ts';
 import {
   type Identifier,
@@ -12,6 +10,8 @@ import {
   readDnsName,
 } from '../../lib/names/identifier.ts';
 import { isForDomains } from './contract/validation.ts';
+import { ACME_LIMITS } from './limits.ts';
+import type { Policy } from './policy.ts';
 import { optionalBoolean, optionalString } from './web/member.ts';
 import { problem } from './web/problem.ts';
 
@@ -33,7 +33,7 @@ export function coversOf(policy: Policy, name: Identifier): readonly Cover[] {
   const own = { key: identifierKey(name), value: name.value };
   if (name.type !== 'dns' || isWildcard(name) || !offersSubdomains(policy)) return [own];
   const domains: Cover[] = [];
-  for (let at = name.value.length; at > 0 && domains.length < LIMITS.domainLabels; ) {
+  for (let at = name.value.length; at > 0 && domains.length < ACME_LIMITS.domainLabels; ) {
     at = name.value.lastIndexOf('.', at - 1);
     const value = name.value.slice(at + 1);
     domains.push({ key: domainKey(value), value });

@@ -1,7 +1,7 @@
 // What the core and the server exchange about this node's audit log.
 // Invariant: plain data. Never here: how lines are chained (core/features/audit/trail.ts).
 
-import type { AuditChain } from '../../contract/event.ts';
+import type { AuditChain } from '../../lib/event.ts';
 
 /** Appends the server's own events. With no lines it only reports where the chain ends. */
 export interface AuditCommand {

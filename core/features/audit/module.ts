@@ -3,11 +3,11 @@
 // Never here: how lines are chained (core/features/audit/trail.ts).
 
 import type { Module, Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { AuditCommand } from './contract.ts';
+import { AUDIT_LIMITS } from './limits.ts';
 import { AUDIT } from './page.ts';
-import { appendLines, audit, flushBacklog } from './trail.ts';
+import { appendLines, flushBacklog } from './trail.ts';
 
 export const auditLog = {
   kinds: [AUDIT],
@@ -19,12 +19,11 @@ export const auditLog = {
       run: (tx) => void flushBacklog(tx),
     },
   },
-  membershipChanged: audit,
 } satisfies Module;
 
 function append(tx: Transaction, { chain, lines, told }: AuditCommand) {
   // Released versions would reject the page, and with it everything after it.
-  if (lines.some((text) => text.length > LIMITS.auditLineLength)) {
+  if (lines.some((text) => text.length > AUDIT_LIMITS.auditLineLength)) {
     return refusal('too_large', 'an audit log entry is too long', 'shorten the entry');
   }
   appendLines(tx, chain, lines, told);

@@ -3,13 +3,13 @@
 // That bounds the size without deletions, which older versions would not understand.
 // Invariant: a line never changes, and a database never reuses a line number.
 
-import { LIMITS } from '../../contract/limits.ts';
-import type { Primitives } from '../../contract/primitives.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import type { Record } from '../../crdt/record.ts';
 import { count, object, type Shape, string } from '../../crdt/shape.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
+import type { Primitives } from '../../lib/primitives.ts';
 import type { AuditTold } from './contract.ts';
+import { AUDIT_LIMITS } from './limits.ts';
 
 export type AuditPage = {
   /** Counts from 0. */
@@ -57,7 +57,7 @@ export function headId(node: string): string {
 
 /** The id of a full page in the ring. Ids sort by ring position. */
 export function pageId(node: string, page: number): string {
-  return `page/${node}/${String(page % LIMITS.auditPages).padStart(5, '0')}`;
+  return `page/${node}/${String(page % AUDIT_LIMITS.auditPages).padStart(5, '0')}`;
 }
 
 export function auditPageIn(record: Pick<Record, 'fields'>): AuditPage {
@@ -81,5 +81,5 @@ export function pageAfter({ page, first, end, lines }: AuditPage): AuditPage {
 
 export function hasRoom({ lines }: AuditPage, text: string): boolean {
   const taken = lines.reduce((sum, line) => sum + line.length, 0);
-  return lines.length === 0 || taken + text.length <= LIMITS.auditPageLength;
+  return lines.length === 0 || taken + text.length <= AUDIT_LIMITS.auditPageLength;
 }

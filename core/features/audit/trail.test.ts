@@ -2,12 +2,13 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { EffectOf } from '../../contract/effect.ts';
-import { describe } from '../../contract/event.ts';
-import { LIMITS } from '../../contract/limits.ts';
+import { defineEvents, event } from '../../lib/event.ts';
 import { Client, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';
+import { acmeEvent } from '../acme/events.ts';
 import type { AuditCommand, AuditPassage, AuditTold } from './contract.ts';
+import { AUDIT_LIMITS } from './limits.ts';
 import { type AuditPage, auditPageIn, endOf, headId, lineHash, pageAfter, pageId } from './page.ts';
 import { auditLine } from './trail.ts';
 
@@ -73,9 +74,9 @@ test('a revocation is in the chain of clients unless an operator asked for it', 
     why: '',
     by: 'x',
   } as const;
-  assert.is(describe(revoked).chain, 'operators');
+  assert.is(acmeEvent(revoked).chain, 'operators');
   for (const via of ['acme', 'recall'] as const)
-    assert.is(describe({ ...revoked, via }).chain, 'clients');
+    assert.is(acmeEvent({ ...revoked, via }).chain, 'clients');
 });
 
 test('a restored node keeps its lines back until it knows the end of its own chain', () => {
@@ -103,13 +104,13 @@ test('whatever the fields hold, a line is one line of JSON that released version
     fc.string({ unit: 'binary', maxLength: 500 }),
     fc.constant('\0'.repeat(9_999)),
   );
+  const describe = defineEvents({
+    any: event<{ [field: string]: string | number }>('warn', 'operator: act refused'),
+  });
   const property = fc.property(text, fc.integer({ min: 0, max: 2 ** 42 }), (value, atMs) => {
     const fields = { act: value, cas: value, by: value, id: value, from: value };
-    const line = auditLine(
-      atMs,
-      describe({ kind: 'access-denied', role: 'auditor', times: 2, ...fields }),
-    );
-    assert.ok(line.length <= LIMITS.auditLineLength && !/[\0\r\n]/.test(line));
+    const line = auditLine(atMs, describe({ kind: 'any', role: 'auditor', times: 2, ...fields }));
+    assert.ok(line.length <= AUDIT_LIMITS.auditLineLength && !/[\0\r\n]/.test(line));
     assert.is(JSON.parse(line).at, new Date(atMs).toISOString());
   });
   fc.assert(property);
@@ -150,7 +151,7 @@ test('a line that older nodes would refuse is refused here', () => {
 });
 
 test('in the end the newest page takes the place of the oldest', () => {
-  assert.is(pageId('a', LIMITS.auditPages + 3), pageId('a', 3));
+  assert.is(pageId('a', AUDIT_LIMITS.auditPages + 3), pageId('a', 3));
   assert.is.not(pageId('a', 3), pageId('a', 4));
 });
 

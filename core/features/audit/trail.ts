@@ -1,21 +1,16 @@
 // Appends to this node's audit log, in the transaction of the action that it records.
 // Invariant: an action and its audit line are durable together or not at all. Until the node is
 // ready, lines go into a local backlog: after a restore, its peers may hold a later end of its chain.
-// Never here: the page format (audit-page.ts), files and syslog (server/features/audit/audit-log.ts).
+// Never here: the page format (page.ts), files and syslog (server/features/audit/audit-log.ts).
 
 import type { Transaction } from '../../contract/akamu.ts';
-import {
-  type AuditChain,
-  describe,
-  type Event,
-  type EventDescription,
-} from '../../contract/event.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { sameJson } from '../../crdt/canonical.ts';
 import { last } from '../../crdt/lattice.ts';
 import { nodeOf } from '../../crdt/record.ts';
+import type { AuditChain, AuditEvent } from '../../lib/event.ts';
 import { formatTime } from '../../lib/time.ts';
 import type { AuditTold } from './contract.ts';
+import { AUDIT_LIMITS } from './limits.ts';
 import {
   AUDIT,
   type AuditPage,
@@ -34,20 +29,24 @@ const BACKLOG = 'audit.backlog';
 /** Values are cut to the first of these lengths that fits. Escaping can expand them sixfold. */
 const VALUE_LENGTHS = [300, 40] as const;
 
+/** Returns a feature's `audit` function, given the constructor of its events. */
+export function auditor<E>(describe: (event: E) => AuditEvent) {
+  return (tx: Transaction, event: E): void => record(tx, describe(event));
+}
+
 /** Records an event in the audit log, and emits it for the log and the metrics. */
-export function audit(tx: Transaction, event: Event): void {
-  const description = describe(event);
-  const { level, target, message, fields, chain } = description;
-  const line = auditLine(tx.now.wallMs, description);
+function record(tx: Transaction, event: AuditEvent): void {
+  const { level, target, message, fields, chain } = event;
+  const line = auditLine(tx.now.wallMs, event);
   const backlog = tx.unready === undefined ? undefined : backlogOf(tx, chain);
-  if (backlog !== undefined && backlog.length < LIMITS.auditBacklogLines) {
+  if (backlog !== undefined && backlog.length < AUDIT_LIMITS.auditBacklogLines) {
     tx.write({ kind: BACKLOG, id: chain }, { lines: [...backlog, line] });
   } else appendLines(tx, chain, [line]);
   tx.emit({ kind: 'log', level, target, message, fields, event: event.kind });
 }
 
 /** The JSON text that is stored for an event. It is never longer than released versions accept. */
-export function auditLine(atMs: number, { name, fields }: EventDescription): string {
+export function auditLine(atMs: number, { name, fields }: AuditEvent): string {
   const milliseconds = String(((atMs % 1000) + 1000) % 1000).padStart(3, '0');
   const at = `${formatTime(atMs).slice(0, -1)}.${milliseconds}Z`;
   let line = '';
@@ -56,7 +55,7 @@ export function auditLine(atMs: number, { name, fields }: EventDescription): str
       return [field, typeof value === 'string' ? value.slice(0, length) : value];
     });
     line = JSON.stringify({ at, event: name, ...Object.fromEntries(values) });
-    if (line.length <= LIMITS.auditLineLength) break;
+    if (line.length <= AUDIT_LIMITS.auditLineLength) break;
   }
   return line;
 }

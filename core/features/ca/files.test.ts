@@ -1,11 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Command } from '../../modules.ts';
 import { read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
-import { CHAIN_LABEL } from './files.ts';
+import { CA_FILES_PAGE, CHAIN_LABEL, MAX_CA_FILE_LENGTH } from './files.ts';
 
 function ask(
   rig: Rig,
@@ -29,7 +28,7 @@ test('what was signed for a CA on one node is on all of them, sealed key and all
 
 test('the pages list all files of a CA, however many it and other CAs have', () => {
   const rig = new Rig();
-  const counts = { a: 500, default: 2 * LIMITS.caFilesPage, 'default/first': 1, z: 1 };
+  const counts = { a: 500, default: 2 * CA_FILES_PAGE, 'default/first': 1, z: 1 };
   for (const [ca, count] of Object.entries(counts)) {
     for (let n = 0; n < count; n++) ask(rig, { kind: 'add-ca-file', ca, pem: `${ca} ${n}` });
   }
@@ -45,7 +44,7 @@ test('the pages list all files of a CA, however many it and other CAs have', () 
 });
 
 test('a file over the size limit is refused', () => {
-  const pem = 'x'.repeat(LIMITS.caFileLength + 1);
+  const pem = 'x'.repeat(MAX_CA_FILE_LENGTH + 1);
   assert.is(ask(new Rig(), { kind: 'add-ca-file', ca: 'default', pem }).status, 413);
 });
 

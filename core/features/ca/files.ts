@@ -5,16 +5,24 @@
 // certificates which ones apply.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Value } from '../../crdt/kind.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Record } from '../../crdt/record.ts';
 import { object, optional, text, time } from '../../crdt/shape.ts';
+import { featureGate } from '../../gossip/gates.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { done, refusal } from '../../runtime/result.ts';
-import { audit } from '../audit/trail.ts';
-import { featureGate } from '../cluster/features.ts';
+import { audit } from './events.ts';
+
+/**
+ * Characters in a CA file. Versions that do not know this record kind reject larger fields. The
+ * root CRL grows with each revocation, by about 70.
+ */
+export const MAX_CA_FILE_LENGTH = 15_000;
+
+/** CA files on one page of the list. */
+export const CA_FILES_PAGE = 500;
 
 /** The PEM label of a chain record (server/features/ca/authority/chain-record.ts), which older nodes ignore. */
 export const CHAIN_LABEL = 'AKAMU CA CHAIN';
@@ -37,7 +45,7 @@ export function listCaFiles(
   tx: Transaction,
   { ca, after }: { readonly ca: string; readonly after?: string },
 ) {
-  const [prefix, limit] = [`${ca}/`, LIMITS.caFilesPage];
+  const [prefix, limit] = [`${ca}/`, CA_FILES_PAGE];
   const page = tx.select({ kind: 'ca-file', afterId: after ?? prefix, limit });
   const lastId = page[limit - 1]?.id;
   return done({
@@ -51,11 +59,11 @@ export function addCaFile(
   { ca, pem, key }: Pick<CaFile, 'ca' | 'pem' | 'key'>,
   by: string | undefined,
 ) {
-  if (pem.length + (key?.length ?? 0) > LIMITS.caFileLength) {
+  if (pem.length + (key?.length ?? 0) > MAX_CA_FILE_LENGTH) {
     return refusal(
       'too_large',
       'the file is too large to replicate',
-      `send at most ${LIMITS.caFileLength} characters`,
+      `send at most ${MAX_CA_FILE_LENGTH} characters`,
     );
   }
   const gate = featureGate(tx.node, 'ca-chains');

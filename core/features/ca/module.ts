@@ -1,14 +1,12 @@
-// The CA module: files that operators have signed for a CA, and the server's own certificates.
+// The CA module: files that operators have signed for a CA.
 
 import type { Module } from '../../contract/akamu.ts';
 import { addCaFile, CA_FILE, listCaFiles } from './files.ts';
-import { recordOwnCertificate } from './own-certificate.ts';
 
 export const ca = {
   kinds: [CA_FILE],
   commands: {
     'ca-files': { run: listCaFiles, runsUnready: true },
     'add-ca-file': { run: addCaFile, runsUnready: true, isAcknowledged: true },
-    'own-certificate': { run: recordOwnCertificate },
   },
 } satisfies Module;

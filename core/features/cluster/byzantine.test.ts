@@ -3,9 +3,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { MAX_ORIGINS } from '../../crdt/version-vector.ts';
 import type { Json } from '../../lib/json.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { Client, path } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { EMPTY_PAGE } from '../../testing/empty-page.ts';

@@ -21,7 +21,7 @@ import { replacedBy } from '../../gossip/replacement.ts';
 import { settingsDrift } from '../../gossip/settings-drift.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import { callsOf } from '../acme/forwarding/forwarding.ts';
-import { audit } from '../audit/trail.ts';
+import { audit } from './events.ts';
 
 /** The error for any cluster command in single-node mode. */
 export const SINGLE_NODE = refusal(

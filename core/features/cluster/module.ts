@@ -7,6 +7,7 @@ import { receiveForwarded } from '../acme/forwarding/forwarding.ts';
 import { receiveRedemption } from '../acme/forwarding/redeem.ts';
 import { answerRedemption } from '../acme/forwarding/redeem-issuer.ts';
 import { clusterStatus, registerNode, removeNode, SINGLE_NODE } from './commands.ts';
+import { audit } from './events.ts';
 import { confirmSecret, rekey, rekeyMembers, rekeyProgress, SECRET_SHARE } from './rekey.ts';
 import { announceRotation, mayRotate } from './rotation.ts';
 
@@ -33,6 +34,7 @@ export const cluster = {
     relay: { ended: receiveForwarded },
     redeem: { incoming: answerRedemption, ended: receiveRedemption },
   },
+  membershipChanged: audit,
 } satisfies Module;
 
 /** These commands also run on a node that is not ready, because they are how it gets ready. */

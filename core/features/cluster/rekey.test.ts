@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Command } from '../../modules.ts';
 import { type JsonBody, read } from '../../testing/client.ts';
 import { Cluster, urlOf } from '../../testing/cluster.ts';
 import { NamedHosts } from '../../testing/named-hosts.ts';
 import { Rig } from '../../testing/rig.ts';
+import { MAX_SECRET_ROTATIONS } from './rekey.ts';
 
 const fingerprint = 'next';
 
@@ -91,8 +91,8 @@ test('a rotation beyond the limit is refused', () => {
   const rotate = (generation: number): JsonBody => {
     return run(new Rig(), { kind: 'rekey', fingerprint, generation, shares: {} });
   };
-  assert.is(rotate(LIMITS.secretRotations)['generation'], LIMITS.secretRotations);
-  assert.match(rotate(LIMITS.secretRotations + 1)['error'], 'rotated 600 times');
+  assert.is(rotate(MAX_SECRET_ROTATIONS)['generation'], MAX_SECRET_ROTATIONS);
+  assert.match(rotate(MAX_SECRET_ROTATIONS + 1)['error'], 'rotated 600 times');
 });
 
 test.run();

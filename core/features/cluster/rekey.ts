@@ -6,7 +6,6 @@
 // Never here: the secret itself, or encryption (server/features/cluster/secret-rotation.ts).
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
 import { text, time } from '../../crdt/shape.ts';
@@ -14,7 +13,10 @@ import type { NodeDescriptor } from '../../gossip/descriptor.ts';
 import { NODE } from '../../gossip/descriptor.ts';
 import { supports } from '../../gossip/gates.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
-import { audit } from '../audit/trail.ts';
+import { audit } from './events.ts';
+
+/** Rotations of the cluster secret. A share holds all earlier secrets, and must fit its field. */
+export const MAX_SECRET_ROTATIONS = 600;
 
 /** Its ID is `shareId`. Never deleted: a member that is restored from a backup needs it again. */
 export const SECRET_SHARE = kind('secret-share', {
@@ -58,8 +60,8 @@ export function rekey(
 ) {
   const refused = obstacle(tx);
   if (refused !== undefined) return refused;
-  if (generation > LIMITS.secretRotations) {
-    const error = `the cluster secret has been rotated ${LIMITS.secretRotations} times, which is the limit`;
+  if (generation > MAX_SECRET_ROTATIONS) {
+    const error = `the cluster secret has been rotated ${MAX_SECRET_ROTATIONS} times, which is the limit`;
     return refusal('conflict', error, 'if it is compromised, set up a new cluster');
   }
   const nodes = membersOf(tx).map(({ node }) => node);

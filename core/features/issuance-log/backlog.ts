@@ -2,7 +2,7 @@
 // startup, and older ones found by a scan. Only the database knows whether the log has them.
 // Invariant: the size is bounded, and another scan finds whatever did not fit.
 
-import { LIMITS } from '../../contract/limits.ts';
+import { LIMITS } from '../../lib/limits.ts';
 
 export class Backlog {
   readonly #serials = new Set<string>();

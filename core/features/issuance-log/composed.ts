@@ -4,7 +4,6 @@
 // Invariant: no certificate is logged twice, because the writer has the whole log.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { First } from '../../crdt/lattice.ts';
 import type { RecordKey } from '../../crdt/record.ts';
 import type { Membership } from '../../gossip/membership.ts';
@@ -12,6 +11,7 @@ import { equalBytes, fromBase64 } from '../../lib/bytes.ts';
 import { certificateSpec } from '../acme/records/records.ts';
 import { certificateEntry, nullEntry } from './entry.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import { LOG_LIMITS } from './limits.ts';
 import { roomAt } from './message.ts';
 import { loggedText, orderIn, orderName, placeKey, readLogged, serialAt } from './rows.ts';
 import type { Batch } from './votes.ts';
@@ -43,7 +43,7 @@ export function composed(
   tx.need([...places, ...names.map(keyOf)]);
   const idle: string[] = [];
   // Reserve space for null entries used as padding.
-  let left = LIMITS.logBatchLength - most * nothing.length;
+  let left = LOG_LIMITS.logBatchLength - most * nothing.length;
   for (const [at, serial] of names.entries()) {
     const isThere = tx.get(places[at]!.kind, places[at]!.id) !== undefined;
     const entry = isThere ? undefined : entryOf(tx, serial);
@@ -58,7 +58,7 @@ export function composed(
       while (taken.has(size + entries.length)) entries.push(nothing);
     }
     if (entries.length === most) break;
-    if (entries.push(text) >= LIMITS.logBatchEntries) break;
+    if (entries.push(text) >= LOG_LIMITS.logBatchEntries) break;
   }
   for (const name of idle) {
     backlog.remove(name);

@@ -1,7 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { toBase64, toUtf8 } from '../../lib/bytes.ts';
 import { incomingPoll } from '../../testing/calls.ts';
 import { issue } from '../../testing/client.ts';
@@ -9,6 +8,7 @@ import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';
 import { composed } from './composed.ts';
 import { type DurableVotes, IssuanceLog } from './issuance-log.ts';
+import { LOG_LIMITS } from './limits.ts';
 import {
   batchesFrom,
   checkpointKey,
@@ -314,7 +314,7 @@ test('a batch with its first entry is no longer than others take it', () => {
   const names = ['order:abc:1', 'order:abd:1', 'order:abe:1', 'order:abf:1'];
   for (const name of names) log.lacksOrder(name, 0);
   // With the blank after the name all of them would fit exactly.
-  const entry = 'A'.repeat(LIMITS.logBatchLength / names.length - names[0]!.length - 1);
+  const entry = 'A'.repeat(LOG_LIMITS.logBatchLength / names.length - names[0]!.length - 1);
   const fields = { status: 'processing', entry: { at: '1', value: { entry } } };
   const get = (kind: string, id: string): object | undefined => {
     return kind === 'order' ? { kind, id, fields } : undefined;
@@ -326,7 +326,7 @@ test('a batch with its first entry is no longer than others take it', () => {
     undefined,
   )!;
   assert.is(entries.length, 4);
-  assert.ok(entries.join('').length <= LIMITS.logBatchLength);
+  assert.ok(entries.join('').length <= LOG_LIMITS.logBatchLength);
 });
 
 test('certificates of a former log go before an order that would get one of their numbers', () => {
@@ -351,10 +351,10 @@ test('when memory gets short of room the log grows before its time', () => {
   const rig = new Rig({ node: 'a', policy: { log } });
   issue(rig, 'a.test');
   rig.advance(1000);
-  for (let number = 1; number <= LIMITS.logBacklog; number++) storeOwnCertificate(rig, number);
+  for (let number = 1; number <= LOG_LIMITS.logBacklog; number++) storeOwnCertificate(rig, number);
   for (let seconds = 0; seconds < 20; seconds++) rig.advance(1000);
   const [, size] = noteOf(rig).split(' ');
-  assert.ok(Number(size) > LIMITS.logBacklog - 256, size);
+  assert.ok(Number(size) > LOG_LIMITS.logBacklog - 256, size);
 });
 
 test('an order that is gone before the log has its entry is no longer waited for', () => {

@@ -2,11 +2,11 @@
 // and timers.
 // Invariant: all of it is lost with the process, except `durable`, which mirrors the votes row.
 
-import { LIMITS } from '../../contract/limits.ts';
 import type { RangeQuery } from '../../crdt/columns.ts';
 import { Backlog } from './backlog.ts';
 import type { LogPolicy } from './contract.ts';
 import type { Learner } from './learner.ts';
+import { LOG_LIMITS } from './limits.ts';
 import type { LoggedEntry } from './rows.ts';
 import type { Votes } from './votes.ts';
 import { startSlot, type WriteSlot } from './write-slot.ts';
@@ -27,9 +27,9 @@ export interface DurableVotes {
 
 export class IssuanceLog {
   policy: LogPolicy;
-  readonly backlog: Backlog = new Backlog(LIMITS.logBacklog, true);
+  readonly backlog: Backlog = new Backlog(LOG_LIMITS.logBacklog, true);
   /** MTC orders that need an entry, by `orderName`. They take priority. */
-  readonly orders: Backlog = new Backlog(LIMITS.loggedOrders, false);
+  readonly orders: Backlog = new Backlog(LOG_LIMITS.loggedOrders, false);
   /** Those that this node is issuing, with the index of the entry once it is logged. */
   readonly awaited: Map<string, number | undefined> = new Map();
   /** Undefined until the rows are loaded at startup. */
@@ -105,7 +105,7 @@ export class IssuanceLog {
     this.inquiry = undefined;
     if (!isLonger) {
       this.heardSize = this.size;
-      this.#patientMonoMs = monoMs + LIMITS.logRetryMs;
+      this.#patientMonoMs = monoMs + LOG_LIMITS.logRetryMs;
     }
     this.hurry(Math.max(this.askMonoMs, monoMs));
   }
@@ -160,14 +160,14 @@ export class IssuanceLog {
 
   /** Makes an order of this node wait for the log. `place`: its index, if it is already logged. */
   awaitOrder(name: string, place: number | undefined, monoMs: number): void {
-    if (this.awaited.size >= LIMITS.loggedOrders && !this.awaited.has(name)) {
+    if (this.awaited.size >= LOG_LIMITS.loggedOrders && !this.awaited.has(name)) {
       this.orders.leaveOut();
       return;
     }
     this.awaited.set(name, place);
     if (place === undefined) {
       this.lacksOrder(name, monoMs);
-      this.askMonoMs = Math.min(this.askMonoMs, monoMs + LIMITS.logPauseMs);
+      this.askMonoMs = Math.min(this.askMonoMs, monoMs + LOG_LIMITS.logPauseMs);
     }
     this.hurry(monoMs);
   }
@@ -175,14 +175,14 @@ export class IssuanceLog {
   /** Returns true once if orders were dropped for lack of space and half of it is free again. */
   takeLeftOutOrders(): boolean {
     const most = Math.max(this.awaited.size, this.orders.size);
-    return 2 * most <= LIMITS.loggedOrders && this.orders.takeIncomplete();
+    return 2 * most <= LOG_LIMITS.loggedOrders && this.orders.takeIncomplete();
   }
 
   /** The interval between catch-up rounds, which find batches that other nodes have written. */
   get askPauseMs(): number {
     const { intervalMs } = this.policy;
     const isAwaited = [...this.awaited.values()].includes(undefined);
-    return isAwaited ? Math.min(intervalMs, LIMITS.logRetryMs) : intervalMs;
+    return isAwaited ? Math.min(intervalMs, LOG_LIMITS.logRetryMs) : intervalMs;
   }
 
   /** The number of pending entries in memory. */
@@ -202,8 +202,8 @@ export class IssuanceLog {
       this.orders.remove(serial);
       if (this.awaited.has(serial)) this.awaited.set(serial, place + at);
     });
-    const isMore = this.backlog.size >= LIMITS.logBatchEntries || this.orders.size > 0;
-    this.writeMonoMs = monoMs + (isMore ? LIMITS.logPauseMs : this.policy.intervalMs);
+    const isMore = this.backlog.size >= LOG_LIMITS.logBatchEntries || this.orders.size > 0;
+    this.writeMonoMs = monoMs + (isMore ? LOG_LIMITS.logPauseMs : this.policy.intervalMs);
     this.isWanting = true;
     if (this.size < this.heardSize) this.askMonoMs = monoMs;
     this.hurry(monoMs);
@@ -212,7 +212,7 @@ export class IssuanceLog {
   /** Another node has used this epoch or a later one. */
   outvoted(epoch: number, monoMs: number): void {
     this.epoch = Math.max(this.epoch, epoch) + 1;
-    this.writeMonoMs = monoMs + LIMITS.logRetryMs;
+    this.writeMonoMs = monoMs + LOG_LIMITS.logRetryMs;
     this.hurry(this.writeMonoMs);
   }
 

@@ -2,11 +2,12 @@
 // Invariant: a parsed message is fully validated and bounded in size, and a request's ballot is
 // always the sender's own.
 
-import { LIMITS } from '../../contract/limits.ts';
 import { fromBase64 } from '../../lib/bytes.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { isSignable } from './entry.ts';
 import { FORMAT } from './format.ts';
+import { LOG_LIMITS } from './limits.ts';
 import type { Ballot, Batch, Question, Votes } from './votes.ts';
 
 /** The sender's position. Nodes never vote with, or learn from, a node whose log differs. */
@@ -105,7 +106,7 @@ function readBatch(json: Json | undefined, place: number): Batch | undefined {
   if (!isList(entries, roomAt(place)) || !isList(voters, LIMITS.members + 1)) return undefined;
   if (!entries.every(isEntry) || !voters.every(isName)) return undefined;
   const bytes = entries.reduce((sum, entry) => sum + entry.length, 0);
-  if (bytes > LIMITS.logBatchLength || new Set(voters).size < voters.length) return undefined;
+  if (bytes > LOG_LIMITS.logBatchLength || new Set(voters).size < voters.length) return undefined;
   return { entries, voters };
 }
 

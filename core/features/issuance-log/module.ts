@@ -2,10 +2,10 @@
 // Invariant: a member's question is always answered, or its host would wait.
 
 import type { Context, Module, Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Commit, Page } from '../../runtime/module.ts';
 import type { LogOrder, SignedLog } from './contract.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import { LOG_LIMITS } from './limits.ts';
 import { readQuestion } from './message.ts';
 import { answerPoll, missAnswer, takeAnswer } from './polls.ts';
 import { followPolicy, logOf } from './replica.ts';
@@ -42,7 +42,9 @@ export const issuanceLog = {
         if (tx.node.gossip?.membership.removed.has(input.from)) return {};
         const log = logOf(tx.node)?.log;
         const after = answerPoll(tx, log, input, tx.unready === undefined);
-        return after === 'wait' ? { wait: { key: growthKey(log!), ms: LIMITS.logRetryMs } } : {};
+        return after === 'wait'
+          ? { wait: { key: growthKey(log!), ms: LOG_LIMITS.logRetryMs } }
+          : {};
       },
       ended: (tx, input) => {
         const log = startedLog(tx);

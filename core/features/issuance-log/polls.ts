@@ -4,7 +4,6 @@
 
 import type { Transaction } from '../../contract/akamu.ts';
 import type { PollCall } from '../../contract/effect.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
 import { toBase64 } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
@@ -12,6 +11,7 @@ import type { CallEnded, IncomingCall } from '../../runtime/peer-call.ts';
 import { isFalse } from './composed.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { Learner, type Word } from './learner.ts';
+import { LOG_LIMITS } from './limits.ts';
 import {
   answerToJson,
   type LogAnswer,
@@ -223,7 +223,7 @@ function fork(tx: Transaction, log: IssuanceLog, peer: string): LogAnswer {
 /** Stops a Byzantine peer from exhausting the epochs or keeping a certificate out of the log. */
 function isFair(tx: Transaction, { durable }: IssuanceLog, peer: string, asked: Question): boolean {
   if (asked.kind === 'recall') return true;
-  if (asked.ballot.epoch > durable!.epoch + LIMITS.logEpochs) return false;
+  if (asked.ballot.epoch > durable!.epoch + LOG_LIMITS.logEpochs) return false;
   if (asked.kind === 'promise' || !isFalse(tx, asked.batch)) return true;
   const message = 'peer proposed an issuance log entry that does not match the certificate';
   tx.log('error', 'gossip', message, { peer });

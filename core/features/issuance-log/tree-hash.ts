@@ -1,7 +1,7 @@
 // Merkle Tree hashing (RFC 9162 §2.1.1). Leaves and interior nodes have different prefix bytes, so
 // one cannot be mistaken for the other. The hash function is injected and synchronous.
 
-import type { Primitives } from '../../contract/primitives.ts';
+import type { Primitives } from '../../lib/primitives.ts';
 import { FORMAT } from './format.ts';
 
 export type Sha256 = Primitives['sha256'];

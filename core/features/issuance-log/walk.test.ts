@@ -2,9 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { issue } from '../../testing/client.ts';
 import { Rig } from '../../testing/rig.ts';
+import { LOG_LIMITS } from './limits.ts';
 import { placeKey } from './rows.ts';
 
 const LOG = { id: 'log', founder: 'a', intervalMs: 60_000 };
@@ -78,7 +78,7 @@ test('all are looked through again when that was long ago, or the clock says not
   const rig = new Rig({ node: 'a', policy });
   issue(rig, 'one.test');
   pass(rig, 70);
-  for (const afterMs of [LIMITS.logWalkMs + 100_000, -LIMITS.logWalkMs]) {
+  for (const afterMs of [LOG_LIMITS.logWalkMs + 100_000, -LOG_LIMITS.logWalkMs]) {
     const next = restarted(rig, afterMs);
     pass(next, 3);
     assert.ok(isWhole(next));

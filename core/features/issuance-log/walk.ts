@@ -7,12 +7,13 @@
 // backlog accounts for every certificate that its vector covers.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Fields } from '../../crdt/record.ts';
 import { storedVector, vectorOf } from '../../crdt/replica.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import type { Page } from '../../runtime/module.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import { LOG_LIMITS } from './limits.ts';
 import { knownKey, placeKey } from './rows.ts';
 
 /** The saved backlog. */
@@ -36,14 +37,14 @@ export function noteKnown(tx: Transaction, log: IssuanceLog): void {
     lacking: backlog.first(backlog.size),
     walkedMs,
   } satisfies Known);
-  log.noteMonoMs = tx.now.monoMs + LIMITS.logNoteMs;
+  log.noteMonoMs = tx.now.monoMs + LOG_LIMITS.logNoteMs;
 }
 
 /** Resumes from the saved backlog (`fields`) at startup. */
 export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | undefined): void {
   const { seen, lacking, walkedMs } = (fields ?? { walkedMs: 0 }) as Known;
   const agoMs = tx.now.wallMs - walkedMs;
-  if (agoMs < 0 || agoMs > LIMITS.logWalkMs || !log.backlog.takeIncomplete()) return;
+  if (agoMs < 0 || agoMs > LOG_LIMITS.logWalkMs || !log.backlog.takeIncomplete()) return;
   log.walkedMs = walkedMs;
   for (const serial of lacking) log.lacks(serial, tx.now.monoMs);
   log.news = [...storedVector(tx.replica)].flatMap(([origin, seq]) => {

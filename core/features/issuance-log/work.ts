@@ -3,13 +3,13 @@
 // Invariant: no order blocks on this job, and every step is idempotent.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { fromBase64, toBase64 } from '../../lib/bytes.ts';
 import { watch } from '../../runtime/leases.ts';
 import { tilesOf } from './append.ts';
 import { composed } from './composed.ts';
 import type { LogSubtree } from './contract.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
+import { LOG_LIMITS } from './limits.ts';
 import { askVoters, inquire } from './polls.ts';
 import type { LogReplica } from './replica.ts';
 import { checkpointKey, knownKey, votesKey } from './rows.ts';
@@ -38,7 +38,7 @@ export function work(tx: Transaction, logReplica: LogReplica, isReady: boolean):
     inquire(tx, cluster, log);
   } else if (isReady && monoMs >= log.writeMonoMs && log.isWanting) write(tx, logReplica);
   else {
-    log.planNext(cluster !== undefined, isReady ? monoMs : monoMs + LIMITS.logRetryMs);
+    log.planNext(cluster !== undefined, isReady ? monoMs : monoMs + LOG_LIMITS.logRetryMs);
     return false;
   }
   return true;
@@ -137,7 +137,7 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
     if (cluster !== undefined) askVoters(tx, cluster, log, effects);
     if (cluster !== undefined && mayWrite) renewSlot(tx, log);
     // Schedule a retry in case the responses are lost.
-    if (log.size === votes.place) log.writeMonoMs = tx.now.monoMs + LIMITS.logRetryMs;
+    if (log.size === votes.place) log.writeMonoMs = tx.now.monoMs + LOG_LIMITS.logRetryMs;
   } else {
     // The rest of a long backlog takes another turn, because one input may only load so often.
     log.isWanting = batch === undefined && log.lacking > 0 && log.lacking < lacking;
@@ -157,5 +157,5 @@ function sign(tx: Transaction, log: IssuanceLog): void {
   const hash = fromBase64(log.durable!.head)!;
   tx.emit({ kind: 'sign-log', order: { log: policy.id, size, hash, subtrees } });
   log.isSigning = true;
-  log.signMonoMs = tx.now.monoMs + LIMITS.logSignPauseMs;
+  log.signMonoMs = tx.now.monoMs + LOG_LIMITS.logSignPauseMs;
 }

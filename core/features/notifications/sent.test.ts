@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { Rig } from '../../testing/rig.ts';
+import { NOTICES_PAGE } from './sent.ts';
 
 test('what can be no notices is refused, and nothing is written', () => {
   const rig = new Rig();
-  const many = Array.from({ length: LIMITS.noticesAtOnce + 1 }, (_, at) => `n${at}`);
+  const many = Array.from({ length: NOTICES_PAGE + 1 }, (_, at) => `n${at}`);
   for (const ids of [['two words'], [''], many]) {
     const command = { kind: 'note-notices', ids, what: 'told', atMs: 1 } as const;
     assert.is(rig.administer(command)?.status, 400);

@@ -3,10 +3,12 @@
 // Invariant: the recorded times only increase.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Record } from '../../crdt/record.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import { NOTICE } from '../acme/records/kinds.ts';
+
+/** Notifications handled by one command. */
+export const NOTICES_PAGE = 200;
 
 const ID = /^[\x21-\x7e]{1,200}$/;
 
@@ -25,7 +27,7 @@ export interface NoticeCommand {
 }
 
 export function noteNotices(tx: Transaction, { ids, what, atMs }: NoticeCommand) {
-  if (ids.length > LIMITS.noticesAtOnce || !ids.every((id) => ID.test(id))) {
+  if (ids.length > NOTICES_PAGE || !ids.every((id) => ID.test(id))) {
     return refusal(
       'invalid_request',
       'invalid notification IDs',

@@ -3,7 +3,6 @@
 // Invariant: reading changes nothing, and credential hashes are never shown.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Selection } from '../../crdt/columns.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
@@ -11,6 +10,9 @@ import { object, text, time } from '../../crdt/shape.ts';
 import { hash, membersOf, textIn } from '../acme/records/kinds.ts';
 import { registerMember, storedStatus } from '../acme/records/records.ts';
 import { casOf, roleOf } from './rights.ts';
+
+/** Operators, not counting deleted ones. Both sides of a partition may fill it. */
+export const MAX_OPERATORS = 200;
 
 export const OPERATOR = kind('operator', {
   fields: {
@@ -33,7 +35,7 @@ export const OPERATOR = kind('operator', {
 
 /** All operators that are not deleted, sorted by name. */
 export function operatorsOf(tx: Transaction): readonly Draft[] {
-  const limit = LIMITS.operators;
+  const limit = MAX_OPERATORS;
   const states = ['active', 'disabled'].map((state) => ({ kind: 'operator', state, limit }));
   tx.need([], states);
   // The rows may be stale, and an operator may have been disabled since they were loaded.

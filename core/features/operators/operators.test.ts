@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { type Reply, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
+import { MAX_OPERATORS } from './operator.ts';
 import { ROLES } from './role.ts';
 
 const hashOf = (text: string): string => text.padEnd(43, 'x');
@@ -181,14 +181,14 @@ test('a certificate is refused if its operator is disabled while the login waits
 test('operators that a partition admitted beyond the limit are listed and can be deleted', () => {
   const cluster = new Cluster(['a', 'b']);
   const [a, b] = [cluster.rig('a'), cluster.rig('b')];
-  for (let n = 1; n < LIMITS.operators; n++) create(a, `operator-${n}`);
+  for (let n = 1; n < MAX_OPERATORS; n++) create(a, `operator-${n}`);
   cluster.run(2);
   cluster.split(['a'], ['b']);
   cluster.run(2);
   assert.equal([create(a, 'yves').status, create(b, 'zoe').status], [200, 200]);
   cluster.heal();
   cluster.run(10);
-  assert.is(namesAt(a).length, LIMITS.operators + 1);
+  assert.is(namesAt(a).length, MAX_OPERATORS + 1);
   assert.match(create(a, 'another').body['error'], 'limit of 200 operators');
   assert.is(ask(a, { kind: 'delete-operator', operator: 'zoe' }).status, 200);
 });

@@ -3,14 +3,20 @@
 // Invariant: only a token's hash is stored, and disabling an operator is permanent.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done, peersUnreachable, refusal } from '../../runtime/result.ts';
 import { storedStatus } from '../acme/records/records.ts';
-import { audit } from '../audit/trail.ts';
 import type { OperatorCommand } from './contract.ts';
-import { hashOf, OPERATOR, operatorName, operatorsOf, shownOperator } from './operator.ts';
+import { audit } from './events.ts';
+import {
+  hashOf,
+  MAX_OPERATORS,
+  OPERATOR,
+  operatorName,
+  operatorsOf,
+  shownOperator,
+} from './operator.ts';
 import { casOf, rightsFields, roleOf } from './rights.ts';
 import { mayAct, type Role } from './role.ts';
 import { hadOperator } from './tokenless.ts';
@@ -83,10 +89,10 @@ export function createOperator(
       'choose another name or delete that operator; to replace a token, run: akamu operator token NAME';
     return refusal('already_exists', 'an operator with this name already exists', fix);
   }
-  if (all.length >= LIMITS.operators) {
+  if (all.length >= MAX_OPERATORS) {
     return refusal(
       'conflict',
-      `the limit of ${LIMITS.operators} operators has been reached`,
+      `the limit of ${MAX_OPERATORS} operators has been reached`,
       'delete disabled or unused operators',
     );
   }

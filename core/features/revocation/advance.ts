@@ -3,12 +3,11 @@
 // Invariant: a certificate is revoked only if its own record says so in this transaction.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done } from '../../runtime/result.ts';
 import { recallOf, replacedMsOf, standingRecall } from '../acme/records/recall.ts';
 import { issuedCertificate } from '../acme/records/records.ts';
-import { changeRecall } from './recall.ts';
+import { changeRecall, RECALL_PAGE } from './recall.ts';
 import { hasNamedSuccessor, isValid } from './replacement.ts';
 import { revokeSerial } from './revoke.ts';
 
@@ -27,7 +26,7 @@ const REVOKED_AT_ONCE = 10;
 
 /** Returns the serial numbers that need another call. */
 export function advanceRecalls(tx: Transaction, { serials, replaced, atMs }: AdvanceCommand) {
-  const page = serials.slice(0, LIMITS.recalledAtOnce);
+  const page = serials.slice(0, RECALL_PAGE);
   tx.need(page.map((id) => ({ kind: 'certificate', id })));
   const recalled = page
     .flatMap((serial) => issuedCertificate(tx, serial) ?? [])

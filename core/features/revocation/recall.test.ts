@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../contract/limits.ts';
 import { valueOf } from '../../crdt/lattice.ts';
 import { fromHex, toBase64Url } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
@@ -9,6 +8,7 @@ import { Cluster } from '../../testing/cluster.ts';
 import { accepted } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
 import type { RecallCommand } from './recall.ts';
+import { RECALL_PAGE } from './recall.ts';
 
 const URL = 'https://intranet.example.com/incident';
 const recall = (serials: readonly string[], changes: object = {}): RecallCommand => {
@@ -41,7 +41,7 @@ test('what makes no sense is refused, and nothing is written', () => {
     [{ reason: 8 }, 400],
     [{ explanationUrl: 'javascript:alert(1)' }, 400],
     [{ explanationUrl: 'https://x/\nSet-Cookie: a' }, 400],
-    [{ serials: Array(LIMITS.recalledAtOnce + 1).fill(serial) }, 413],
+    [{ serials: Array(RECALL_PAGE + 1).fill(serial) }, 413],
   ] as const) {
     assert.is(told(rig, recall([serial], changes)).status, status, JSON.stringify(changes));
   }

@@ -5,7 +5,6 @@
 // revocations while the certificates are still being updated. Invariant: nothing is revoked here.
 
 import type { Transaction } from '../../contract/akamu.ts';
-import { LIMITS } from '../../contract/limits.ts';
 import { sameJson } from '../../crdt/canonical.ts';
 import { timestampMs } from '../../crdt/hlc.ts';
 import { last } from '../../crdt/lattice.ts';
@@ -16,8 +15,11 @@ import { CERTIFICATE, NOTICE } from '../acme/records/kinds.ts';
 import { endKey, findEnd, isEnded, recallOf } from '../acme/records/recall.ts';
 import { issuedCertificate } from '../acme/records/records.ts';
 import { isRevocationReason } from '../acme/records/revocation-reason.ts';
-import { audit } from '../audit/trail.ts';
+import { audit } from './events.ts';
 import { isValid } from './replacement.ts';
+
+/** Certificates recalled by one command: one page, in one transaction. */
+export const RECALL_PAGE = 200;
 
 export type RecallCommand =
   | {
@@ -63,8 +65,8 @@ export function changeRecall(tx: Transaction, command: RecallCommand, by = 'loca
 }
 
 function faultOf(command: RecallCommand): Refusal | undefined {
-  if (command.serials.length > LIMITS.recalledAtOnce) {
-    const fix = `send at most ${LIMITS.recalledAtOnce} at a time`;
+  if (command.serials.length > RECALL_PAGE) {
+    const fix = `send at most ${RECALL_PAGE} at a time`;
     return refusal('too_large', 'too many certificates in one request', fix);
   }
   if (command.kind === 'note-replaced') return undefined;

@@ -1,6 +1,6 @@
 // Malformed orders: identifiers, times, CSRs (RFC 8555 §7.1.3, §7.4; RFC 8738 §3).
 
-import { LIMITS } from '../../contract/limits.ts';
+import { ACME_LIMITS } from '../../features/acme/limits.ts';
 import { type JsonBody, path } from '../client.ts';
 import { encodeCsr } from '../rig.ts';
 import { type Row, row, type Scene } from './scene.ts';
@@ -189,7 +189,7 @@ const CSR: readonly Row[] = [
   row('a csr in PEM', 'badCSR', /is PEM/, csr('-----BEGIN CERTIFICATE REQUEST-----')),
   row('an empty csr', 'badCSR', /not what the test CA reads/, csr('')),
   row('bytes that are no csr', 'badCSR', /not what the test CA reads/, csr('MAAA')),
-  row('a csr that is too large', 'badCSR', /too large/, csr('A'.repeat(LIMITS.csrLength + 4))),
+  row('a csr that is too large', 'badCSR', /too large/, csr('A'.repeat(ACME_LIMITS.csrLength + 4))),
   row('a csr without names', 'badCSR', /missing dns:ready/, named()),
   row('a csr for another name', 'badCSR', /unexpected dns:/, named('other.example.com')),
   row(

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Policy } from '../../../core/contract/policy.ts';
+import type { Policy } from '../../../core/features/acme/policy.ts';
 import { renderAnswer } from '../../../core/features/acme/web/answer.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { packBeside, unpackBeside } from './content.ts';

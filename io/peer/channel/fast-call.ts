@@ -3,7 +3,7 @@
 // only those response headers that a node would set itself.
 
 import type { Relayed } from '../../../core/contract/effect.ts';
-import { LIMITS } from '../../../core/contract/limits.ts';
+import { ACME_LIMITS } from '../../../core/features/acme/limits.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
@@ -121,6 +121,6 @@ function isListOfHeaders(json: Json | undefined): json is readonly (readonly [st
 }
 
 function isListOfNonces(json: Json | undefined): json is readonly string[] {
-  if (!Array.isArray(json) || json.length > LIMITS.redemptionNonces) return false;
+  if (!Array.isArray(json) || json.length > ACME_LIMITS.redemptionNonces) return false;
   return json.every((nonce) => typeof nonce === 'string');
 }

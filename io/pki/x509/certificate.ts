@@ -4,9 +4,9 @@
 // Never here: what a certificate should contain (server/features/ca/authority/profile.ts, server/features/ca/authority/lint.ts).
 
 import { hash, X509Certificate } from 'node:crypto';
-import type { CertificateFacts } from '../../../core/contract/primitives.ts';
 import { equalBytes, toHex } from '../../../core/lib/bytes.ts';
 import type { Reading } from '../../../core/lib/json.ts';
+import type { CertificateFacts } from '../../../core/lib/primitives.ts';
 import { quote } from '../../printable.ts';
 import { contextTag, explicit, integer, sequence, TAG, time, unsignedInteger } from '../der.ts';
 import {

@@ -4,7 +4,6 @@
 // extensions are ignored. Never here: whether the names match the order.
 
 import { hash } from 'node:crypto';
-import type { CsrFacts } from '../../../core/contract/primitives.ts';
 import type { Reading } from '../../../core/lib/json.ts';
 import { type DeviceName, partsOf } from '../../../core/lib/names/device.ts';
 import {
@@ -15,6 +14,7 @@ import {
   sortIdentifiers,
 } from '../../../core/lib/names/identifier.ts';
 import { canonicalIp } from '../../../core/lib/names/ip-address.ts';
+import type { CsrFacts } from '../../../core/lib/primitives.ts';
 import { contextTag, TAG } from '../der.ts';
 import {
   childrenOf,

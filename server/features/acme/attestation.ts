@@ -7,7 +7,7 @@ import {
   type AttestationFormat,
   type AttestationPolicy,
   type AttestationRoots,
-} from '../../../core/features/acme/contract/attestation.ts';
+} from '../../../core/lib/attestation.ts';
 import { readTrustAnchors } from '../../../io/pki/trust-anchors.ts';
 import type { AttestationConfig } from '../../config/setting/config.ts';
 

@@ -15,12 +15,14 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type AuditPage, auditPageIn } from '../../../core/features/audit/page.ts';
+import { operatorEvent } from '../../../core/features/operators/events.ts';
 import type { Command } from '../../../core/modules.ts';
 import { done, notReady, type Result } from '../../../core/runtime/result.ts';
 import { Client } from '../../../core/testing/client.ts';
 import { Rig } from '../../../core/testing/rig.ts';
 import { createLog } from '../../../io/log.ts';
 import type { OperatorSide } from '../../node/engine.ts';
+import { nodeEvent } from '../../node/events.ts';
 import { until } from '../../testing/member.ts';
 import { AuditLog } from './audit-log.ts';
 import type { AuditSink, PlacedLine, ReadPages } from './feed.ts';
@@ -77,16 +79,16 @@ function open(core: Core, ...sinks: readonly AuditSink[]): AuditLog {
   return audit;
 }
 
-const stopping = (signal: string) => ({ kind: 'node-stopping', signal }) as const;
+const stopping = (signal: string) => nodeEvent({ kind: 'node-stopping', signal });
 const FAILURE = { operator: undefined, from: '::1', reason: 'wrong', suppressed: undefined };
 
 test('failed logins cannot crowd out operators, and one line counts those that were dropped', async () => {
   const core = new Core();
   core.isRunning = false;
   const audit = open(core);
-  for (let i = 0; i < 5_000; i++) audit.report({ kind: 'login-failed', ...FAILURE });
+  for (let i = 0; i < 5_000; i++) audit.report(operatorEvent({ kind: 'login-failed', ...FAILURE }));
   for (let i = 0; i < 3; i++) {
-    audit.report({ kind: 'login-failed', ...FAILURE });
+    audit.report(operatorEvent({ kind: 'login-failed', ...FAILURE }));
     await audit.settled();
   }
   audit.report(stopping('SIGTERM'));

@@ -4,16 +4,22 @@
 // limit. Never here: events that change the database, which commit with the change (core).
 
 import type { EffectOf } from '../../../core/contract/effect.ts';
-import { type AuditChain, describe, type Event } from '../../../core/contract/event.ts';
 import { sameJson } from '../../../core/crdt/canonical.ts';
 import type { AuditPlace, AuditTold } from '../../../core/features/audit/contract.ts';
 import { auditLine } from '../../../core/features/audit/trail.ts';
+import type { AuditChain } from '../../../core/lib/event.ts';
+import { defineEvents, event, type Report } from '../../../core/lib/event.ts';
 import type { Log } from '../../../io/log.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { AuditFeed, type AuditSink, type ReadPages } from './feed.ts';
 
-/** Logs an event of the server, and adds it to the audit log. */
-export type Report = (event: Event) => void;
+const auditEvent = defineEvents({
+  'events-dropped': event<{ lines: number }>(
+    'warn',
+    'audit: lines were left out',
+    'dropped audit events that could not be stored',
+  ),
+});
 
 /** The shortest time between two flushes, unless an operator is waiting. */
 const PAUSE_MS = 1_000;
@@ -65,8 +71,7 @@ export class AuditLog {
     this.#feeds = options.sinks.map((sink) => new AuditFeed(sink, read));
   }
 
-  readonly report: Report = (event) => {
-    const description = describe(event);
+  readonly report: Report = (description) => {
     const { level, target, message, fields, chain } = description;
     this.#options.log[level](target, message, fields);
     const { unstored } = this.#chains.get(chain)!;
@@ -164,7 +169,7 @@ export class AuditLog {
         unstored.splice(0, lines.length);
         const dropped = this.#dropped;
         this.#dropped = 0;
-        if (dropped > 0) this.report({ kind: 'events-dropped', lines: dropped });
+        if (dropped > 0) this.report(auditEvent({ kind: 'events-dropped', lines: dropped }));
       }
     }
   }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { acmeEvent } from '../../../core/features/acme/events.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
@@ -78,7 +79,9 @@ test('what was done on one node can be read on another, by who and by what', asy
 
 test('people read and find the word for a reason, and programs get the code', async () => {
   const serial = 'of-an-older-version';
-  a.audit.report({ kind: 'certificate-revoked', serial, reason: 4, by: 'jane', why: 'superseded' });
+  a.audit.report(
+    acmeEvent({ kind: 'certificate-revoked', serial, reason: 4, by: 'jane', why: 'superseded' }),
+  );
   await a.audit.settled();
   const line =
     /^\S+ \S+ ca: certificate revoked serial="of-an-older-version" reason="superseded" by/;

@@ -2,7 +2,7 @@
 // that the sink missed, after a crash, a full disk or a syslog outage, come from the database.
 // Invariant: lines go out in chain order, and none that the database still has is skipped. Lines
 // whose delivery was not recorded before a crash are sent twice. Never here: which events are
-// audited (core/contract/event.ts), how a sink delivers a line.
+// audited (each feature's events.ts), how a sink delivers a line.
 
 import type { AuditPassage, AuditPlace } from '../../../core/features/audit/contract.ts';
 import { type AuditPage, lineHash } from '../../../core/features/audit/page.ts';

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { recallEvent } from '../../../core/features/revocation/events.ts';
 import { openReader, openStore } from '../../node/store.ts';
 import { Member, until } from '../../testing/member.ts';
 import { type AuditLine, findAudit, headsOf } from './queries.ts';
@@ -44,12 +45,14 @@ test('pages of any length make up the whole log, the newest line first', async (
   for (let n = 0; n < each; n++) {
     for (const member of [a, b]) {
       // Some in the same millisecond, and long enough for a page to hold a dozen.
-      member.audit.report({
-        kind: 'recall-started',
-        recall: 'did something',
-        count: n,
-        by: 'x'.repeat(280),
-      });
+      member.audit.report(
+        recallEvent({
+          kind: 'recall-started',
+          recall: 'did something',
+          count: n,
+          by: 'x'.repeat(280),
+        }),
+      );
     }
     if (n % 40 === 0) await Promise.all([a.audit.settled(), b.audit.settled()]);
   }

@@ -2,9 +2,9 @@
 // verification (core/features/audit/page.ts). Invariant: lines are returned as stored, and a query
 // reads a bounded number of pages. Never here: verifying the chains (server/features/audit/cli.ts).
 
-import { LIMITS } from '../../../core/contract/limits.ts';
 import type { Record } from '../../../core/crdt/record.ts';
 import { reasonName } from '../../../core/features/acme/records/revocation-reason.ts';
+import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
 import {
   type AuditPage,
   auditPageIn,
@@ -108,7 +108,7 @@ export async function auditChain(
   const [head] = await headsOf(reader, node);
   if (head === undefined) return undefined;
   const { page: end } = head.page;
-  const begin = Math.max(from, end - LIMITS.auditPages, 0);
+  const begin = Math.max(from, end - AUDIT_LIMITS.auditPages, 0);
   const stop = Math.min(begin + CHAIN_PAGES, end);
   const numbers = Array.from({ length: Math.max(0, stop - begin) }, (_, index) => begin + index);
   const known = await recordsOf(
@@ -172,7 +172,7 @@ async function pageOfMoment(reader: Reader, head: Head, atMs: number): Promise<A
   };
   if (isEarly(end)) return end;
   let found = EMPTY_PAGE;
-  let [low, high] = [Math.max(0, end.page - LIMITS.auditPages), end.page - 1];
+  let [low, high] = [Math.max(0, end.page - AUDIT_LIMITS.auditPages), end.page - 1];
   while (low <= high) {
     const middle = Math.floor((low + high) / 2);
     const id = pageId(node, middle);

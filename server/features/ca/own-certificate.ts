@@ -3,7 +3,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { gate, type OwnApplication } from '../../../core/features/acme/gate.ts';
-import type { OwnCertificateCommand } from '../../../core/features/ca/own-certificate.ts';
+import type { OwnCertificateCommand } from '../../../core/features/acme/own-certificate.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import {
   type Identifier,

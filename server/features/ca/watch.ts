@@ -2,8 +2,9 @@
 // node, and warns of expiry months ahead, in the log and as a metric. Invariant: a CA that fails to
 // reload stays as it was.
 
-import { LIMITS } from '../../../core/contract/limits.ts';
+import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
 import { issuingOf } from '../../../core/features/ca/rollover.ts';
+import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
 import { CRL_LABEL } from '../../../core/lib/pem.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Log } from '../../../io/log.ts';
@@ -135,8 +136,8 @@ function measure({ authorities, secret, metrics }: Watched): void {
     return rootList === undefined ? 0 : toPem(CRL_LABEL, rootList.der).length;
   });
   const usages = {
-    root_crl: Math.max(...crlLengths) / LIMITS.caFileLength,
-    secret_rotations: secret().generation / LIMITS.secretRotations,
+    root_crl: Math.max(...crlLengths) / MAX_CA_FILE_LENGTH,
+    secret_rotations: secret().generation / MAX_SECRET_ROTATIONS,
   };
   for (const [limit, usage] of Object.entries(usages)) {
     metrics.set('akamu_limit_usage_ratio', usage, { limit });

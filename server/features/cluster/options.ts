@@ -3,10 +3,10 @@
 
 import type { DigestKey } from '../../../core/crdt/digest.ts';
 import type { DeltaLimits } from '../../../core/crdt/serve.ts';
-import type { AttestationRoots } from '../../../core/features/acme/contract/attestation.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import { assert } from '../../../core/lib/assert.ts';
+import type { AttestationRoots } from '../../../core/lib/attestation.ts';
 import type { ClusterOptions as GossipOptions } from '../../../core/runtime/contract.ts';
 import { parseListenAddress } from '../../../io/address.ts';
 import type { ChannelLimits } from '../../../io/peer/channel/channel.ts';

@@ -3,8 +3,9 @@
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../../core/contract/limits.ts';
 import { text } from '../../../core/crdt/shape.ts';
+import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
+import { LIMITS } from '../../../core/lib/limits.ts';
 import { ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
 import { sealShare } from '../../../io/peer/identity/secret-share.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -23,7 +24,7 @@ test('a node finds a new share behind a page of others, and the largest share is
     // These sort before every real fingerprint.
     const earlier = Array.from({ length: LIMITS.selectionPage }, (_, n) => `!${n}`);
     await Promise.all(earlier.map((fingerprint) => store(fingerprint, 'unreadable')));
-    const seeds = Array.from({ length: LIMITS.secretRotations + 1 }, (_, generation) => {
+    const seeds = Array.from({ length: MAX_SECRET_ROTATIONS + 1 }, (_, generation) => {
       return { generation, seed: randomBytes(SEED_BYTES).toString('base64url') };
     });
     const last = member.secret.current.merge(ClusterSecret.decode(seeds)!);

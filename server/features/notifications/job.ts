@@ -3,7 +3,7 @@
 // Invariant: a notification counts as sent only once a receiver has accepted it. If the node crashes
 // before recording that, the next node sends it again.
 
-import { LIMITS } from '../../../core/contract/limits.ts';
+import { NOTICES_PAGE } from '../../../core/features/notifications/sent.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Reader } from '../../../io/store/reader.ts';
@@ -184,7 +184,7 @@ class NotificationService {
       const ending = await endingCertificates(reader, toldMs, nowMs);
       if (ending !== undefined) fresh.push(ending);
     }
-    const told = fresh.slice(0, LIMITS.noticesAtOnce);
+    const told = fresh.slice(0, NOTICES_PAGE);
     if (told.length > 0) {
       const overMs = told.map(({ id }) => overMsOf.get(id) ?? 0);
       const message = messageOf(this.#options.config().baseUrl, told, overMs);
@@ -193,13 +193,13 @@ class NotificationService {
     for (const { id } of told) this.#unnoted.set(idOf(id), nowMs);
     await this.#noteTold(node);
     if (isDue) this.#lookedMs.set(channel.name, nowMs);
-    await note(node, over.slice(0, LIMITS.noticesAtOnce).map(idOf), 'over', nowMs);
+    await note(node, over.slice(0, NOTICES_PAGE).map(idOf), 'over', nowMs);
   }
 
   async #noteTold(node: OperatorSide): Promise<void> {
     for (const atMs of new Set(this.#unnoted.values())) {
       const all = [...this.#unnoted.keys()].filter((id) => this.#unnoted.get(id) === atMs);
-      const ids = all.slice(0, LIMITS.noticesAtOnce);
+      const ids = all.slice(0, NOTICES_PAGE);
       if (!(await note(node, ids, 'told', atMs))) continue;
       for (const id of ids) this.#unnoted.delete(id);
     }

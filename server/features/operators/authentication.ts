@@ -7,6 +7,8 @@ import type { IncomingMessage } from 'node:http';
 import { statusOf } from '../../../core/contract/admin-response.ts';
 import type { WebResponse } from '../../../core/contract/effect.ts';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
+import { operatorEvent } from '../../../core/features/operators/events.ts';
+import type { Report } from '../../../core/lib/event.ts';
 import type { Command, ResultOf, ValueOf } from '../../../core/modules.ts';
 import type { AdminErrorCode } from '../../../core/runtime/error-code.ts';
 import { done, type Refusal, refusal } from '../../../core/runtime/result.ts';
@@ -24,7 +26,6 @@ import {
 import type { Caller } from '../../api/route.ts';
 import type { AdminConfig } from '../../config/setting/config.ts';
 import type { OperatorView } from '../../node/engine.ts';
-import type { Report } from '../audit/audit-log.ts';
 import type { FirstLogin } from './first-login.ts';
 import { HOST_SCHEME, isHostProof } from './host-proof.ts';
 import { Lockouts } from './lockouts.ts';
@@ -251,18 +252,22 @@ export class Authentication {
   #reportLogin(message: IncomingMessage, { id, name }: Known): void {
     const login = { operator: name, id, from: addressOf(message) };
     this.#logins.add(id, (count) => {
-      this.#options.report({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined });
+      this.#options.report(
+        operatorEvent({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined }),
+      );
     });
   }
 
   #fail(message: IncomingMessage, reason: string, operator?: string): void {
     const failure = { operator, from: addressOf(message), reason };
     this.#logins.add('failed', (count) => {
-      this.#options.report({
-        kind: 'login-failed',
-        ...failure,
-        suppressed: count - 1 || undefined,
-      });
+      this.#options.report(
+        operatorEvent({
+          kind: 'login-failed',
+          ...failure,
+          suppressed: count - 1 || undefined,
+        }),
+      );
     });
   }
 }

@@ -7,6 +7,8 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { operatorEvent } from '../../../core/features/operators/events.ts';
+import type { Report } from '../../../core/lib/event.ts';
 import { parseListenAddress } from '../../../io/address.ts';
 import { dropPending, settle, writePending } from '../../../io/files/durable-files.ts';
 import { accountOf } from '../../../io/operator-error.ts';
@@ -15,7 +17,6 @@ import { readCertificates } from '../../../io/pki/credentials.ts';
 import type { Config } from '../../config/setting/config.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
 import type { Engine } from '../../node/engine.ts';
-import type { Report } from '../audit/audit-log.ts';
 import type { FirstLogin } from './first-login.ts';
 import { newToken } from './token.ts';
 
@@ -46,7 +47,7 @@ export async function welcomeFirstOperator(options: FirstOperatorOptions): Promi
   if (!(await isWithout(engine))) return;
   if (certFile !== undefined && keyFile !== undefined) {
     await certify(options, certFile, keyFile).catch((error: unknown) => {
-      report({ kind: 'bootstrap-certificate-failed', reason: accountOf(error) });
+      report(operatorEvent({ kind: 'bootstrap-certificate-failed', reason: accountOf(error) }));
     });
   } else print?.(invitation(config, first.open(Date.now())));
 }
@@ -84,11 +85,11 @@ async function certify(
   keyFile: string,
 ): Promise<void> {
   const { bootstrapOperatorName: name } = config.admin;
-  const written = {
+  const written = operatorEvent({
     kind: 'bootstrap-certificate-written',
     operator: name,
     file: certFile,
-  } as const;
+  });
   if (existsSync(certFile)) {
     // The file is from an earlier database, or was copied from another node.
     const { fingerprint256 } = new X509Certificate(readCertificates(certFile));

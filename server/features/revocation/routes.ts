@@ -3,7 +3,7 @@
 // jobs lease performs (server/features/revocation/recall-job.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LIMITS } from '../../../core/contract/limits.ts';
+import { RECALL_PAGE } from '../../../core/features/revocation/recall.ts';
 import { done, type Result, refusal } from '../../../core/runtime/result.ts';
 import { type Asked, type Route, route } from '../../api/route.ts';
 import { found, timeIn } from '../../api/search.ts';
@@ -28,7 +28,7 @@ export const RECALL_ROUTES: readonly Route[] = [
     body: {
       serials: {
         type: 'texts',
-        max: LIMITS.recalledAtOnce,
+        max: RECALL_PAGE,
         example: ['0a1b'],
         doc: 'Full serial numbers, in lowercase hex.',
       },

@@ -1,6 +1,6 @@
 // Stands in for server/config/fingerprints.ts, for the settings that simulated reloads change.
 
-import type { Policy } from '../../../core/contract/policy.ts';
+import type { Policy } from '../../../core/features/acme/policy.ts';
 
 export function withFingerprints(policy: Policy): Policy {
   const fingerprints = {

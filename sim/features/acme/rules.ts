@@ -2,9 +2,9 @@
 // and emails. The correct errors are defined in sim/features/acme/model/rules.ts.
 // Invariant: once the limits are lifted, every client can get its last certificate.
 
-import type { Policy } from '../../../core/contract/policy.ts';
 import { accountIdsFor } from '../../../core/features/acme/account.ts';
 import type { OrderRules, Rules } from '../../../core/features/acme/contract/rules.ts';
+import type { Policy } from '../../../core/features/acme/policy.ts';
 import { cheapCrypto, clientKey } from '../../lib/crypto.ts';
 
 /** How many names are shared between clients. The first is forbidden from the start. */

@@ -1,7 +1,9 @@
 // CA rollover in a simulated cluster, with the option `rekeySecs`. Every node has the successor from
 // the start, and switches to it by its own clock, as server/features/ca/watch.ts does.
 
-import { type CaPolicy, defaultCa, type Policy } from '../../../core/contract/policy.ts';
+import type { Policy } from '../../../core/features/acme/policy.ts';
+import type { CaPolicy } from '../../../core/features/ca/policy.ts';
+import { defaultCa } from '../../../core/features/ca/policy.ts';
 import { activationMs, issuingFirst } from '../../../core/features/ca/rollover.ts';
 import { EPOCH_MS } from '../../lib/clock.ts';
 import type { Options } from '../../plan/options.ts';

@@ -2,8 +2,9 @@
 // inclusion proof from that entry to a signed subtree, the certificate.
 // Invariant: like every simulated CA, it is a pure function of the request.
 
-import type { CaPolicy, Policy } from '../../../core/contract/policy.ts';
 import type { IssueAnswer, IssueRequest } from '../../../core/features/acme/contract/issuance.ts';
+import type { Policy } from '../../../core/features/acme/policy.ts';
+import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { encodeEntry } from '../../../core/features/issuance-log/entry.ts';
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
 import { hashFromInclusion } from '../../../core/features/issuance-log/proof.ts';

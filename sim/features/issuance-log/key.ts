@@ -1,7 +1,7 @@
 // The issuance log's key on a simulated machine, and the vote file next to it.
 // Invariant: the same log state gives the same signed note on every machine.
 
-import type { Policy } from '../../../core/contract/policy.ts';
+import type { Policy } from '../../../core/features/acme/policy.ts';
 import type { LogOrder, SignedLog } from '../../../core/features/issuance-log/contract.ts';
 import { toBase64 } from '../../../core/lib/bytes.ts';
 

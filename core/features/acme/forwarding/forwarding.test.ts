@@ -3,11 +3,12 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { labelOf } from '../../../contract/labels.ts';
-import { LIMITS } from '../../../contract/limits.ts';
+import { LIMITS } from '../../../lib/limits.ts';
+import { labelOf } from '../../../runtime/labels.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 import { encodeCsr, type Rig } from '../../../testing/rig.ts';
+import { ACME_LIMITS } from '../limits.ts';
 import { taggedIn } from '../records/creator.ts';
 
 const NAMES = ['a', 'b', 'c'];
@@ -250,7 +251,7 @@ function travelling(target: string, payload: JsonBody | undefined): () => Reply 
   b.settle = () => {};
   const { id } = client.begin(target, payload, { nonce });
   assert.is(labelOf(b.outbox.splice(0).at(-1)!), 'relay');
-  b.advance(LIMITS.relayMs - 1);
+  b.advance(ACME_LIMITS.relayMs - 1);
   assert.is(b.response(id), undefined);
   b.advance(LIMITS.waitCheckMs);
   return () => read(b.response(id)!);
@@ -287,7 +288,7 @@ test('a request that was handed on is answered before its client’s node gives 
   const web = { method: 'POST', target, contentType: 'application/jose+json', body };
   const replies: Reply[] = [];
   a.take(web, { from: 'b', isSpent: false }, (response) => replies.push(read(response)));
-  a.advance(LIMITS.relayedMs - 1);
+  a.advance(ACME_LIMITS.relayedMs - 1);
   assert.is(replies.length, 0);
   a.advance(LIMITS.waitCheckMs);
   assert.is(replies[0]?.body['status'], 'processing');

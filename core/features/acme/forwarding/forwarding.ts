@@ -17,7 +17,6 @@
 import type { Context, Transaction } from '../../../contract/akamu.ts';
 import type { RedeemCall, RelayCall, Relayed } from '../../../contract/effect.ts';
 import type { InputOf, WebRequest } from '../../../contract/input.ts';
-import { LIMITS } from '../../../contract/limits.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import { covers, EMPTY_VECTOR } from '../../../crdt/version-vector.ts';
 import { issuerOf } from '../../../gossip/descriptor.ts';
@@ -27,6 +26,7 @@ import type { Json } from '../../../lib/json.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import { ACME_LIMITS } from '../limits.ts';
 import { taggedIn, tagOf } from '../records/creator.ts';
 import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
 import { noncesOf } from '../web/nonce.ts';
@@ -87,7 +87,7 @@ export function startCall(tx: Transaction, call: RelayCall | RedeemCall) {
   const id = `${call.method} ${call.request}`;
   tx.emit(call);
   callsOf(tx.node).set(id, progressOf(tx.memory));
-  return { kind: 'wait', key: { kind: 'call', id }, ms: LIMITS.relayMs } as const;
+  return { kind: 'wait', key: { kind: 'call', id }, ms: ACME_LIMITS.relayMs } as const;
 }
 
 /** Hands the outcome of a call to its request. */
@@ -227,7 +227,7 @@ function conclude(
     'the request may or may not have been applied; check the result before you try again',
     {
       status: 503,
-      headers: { 'Retry-After': String(LIMITS.retryAfterSecs) },
+      headers: { 'Retry-After': String(ACME_LIMITS.retryAfterSecs) },
     },
   );
 }

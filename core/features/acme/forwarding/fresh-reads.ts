@@ -5,11 +5,11 @@
 // members but one.
 
 import type { Transaction } from '../../../contract/akamu.ts';
-import { LIMITS } from '../../../contract/limits.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import type { Gossip } from '../../../gossip/gossip.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import { ACME_LIMITS } from '../limits.ts';
 import { isCreatedBy } from '../records/creator.ts';
 import { storedStatus } from '../records/records.ts';
 import { BUSY } from '../web/answer.ts';
@@ -33,7 +33,7 @@ export function requireFresh(tx: Transaction, key: RecordKey): void {
   }
   throw problem(BUSY, 'some cluster nodes did not respond in time; try again', {
     status: 503,
-    headers: { 'Retry-After': String(LIMITS.retryAfterSecs) },
+    headers: { 'Retry-After': String(ACME_LIMITS.retryAfterSecs) },
   });
 }
 

@@ -4,11 +4,11 @@
 
 import type { Transaction } from '../../../contract/akamu.ts';
 import type { RedeemCall } from '../../../contract/effect.ts';
-import { LIMITS } from '../../../contract/limits.ts';
 import type { Json } from '../../../lib/json.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { IncomingCall } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import { ACME_LIMITS } from '../limits.ts';
 import { noncesOf } from '../web/nonce.ts';
 
 const verdictsOf = slot((_: Memory): Json[] => []);
@@ -21,7 +21,7 @@ export function answerRedemption(
   if (membership === undefined || membership.isRemoved || membership.removed.has(from)) return;
   const verdicts = verdictsOf(tx.memory);
   if (tx.memory.isFirstAttempt) verdicts.push(...nonces.map((nonce) => spend(tx, nonce)));
-  const limits = { records: LIMITS.redemptionRecords, bytes: LIMITS.redemptionBytes };
+  const limits = { records: ACME_LIMITS.redemptionRecords, bytes: ACME_LIMITS.redemptionBytes };
   const page = tx.gossip({ kind: 'piggyback-request', from, ask, limits })!;
   tx.emit({ kind: 'reply', exchange, page: { verdicts, page } });
 }

@@ -5,7 +5,6 @@
 
 import type { Transaction } from '../../../contract/akamu.ts';
 import type { RedeemCall } from '../../../contract/effect.ts';
-import { LIMITS } from '../../../contract/limits.ts';
 import type { Dot, RecordKey } from '../../../crdt/record.ts';
 import { vectorOf } from '../../../crdt/replica.ts';
 import { covers, isOrigin, isSeq } from '../../../crdt/version-vector.ts';
@@ -15,6 +14,7 @@ import { slot } from '../../../runtime/context.ts';
 import { syncKey } from '../../../runtime/node.ts';
 import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import { ACME_LIMITS } from '../limits.ts';
 import { problem } from '../web/problem.ts';
 import { endCall, progressOf, startCall } from './forwarding.ts';
 
@@ -84,7 +84,7 @@ function verdictOf(tx: Transaction): Spent {
   const said = readAnswer(ended.answer);
   if (said?.verdict !== 'spent') throw problem('badNonce', plain(said?.verdict));
   tx.mark('a nonce was redeemed remotely');
-  const untilMonoMs = tx.now.monoMs + LIMITS.coverageMs;
+  const untilMonoMs = tx.now.monoMs + ACME_LIMITS.coverageMs;
   return { issuer: ended.from, upTo: said.upTo, untilMonoMs };
 }
 

@@ -5,10 +5,10 @@
 // Invariant: an honest node's record always passes, on either side of a partition, and a stored
 // certificate never changes.
 
-import type { CertificateFacts, Primitives } from '../../../contract/primitives.ts';
 import { sameJson } from '../../../crdt/canonical.ts';
 import type { Record } from '../../../crdt/record.ts';
 import { fromBase64 } from '../../../lib/bytes.ts';
+import type { CertificateFacts, Primitives } from '../../../lib/primitives.ts';
 import { type CertificateSpec, certificateSpec } from './records.ts';
 
 /**

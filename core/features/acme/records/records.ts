@@ -4,15 +4,15 @@
 // Invariant: reading changes nothing.
 
 import type { Transaction } from '../../../contract/akamu.ts';
-import { LIMITS } from '../../../contract/limits.ts';
-import type { Primitives } from '../../../contract/primitives.ts';
 import { isTimestamp, timestampMs } from '../../../crdt/hlc.ts';
 import type { Patch, Value } from '../../../crdt/kind.ts';
 import { unite } from '../../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../../crdt/record.ts';
 import { toBase64Url } from '../../../lib/bytes.ts';
 import type { Json } from '../../../lib/json.ts';
+import { LIMITS } from '../../../lib/limits.ts';
 import { identifierKey } from '../../../lib/names/identifier.ts';
+import type { Primitives } from '../../../lib/primitives.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
 import { ACCOUNT, AUTHORIZATION, CERTIFICATE, membersOf, ORDER } from './kinds.ts';
 

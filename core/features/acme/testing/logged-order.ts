@@ -1,7 +1,6 @@
 // A policy and an issuer for certificates that come from the issuance log, and an order for one.
 
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../../contract/limits.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../../lib/bytes.ts';
 import { Client, path } from '../../../testing/client.ts';
 import { POLICY, PRIMITIVES, plainIssue, type Rig } from '../../../testing/rig.ts';
@@ -12,6 +11,7 @@ import { serialAt } from '../../issuance-log/rows.ts';
 import { entryHash } from '../../issuance-log/tree-hash.ts';
 import type { IssueAnswer, IssueRequest } from '../contract/issuance.ts';
 import { MTC_PROFILE } from '../contract/profile.ts';
+import { ACME_LIMITS } from '../limits.ts';
 
 const [ca] = POLICY.cas;
 const LOG_CA = { ...ca, id: 'log', chainPem: '' };
@@ -64,7 +64,7 @@ export function ordered(
   pass: (ms: number) => void = (ms) => rig.advance(ms),
 ): { client: Client; url: string; status: unknown } {
   rig.settle = (isAnswered) => {
-    for (let ms = 0; ms < 2 * LIMITS.finalizeWaitMs && !isAnswered(); ms += 50) pass(50);
+    for (let ms = 0; ms < 2 * ACME_LIMITS.finalizeWaitMs && !isAnswered(); ms += 50) pass(50);
   };
   const client = new Client(rig);
   client.register();

@@ -3,10 +3,10 @@
 // Invariant: every problem document that the server sends is built here.
 
 import type { WebResponse } from '../../../contract/effect.ts';
-import { LIMITS } from '../../../contract/limits.ts';
-import type { Policy } from '../../../contract/policy.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import type { Json } from '../../../lib/json.ts';
+import { ACME_LIMITS } from '../limits.ts';
+import type { Policy } from '../policy.ts';
 import { type Problem, problem, problemDocument } from './problem.ts';
 
 export interface Answer {
@@ -90,5 +90,5 @@ export const BUSY = 'serverInternal';
 /** The response of a node that cannot take a request now: 503 with Retry-After. */
 export function busyAnswer(why: string): Answer {
   const error = problem(BUSY, why, { status: 503 });
-  return { ...problemAnswer(error), retryAfterSecs: LIMITS.retryAfterSecs };
+  return { ...problemAnswer(error), retryAfterSecs: ACME_LIMITS.retryAfterSecs };
 }

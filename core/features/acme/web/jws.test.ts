@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Primitives } from '../../../contract/primitives.ts';
 import { toBase64Url, toUtf8 } from '../../../lib/bytes.ts';
 import type { Reading } from '../../../lib/json.ts';
 import type { Jwk } from '../../../lib/jws-algorithm.ts';
+import type { Primitives } from '../../../lib/primitives.ts';
 import {
   isPostAsGet,
   type Jws,

@@ -4,20 +4,19 @@
 // Invariant: only the signed parts, the protected header and the payload, are ever used. Input that
 // two parsers could read differently is rejected.
 
-import type { Primitives } from '../../../contract/primitives.ts';
 import { equalBytes, fromBase64Url, textFromBase64Url } from '../../../lib/bytes.ts';
-import type { Json } from '../../../lib/json.ts';
-import { isJsonObject, type JsonObject, readJson } from '../../../lib/json.ts';
-import type { Jwk } from '../../../lib/jws-algorithm.ts';
+import { isJsonObject, type Json, type JsonObject, readJson } from '../../../lib/json.ts';
 import {
   algorithmsFor,
   isMacAlgorithm,
+  type Jwk,
   keyFits,
   MAC_ALGORITHM_NAMES,
   MAC_ALGORITHMS,
   SIGNATURE_ALGORITHM_NAMES,
   signatureAlgorithm,
 } from '../../../lib/jws-algorithm.ts';
+import type { Primitives } from '../../../lib/primitives.ts';
 import { optionalMember } from './member.ts';
 import { type Problem, problem } from './problem.ts';
 

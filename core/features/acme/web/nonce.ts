@@ -5,11 +5,11 @@
 // Invariant: each nonce can be spent at most once.
 
 import type { Context, NonceIdentity } from '../../../contract/akamu.ts';
-import { LIMITS } from '../../../contract/limits.ts';
-import type { Primitives } from '../../../contract/primitives.ts';
 import { assert } from '../../../lib/assert.ts';
 import { equalBytes, fromBase64Url, toBase64Url, toHex } from '../../../lib/bytes.ts';
+import type { Primitives } from '../../../lib/primitives.ts';
 import { slot } from '../../../runtime/context.ts';
+import { ACME_LIMITS } from '../limits.ts';
 
 /** The size of each part in bytes, in order. 45 bytes encode to 60 characters. */
 const ISSUER = 8;
@@ -152,6 +152,6 @@ function bad(reason: string): NonceReading {
 }
 
 export const noncesOf = slot(({ options: { nonces, primitives, limits } }: Context) => {
-  const window = limits?.nonceWindow ?? LIMITS.nonceWindow;
-  return new NonceBook(nonces, primitives, window, LIMITS.nonceLifetimeMs);
+  const window = limits?.nonceWindow ?? ACME_LIMITS.nonceWindow;
+  return new NonceBook(nonces, primitives, window, ACME_LIMITS.nonceLifetimeMs);
 });

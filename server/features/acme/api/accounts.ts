@@ -2,7 +2,7 @@
 // EAB key's secret is returned only when the key is created.
 
 import { randomBytes } from 'node:crypto';
-import { LIMITS } from '../../../../core/contract/limits.ts';
+import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { toId } from '../../../../core/lib/id.ts';
 import { done } from '../../../../core/runtime/result.ts';
 import { PAGE_ITEMS } from '../../../api/find.ts';
@@ -116,7 +116,7 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
       },
       grants: {
         type: 'texts',
-        max: LIMITS.grants,
+        max: ACME_LIMITS.grants,
         optional: true,
         example: ['*.lab.example.com'],
         doc: 'Names that its accounts get without a challenge until the key is revoked: exact names, `*.domain` for everything below a domain, IP addresses and networks.',

@@ -2,7 +2,7 @@
 // Invariant: the core decides whether a certificate is issued. It never sees a private key, so none
 // reaches the database, the logs or a recording.
 
-import { LIMITS } from '../../../../core/contract/limits.ts';
+import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { ManualCommand } from '../../../../core/features/acme/manual.ts';
 import { toBase64, toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Reading } from '../../../../core/lib/json.ts';
@@ -30,7 +30,7 @@ const ACCESS = { method: 'POST', least: 'ca_ra', isByCa: true, tokenless: 'never
 
 const NAMES = {
   type: 'texts',
-  max: LIMITS.orderIdentifiers,
+  max: ACME_LIMITS.orderIdentifiers,
   example: ['nas.example.com'],
 } as const;
 

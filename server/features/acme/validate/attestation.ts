@@ -2,7 +2,7 @@
 // Invariant: types alone.
 
 import type { KeyObject } from 'node:crypto';
-import type { AttestationQuestion } from '../../../../core/features/acme/contract/attestation.ts';
+import type { AttestationQuestion } from '../../../../core/lib/attestation.ts';
 import type { CborMap } from './cbor-reader.ts';
 
 export interface Statement extends Pick<AttestationQuestion, 'token' | 'keyAuthorization'> {

@@ -3,7 +3,7 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { AttestationQuestion } from '../../../../core/features/acme/contract/attestation.ts';
+import type { AttestationQuestion } from '../../../../core/lib/attestation.ts';
 import { toBase64, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { DeviceName } from '../../../../core/lib/names/device.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';

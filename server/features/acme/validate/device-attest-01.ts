@@ -10,7 +10,7 @@ import {
   type AttestationFormat,
   type AttestationQuestion,
   type AttestedKey,
-} from '../../../../core/features/acme/contract/attestation.ts';
+} from '../../../../core/lib/attestation.ts';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import type { Reading } from '../../../../core/lib/json.ts';
 import type { DeviceName } from '../../../../core/lib/names/device.ts';

@@ -6,7 +6,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
 import type { WebResponse } from '../../../../core/contract/effect.ts';
-import type { CaPolicy } from '../../../../core/contract/policy.ts';
+import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { subjectParts } from '../../../../io/pki/subject.ts';
 import type { Config } from '../../../config/setting/config.ts';

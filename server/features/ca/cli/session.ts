@@ -3,7 +3,7 @@
 // Invariant: a change is verified before any of it is published or saved.
 
 import { randomBytes } from 'node:crypto';
-import { LIMITS } from '../../../../core/contract/limits.ts';
+import { MAX_CA_FILE_LENGTH } from '../../../../core/features/ca/files.ts';
 import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
 import { lasting } from '../../../../core/lib/time.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -182,7 +182,7 @@ export function saveChain(file: string, { certificates, lists }: Proposal): void
 export async function publish({ config, ca }: CaCommand, files: readonly NewFile[]): Promise<void> {
   if (!files.every(canReplicate)) {
     throw new CaError(
-      `a certificate or CRL is too large to replicate (over ${LIMITS.caFileLength} characters); ` +
+      `a certificate or CRL is too large to replicate (over ${MAX_CA_FILE_LENGTH} characters); ` +
         "leave the root's CRL out of an import, or start a new one with akamu ca new-root",
     );
   }
@@ -190,7 +190,7 @@ export async function publish({ config, ca }: CaCommand, files: readonly NewFile
 }
 
 export function canReplicate({ pem, key = '' }: NewFile): boolean {
-  return pem.length + key.length <= LIMITS.caFileLength;
+  return pem.length + key.length <= MAX_CA_FILE_LENGTH;
 }
 
 export function installedText({ ca, notAfterMs, hasNewKey, delayMs, file }: Installed): string {

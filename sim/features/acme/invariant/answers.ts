@@ -6,7 +6,7 @@
 
 import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
 import type { WebRequest } from '../../../../core/contract/input.ts';
-import type { Policy } from '../../../../core/contract/policy.ts';
+import type { Policy } from '../../../../core/features/acme/policy.ts';
 import type { RecallCommand } from '../../../../core/features/revocation/recall.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import type { Command } from '../../../../core/modules.ts';

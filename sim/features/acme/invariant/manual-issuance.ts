@@ -4,8 +4,8 @@
 // Other checkers cover its audit line, its second disk, the issuance log and CRLs.
 
 import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
-import type { Policy } from '../../../../core/contract/policy.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
+import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { certificateSpec, MANUAL } from '../../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { identifierKey } from '../../../../core/lib/names/identifier.ts';

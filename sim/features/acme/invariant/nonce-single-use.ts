@@ -8,7 +8,7 @@
 // or another node, or that is forged, expired or outside the window.
 
 import type { WebResponse } from '../../../../core/contract/effect.ts';
-import { LIMITS } from '../../../../core/contract/limits.ts';
+import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { storyOf } from '../../../check/explanation.ts';
@@ -152,7 +152,7 @@ function wrongWith(
   if (problem !== 'badNonce' || issued === undefined) return undefined;
   if ((used.get(nonce) ?? 0) > 1) return undefined;
   const isOut = issued.number + world.options.nonceWindow <= book.issued;
-  const isOld = now.monoMs - issued.monoMs + SECOND_MS > LIMITS.nonceLifetimeMs;
+  const isOld = now.monoMs - issued.monoMs + SECOND_MS > ACME_LIMITS.nonceLifetimeMs;
   return isOut || isOld ? undefined : 'was refused, although it is fresh and was never used';
 }
 

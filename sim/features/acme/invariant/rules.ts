@@ -6,10 +6,10 @@
 // Allows: usage from before the process started, which does not count; orders that replace a
 // certificate, which may be exempt.
 
-import type { Policy } from '../../../../core/contract/policy.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
+import type { Policy } from '../../../../core/features/acme/policy.ts';
 import {
   authorizationSpec,
   certificateSpec,

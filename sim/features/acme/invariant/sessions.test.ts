@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../../../../core/contract/limits.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
+import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { History, response, status } from '../../../testing/history.ts';
 import { noteRequest } from '../client/exchange-metadata.ts';
 import { sessions } from './sessions.ts';
@@ -37,7 +37,7 @@ test('a node that knows as much or more is right', () => {
 });
 
 test('a node that has waited for as long as it may is right', () => {
-  assert.equal(carried([], 1 - LIMITS.coverageMs).invariants, []);
+  assert.equal(carried([], 1 - ACME_LIMITS.coverageMs).invariants, []);
 });
 
 test.run();

@@ -4,8 +4,8 @@
 // Misses: writes acknowledged by other responses. Allows: a node whose wait for the records timed
 // out; replaced disks; expired records.
 
-import { LIMITS } from '../../../../core/contract/limits.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
+import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { lowered, mayBeSwept } from '../../../check/content.ts';
 import { about, originOf, recordText } from '../../../check/explanation.ts';
@@ -105,7 +105,7 @@ function judge(
   const problem = problemOf(effect.response);
   // Other errors may be returned before the nonce is checked.
   const isTaken = effect.response.status < 300 || problem === 'accountDoesNotExist';
-  const isLate = world.nodes[node]!.now().monoMs - request.monoMs >= LIMITS.coverageMs;
+  const isLate = world.nodes[node]!.now().monoMs - request.monoMs >= ACME_LIMITS.coverageMs;
   const came = acknowledged.get(request.nonce);
   if (!isTaken || isLate || came === undefined) return undefined;
   acknowledged.delete(request.nonce);

@@ -10,9 +10,9 @@
 // this node does not run; orders shortly after its signer failed; exhausted epochs; nodes that are
 // Byzantine or removed.
 
-import type { Policy } from '../../../../core/contract/policy.ts';
 import { LATTICES } from '../../../../core/crdt/lattice.ts';
 import { keyText, type Record } from '../../../../core/crdt/record.ts';
+import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { caOf, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { LEASE, leaseOf } from '../../../../core/lease/leases.ts';

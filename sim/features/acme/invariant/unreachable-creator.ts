@@ -5,9 +5,9 @@
 // orders and authorizations that the holder did not create. Allows: a replaced holder; runs with
 // clones, removals or legacy peers.
 
-import { LIMITS } from '../../../../core/contract/limits.ts';
 import type { RecordKey } from '../../../../core/crdt/record.ts';
 import { taggedIn, tagOf } from '../../../../core/features/acme/records/creator.ts';
+import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';

@@ -3,10 +3,10 @@
 // checked against the state before it.
 // Invariant: a function of the node's disk and effects.
 
-import type { Policy } from '../../../../core/contract/policy.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import { keyText, type Record, type RecordKey } from '../../../../core/crdt/record.ts';
 import type { Schema } from '../../../../core/crdt/schema.ts';
+import type { Policy } from '../../../../core/features/acme/policy.ts';
 import {
   accountKey,
   authorizationSpec,

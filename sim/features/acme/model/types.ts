@@ -1,7 +1,7 @@
 // The types that all parts of the reference model share.
 
-import type { Policy } from '../../../../core/contract/policy.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
+import type { Policy } from '../../../../core/features/acme/policy.ts';
 
 /** One node's records at a point in time. */
 export interface ModelStore {

@@ -3,7 +3,6 @@
 // The rules in mutant.ts apply.
 
 import type { EffectOf, Relayed } from '../../../../core/contract/effect.ts';
-import { LIMITS } from '../../../../core/contract/limits.ts';
 import { progressOf } from '../../../../core/features/acme/forwarding/forwarding.ts';
 import { signedOf } from '../../../../core/features/acme/routes.ts';
 import { NonceBook } from '../../../../core/features/acme/web/nonce.ts';
@@ -12,6 +11,7 @@ import { ClockVotes } from '../../../../core/gossip/expiry-clock.ts';
 import { Peers } from '../../../../core/gossip/peers.ts';
 import { Leases } from '../../../../core/lease/leases.ts';
 import type { Json } from '../../../../core/lib/json.ts';
+import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Loaded } from '../../../../core/runtime/contract.ts';
 import { endOf } from '../../../../core/runtime/peer-call.ts';
 import { Transaction } from '../../../../core/runtime/transaction.ts';

@@ -2,7 +2,7 @@
 // (draft-ietf-acme-device-attest-09 §5).
 // Invariant: the answer depends only on the question, which includes the time and trust anchors.
 
-import type { DeviceName } from '../../../lib/names/device.ts';
+import type { DeviceName } from './names/device.ts';
 
 /** WebAuthn attestation formats: Apple, smallstep (for YubiKeys and others) and TPM. */
 export const ATTESTATION_FORMATS = ['apple', 'step', 'tpm'] as const;

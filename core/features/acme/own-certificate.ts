@@ -5,10 +5,10 @@
 import type { Transaction } from '../../contract/akamu.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { done } from '../../runtime/result.ts';
-import { storeWithoutOrder } from '../acme/certificate.ts';
-import type { IssuedCertificate } from '../acme/contract/issuance.ts';
-import { SERVER } from '../acme/records/records.ts';
-import { audit } from '../audit/trail.ts';
+import { storeWithoutOrder } from './certificate.ts';
+import type { IssuedCertificate } from './contract/issuance.ts';
+import { audit } from './events.ts';
+import { SERVER } from './records/records.ts';
 
 export interface OwnCertificateCommand {
   readonly ca: string;

@@ -3,11 +3,11 @@
 // Invariant: every function is synchronous and deterministic, so there is no signing, key
 // generation or randomness here.
 
-import type { AttestationQuestion, AttestedKey } from '../features/acme/contract/attestation.ts';
-import type { Reading } from '../lib/json.ts';
 import type { Jwk } from '../lib/jws-algorithm.ts';
-import type { DeviceName } from '../lib/names/device.ts';
-import type { Identifier } from '../lib/names/identifier.ts';
+import type { AttestationQuestion, AttestedKey } from './attestation.ts';
+import type { Reading } from './json.ts';
+import type { DeviceName } from './names/device.ts';
+import type { Identifier } from './names/identifier.ts';
 
 /** A validated public key. */
 export interface KeyFacts {

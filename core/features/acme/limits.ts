@@ -1,0 +1,91 @@
+// The limits of ACME, and the relations between them. Operator settings are in policy.ts.
+// Invariant: everything that grows in this feature is bounded by one of these.
+
+import { assert } from '../../lib/assert.ts';
+import { LIMITS } from '../../lib/limits.ts';
+
+export const ACME_LIMITS = {
+  /** Authorizations indexed per page at startup. */
+  indexPage: 200,
+  /** Valid authorizations in the in-memory index. */
+  reusableAuthorizations: 8_192,
+  /** Accounts, names and clients that have rate limit counters. */
+  rates: 65_536,
+  /** Bloom filter bits for names evicted from that index: 1% false positives at 400,000 names. */
+  reusableFilterBits: 4_194_304,
+
+  /** How long a forwarded request waits for the peer. The shell times out a little sooner. */
+  relayMs: 5500,
+  /** The peer's deadline for responding, even if it forwards the request to a third node. */
+  relayedMs: 4000,
+  relayedSpentMs: 3000,
+  /** Nonces that a legacy peer may redeem in one call. */
+  redemptionNonces: 64,
+  /** How long a request then waits for the issuer's earlier writes, if one delta was not enough. */
+  coverageMs: 1000,
+  /** The size of the delta in a redemption response. */
+  redemptionRecords: 200,
+  redemptionBytes: 262_144,
+
+  /** Identifiers in one order. */
+  orderIdentifiers: 100,
+  /** Labels in a parent domain that is searched for a subdomain authorization. */
+  domainLabels: 16,
+  /** Orders on one page of an account's list, and their authorizations in total. */
+  ordersPage: 100,
+  ordersPageAuthorizations: 1_000,
+  /** Certificates issued in one step after the log is signed. Each takes a few milliseconds. */
+  provenOrders: 256,
+  /** How long a CAA result is valid (CA/Browser Forum BR 3.2.2.8). */
+  caaFreshMs: 28_800_000,
+  /** Contacts of one account. */
+  contacts: 10,
+  /** Length of one contact URL, characters. */
+  contactLength: 320,
+  /** Earlier keys of an account for dns-persist-01. Its set has room for concurrent additions. */
+  formerKeys: 200,
+  /** The names and networks that one EAB key can grant. */
+  grants: 100,
+  /** Orders by one account for one name in an hour, up to which due renewals skip rate limits. */
+  exemptRenewals: 100,
+  /** Authorizations examined per account and name when searching for one to reuse. */
+  reuseCandidates: 10,
+  /** The remaining lifetime that an authorization needs for reuse, unless orders expire sooner. */
+  reuseMinMs: 3_600_000,
+  /** Length of a JSON payload's `csr`, characters: room for ML-DSA-87 and a hundred names. */
+  csrLength: 49_152,
+  /** Length of an `attObj`, characters: room for a TPM with a chain of RSA certificates. */
+  attestationLength: 32_768,
+
+  /** The number of recent nonces that are tracked, at one bit each. */
+  nonceWindow: 4_194_304,
+  /** Clients pool nonces and send them much later. */
+  nonceLifetimeMs: 86_400_000,
+
+  /** How long a poll of an order or authorization in progress is held. */
+  longPollMs: 1000,
+  /** A finalize request waits this long for its certificate before it answers `processing`. */
+  finalizeWaitMs: 10_000,
+  /** Retry-After for a client that has to wait. */
+  retryAfterSecs: 1,
+} as const;
+
+assert(ACME_LIMITS.ordersPage < LIMITS.selectionPage, 'an order list page is one selection');
+assert(
+  ACME_LIMITS.orderIdentifiers * 8 < LIMITS.cacheRecords,
+  'an order and its parts fit the cache',
+);
+assert(
+  ACME_LIMITS.ordersPageAuthorizations * 4 < LIMITS.cacheRecords,
+  'a list and its parts fit too',
+);
+assert(
+  ACME_LIMITS.relayedSpentMs + 2 * LIMITS.waitCheckMs < ACME_LIMITS.relayedMs,
+  'hops fit each other',
+);
+assert(
+  ACME_LIMITS.relayedMs + 2 * LIMITS.waitCheckMs < ACME_LIMITS.relayMs,
+  'an answer comes in time',
+);
+assert(LIMITS.waitCheckMs < ACME_LIMITS.longPollMs, 'waiting ends about when it should');
+assert(ACME_LIMITS.nonceLifetimeMs >= 3_600_000, 'clients send nonces after many minutes');

@@ -1,0 +1,56 @@
+// The CAs in the form that the core uses. The server reads them from their files.
+
+import type { NameConstraints } from '../../lib/names/name-constraints.ts';
+
+export interface CaPolicy {
+  readonly id: string;
+  /** For a successor issuer after a re-key: the id of the configured CA. */
+  readonly successorOf?: string;
+  /** PEM of everything after the leaf, and the same with the root at its end. */
+  readonly chainPem: string;
+  readonly fullChainPem: string;
+  readonly rootPem: string;
+  /** A second chain and its root, while the CA moves from one root to another. */
+  readonly alternate?: { readonly chainPem: string; readonly rootPem: string };
+  /** The root's CRL, in padded base64. */
+  readonly rootListDer?: string;
+  /** SHA-256 of the CA's own public keys (base64url), which no leaf may use. */
+  readonly keyHashes: readonly string[];
+  /** The key identifier its certificates name in authorityKeyIdentifier, unpadded base64url. */
+  readonly keyId: string;
+  readonly validityMs: number;
+  /** The validity period of its certificate, Unix ms. */
+  readonly validFromMs: number;
+  readonly validUntilMs: number;
+  /** Its directory offers the default certificate. The default CA's always does. */
+  readonly issuesWithoutProfile?: boolean;
+  /** Its parent has revoked it. It issues nothing, but still publishes its CRL. */
+  readonly isRevoked?: boolean;
+  readonly crlNextUpdateMs: number;
+  /** Its issuer domain names in CAA records (RFC 8659 §4.2). If empty, CAA is not checked. */
+  readonly caaIdentities: readonly string[];
+  /** The name constraints of each certificate in its chain. */
+  readonly nameConstraints: readonly NameConstraints[];
+  /** Whether the chain allows TLS server certificates. */
+  readonly isForServers: boolean;
+  /** Whether the chain allows S/MIME certificates. */
+  readonly isForMail: boolean;
+}
+
+interface WithCas {
+  readonly cas: readonly [CaPolicy, ...CaPolicy[]];
+}
+
+/** The CA that issues if no profile or directory selects another. */
+export function issuingCa(policy: WithCas): CaPolicy {
+  return policy.cas[0];
+}
+
+/** The default CA with its original key. Its certificates have the URLs without a CA id. */
+export function defaultCa(policy: WithCas): CaPolicy {
+  return policy.cas.find(({ successorOf }) => successorOf === undefined) ?? policy.cas[0];
+}
+
+export function caById(policy: WithCas, id: string): CaPolicy | undefined {
+  return policy.cas.find((ca) => ca.id === id);
+}
