@@ -16,6 +16,7 @@ import { underBasePath } from './features/acme/http/base-path.ts';
 import { admitClients, clientTrust } from './features/acme/http/client-certificates.ts';
 import { edge } from './features/acme/http/edge.ts';
 import { answerReader } from './features/acme/mail.ts';
+import { observeRequests } from './features/acme/metrics.ts';
 import { withStartPage } from './features/acme/welcome/start-page.ts';
 import { AdminTls } from './features/ca/admin-tls.ts';
 import { isWithdrawn } from './features/ca/own-revocation.ts';
@@ -27,14 +28,14 @@ import { caServer } from './features/revocation/listener.ts';
 import { OcspResponses } from './features/revocation/ocsp.ts';
 import { withOcsp } from './features/revocation/ocsp-http.ts';
 import { thisMachine } from './host/machine.ts';
-import { adminServer, peerServer, withHealth } from './http/admin.ts';
-import { type GossipListener, gossipListener } from './http/admin-listener.ts';
 import { clientsBy } from './http/client-address.ts';
 import { speakTlsToo } from './http/dual-protocol.ts';
+import { withHealth } from './http/health.ts';
 import { type Listeners, openListeners } from './http/listeners.ts';
-import { exposition, observeRequests } from './http/meter.ts';
 import { createServer } from './http/server.ts';
 import { ListenerTls } from './http/tls.ts';
+import { type AdminHandler, adminHandler, adminServer, peerServer } from './serve-admin.ts';
+import { exposition } from './serve-metrics.ts';
 import type { ServerNode } from './serve-node.ts';
 
 /** How long requests in flight may take once their listener has closed. */
@@ -112,7 +113,7 @@ export class NodeListeners {
   }
 
   /** The routes for operators and peers: the admin API, the web console and gossip. */
-  #adminRoutes(names: readonly string[]): GossipListener {
+  #adminRoutes(names: readonly string[]): AdminHandler {
     const { engine, live, log, metrics } = this.#node;
     const caName = () => live.current.ca.find(({ isDefault }) => isDefault)!.commonName;
     const views = {
@@ -126,7 +127,7 @@ export class NodeListeners {
       settings: () => live.current.admin,
       names,
     };
-    return gossipListener(views, log, metrics);
+    return adminHandler(views, log, metrics);
   }
 }
 

@@ -44,10 +44,10 @@ import { logReader } from './features/issuance-log/log-signer.ts';
 import { LogUpkeep } from './features/issuance-log/upkeep.ts';
 import { type Channel, channelsOf, syslogChannel } from './features/notifications/channels.ts';
 import { ServiceManager } from './host/service-manager.ts';
-import { watchCore } from './http/meter.ts';
 import { LiveConfig, type Reloaded } from './node/live-config.ts';
 import { openReader, openStore } from './node/store.ts';
 import { ServerEngine } from './serve-engine.ts';
+import { watchCore } from './serve-metrics.ts';
 
 interface NodeOptions {
   readonly config: Config;

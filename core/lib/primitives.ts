@@ -3,9 +3,9 @@
 // Invariant: every function is synchronous and deterministic, so there is no signing, key
 // generation or randomness here.
 
-import type { Jwk } from '../lib/jws-algorithm.ts';
 import type { AttestationQuestion, AttestedKey } from './attestation.ts';
 import type { Reading } from './json.ts';
+import type { Jwk } from './jws-algorithm.ts';
 import type { DeviceName } from './names/device.ts';
 import type { Identifier } from './names/identifier.ts';
 

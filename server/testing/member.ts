@@ -36,13 +36,12 @@ import { NodeSecret } from '../features/cluster/node-secret.ts';
 import { VoteFile } from '../features/issuance-log/vote-file.ts';
 import { FirstLogin } from '../features/operators/first-login.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
-import { adminServer } from '../http/admin.ts';
-import { gossipListener } from '../http/admin-listener.ts';
 import { speakTlsToo } from '../http/dual-protocol.ts';
-import { exposition, watchCore } from '../http/meter.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
+import { adminHandler, adminServer } from '../serve-admin.ts';
 import { ServerEngine } from '../serve-engine.ts';
+import { exposition, watchCore } from '../serve-metrics.ts';
 
 export const BASE_URL = 'https://acme.test';
 
@@ -220,7 +219,7 @@ export class Member {
       secret: () => secret.current,
       settings: () => config.admin,
     };
-    const gossipPaths = gossipListener(views, log, metrics);
+    const gossipPaths = adminHandler(views, log, metrics);
     const server = adminServer(engine, render, gossipPaths, log);
     const tls = new AdminTls({
       ...{ config, hosts: [host], issuing: () => authority, issued: engine.record, log },

@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { createLog } from '../../../../io/log.ts';
-import { tellRefusal } from './refusal-log.ts';
+import { logRefusal } from './refusal-log.ts';
 
 function told(level: 'info' | 'debug', status: number, body: WebResponse['body']): string {
   let text = '';
@@ -10,7 +10,7 @@ function told(level: 'info' | 'debug', status: number, body: WebResponse['body']
     text += line;
   };
   const log = createLog({ level, format: 'text', timestamps: false, now: Date.now, write });
-  tellRefusal(log, '/acme/new-order', { status, body, headers: [], route: 'new-order' });
+  logRefusal(log, '/acme/new-order', { status, body, headers: [], route: 'new-order' });
   return text;
 }
 

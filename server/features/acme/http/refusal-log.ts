@@ -1,13 +1,13 @@
 // Logs at debug level why ACME requests were rejected, for troubleshooting clients that do not show
 // the error. Invariant: client input appears only in field values, never as a log line of its own.
-// Never here: metrics (meter.ts).
+// Never here: metrics (../metrics.ts).
 
 import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { isJsonObject, parseJson } from '../../../../core/lib/json.ts';
 import type { Log } from '../../../../io/log.ts';
 
 /** Logs a response that is a problem document (RFC 7807), even a forwarded one. */
-export function tellRefusal(log: Log, target: string, { status, body }: WebResponse): void {
+export function logRefusal(log: Log, target: string, { status, body }: WebResponse): void {
   if (status < 400 || typeof body !== 'string') return;
   const problem = parseJson(body);
   if (!isJsonObject(problem)) return;

@@ -2,12 +2,13 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../../core/contract/effect.ts';
-import { OFFERED_TYPES } from '../../core/features/acme/contract/validation.ts';
-import type { Input } from '../../core/modules.ts';
-import { ATTEMPT } from '../../core/testing/attempt.ts';
-import { createMetrics, METRICS } from '../../io/metrics.ts';
-import { syncAgeOf, watchCore } from './meter.ts';
+import type { Effect } from '../core/contract/effect.ts';
+import { OFFERED_TYPES } from '../core/features/acme/contract/validation.ts';
+import type { Input } from '../core/modules.ts';
+import { ATTEMPT } from '../core/testing/attempt.ts';
+import { createMetrics, METRICS } from '../io/metrics.ts';
+import { syncAgeOf } from './features/cluster/metrics.ts';
+import { watchCore } from './serve-metrics.ts';
 
 const NOW = { wallMs: 0, monoMs: 0 };
 const FAILED: Input = {

@@ -1,0 +1,63 @@
+// Counts ACME requests, validations and certificates.
+
+import type { Effect } from '../../../core/contract/effect.ts';
+import type { AttemptedType } from '../../../core/features/acme/contract/validation.ts';
+import type { AcmeEventKind } from '../../../core/features/acme/events.ts';
+import type { Input } from '../../../core/modules.ts';
+import type { Log } from '../../../io/log.ts';
+import type { Metrics } from '../../../io/metrics.ts';
+import type { Observer } from '../../http/server.ts';
+import { logRefusal } from './http/refusal-log.ts';
+
+/** Counts answered requests, and logs why rejected ones were rejected. */
+export function observeRequests(metrics: Metrics, log: Log): Observer {
+  return ({ target }, response, seconds) => {
+    const { route, status, problem } = response;
+    metrics.increment('akamu_http_requests_total', { route, status: String(status) });
+    if (problem !== undefined) metrics.increment('akamu_acme_problems_total', { type: problem });
+    logRefusal(log, target, response);
+    metrics.observe('akamu_http_request_seconds', seconds);
+  };
+}
+
+/** `cause` is the input that led to the effect. */
+export function countAcmeEffect(metrics: Metrics, effect: Effect, cause: Input | undefined): void {
+  if (cause?.kind === 'validated') countAttempt(metrics, cause.attempt.type, effect);
+  if (effect.kind === 'log' && effect.event !== undefined)
+    countEvent(metrics, effect.event as AcmeEventKind);
+}
+
+/** Counts the outcome of a validation attempt: valid, invalid or retry. */
+function countAttempt(metrics: Metrics, type: AttemptedType, effect: Effect): void {
+  const count = (outcome: string): void =>
+    metrics.increment('akamu_validations_total', { type, outcome });
+  if (effect.kind === 'validate') count('retry');
+  if (effect.kind !== 'persist') return;
+  const status = effect.records.find(({ kind }) => kind === 'authorization')?.fields['status'];
+  if (status === 'valid' || status === 'invalid') count(status);
+}
+
+/** Counted from events, because records also change later and arrive from other nodes. */
+function countEvent(metrics: Metrics, event: AcmeEventKind): void {
+  const validation = (type: string, outcome: string): void => {
+    metrics.increment('akamu_validations_total', { type, outcome });
+  };
+  switch (event) {
+    case 'certificate-issued':
+    case 'certificate-issued-manually':
+      metrics.increment('akamu_certificates_issued_total');
+      return;
+    case 'certificate-revoked':
+      metrics.increment('akamu_certificates_revoked_total');
+      return;
+    // These challenges need no outbound validation, so there is no attempt to count.
+    case 'attestation-accepted':
+    case 'attestation-rejected':
+      validation('device-attest-01', event === 'attestation-accepted' ? 'valid' : 'invalid');
+      return;
+    case 'mail-reply-accepted':
+    case 'mail-reply-rejected':
+      validation('email-reply-00', event === 'mail-reply-accepted' ? 'valid' : 'invalid');
+      return;
+  }
+}

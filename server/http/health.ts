@@ -1,0 +1,68 @@
+// The health checks, which every listener serves, and other plain-text pages.
+
+import type { RequestListener } from 'node:http';
+import type { WebResponse } from '../../core/contract/effect.ts';
+import type { Engine } from '../node/engine.ts';
+import { send } from './server.ts';
+
+export interface Page {
+  readonly status: number;
+  readonly type: string;
+  readonly body: string;
+}
+
+const TEXT = 'text/plain; charset=utf-8';
+export const NOT_FOUND: WebResponse = response({ status: 404, type: TEXT, body: 'not found\n' });
+const REFUSED = response({ status: 405, type: TEXT, body: 'use GET\n' });
+export const USE_GET: WebResponse = {
+  ...REFUSED,
+  headers: [...REFUSED.headers, ['Allow', 'GET, HEAD']],
+};
+/** Serves the health checks, and passes other requests to `next`. */
+export function withHealth(engine: Engine, next: RequestListener): RequestListener {
+  const pages = healthPages(engine, () => undefined);
+  return (message, reply) => {
+    const page = message.url?.startsWith('/acme/') ? undefined : pages.get(pathOf(message.url));
+    if (page === undefined) next(message, reply);
+    else send(message, reply, renderPage(message.method, page));
+  };
+}
+
+export function healthPages(
+  engine: Engine,
+  reason: () => string | undefined,
+): ReadonlyMap<string, () => Page> {
+  return new Map([
+    ['/healthz', () => ({ status: 200, type: TEXT, body: 'alive\n' })],
+    [
+      '/readyz',
+      () => {
+        const { fault } = engine;
+        if (fault === undefined) return { status: 200, type: TEXT, body: 'ready\n' };
+        const more = reason();
+        const body = `not ready: ${fault}${more === undefined ? '' : `\n${more}`}\n`;
+        return { status: 503, type: TEXT, body };
+      },
+    ],
+  ]);
+}
+
+export function renderPage(
+  method: string | undefined,
+  page: (() => Page) | undefined,
+): WebResponse {
+  if (page === undefined) return NOT_FOUND;
+  return method === 'GET' || method === 'HEAD' ? response(page()) : USE_GET;
+}
+
+function response({ status, type, body }: Page): WebResponse {
+  const headers = [
+    ['Content-Type', type],
+    ['Cache-Control', 'no-store'],
+  ] as const;
+  return { status, headers, body, route: 'admin' };
+}
+
+export function pathOf(url: string | undefined): string {
+  return (url ?? '/').split('?', 1)[0]!;
+}

@@ -1,0 +1,149 @@
+// The admin and gossip listeners: health checks, metrics, peer endpoints, the admin API and the web
+// console. Invariant: every request gets exactly one response, even if its handler fails.
+
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
+import { responseOf } from '../core/contract/admin-response.ts';
+import type { WebResponse } from '../core/contract/effect.ts';
+import { refusal } from '../core/runtime/result.ts';
+import type { Log } from '../io/log.ts';
+import type { Metrics } from '../io/metrics.ts';
+import { METRICS_CONTENT_TYPE } from '../io/metrics.ts';
+import { Intake } from '../io/peer/intake.ts';
+import { GOSSIP_PATHS, type GossipPathName, isPeerPath } from '../io/peer/paths.ts';
+import { Notices } from '../io/peer/peer-log.ts';
+import { type Answer, rendered } from './api/answer.ts';
+import { isOverLoopback } from './api/caller.ts';
+import { OperatorRoutes } from './api/handler.ts';
+import type { Refusals } from './api/refusals.ts';
+import type { ServerSide } from './api/route.ts';
+import { Endpoints, type PeerView } from './features/cluster/endpoints.ts';
+import { acceptMux, MuxMessage } from './features/cluster/mux-server.ts';
+import { Authentication, type AuthenticationOptions } from './features/operators/authentication.ts';
+import {
+  healthPages,
+  NOT_FOUND,
+  type Page,
+  pathOf,
+  renderPage,
+  withHealth,
+} from './http/health.ts';
+import { createServer, send } from './http/server.ts';
+import type { Engine, OperatorView } from './node/engine.ts';
+
+/** The dependencies of the listener. */
+export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report'> {
+  readonly gossip: () => PeerView;
+  readonly operator: () => OperatorView;
+  readonly server: ServerSide;
+  readonly refusals: Refusals;
+  /** Renders the web console page at this path, if there is one (server/console). */
+  readonly pages: (
+    path: string,
+    message: IncomingMessage,
+    ask: OperatorRoutes['answers'],
+  ) => Promise<WebResponse> | undefined;
+}
+
+export interface AdminHandler {
+  /** Handles a request, or returns false if it does not serve that path. */
+  readonly serve: (path: string, message: IncomingMessage, reply: ServerResponse) => boolean;
+  readonly endpoints: Endpoints;
+}
+
+const NAMES = Object.keys(GOSSIP_PATHS) as GossipPathName[];
+
+export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): AdminHandler {
+  const notices = new Notices(log);
+  const endpoints = new Endpoints(views.gossip, views.server.fault, notices, metrics, new Intake());
+  const { report } = views.server.audit;
+  const authentication = new Authentication({ ...views, view: views.operator, report });
+  const { refusals } = views;
+  const operator = new OperatorRoutes(views.operator, views.server, authentication, refusals);
+  const answer = async (path: string, message: IncomingMessage): Promise<Answer | undefined> => {
+    const name = NAMES.find((each) => GOSSIP_PATHS[each].path === path);
+    if (name !== undefined && message.method === 'POST') return endpoints.answer(name, message);
+    const methods = operator.methods(path);
+    if (methods.includes(message.method ?? '')) return operator.answer(path, message);
+    return wrongMethod([...(name === undefined ? [] : ['POST']), ...methods]);
+  };
+  const ask = operator.answers.bind(operator);
+  const serve: AdminHandler['serve'] = (path, message, reply) => {
+    const isOurs = NAMES.some((name) => GOSSIP_PATHS[name].path === path);
+    const isRoute = isOurs || operator.methods(path).length > 0;
+    const isPage = !isRoute && message.method === 'GET';
+    const page = isPage ? views.pages(path, message, ask) : undefined;
+    if (!isRoute && page === undefined) return false;
+    (page ?? answer(path, message)).then(
+      (response) => response && send(message, reply, rendered(response)),
+      (error: unknown) => {
+        const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+        notices.say('error', 'request failed with an internal error', undefined, { path, reason });
+        send(message, reply, responseOf(FAILED));
+      },
+    );
+    return true;
+  };
+  return { serve, endpoints };
+}
+
+function wrongMethod(methods: readonly string[]): WebResponse {
+  const fix = `use ${methods.join(' or ')}`;
+  const response = responseOf(refusal('method_not_allowed', 'method not allowed', fix));
+  return { ...response, headers: [...response.headers, ['Allow', methods.join(', ')]] };
+}
+
+const FAILED = refusal('internal_error', 'internal server error', "check the node's log");
+const UNKNOWN_ROUTE = responseOf(
+  refusal(
+    'unknown_route',
+    'unknown path',
+    'see /admin/openapi.json for the API, or open /admin/ui/ for the web console',
+  ),
+);
+
+/**
+ * Creates the server for the admin listener. `isShared`: it is bound to all addresses only for the
+ * sake of peers, so everything but gossip is served over loopback only.
+ */
+export function adminServer(
+  engine: Engine,
+  metrics: () => string,
+  admin: AdminHandler,
+  log: Log,
+  isShared: boolean = false,
+): Server {
+  const peers = peersOnly(admin);
+  const pages: ReadonlyMap<string, () => Page> = new Map([
+    ...healthPages(engine, () => engine.reason),
+    ['/metrics', () => ({ status: 200, type: METRICS_CONTENT_TYPE, body: metrics() })],
+  ]);
+  return withMux(admin, log, (message, reply) => {
+    if (isShared && !isOverLoopback(message.socket)) {
+      peers(message, reply);
+      return;
+    }
+    const path = pathOf(message.url);
+    if (admin.serve(path, message, reply)) return;
+    const isAdminPath = path === '/admin' || path.startsWith('/admin/');
+    send(message, reply, isAdminPath ? UNKNOWN_ROUTE : renderPage(message.method, pages.get(path)));
+  });
+}
+
+/** Creates a server for peer traffic only. */
+export function peerServer(engine: Engine, admin: AdminHandler, log: Log): Server {
+  return withMux(admin, log, withHealth(engine, peersOnly(admin)));
+}
+
+/** The upgrade leads only to a peer endpoint, so it needs no check for loopback. */
+function withMux({ endpoints }: AdminHandler, log: Log, handler: RequestListener): Server {
+  return acceptMux(createServer(handler, log, undefined, MuxMessage), endpoints);
+}
+
+/** Peers only POST. With another method, a peer path can be a route of the admin API. */
+function peersOnly(admin: AdminHandler): RequestListener {
+  return (message, reply) => {
+    const path = pathOf(message.url);
+    const isGossip = message.method === 'POST' && isPeerPath(path);
+    if (!isGossip || !admin.serve(path, message, reply)) send(message, reply, NOT_FOUND);
+  };
+}

@@ -1,0 +1,66 @@
+// Connects the features' metrics to the core and to each scrape. Invariant: measuring has no side
+// effects. Never here: metric definitions (io/metrics.ts).
+
+import type { Input } from '../core/modules.ts';
+import { labelOf } from '../core/runtime/labels.ts';
+import type { Watch } from '../io/driver/driver.ts';
+import type { Metrics } from '../io/metrics.ts';
+import { countAcmeEffect } from './features/acme/metrics.ts';
+import { clusterMeter, countPeerInput } from './features/cluster/metrics.ts';
+import { storeMeter } from './node/meter.ts';
+import type { ServerEngine } from './serve-engine.ts';
+
+/** The server's internal commands, which do not count as operator commands. */
+const SILENT: ReadonlySet<string> = new Set([
+  'take-duty',
+  'leave',
+  'note-replaced',
+  'advance-recalls',
+  'due-notices',
+  'note-notices',
+  'tokenless',
+]);
+
+/** Counts the core's inputs and effects. */
+export function watchCore(metrics: Metrics): Watch {
+  let cause: Input | undefined;
+  return {
+    input: (_, input) => {
+      cause = input;
+      metrics.increment('akamu_core_inputs_total', { kind: labelOf(input) });
+      if (input.kind === 'command' && !SILENT.has(input.command.kind)) {
+        metrics.increment('akamu_operator_commands_total', { command: input.command.kind });
+      }
+      countPeerInput(metrics, input);
+    },
+    effect: (effect) => {
+      countAcmeEffect(metrics, effect, cause);
+      if (effect.kind === 'release')
+        metrics.increment('akamu_gossip_acknowledgements_total', { outcome: effect.outcome });
+    },
+    commit: (seconds) => metrics.observe('akamu_store_commit_seconds', seconds),
+  };
+}
+
+/** Returns a function that updates the gauges and renders all metrics. */
+export function exposition(metrics: Metrics, engine: ServerEngine): () => string {
+  const measureStore = storeMeter(metrics);
+  const measureCluster = clusterMeter(metrics);
+  return () => {
+    const { node, store, membership } = engine.running ?? {};
+    const gauges = node?.gauges;
+    const isLogStopped = (engine.logSigner.error ?? gauges?.logStopped) !== undefined;
+    metrics.set('akamu_log_stands_still', isLogStopped ? 1 : 0);
+    metrics.set('akamu_ready', engine.fault === undefined ? 1 : 0);
+    if (gauges !== undefined) {
+      metrics.set('akamu_core_cache_records', gauges.cached);
+      metrics.set('akamu_core_parked_inputs', gauges.parked);
+      for (const [limit, usage] of Object.entries(gauges.limitUsage)) {
+        metrics.set('akamu_limit_usage_ratio', usage, { limit });
+      }
+    }
+    measureCluster(gauges, node?.settingsDrift, membership?.channel.stats());
+    if (store !== undefined) measureStore(store.stats());
+    return metrics.render();
+  };
+}
