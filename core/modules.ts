@@ -1,8 +1,6 @@
 // The modules that Akamu consists of, and the types that follow from them.
 // Jobs that start at the same event start in the order of this list.
 
-import type { Akamu } from './contract/akamu.ts';
-import type { FeatureInput } from './contract/input.ts';
 import { acme } from './features/acme/module.ts';
 import { auditLog } from './features/audit/module.ts';
 import { ca } from './features/ca/module.ts';
@@ -11,8 +9,10 @@ import { issuanceLog } from './features/issuance-log/module.ts';
 import { notifications } from './features/notifications/module.ts';
 import { operators } from './features/operators/module.ts';
 import { revocation } from './features/revocation/module.ts';
-import type { RuntimeInput } from './runtime/contract.ts';
-import type { CommandOf, CommandValue } from './runtime/module.ts';
+import type { Json } from './lib/json.ts';
+import type { WebResponse } from './lib/web.ts';
+import type { RuntimeEffect, RuntimeInput } from './runtime/contract.ts';
+import type { AppOf, CommandOf, CommandValue, Module } from './runtime/module.ts';
 import { Registry } from './runtime/registry.ts';
 import type { Result } from './runtime/result.ts';
 import { shutdown } from './shutdown.ts';
@@ -29,7 +29,13 @@ const MODULES = [
   shutdown,
 ] as const;
 
-export const REGISTRY = new Registry<Akamu>(MODULES);
+export interface Akamu extends AppOf<(typeof MODULES)[number]> {
+  readonly response: WebResponse;
+}
+export type NodeOptions = Akamu['options'];
+
+// Each module is checked against its own part of `Akamu`, and receives only the inputs that it declares.
+export const REGISTRY = new Registry(MODULES as unknown as readonly Module<Akamu>[]);
 export const SCHEMA = REGISTRY.schema;
 
 export type Command = CommandOf<(typeof MODULES)[number]>;
@@ -38,4 +44,20 @@ export type ValueOf<K extends Command['kind']> = CommandValue<(typeof MODULES)[n
 export type ResultOf<C extends Command> = Result<ValueOf<C['kind']>>;
 
 /** Everything that can happen to a node. */
-export type Input = RuntimeInput<Akamu, Command> | FeatureInput;
+export type Input = RuntimeInput<Akamu, Command> | Akamu['input'];
+/** Everything that a node can ask its host to do. */
+export type Effect = RuntimeEffect<Akamu>;
+export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;
+
+/**
+ * True for effects that need not wait for the disk: a sync request for the next delta, calls to
+ * peers on behalf of a client request, and the peers' responses to those. They reveal nothing
+ * written here, and their vector and cursor only tell the peer what to send. So the next delta is
+ * in flight while this one is persisted, and a client does not wait for other clients' writes.
+ */
+export function goesAhead(effect: Effect): boolean {
+  if (effect.kind === 'call') return effect.method !== 'poll';
+  if (effect.kind === 'respond') return effect.response.from !== undefined;
+  if (effect.kind !== 'send-sync' || effect.push !== null) return false;
+  return (effect.ask as { readonly cursor?: Json }).cursor != null;
+}

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from './contract/effect.ts';
 import { ACME_LIMITS } from './features/acme/limits.ts';
+import type { Effect } from './modules.ts';
 import { Client, path, read, unlearned } from './testing/client.ts';
 import { accepted, refused } from './testing/expect.ts';
 import { Rig } from './testing/rig.ts';

@@ -1,6 +1,5 @@
 // An Akamu node: the generic runtime with Akamu's modules.
 
-import type { Akamu, NodeOptions } from './contract/akamu.ts';
 import { vectorOf } from './crdt/replica.ts';
 import { keyChangeUsage } from './features/acme/external-account.ts';
 import { lags } from './features/cluster/commands.ts';
@@ -9,6 +8,7 @@ import { featureGate } from './gossip/gates.ts';
 import type { Feature } from './gossip/protocol.ts';
 import { type Drift, settingsDrift } from './gossip/settings-drift.ts';
 import { LIMITS } from './lib/limits.ts';
+import type { Akamu, NodeOptions } from './modules.ts';
 import { type Command, REGISTRY } from './modules.ts';
 import { Node as Runtime } from './runtime/node.ts';
 

@@ -3,16 +3,14 @@
 // It also pushes its last writes: clients continue at other nodes, and this one may never return.
 // Invariant: it ends within a timeout. If no peer hears of it, the leases expire as after a crash.
 
-import type { Module, Transaction } from './contract/akamu.ts';
 import { vectorOf } from './crdt/replica.ts';
 import { EMPTY_VECTOR, hasNewsOf, withDot } from './crdt/version-vector.ts';
-import { logOf } from './features/issuance-log/replica.ts';
 import { LIMITS } from './lib/limits.ts';
 import { slot } from './runtime/context.ts';
-import { release } from './runtime/leases.ts';
-import type { Wait } from './runtime/module.ts';
+import { departureOf, release } from './runtime/leases.ts';
+import type { Module, Wait } from './runtime/module.ts';
 import { done, type Result } from './runtime/result.ts';
-import type { Memory } from './runtime/transaction.ts';
+import type { Memory, Transaction } from './runtime/transaction.ts';
 
 export const SHUTDOWN_LIMITS = {
   /** How long a stopping node waits for its peers to learn of the leases it has released. */
@@ -71,7 +69,6 @@ function releaseAll(tx: Transaction): number {
   const released = tx
     .records(own.slice(0, SHUTDOWN_LIMITS.leftAtOnce))
     .filter((record) => record && release(tx, record));
-  const { log } = logOf(tx.node) ?? {};
-  if (log !== undefined) log.awayMonoMs = tx.now.monoMs + SHUTDOWN_LIMITS.awayMs;
+  departureOf(tx.node).untilMonoMs = tx.now.monoMs + SHUTDOWN_LIMITS.awayMs;
   return released.length;
 }

@@ -3,7 +3,7 @@
 
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import { responseOf } from '../core/contract/admin-response.ts';
-import type { WebResponse } from '../core/contract/effect.ts';
+import type { WebResponse } from '../core/lib/web.ts';
 import { refusal } from '../core/runtime/result.ts';
 import type { Log } from '../io/log.ts';
 import type { Metrics } from '../io/metrics.ts';

@@ -2,12 +2,12 @@
 // supervisor (node/supervisor.ts) asks for, and tells from all of them whether the node is ready.
 
 import { randomBytes } from 'node:crypto';
-import type { NodeOptions } from '../core/contract/akamu.ts';
 import type { Policy } from '../core/features/acme/policy.ts';
 import type { GossipOptions } from '../core/gossip/gossip.ts';
 import { fromBase64Url, toHex } from '../core/lib/bytes.ts';
 import { LIMITS } from '../core/lib/limits.ts';
 import type { Primitives } from '../core/lib/primitives.ts';
+import type { NodeOptions } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
 import { Driver, type Ports, type Watch } from '../io/driver/driver.ts';
 import { recordedNode, type Steppable } from '../io/driver/recorder.ts';

@@ -2,9 +2,8 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../core/contract/effect.ts';
 import { OFFERED_TYPES } from '../core/features/acme/contract/validation.ts';
-import type { Input } from '../core/modules.ts';
+import type { Effect, Input } from '../core/modules.ts';
 import { ATTEMPT } from '../core/testing/attempt.ts';
 import { createMetrics, METRICS } from '../io/metrics.ts';
 import { syncAgeOf } from './features/cluster/metrics.ts';

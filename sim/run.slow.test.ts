@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { EffectOf } from '../core/contract/effect.ts';
 import { keyText, type Record } from '../core/crdt/record.ts';
 import { waitsForDisk } from '../core/host/host.ts';
+import type { EffectOf } from '../core/modules.ts';
 import { CommitLog } from '../core/runtime/commit-log.ts';
 import type { Checker, Finding } from './check/checker.ts';
 import type { Result } from './check/verdict.ts';

@@ -2,12 +2,12 @@
 // them. Everything happens through its event queue. See plan/plan.ts for plans, run.ts for the
 // phases of a run and faults.ts for fault injection.
 
-import type { WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
 import type { Schema } from '../core/crdt/schema.ts';
 import { type CrlEntry, CrlScan } from '../core/features/revocation/crl-entries.ts';
 import type { BuiltList, CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
+import type { WebRequest } from '../core/lib/web.ts';
 import { type Command, type Input, SCHEMA } from '../core/modules.ts';
 import type { CrashSite } from './check/verdict.ts';
 import { fillArchive } from './features/acme/archive.ts';

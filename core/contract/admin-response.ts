@@ -1,8 +1,8 @@
 // Renders the result of a command as a response of the admin API.
 
+import type { WebResponse } from '../lib/web.ts';
 import { ADMIN_ERRORS } from '../runtime/error-code.ts';
 import type { Result } from '../runtime/result.ts';
-import type { WebResponse } from './effect.ts';
 
 const HEADERS = [
   ['Content-Type', 'application/json'],

@@ -24,6 +24,8 @@ export const flag = (value: unknown): value is boolean => typeof value === 'bool
 export const time = (value: unknown): value is number => count(value) && value <= MAX_TIME_MS;
 /** The ID of a record. */
 export const id: Shape<string> = matching(/^[!-~]{1,200}$/);
+/** The hash of a key, in unpadded base64url. */
+export const hash: Shape<string> = matching(/^[A-Za-z0-9_-]{1,64}$/);
 
 export function count(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;

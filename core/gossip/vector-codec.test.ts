@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../contract/effect.ts';
 import { sameVector, type VersionVector, vectorToJson } from '../crdt/version-vector.ts';
 import type { Json } from '../lib/json.ts';
+import type { Effect } from '../modules.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, type Rig } from '../testing/rig.ts';

@@ -4,14 +4,15 @@
 // Invariants: every request ends exactly once, and no vote leaves the node unless the vote file
 // has it.
 
-import { type Effect, type EffectOf, goesAhead, type WebResponse } from '../contract/effect.ts';
 import type { IssueAnswer } from '../features/acme/contract/issuance.ts';
 import type { ValidationResult } from '../features/acme/contract/validation.ts';
 import { unreachable } from '../lib/assert.ts';
 import { InFlight } from '../lib/in-flight.ts';
 import type { Json } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
-import type { Command, Input, ResultOf } from '../modules.ts';
+import type { WebResponse } from '../lib/web.ts';
+import type { Command, Effect, EffectOf, Input, ResultOf } from '../modules.ts';
+import { goesAhead } from '../modules.ts';
 import type { Failed } from '../runtime/commit-log.ts';
 import type { Loaded } from '../runtime/contract.ts';
 import { type Ended, Exchanges } from '../runtime/exchanges.ts';

@@ -1,10 +1,9 @@
 // Calls to peers, and the input that each outcome becomes.
 // Invariant: a call ends in exactly one input, with the response or the reason why there is none.
 
-import type { EffectOf } from '../contract/effect.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
-import type { Input } from '../modules.ts';
+import type { EffectOf, Input } from '../modules.ts';
 import { type CallOutcome, endOf } from '../runtime/peer-call.ts';
 
 export type PeerCall = EffectOf<'send-sync' | 'send-handshake' | 'call'>;

@@ -8,3 +8,10 @@ export function toId(random: Uint8Array): string {
   const text = toBase64Url(random);
   return text.startsWith('-') ? `0${text.slice(1)}` : text;
 }
+
+export const NODE_TAG_LENGTH = 4;
+
+/** The prefix of an ID that names the node that created it. Two nodes may share one. */
+export function nodeTag(node: string): string {
+  return node.slice(0, NODE_TAG_LENGTH).padEnd(NODE_TAG_LENGTH, '-');
+}

@@ -12,6 +12,7 @@ import {
   mayTakeOver,
 } from '../lease/leases.ts';
 import type { Context } from './context.ts';
+import { slot } from './context.ts';
 import type { Transaction } from './transaction.ts';
 
 export function leaseState({ node, now }: Transaction, record: Draft): LeaseState {
@@ -88,3 +89,6 @@ function fieldsFor({ node, now }: Transaction, request: LeaseRequest): Fields | 
   const [effect] = node.leases?.step(now.monoMs, request) ?? [];
   return effect?.kind === 'write' ? effect.fields : undefined;
 }
+
+/** A node that is shutting down takes on no cluster-wide work before this time. */
+export const departureOf = slot((_: Context) => ({ untilMonoMs: 0 }));

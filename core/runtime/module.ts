@@ -8,7 +8,7 @@ import type { Metadata } from '../crdt/metadata.ts';
 import type { Draft, Record, RecordKey } from '../crdt/record.ts';
 import type { MembershipEvent } from '../gossip/contract.ts';
 import type { Context } from './context.ts';
-import type { App } from './contract.ts';
+import type { App, Options } from './contract.ts';
 import type { Result } from './result.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -117,6 +117,29 @@ export interface Module<A extends App = App> {
   /** See Validator in core/gossip/contract.ts. */
   validate?(node: Context<A>, theirs: Record, ours: Record | undefined): string | undefined;
   resolve?(theirs: Record, ours: Record): Record | undefined;
+}
+
+/** Declares a module that adds options, inputs or effects, so that `AppOf` can find them. */
+export function defineModule<A extends App>() {
+  return <M extends Module<A>>(module: M): M & { readonly app?: A } => module;
+}
+
+type Declared<M> = M extends { readonly app?: infer A extends App }
+  ? 'app' extends keyof M
+    ? A
+    : never
+  : never;
+type AllOptions<A> = (A extends App ? (options: A['options']) => void : never) extends (
+  options: infer All extends Options,
+) => void
+  ? All
+  : never;
+
+/** The application that these modules form: it needs all their options, and has any of their inputs. */
+export interface AppOf<M> extends App {
+  readonly options: AllOptions<Declared<M>>;
+  readonly input: Declared<M>['input'];
+  readonly effect: Declared<M>['effect'];
 }
 
 type Table<M> = M extends { readonly commands: infer C } ? C : never;

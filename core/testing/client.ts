@@ -3,11 +3,11 @@
 
 import { createHmac, type KeyObject, sign } from 'node:crypto';
 import { newKeyPair } from '../../io/crypto/key-pair.ts';
-import type { WebResponse } from '../contract/effect.ts';
 import { accountIdsFor } from '../features/acme/account.ts';
 import type { ChallengeType } from '../features/acme/contract/validation.ts';
 import { toBase64Url, toUtf8 } from '../lib/bytes.ts';
 import { MAC_ALGORITHMS, type MacAlgorithm } from '../lib/jws-algorithm.ts';
+import type { WebResponse } from '../lib/web.ts';
 import { BASE_URL, encodeCsr, PRIMITIVES, Rig } from './rig.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: a test says what it expects of every member it reads.

@@ -2,7 +2,7 @@
 // Invariant: messages arrive in the order they were sent. Never here: other faults; the simulator
 // has them.
 
-import type { RelayCall } from '../contract/effect.ts';
+import type { RelayCall } from '../features/acme/app.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import { PROTOCOL } from '../gossip/protocol.ts';
 import { inputOf } from '../host/peer-calls.ts';

@@ -3,8 +3,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect, Relayed, WebResponse } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Relayed, WebResponse } from '../../core/lib/web.ts';
+import type { Effect, Input } from '../../core/modules.ts';
 import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import { Driver, type Ports } from './driver.ts';
 

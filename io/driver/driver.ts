@@ -2,8 +2,6 @@
 // and Node's timers to the callback ports of core/host, and offers promises to the server.
 // Ordering and durability rules belong in core/runtime and core/host, which the simulator runs too.
 
-import type { Effect, EffectOf } from '../../core/contract/effect.ts';
-import type { Via, WebRequest } from '../../core/contract/input.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import type {
   CaaQuestion,
@@ -18,7 +16,8 @@ import type { BuiltList, CrlOrder, HostPorts, Unavailable } from '../../core/hos
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Command, Input, ResultOf } from '../../core/modules.ts';
+import type { Via, WebRequest } from '../../core/lib/web.ts';
+import type { Command, Effect, EffectOf, Input, ResultOf } from '../../core/modules.ts';
 import { EXCHANGE_FAULTS, type ExchangeFaultReason } from '../../core/runtime/exchanges.ts';
 import type { StateMachine } from '../../core/runtime/executor.ts';
 import type { CallOutcome } from '../../core/runtime/peer-call.ts';

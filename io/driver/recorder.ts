@@ -5,11 +5,9 @@
 
 import { closeSync, mkdirSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeOptions } from '../../core/contract/akamu.ts';
-import type { Effect } from '../../core/contract/effect.ts';
 import type { Primitives } from '../../core/lib/primitives.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Effect, Input, NodeOptions } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
 import {
   digestEffects,

@@ -5,11 +5,9 @@
 // digests. The results of keyed operations (MACs) are recorded, so replay does not need the keys.
 
 import { createHash } from 'node:crypto';
-import type { NodeOptions } from '../../core/contract/akamu.ts';
-import type { Effect } from '../../core/contract/effect.ts';
 import type { ReplicaState } from '../../core/crdt/replica.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Effect, Input, NodeOptions } from '../../core/modules.ts';
 
 /** Increment this whenever older recordings can no longer be replayed. */
 export const RECORDING_FORMAT = 1;

@@ -2,11 +2,11 @@
 // operators. Every call has a timeout, and a response is used only if the channel verifies it. The
 // core decides which peer to call and when.
 
-import type { EffectOf } from '../../core/contract/effect.ts';
 import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { isReversePoll } from '../../core/host/reverse-sync.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { EffectOf } from '../../core/modules.ts';
 import type { CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
 import type { PeerPort } from '../driver/driver.ts';
 import type { ClientTls } from '../files/client-tls.ts';

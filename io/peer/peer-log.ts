@@ -1,7 +1,7 @@
 // Rate-limited logging about peers and anything else that can reach a listener. Each line reports
 // how many like it were suppressed since the previous one.
 
-import type { EffectOf } from '../../core/contract/effect.ts';
+import type { EffectOf } from '../../core/modules.ts';
 import type { Log, LogFields } from '../log.ts';
 import { type Pace, Paced } from './rate-limited-log.ts';
 

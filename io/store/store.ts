@@ -3,11 +3,11 @@
 // Invariant: requests take effect in order, so a read sees every commit requested before it.
 // Never here: SQL, or the meaning of any record kind.
 
-import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
+import type { EffectOf } from '../../core/modules.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import { OperatorError } from '../operator-error.ts';
 

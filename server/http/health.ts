@@ -1,7 +1,7 @@
 // The health checks, which every listener serves, and other plain-text pages.
 
 import type { RequestListener } from 'node:http';
-import type { WebResponse } from '../../core/contract/effect.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
 import type { Engine } from '../node/engine.ts';
 import { send } from './server.ts';
 

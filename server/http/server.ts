@@ -9,8 +9,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { createServer as createTlsServer, type ServerOptions } from 'node:https';
-import type { WebResponse } from '../../core/contract/effect.ts';
-import type { BodyFault } from '../../core/contract/input.ts';
+import type { BodyFault, WebResponse } from '../../core/lib/web.ts';
 import type { Log } from '../../io/log.ts';
 import { Notices } from '../../io/peer/peer-log.ts';
 

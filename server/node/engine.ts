@@ -1,6 +1,6 @@
 // What listeners, routes and jobs see of a node's engine. server/serve-engine.ts implements it.
 
-import type { WebRequest } from '../../core/contract/input.ts';
+import type { WebRequest } from '../../core/lib/web.ts';
 import type { Answered, Driver } from '../../io/driver/driver.ts';
 import type { Store } from '../../io/store/store.ts';
 

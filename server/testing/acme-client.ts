@@ -4,8 +4,8 @@
 
 import { type KeyObject, randomBytes, sign } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { WebResponse } from '../../core/contract/effect.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
 import { newKeyPair } from '../../io/crypto/key-pair.ts';
 import { generateCaKey } from '../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';

@@ -1,8 +1,8 @@
 // Pairs each command response that leaves a node with its command.
 // Invariant: a response belongs to the process that received the command.
 
-import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Command } from '../../core/modules.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
+import type { Command, Effect } from '../../core/modules.ts';
 import type { Observation } from '../world/observation.ts';
 
 export interface Told {

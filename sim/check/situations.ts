@@ -1,9 +1,9 @@
 // Counts the coverage marks (marks.ts) that can be read from observations, so that a swarm can
 // confirm that its faults have an effect. It reports no violations.
 
-import type { Effect } from '../../core/contract/effect.ts';
+import { storedStatus } from '../../core/crdt/fields.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { storedStatus } from '../../core/features/acme/records/records.ts';
+import type { Effect } from '../../core/modules.ts';
 import { bodyOf, headerOf, problemOf } from '../features/acme/client/exchange-metadata.ts';
 import type { Observation } from '../world/observation.ts';
 import type { Checker, Observed } from './checker.ts';

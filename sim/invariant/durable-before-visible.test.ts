@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../../core/contract/effect.ts';
 import { recordToJson } from '../../core/crdt/delta.ts';
+import type { Effect } from '../../core/modules.ts';
 import { History, response, status } from '../testing/history.ts';
 import { durableBeforeVisible } from './durable-before-visible.ts';
 

@@ -6,11 +6,13 @@
 // Allows: a valid order whose certificate is durable on another node and has not arrived yet; a
 // delta built before one of its records was removed.
 
-import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
+import type { Effect } from '../../core/modules.ts';
+import { goesAhead } from '../../core/modules.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
 import { about, lostTombstone, nodeHistory, seenOf } from '../check/explanation.ts';

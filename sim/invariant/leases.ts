@@ -8,11 +8,10 @@
 // claim by an earlier release that does not know the type of the challenge in progress.
 // Also reports the run's smallest gap between lease expiry, on the owner's clock, and takeover.
 
-import type { Effect } from '../../core/contract/effect.ts';
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Effect, Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';

@@ -6,10 +6,9 @@
 // Allows: an answer that the node reported as unreplicated, after a failed sync or a full timeout,
 // unless the durability is strict; `local` durability; earlier releases; a node that knows no peer.
 
-import type { Effect } from '../../core/contract/effect.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Effect, Input } from '../../core/modules.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { nodeHistory, recordText, seenOf, storyOf } from '../check/explanation.ts';

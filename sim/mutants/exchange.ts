@@ -2,7 +2,6 @@
 // far, responses that never come, and timestamps that differ by receiver.
 // The rules in mutant.ts apply.
 
-import type { Effect } from '../../core/contract/effect.ts';
 import { HLC_ZERO, nextTimestamp, timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { joinVectors, type VersionVector, vectorToJson } from '../../core/crdt/version-vector.ts';
@@ -10,6 +9,7 @@ import { meantBy } from '../../core/gossip/vector-codec.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Effect } from '../../core/modules.ts';
 import { vectorOfDisk } from '../check/explanation.ts';
 import { HOUR, MS } from '../lib/clock.ts';
 import type { DiskView } from '../world/observation.ts';

@@ -4,12 +4,12 @@
 // Invariant: a mutant's state lasts for one run, so two runs of one seed are identical. The mutants
 // themselves are in the other files of this folder.
 
-import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Draft, Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Primitives } from '../../core/lib/primitives.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Command, Input } from '../../core/modules.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
+import type { Command, Effect, Input } from '../../core/modules.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { Options } from '../plan/options.ts';

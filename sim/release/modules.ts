@@ -3,15 +3,19 @@
 // Invariant: a handler neither reads nor changes a kind or field that the release does not know.
 // Replication still stores and forwards them, as the release did.
 
-import type { Akamu, Module, Transaction } from '../../core/contract/akamu.ts';
 import type { Kind } from '../../core/crdt/kind.ts';
 import { type Fields, isLocal } from '../../core/crdt/record.ts';
 import { Schema } from '../../core/crdt/schema.ts';
+import type { Akamu } from '../../core/modules.ts';
 import { REGISTRY, SCHEMA } from '../../core/modules.ts';
+import type { Module as RuntimeModule } from '../../core/runtime/module.ts';
 import { Registry } from '../../core/runtime/registry.ts';
 import { refusal } from '../../core/runtime/result.ts';
+import type { Transaction as RuntimeTransaction } from '../../core/runtime/transaction.ts';
 import type { Release } from './description.ts';
 
+type Module = RuntimeModule<Akamu>;
+type Transaction = RuntimeTransaction<Akamu>;
 type RequestHandler = NonNullable<NonNullable<Module['inputs']>['request']>;
 
 const CHALLENGE_PATH = /^\/acme\/chall\/[^/]+\/([^/?]+)/;

@@ -1,9 +1,9 @@
 // One kind of client for trying the engine: whole certificate flows at one node, again and again,
 // in a world whose web servers always answer right. Invariant: what it sends is well-formed.
 
-import type { WebResponse } from '../../core/contract/effect.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
 import { HOUR, MS, SECOND } from '../lib/clock.ts';
 import type { SimKey } from '../lib/crypto.ts';
 import type { Draws } from '../lib/prng.ts';

@@ -2,11 +2,10 @@
 // says what happens, bad things included. Invariant: observations reach the checker in the order
 // told.
 
-import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { WebRequest } from '../../core/contract/input.ts';
 import { keyedHash } from '../../core/crdt/digest.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
-import type { Input } from '../../core/modules.ts';
+import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
+import type { Effect, Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { VoteFile } from '../features/issuance-log/key.ts';

@@ -3,12 +3,12 @@
 // cannot be missed.
 
 import { statusOf } from '../../core/contract/admin-response.ts';
-import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { IssueAnswer } from '../../core/features/acme/contract/issuance.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import type { Input } from '../../core/modules.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
+import type { Effect, Input } from '../../core/modules.ts';
 import { labelOf } from '../../core/runtime/labels.ts';
 import { RunningHash } from '../lib/hash.ts';
 import type { Content } from '../world/message.ts';

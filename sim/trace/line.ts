@@ -3,11 +3,10 @@
 // never on the host.
 
 import { statusOf } from '../../core/contract/admin-response.ts';
-import type { Effect } from '../../core/contract/effect.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { counted } from '../../core/lib/time.ts';
-import type { Command, Input } from '../../core/modules.ts';
+import type { Command, Effect, Input } from '../../core/modules.ts';
 import { labelOf } from '../../core/runtime/labels.ts';
 import { idOf } from '../features/acme/commands.ts';
 import { endpointName } from '../plan/plan.ts';

@@ -1,8 +1,8 @@
 // The connections of clients and operators to one simulated process.
 // Invariant: each one ends once: with a response, a hang-up, or a reset when the process dies.
 
-import type { Via, WebRequest } from '../../core/contract/input.ts';
 import type { Answered, Host } from '../../core/host/host.ts';
+import type { Via, WebRequest } from '../../core/lib/web.ts';
 import { stream } from '../lib/prng.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import type { Environment } from './environment.ts';

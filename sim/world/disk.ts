@@ -3,7 +3,6 @@
 // Invariant: only `apply` changes a disk. Records are shared, never copied or mutated. Timing and
 // failures are simulated in storage.ts, and the disk does not interpret records.
 
-import type { Effect } from '../../core/contract/effect.ts';
 import type { RangeQuery } from '../../core/crdt/columns.ts';
 import { meets, type Selection } from '../../core/crdt/columns.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
@@ -12,6 +11,7 @@ import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/r
 import { nextDot, write } from '../../core/crdt/replica.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
+import type { Effect } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';

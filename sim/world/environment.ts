@@ -2,11 +2,10 @@
 // replace to prove that a defect is found.
 // Interfaces only; no logic.
 
-import type { Akamu } from '../../core/contract/akamu.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import type { BuiltList, CrlOrder } from '../../core/host/ports.ts';
-import type { Command, Input } from '../../core/modules.ts';
+import type { Akamu, Command, Input } from '../../core/modules.ts';
 import type { Node as Runtime } from '../../core/runtime/node.ts';
 import type { Registry } from '../../core/runtime/registry.ts';
 import type { Draws } from '../lib/prng.ts';

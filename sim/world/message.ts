@@ -1,9 +1,8 @@
 // The messages of the simulated network. Node 3 is endpoint 3, and client 3 is CLIENTS + 3.
 // Invariant: messages are plain data, and `id` numbers every message of a run.
 
-import type { WebResponse } from '../../core/contract/effect.ts';
-import type { WebRequest } from '../../core/contract/input.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Command } from '../../core/modules.ts';
 import type { Hello } from '../../core/runtime/admission.ts';
 import type { Endpoint } from '../plan/plan.ts';

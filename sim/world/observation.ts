@@ -9,12 +9,11 @@
 // message), call / reply (a request as its client sees it), fault (a planned fault starts or ends),
 // phase, mark (a coverage mark), note.
 
-import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { WebRequest } from '../../core/contract/input.ts';
 import type { RangeQuery, Selection } from '../../core/crdt/columns.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Input } from '../../core/modules.ts';
+import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
+import type { Effect, Input } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { Decision } from '../plan/plan.ts';

@@ -2,12 +2,12 @@
 // calls into network messages, and models what sealing adds: KEM keys, per-process keys and clock
 // checks. Admission, timeouts and the inputs that result are the product's own code.
 
-import type { EffectOf } from '../../core/contract/effect.ts';
 import { isFresh } from '../../core/host/freshness.ts';
 import type { Host } from '../../core/host/host.ts';
 import type { PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
 import { PeerClocks } from '../../core/host/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { EffectOf } from '../../core/modules.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
 import type { CallOutcome } from '../../core/runtime/peer-call.ts';

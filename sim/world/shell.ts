@@ -2,7 +2,6 @@
 // Invariant: once the process has ended, none of its timers or callbacks runs.
 
 import { responseOf } from '../../core/contract/admin-response.ts';
-import type { Effect } from '../../core/contract/effect.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Answered } from '../../core/host/host.ts';
 import { Host, waitsForDisk } from '../../core/host/host.ts';
@@ -10,7 +9,7 @@ import type { HostPorts } from '../../core/host/ports.ts';
 import { Rotation, type RotationPorts } from '../../core/host/rotation.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Effect, Input } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';

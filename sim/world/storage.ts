@@ -2,7 +2,7 @@
 // requested, so several commits can be in flight. It keeps working while the process is paused.
 // Invariant: a crash loses exactly the commits that are still queued.
 
-import type { EffectOf } from '../../core/contract/effect.ts';
+import type { EffectOf } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import type { VoteFile } from '../features/issuance-log/key.ts';

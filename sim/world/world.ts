@@ -2,7 +2,6 @@
 // Invariant: these are the only ways to affect a run, and all are deterministic. The implementation
 // is in sim/run.ts and the files that it composes.
 
-import type { WebRequest } from '../../core/contract/input.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type {
@@ -11,6 +10,7 @@ import type {
 } from '../../core/features/acme/contract/validation.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { WebRequest } from '../../core/lib/web.ts';
 import type { Command } from '../../core/modules.ts';
 import type { VoteFile } from '../features/issuance-log/key.ts';
 import type { SimCrypto } from '../lib/crypto.ts';

@@ -4,7 +4,7 @@
 // Invariant: a key belongs to at most one account. A node may have missed a key change, so it syncs
 // with its peers before it binds a key. A partitioned node binds the key anyway.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import { first, last, valueOf } from '../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../crdt/record.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
@@ -12,6 +12,7 @@ import { toId } from '../../lib/id.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import type { Primitives } from '../../lib/primitives.ts';
 import { accountUrl } from './account-url.ts';
+import type { Transaction } from './app.ts';
 import { compromiseRefusal } from './compromise.ts';
 import type { Actor } from './events.ts';
 import { audit } from './events.ts';
@@ -25,8 +26,6 @@ import {
   authorizationsOf,
   orderSpec,
   orderStatus,
-  registerMember,
-  storedStatus,
 } from './records/records.ts';
 import type { Call } from './request.ts';
 import { requireValid, type SignedRequest } from './request.ts';

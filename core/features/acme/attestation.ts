@@ -3,12 +3,13 @@
 // the authorization. Attestation formats are in server/features/acme/validate/device-attest-01.ts.
 // Invariant: a certificate that names a device has the key that was attested for its order.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url } from '../../lib/bytes.ts';
 import { type DeviceName, isDevice, partsOf } from '../../lib/names/device.ts';
 import { type IdentifierReading, identifierKey } from '../../lib/names/identifier.ts';
+import type { Transaction } from './app.ts';
 import { audit } from './events.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { Policy } from './policy.ts';
@@ -20,7 +21,6 @@ import {
   challengeFailure,
   nameKey,
   orderSpec,
-  registerMember,
 } from './records/records.ts';
 import type { Call } from './request.ts';
 import { stringMember } from './web/member.ts';

@@ -2,14 +2,15 @@
 // (§7.5.2) and their JSON representation.
 // Invariant: an authorization's identifier never starts with `*.`; `wildcard` is set instead.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Selection } from '../../crdt/columns.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import { first, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import { type Identifier, isWildcard } from '../../lib/names/identifier.ts';
 import { formatTime } from '../../lib/time.ts';
+import type { Transaction } from './app.ts';
 import { retryAfterSecs } from './attempts.ts';
 import {
   CHALLENGE_TYPES,
@@ -37,8 +38,6 @@ import {
   authorizationsOf,
   challengeStatus,
   nameKey,
-  registerMember,
-  storedStatus,
 } from './records/records.ts';
 import type { Call } from './request.ts';
 import { requireRoom, requireRoomForMail } from './rules.ts';

@@ -2,17 +2,18 @@
 // star-certificate.ts for their certificates and core/features/acme/records/auto-renewal.ts for their schedule.
 // Invariant: an order is accepted only if the CA, as configured now, can honor it.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { storedStatus } from '../../crdt/fields.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { Json, JsonObject } from '../../lib/json.ts';
 import { CLOCK_GRACE_MS, formatTime, lasting } from '../../lib/time.ts';
 import type { CaPolicy } from '../ca/policy.ts';
+import type { Transaction } from './app.ts';
 import { MTC_PROFILE } from './contract/profile.ts';
 import type { Policy } from './policy.ts';
 import { type AutoRenewal, overlapMs } from './records/auto-renewal.ts';
 import { ORDER } from './records/kinds.ts';
-import { certificateSpec, orderSpec, storedStatus } from './records/records.ts';
+import { certificateSpec, orderSpec } from './records/records.ts';
 import { optionalBoolean, optionalMember, optionalTime } from './web/member.ts';
 import { type Problem, problem } from './web/problem.ts';
 

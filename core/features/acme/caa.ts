@@ -3,17 +3,18 @@
 // be reused weeks later, and the default CA may have changed by then.
 // Invariant: a CA certifies a name only if CAA allowed it within the last ACME_LIMITS.caaFreshMs.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { Json } from '../../lib/json.ts';
 import { type Identifier, identifierKey, isWildcard } from '../../lib/names/identifier.ts';
 import { caById } from '../ca/policy.ts';
 import { accountUrl } from './account-url.ts';
+import type { Transaction } from './app.ts';
 import type { IssueRequest } from './contract/issuance.ts';
 import { ATTEMPTED_TYPES, type AttemptedType, type CaaQuestion } from './contract/validation.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { Policy } from './policy.ts';
-import { authorizationsOf, caOf, nameKey, orderSpec, registerMember } from './records/records.ts';
+import { authorizationsOf, caOf, nameKey, orderSpec } from './records/records.ts';
 
 /** The CAA checks needed before this order is signed; none if all results are fresh. */
 export function caaQuestions(tx: Transaction, policy: Policy, order: Draft): CaaQuestion[] {

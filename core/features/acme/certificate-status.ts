@@ -2,16 +2,12 @@
 // information (RFC 6960 §2.2).
 // Invariant: a certificate is reported as unknown only after syncing with peers that may have it.
 
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import { formatTime } from '../../lib/time.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { askedCa } from './ca-certificates.ts';
 import { revocationReason } from './compromise.ts';
-import {
-  certificateSpec,
-  issuedCertificate,
-  registerMember,
-  storedStatus,
-} from './records/records.ts';
+import { certificateSpec, issuedCertificate } from './records/records.ts';
 import type { Call } from './request.ts';
 import { answer, type Outcome } from './web/answer.ts';
 import { problem } from './web/problem.ts';

@@ -1,7 +1,7 @@
 // Certificates: download (RFC 8555 §7.4.2) and revocation (§7.6, RFC 5280 §5.3.1).
 // Invariant: the status is monotonic, so a revocation cannot be undone.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { storedStatus } from '../../crdt/fields.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { toBase64 } from '../../lib/bytes.ts';
@@ -10,6 +10,7 @@ import type { Identifier } from '../../lib/names/identifier.ts';
 import { pemBlock } from '../../lib/pem.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { type CaPolicy, issuingCa } from '../ca/policy.ts';
+import type { Transaction } from './app.ts';
 import { reusableAuthorizations } from './authorization.ts';
 import { openedCa } from './ca-certificates.ts';
 import { isCompromised, reportCompromise } from './compromise.ts';
@@ -23,7 +24,6 @@ import {
   certificateSpec,
   issuedCertificate,
   SERVER,
-  storedStatus,
 } from './records/records.ts';
 import { isRevocationReason, reasonName } from './records/revocation-reason.ts';
 import type { Call } from './request.ts';

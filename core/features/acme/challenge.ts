@@ -2,13 +2,12 @@
 // response, and the result decides the authorization.
 // Invariant: only a POST with a JSON object starts a validation; POST-as-GET never does.
 
-import type { Transaction } from '../../contract/akamu.ts';
-import type { InputOf } from '../../contract/input.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { claimed, holdsLease, isLeasedElsewhere, renewed } from '../../runtime/leases.ts';
 import { issuingCa } from '../ca/policy.ts';
 import { accountUrl } from './account-url.ts';
+import type { InputOf, Transaction } from './app.ts';
 import { failuresOf, pauseMs, pausesMs, retryAfterSecs } from './attempts.ts';
 import { takeAttestation } from './attestation.ts';
 import {

@@ -2,12 +2,12 @@
 // Invariant: repeating a command changes nothing and returns the current state, and an object is
 // reported as missing only after a sync barrier.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { featureGate } from '../../gossip/gates.ts';
 import { fromBase64Url } from '../../lib/bytes.ts';
 import type { Refusal } from '../../runtime/result.ts';
 import { done, peersUnreachable, refusal } from '../../runtime/result.ts';
 import { deactivate } from './account.ts';
+import type { Transaction } from './app.ts';
 import { readGrant } from './contract/grant.ts';
 import { createKey, revokeKey } from './external-account.ts';
 import { grantObjection } from './grant.ts';

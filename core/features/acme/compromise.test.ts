@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { registerMember } from '../../crdt/fields.ts';
 import { Client, type JsonBody, path, type Reply, serialIn } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, PRIMITIVES, plainIssue, Rig } from '../../testing/rig.ts';
 import type { IssueRequest } from './contract/issuance.ts';
-import { registerMember } from './records/records.ts';
 
 interface Issued {
   readonly serial: string;

@@ -3,13 +3,14 @@
 // 6.1.1.3). Otherwise a client that reuses its key on renewal would soon be back with it.
 // Invariant: a report is permanent.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../crdt/record.ts';
 import type { Json } from '../../lib/json.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
+import type { Transaction } from './app.ts';
 import { CERTIFICATE, COMPROMISED_KEY } from './records/kinds.ts';
-import { certificateSpec, registerMember } from './records/records.ts';
+import { certificateSpec } from './records/records.ts';
 
 export const COMPROMISED = 'this key was reported as compromised; generate a new key';
 

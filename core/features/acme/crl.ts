@@ -11,13 +11,13 @@
 // While the signer is unavailable, the last signed CRL is served until its nextUpdate.
 // Invariant: a CRL number is durable before the CRL is served, and never decreases.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { CRL_LABEL, pemBlock } from '../../lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../../lib/time.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Memory } from '../../runtime/transaction.ts';
 import type { CaPolicy } from '../ca/policy.ts';
+import type { Transaction } from './app.ts';
 import { askedCa } from './ca-certificates.ts';
 import type { CrlCache } from './crl-cache.ts';
 import { ACME_LIMITS } from './limits.ts';

@@ -1,12 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { registerMember } from '../../crdt/fields.ts';
 import { MAX_SET_MEMBERS } from '../../crdt/lattice.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { Client, type Reply } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
-import { registerMember } from './records/records.ts';
 
 const NAMES = ['a', 'b', 'c'];
 const SECRET = new TextEncoder().encode('the secret of the first client!!');

@@ -12,7 +12,7 @@
 //
 // Invariant: a secret leaves this file only sealed, hashed or as a MAC key.
 
-import type { Context, Transaction } from '../../contract/akamu.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import type { Patch } from '../../crdt/kind.ts';
 import { first, last, MAX_SET_MEMBERS, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
@@ -23,6 +23,7 @@ import { LIMITS } from '../../lib/limits.ts';
 import type { KeyFacts } from '../../lib/primitives.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Page } from '../../runtime/module.ts';
+import type { Context, Transaction } from './app.ts';
 import { audit } from './events.ts';
 import type { Policy } from './policy.ts';
 import {
@@ -34,7 +35,7 @@ import {
   relisted,
 } from './records/eab-listing.ts';
 import { EAB, type EabPolicy, eabPolicyOf } from './records/kinds.ts';
-import { externalKeyId, registerMember, storedStatus } from './records/records.ts';
+import { externalKeyId } from './records/records.ts';
 import type { Call, SignedRequest } from './request.ts';
 import { warnOfOlderNodes } from './rules.ts';
 import { parseExternalAccountBinding, verifyExternalAccountBinding } from './web/jws.ts';

@@ -2,7 +2,7 @@
 // certificate.
 // Invariant: an order accepts only one CSR, and repeating the request returns the same response.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import type { Patch, Value } from '../../crdt/kind.ts';
 import { type First, first, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
@@ -12,6 +12,7 @@ import { slot } from '../../runtime/context.ts';
 import { claimed, holdsLease, isLeasedElsewhere, release } from '../../runtime/leases.ts';
 import type { Memory } from '../../runtime/transaction.ts';
 import { isAccountKey, placesOfKey } from './account.ts';
+import type { Transaction } from './app.ts';
 import { requireAttestedKey } from './attestation.ts';
 import { openedCa } from './ca-certificates.ts';
 import { methodsOf } from './caa.ts';
@@ -31,14 +32,7 @@ import { orderAnswer, ownOrder } from './order.ts';
 import { requireLasting } from './persistent-record.ts';
 import type { Policy } from './policy.ts';
 import { CERTIFICATE, ORDER } from './records/kinds.ts';
-import {
-  accountKey,
-  authorizationsOf,
-  caOf,
-  orderSpec,
-  orderStatus,
-  registerMember,
-} from './records/records.ts';
+import { accountKey, authorizationsOf, caOf, orderSpec, orderStatus } from './records/records.ts';
 import type { Call } from './request.ts';
 import { noteSignerWorks } from './signer-outage.ts';
 import { answer, type Outcome, waitFor } from './web/answer.ts';

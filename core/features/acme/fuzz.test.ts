@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebRequest } from '../../contract/input.ts';
+import type { WebRequest } from '../../lib/web.ts';
 import type { Input } from '../../modules.ts';
 import { ATTEMPT } from '../../testing/attempt.ts';
 import { Client, derOf, type JsonBody, path, type Reply, read } from '../../testing/client.ts';

@@ -5,16 +5,17 @@
 // limits them, as it does manual issuance.
 // Invariant: a node that knows of a key's revocation signs nothing on the strength of its grants.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { featureGate } from '../../gossip/gates.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { parseNetwork } from '../../lib/names/ip-network.ts';
 import { objectionTo } from '../../lib/names/name-constraints.ts';
+import type { Transaction } from './app.ts';
 import { grantCovers } from './contract/grant.ts';
 import type { Policy } from './policy.ts';
 import { ACCOUNT } from './records/kinds.ts';
-import { eabRecordOf, MANUAL, storedStatus } from './records/records.ts';
+import { eabRecordOf, MANUAL } from './records/records.ts';
 
 /** The ID of the EAB key that grants this name to the account; undefined if it needs a challenge. */
 export function grantingKey(tx: Transaction, account: Draft, name: Identifier): string | undefined {

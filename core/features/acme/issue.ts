@@ -2,10 +2,11 @@
 // emits the `issue` effect.
 // Invariant: no other file emits that effect (tools/repo/gate.test.ts).
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url } from '../../lib/bytes.ts';
 import { isDevice } from '../../lib/names/device.ts';
+import type { Transaction } from './app.ts';
 import { caaQuestions, unprovenCaaQuestions } from './caa.ts';
 import { compromiseOf, compromiseRefusal } from './compromise.ts';
 import type { IssueRequest, LogProof } from './contract/issuance.ts';
@@ -19,7 +20,6 @@ import {
   eabRecordOf,
   MANUAL,
   orderSpec,
-  registerMember,
 } from './records/records.ts';
 import { type Problem, problem } from './web/problem.ts';
 

@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Transaction } from '../../contract/akamu.ts';
 import type { First } from '../../crdt/lattice.ts';
 import { toBase64 } from '../../lib/bytes.ts';
 import { incomingPoll } from '../../testing/calls.ts';
@@ -11,6 +10,7 @@ import type { DurableVotes } from '../issuance-log/issuance-log.ts';
 import { LOG_LIMITS } from '../issuance-log/limits.ts';
 import { logOf } from '../issuance-log/replica.ts';
 import { batchesFrom, entriesOfTile, orderName, serialAt } from '../issuance-log/rows.ts';
+import type { Transaction } from './app.ts';
 import { takeProvenOrders } from './logged-order.ts';
 import { issuer, ordered, policy } from './testing/logged-order.ts';
 

@@ -2,7 +2,6 @@
 // the log's writer, and once the log is signed, the CA builds the certificate from the proof.
 // Invariant: an order gets one entry, however often and on whichever nodes it is issued.
 
-import type { Context, Transaction } from '../../contract/akamu.ts';
 import { type First, first } from '../../crdt/lattice.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
 import { toBase64 } from '../../lib/bytes.ts';
@@ -12,6 +11,7 @@ import { LOG_CA, type LogOrder, type SignedLog } from '../issuance-log/contract.
 import { inclusionProof } from '../issuance-log/proof.ts';
 import { logOf } from '../issuance-log/replica.ts';
 import { orderIn, orderName, placeKey, placeOf } from '../issuance-log/rows.ts';
+import type { Context, Transaction } from './app.ts';
 import type { LogProof } from './contract/issuance.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { Policy } from './policy.ts';

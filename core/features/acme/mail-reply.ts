@@ -3,7 +3,6 @@
 // Invariant: only a reply from the address itself, derived from both parts, validates it. A wrong
 // digest invalidates the challenge, which prevents guessing (§6).
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
@@ -12,6 +11,7 @@ import { domainOf, isSameAddress } from '../../lib/names/mail-address.ts';
 import { claimed } from '../../runtime/leases.ts';
 import { done, peersUnreachable } from '../../runtime/result.ts';
 import { accountUrl } from './account-url.ts';
+import type { Transaction } from './app.ts';
 import type { ValidationRequest } from './contract/validation.ts';
 import { audit } from './events.ts';
 import type { Policy } from './policy.ts';

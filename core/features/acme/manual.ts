@@ -3,7 +3,6 @@
 // Invariant: nothing is stored until the certificate is signed, and then the certificate and its audit
 // line commit together. A signature that comes after a timeout or a restart never leaves the node.
 
-import type { Context, Transaction } from '../../contract/akamu.ts';
 import type { RecordKey } from '../../crdt/record.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../lib/names/identifier.ts';
@@ -18,6 +17,7 @@ import { caById, issuingCa } from '../ca/policy.ts';
 import { LOG_CA } from '../issuance-log/contract.ts';
 import { isWithin } from '../operators/role.ts';
 import { isAccountKey } from './account.ts';
+import type { Context, Transaction } from './app.ts';
 import { chainOf, storeWithoutOrder } from './certificate.ts';
 import { LOCAL } from './commands.ts';
 import type { IssueAnswer, IssueRequest } from './contract/issuance.ts';

@@ -1,17 +1,21 @@
 // The ACME module (RFC 8555): its kinds, commands, jobs and leased work, and what it derives from
 // records as they are stored.
 
-import type { Akamu, Context, Module, Transaction } from '../../contract/akamu.ts';
 import { keyOf, type Record } from '../../crdt/record.ts';
 import { forPage } from '../../runtime/jobs.ts';
 import type { Commit, Page } from '../../runtime/module.ts';
+import { defineModule } from '../../runtime/module.ts';
 import { noteSigned } from '../issuance-log/module.ts';
+import type { AcmeApp, Context, Transaction } from './app.ts';
 import { concludeValidation, validateAgain } from './challenge.ts';
 import { createEabKey, deactivateAccount, revokeEabKey } from './commands.ts';
 import { noteCompromises } from './compromise.ts';
 import { abandonList, concludeList } from './crl.ts';
 import { disableIfRemoved, publishKeys } from './external-account.ts';
 import { concludeIssuance, requestProven, resumeIssuance } from './finalize.ts';
+import { receiveForwarded } from './forwarding/forwarding.ts';
+import { receiveRedemption } from './forwarding/redeem.ts';
+import { answerRedemption } from './forwarding/redeem-issuer.ts';
 import { loadForGate } from './issue.ts';
 import { ACME_LIMITS } from './limits.ts';
 import { needsAbsentLog, noteEntry, takeProvenOrders } from './logged-order.ts';
@@ -27,6 +31,7 @@ import {
   CRL,
   EAB,
   KEY,
+  NOTICE,
   ORDER,
   RESERVED,
 } from './records/kinds.ts';
@@ -54,8 +59,19 @@ const FAILURES = {
   ),
 };
 
-export const acme = {
-  kinds: [ACCOUNT, ORDER, CERTIFICATE, AUTHORIZATION, KEY, COMPROMISED_KEY, EAB, CRL, ...RESERVED],
+export const acme = defineModule<AcmeApp>()({
+  kinds: [
+    ACCOUNT,
+    ORDER,
+    CERTIFICATE,
+    AUTHORIZATION,
+    KEY,
+    COMPROMISED_KEY,
+    EAB,
+    CRL,
+    ...RESERVED,
+    NOTICE,
+  ],
   commands: {
     deactivate: { run: deactivateAccount, isAcknowledged: true },
     'create-eab': { run: createEabKey, isAcknowledged: true },
@@ -115,6 +131,10 @@ export const acme = {
       noteSigned(tx, order, signed);
     },
   },
+  methods: {
+    relay: { ended: receiveForwarded },
+    redeem: { incoming: answerRedemption, ended: receiveRedemption },
+  },
   errorResponse: (node, input, cause) => turnAway(node, isPost(input), FAILURES[cause]),
   committed: (node, commit) => {
     for (const record of commit.records) derive(node, commit, record);
@@ -124,9 +144,9 @@ export const acme = {
     if (!isDisputed(theirs, ours)) return undefined;
     return { ...theirs, fields: { ...theirs.fields, made: ours.fields['made']! } };
   },
-} satisfies Module;
+});
 
-function isPost(input: Akamu['input']): boolean {
+function isPost(input: AcmeApp['input']): boolean {
   return input.kind === 'request' && input.web.method === 'POST';
 }
 

@@ -2,7 +2,7 @@
 // representation. See finalize.ts for finalization and challenge.ts for validation.
 // Invariant: the stored status never depends on the time or on the order's authorizations.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import { first, last, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { Json, JsonObject } from '../../lib/json.ts';
@@ -10,6 +10,7 @@ import { isDevice } from '../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../lib/names/identifier.ts';
 import { formatTime, graceOf } from '../../lib/time.ts';
 import type { CaPolicy } from '../ca/policy.ts';
+import type { Transaction } from './app.ts';
 import { createAuthorization, lastsFor, reusableAuthorizations } from './authorization.ts';
 import { readAutoRenewal, renewalBody } from './auto-renewal.ts';
 import { audit } from './events.ts';
@@ -30,7 +31,6 @@ import {
   orderSpec,
   orderStatus,
   proofsOf,
-  registerMember,
 } from './records/records.ts';
 import { isDueRenewal, replacedCertificate } from './renewal.ts';
 import type { Call } from './request.ts';

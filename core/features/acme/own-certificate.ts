@@ -2,9 +2,9 @@
 // stored like any other so that operators can find and revoke them, and CRLs can list them.
 // Invariant: no account can order, renew, download or revoke one of these.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { done } from '../../runtime/result.ts';
+import type { Transaction } from './app.ts';
 import { storeWithoutOrder } from './certificate.ts';
 import type { IssuedCertificate } from './contract/issuance.ts';
 import { audit } from './events.ts';

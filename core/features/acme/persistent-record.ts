@@ -8,7 +8,7 @@
 // they need a prefix that the CA announces, and this CA never did.
 // Invariant: a record covers other names only if it says so, and only for the account it names.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import { unite, valueOf } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { JsonObject } from '../../lib/json.ts';
@@ -16,6 +16,7 @@ import { readDnsName } from '../../lib/names/identifier.ts';
 import { formatTime } from '../../lib/time.ts';
 import { issuingCa } from '../ca/policy.ts';
 import { accountUrl } from './account-url.ts';
+import type { Transaction } from './app.ts';
 import type { ValidationResult, WantedRecord } from './contract/validation.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { Policy } from './policy.ts';
@@ -25,7 +26,6 @@ import {
   accountStatus,
   authorizationSpec,
   orderSpec,
-  registerMember,
 } from './records/records.ts';
 import { ancestorOf } from './subdomain.ts';
 import { optionalString } from './web/member.ts';

@@ -3,6 +3,7 @@
 // rejected, and a profile's restrictions apply in every directory.
 
 import { compareText } from '../../crdt/canonical.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import type { CaPolicy } from '../ca/policy.ts';
@@ -11,7 +12,7 @@ import { LOG_CA } from '../issuance-log/contract.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from './contract/issuance.ts';
 import type { Profile, Scope } from './contract/profile.ts';
 import type { Policy } from './policy.ts';
-import { eabRecordOf, registerMember } from './records/records.ts';
+import { eabRecordOf } from './records/records.ts';
 import type { Call } from './request.ts';
 import { imposedProfile } from './rules.ts';
 import { type Problem, problem } from './web/problem.ts';

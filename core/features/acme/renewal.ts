@@ -2,20 +2,16 @@
 // an order replaces. An order that has not been finalized does not block another.
 // Invariant: a certificate records one order as its replacement, the first that was finalized.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url, toHex } from '../../lib/bytes.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { caById } from '../ca/policy.ts';
+import type { Transaction } from './app.ts';
 import type { Policy } from './policy.ts';
 import { recallOf } from './records/recall.ts';
-import {
-  certificateSpec,
-  issuedCertificate,
-  registerMember,
-  storedStatus,
-} from './records/records.ts';
+import { certificateSpec, issuedCertificate } from './records/records.ts';
 import type { Call } from './request.ts';
 import { answer, type Outcome } from './web/answer.ts';
 import { problem, STALE } from './web/problem.ts';

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebRequest } from '../../contract/input.ts';
+import type { WebRequest } from '../../lib/web.ts';
 import { Client, path, type Reply, read } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { BASE_URL, Rig } from '../../testing/rig.ts';

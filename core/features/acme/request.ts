@@ -2,13 +2,13 @@
 // and signature, in that order. A nonce is spent here only if the signature is valid.
 // Invariant: a handler never sees an unsigned payload.
 
-import type { Transaction } from '../../contract/akamu.ts';
-import type { WebRequest } from '../../contract/input.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { assert } from '../../lib/assert.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import type { KeyFacts } from '../../lib/primitives.ts';
+import type { WebRequest } from '../../lib/web.ts';
 import { accountIdIn } from './account-url.ts';
+import type { Transaction } from './app.ts';
 import type { Scope } from './contract/profile.ts';
 import type { ClientRequest } from './forwarding/forwarding.ts';
 import { progressOf } from './forwarding/forwarding.ts';

@@ -2,13 +2,12 @@
 // Invariant: a handler runs only if its route's conditions hold, and every response to a POST has a
 // fresh nonce, including errors (RFC 8555 §6.5).
 
-import type { Akamu, Context, Transaction } from '../../contract/akamu.ts';
-import type { WebResponse } from '../../contract/effect.ts';
-import type { WebRequest } from '../../contract/input.ts';
+import type { WebRequest, WebResponse } from '../../lib/web.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
 import type { Memory } from '../../runtime/transaction.ts';
 import { listOrders, newAccount, updateAccount } from './account.ts';
+import type { AcmeApp, Context, Transaction } from './app.ts';
 import { newAuthorization, updateAuthorization } from './authorization.ts';
 import {
   allRoots,
@@ -153,7 +152,7 @@ export function asksForRecords({ method, target }: WebRequest): boolean {
   return method === 'POST' || route.about === 'records';
 }
 
-export function handleRequest(tx: Transaction, input: ClientRequest): TaskOutcome<Akamu> {
+export function handleRequest(tx: Transaction, input: ClientRequest): TaskOutcome<AcmeApp> {
   const outcome = (tx.memory.isFirstAttempt ? admit(tx, input) : undefined) ?? dispatch(tx, input);
   if ('kind' in outcome) return { wait: outcome };
   return { response: outcome, isRejected: outcome.problem !== undefined };

@@ -2,7 +2,7 @@
 // Invariant: an account never gets a name that any of its rules denies, and a rateLimited error
 // says when to retry.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import type { Last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { featureGate } from '../../gossip/gates.ts';
@@ -10,12 +10,12 @@ import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import { domainOf, mailboxOf } from '../../lib/names/mail-address.ts';
 import { objectionTo } from '../../lib/names/name-constraints.ts';
 import { DAY_MS } from '../../lib/time.ts';
+import type { Transaction } from './app.ts';
 import type { Rules } from './contract/rules.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { Policy } from './policy.ts';
 import { ACCOUNT, eabPolicyOf } from './records/kinds.ts';
 import { ALONE, nameRateKey, type RateKey } from './records/rates.ts';
-import { registerMember } from './records/records.ts';
 import type { Call } from './request.ts';
 import { ratesOf } from './state.ts';
 import { type Problem, problem } from './web/problem.ts';

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { storedStatus } from '../../crdt/fields.ts';
 import { Client, path, read, serialIn } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../testing/rig.ts';
 import { ACME_LIMITS } from './limits.ts';
-import { storedStatus } from './records/records.ts';
 
 /** Gives a node a signer that fails while `isDown` is set. `settle` delivers its failures. */
 function failingSigner(rig: Rig) {

@@ -3,12 +3,12 @@
 // node signs them; a single node retries. For CRLs, see crl.ts.
 // Invariant: an outage never makes an order invalid, and attempts back off while it lasts.
 
-import type { Akamu, Context, Transaction } from '../../contract/akamu.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { slot } from '../../runtime/context.ts';
 import { ACTIVE, forPage, stillActive } from '../../runtime/jobs.ts';
 import { release } from '../../runtime/leases.ts';
 import type { Job } from '../../runtime/module.ts';
+import type { AcmeApp, Context, Transaction } from './app.ts';
 import { loadForGate } from './issue.ts';
 import { caOf, orderSpec } from './records/records.ts';
 
@@ -66,7 +66,7 @@ export function postpone(tx: Transaction, { order: id }: { readonly order: strin
 }
 
 /** The job that passes postponed orders to `resume`. In a cluster, takeovers do that. */
-export function retryJob(resume: (tx: Transaction, order: Draft) => void): Job<Akamu> {
+export function retryJob(resume: (tx: Transaction, order: Draft) => void): Job<AcmeApp> {
   return {
     timer: {
       nextMonoMs: (node) => outagesOf(node).retryMonoMs,

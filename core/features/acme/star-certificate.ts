@@ -5,13 +5,14 @@
 // star-series.ts finds the current certificate.
 // Invariant: once an order is canceled or has expired, no certificate of it is issued or served.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { formatHttpDate } from '../../lib/time.ts';
 import { claimed } from '../../runtime/leases.ts';
 import type { CaPolicy } from '../ca/policy.ts';
 import { caById } from '../ca/policy.ts';
+import type { Transaction } from './app.ts';
 import { cancel, canceledMsOf } from './auto-renewal.ts';
 import { chainOf } from './certificate.ts';
 import { issueProblemOf } from './contract/issuance.ts';
@@ -28,8 +29,6 @@ import {
   certificateSpec,
   issuedCertificate,
   orderSpec,
-  registerMember,
-  storedStatus,
 } from './records/records.ts';
 import type { Call } from './request.ts';
 import { type Found, find, lastGood, lastOf } from './star-series.ts';

@@ -3,17 +3,12 @@
 // attempt is retried. Issuing is in star-certificate.ts.
 // Invariant: a certificate that was replaced never becomes current again.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
+import type { Transaction } from './app.ts';
 import { standingRecall } from './records/recall.ts';
-import {
-  certificateSpec,
-  issuedCertificate,
-  orderSpec,
-  registerMember,
-  storedStatus,
-} from './records/records.ts';
+import { certificateSpec, issuedCertificate, orderSpec } from './records/records.ts';
 
 /** The delay after a failed attempt. It doubles with each failure. */
 const RETRY_MS = 60_000;

@@ -1,8 +1,8 @@
 // The indexes and caches that ACME keeps in memory.
 // Invariant: all of them can be lost with the process.
 
-import type { Context } from '../../contract/akamu.ts';
 import { slot } from '../../runtime/context.ts';
+import type { Context } from './app.ts';
 import { CrlCache } from './crl-cache.ts';
 import { ACME_LIMITS } from './limits.ts';
 import { Rates } from './records/rates.ts';

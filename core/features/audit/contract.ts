@@ -2,6 +2,7 @@
 // Invariant: plain data. Never here: how lines are chained (core/features/audit/trail.ts).
 
 import type { AuditChain } from '../../lib/event.ts';
+import type { App } from '../../runtime/contract.ts';
 
 /** Appends the server's own events. With no lines it only reports where the chain ends. */
 export interface AuditCommand {
@@ -11,6 +12,19 @@ export interface AuditCommand {
   readonly lines: readonly string[];
   /** Replaces the stored delivery positions. */
   readonly told?: AuditTold;
+}
+
+/** Lines were appended to the audit log. `told`: the delivery positions stored before that. */
+export interface Audited {
+  readonly kind: 'audited';
+  readonly chain: AuditChain;
+  readonly passage: AuditPassage;
+  readonly told: AuditTold;
+}
+
+export interface AuditApp extends App {
+  readonly input: never;
+  readonly effect: Audited;
 }
 
 /** Consecutive lines of a chain. */

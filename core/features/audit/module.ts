@@ -2,14 +2,15 @@
 // server's own lines, such as logins and reloads, which change nothing else.
 // Never here: how lines are chained (core/features/audit/trail.ts).
 
-import type { Module, Transaction } from '../../contract/akamu.ts';
+import { defineModule } from '../../runtime/module.ts';
 import { done, refusal } from '../../runtime/result.ts';
-import type { AuditCommand } from './contract.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
+import type { AuditApp, AuditCommand } from './contract.ts';
 import { AUDIT_LIMITS } from './limits.ts';
 import { AUDIT } from './page.ts';
 import { appendLines, flushBacklog } from './trail.ts';
 
-export const auditLog = {
+export const auditLog = defineModule<AuditApp>()({
   kinds: [AUDIT],
   // While the node is not ready, the server keeps the lines and retries.
   commands: { audit: { run: append } },
@@ -19,7 +20,7 @@ export const auditLog = {
       run: (tx) => void flushBacklog(tx),
     },
   },
-} satisfies Module;
+});
 
 function append(tx: Transaction, { chain, lines, told }: AuditCommand) {
   // Released versions would reject the page, and with it everything after it.

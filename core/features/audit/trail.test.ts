@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { EffectOf } from '../../contract/effect.ts';
 import { defineEvents, event } from '../../lib/event.ts';
+import type { EffectOf } from '../../modules.ts';
 import { Client, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';

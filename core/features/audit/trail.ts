@@ -3,13 +3,13 @@
 // ready, lines go into a local backlog: after a restore, its peers may hold a later end of its chain.
 // Never here: the page format (page.ts), files and syslog (server/features/audit/audit-log.ts).
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { sameJson } from '../../crdt/canonical.ts';
 import { last } from '../../crdt/lattice.ts';
 import { nodeOf } from '../../crdt/record.ts';
 import type { AuditChain, AuditEvent } from '../../lib/event.ts';
 import { formatTime } from '../../lib/time.ts';
-import type { AuditTold } from './contract.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
+import type { Audited, AuditTold } from './contract.ts';
 import { AUDIT_LIMITS } from './limits.ts';
 import {
   AUDIT,
@@ -104,7 +104,8 @@ export function appendLines(
   }
   const first = start.first + start.lines.length;
   const passage = { chain: name, page: start.page, first, before: start.end, lines: all };
-  tx.emit({ kind: 'audited', chain, passage, told: stored });
+  const audited: Audited = { kind: 'audited', chain, passage, told: stored };
+  tx.emit(audited);
 }
 
 function backlogOf(tx: Transaction, chain: AuditChain): readonly string[] {

@@ -4,7 +4,6 @@
 // Invariant: a valid record is never changed or deleted. server/features/ca/authority/issuers.ts decides from the
 // certificates which ones apply.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Value } from '../../crdt/kind.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
@@ -13,6 +12,7 @@ import { object, optional, text, time } from '../../crdt/shape.ts';
 import { featureGate } from '../../gossip/gates.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { done, refusal } from '../../runtime/result.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import { audit } from './events.ts';
 
 /**

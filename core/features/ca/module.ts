@@ -1,6 +1,6 @@
 // The CA module: files that operators have signed for a CA.
 
-import type { Module } from '../../contract/akamu.ts';
+import type { Module } from '../../runtime/module.ts';
 import { addCaFile, CA_FILE, listCaFiles } from './files.ts';
 
 export const ca = {

@@ -2,7 +2,6 @@
 // The shell authorizes the caller and formats the output.
 // Invariant: `status` changes nothing, and every error suggests a fix.
 
-import type { Context, Transaction } from '../../contract/akamu.ts';
 import { digestFrom } from '../../crdt/digest.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { compareDay, type ReplicaState, vectorOf } from '../../crdt/replica.ts';
@@ -19,8 +18,10 @@ import { rejectionOf, storedDescriptor } from '../../gossip/handshake.ts';
 import type { MembershipView } from '../../gossip/membership.ts';
 import { replacedBy } from '../../gossip/replacement.ts';
 import { settingsDrift } from '../../gossip/settings-drift.ts';
+import type { Context } from '../../runtime/context.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import { callsOf } from '../acme/forwarding/forwarding.ts';
+import type { Transaction } from './app.ts';
 import { audit } from './events.ts';
 
 /** The error for any cluster command in single-node mode. */

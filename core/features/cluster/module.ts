@@ -1,17 +1,15 @@
-// The cluster module: operators' commands about membership, and the answers to forwarded requests.
+// The cluster module: operators' commands about membership and the cluster secret.
 
-import type { Module, Transaction } from '../../contract/akamu.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
+import { defineModule } from '../../runtime/module.ts';
 import type { Refusal } from '../../runtime/result.ts';
-import { receiveForwarded } from '../acme/forwarding/forwarding.ts';
-import { receiveRedemption } from '../acme/forwarding/redeem.ts';
-import { answerRedemption } from '../acme/forwarding/redeem-issuer.ts';
+import type { ClusterApp, Transaction } from './app.ts';
 import { clusterStatus, registerNode, removeNode, SINGLE_NODE } from './commands.ts';
 import { audit } from './events.ts';
 import { confirmSecret, rekey, rekeyMembers, rekeyProgress, SECRET_SHARE } from './rekey.ts';
 import { announceRotation, mayRotate } from './rotation.ts';
 
-export const cluster = {
+export const cluster = defineModule<ClusterApp>()({
   kinds: [SECRET_SHARE],
   commands: {
     status: inCluster((tx, gossip, _: unknown) => clusterStatus(tx, gossip)),
@@ -30,12 +28,8 @@ export const cluster = {
       run: (tx) => void tx.gossip({ kind: 'settings', settings: tx.policy.fingerprints ?? {} }),
     },
   },
-  methods: {
-    relay: { ended: receiveForwarded },
-    redeem: { incoming: answerRedemption, ended: receiveRedemption },
-  },
   membershipChanged: audit,
-} satisfies Module;
+});
 
 /** These commands also run on a node that is not ready, because they are how it gets ready. */
 function inCluster<I, R>(

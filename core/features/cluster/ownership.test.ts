@@ -1,13 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../../contract/effect.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import { leaseOf, OWNERSHIP_TTL_MS } from '../../lease/leases.ts';
+import type { Effect } from '../../modules.ts';
 import { ATTEMPT } from '../../testing/attempt.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { refused } from '../../testing/expect.ts';
 import { encodeCsr, plainIssue, Rig } from '../../testing/rig.ts';
-import { registerMember, storedStatus } from '../acme/records/records.ts';
 
 /** Rounds of a second until a lease has lapsed everywhere and two candidates had their turn. */
 const UNTIL_TAKEN = (OWNERSHIP_TTL_MS * 1.05) / 1000 + 6;

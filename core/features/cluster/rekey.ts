@@ -5,7 +5,6 @@
 // Invariant: after a rotation, every node that was known and got no share is removed.
 // Never here: the secret itself, or encryption (server/features/cluster/secret-rotation.ts).
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
 import { text, time } from '../../crdt/shape.ts';
@@ -13,6 +12,7 @@ import type { NodeDescriptor } from '../../gossip/descriptor.ts';
 import { NODE } from '../../gossip/descriptor.ts';
 import { supports } from '../../gossip/gates.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
+import type { Transaction } from './app.ts';
 import { audit } from './events.ts';
 
 /** Rotations of the cluster secret. A share holds all earlier secrets, and must fit its field. */

@@ -6,11 +6,11 @@
 // in core/gossip/membership.ts), or the node that has started is told who is calling, which needs
 // no key.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { covers } from '../../crdt/version-vector.ts';
 import type { NodeDescriptor } from '../../gossip/descriptor.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
 import { done, refusal } from '../../runtime/result.ts';
+import type { Transaction } from './app.ts';
 
 /** The maximum number of members named in an error. */
 const MAX_NAMED = 5;

@@ -2,8 +2,8 @@
 // Invariant: all of it is written in one transaction with the acceptor state that follows it, so
 // the log is consistent after a crash at any point.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { toBase64 } from '../../lib/bytes.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import {
   batchKey,
   placeKey,

@@ -3,12 +3,12 @@
 // entry may be null).
 // Invariant: no certificate is logged twice, because the writer has the whole log.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import type { First } from '../../crdt/lattice.ts';
 import type { RecordKey } from '../../crdt/record.ts';
 import type { Membership } from '../../gossip/membership.ts';
 import { equalBytes, fromBase64 } from '../../lib/bytes.ts';
-import { certificateSpec } from '../acme/records/records.ts';
+import type { Transaction } from './app.ts';
 import { certificateEntry, nullEntry } from './entry.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
@@ -122,7 +122,8 @@ function entryOf(tx: Transaction, name: string): Uint8Array | undefined {
   }
   // The record may hold only the order that replaces the certificate.
   if (record?.fields['made'] === undefined) return undefined;
-  return certificateEntry(tx.primitives.sha256, fromBase64(certificateSpec(record).der)!);
+  const der = registerMember(record, 'made', 'der') as string;
+  return certificateEntry(tx.primitives.sha256, fromBase64(der)!);
 }
 
 /** This node, and the members that are already voters or are known to have a log replica. */

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Transaction } from '../../contract/akamu.ts';
 import { toBase64, toUtf8 } from '../../lib/bytes.ts';
 import { incomingPoll } from '../../testing/calls.ts';
 import { issue } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';
+import type { Transaction } from './app.ts';
 import { composed } from './composed.ts';
 import { type DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';

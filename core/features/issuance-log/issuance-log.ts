@@ -71,8 +71,6 @@ export class IssuanceLog {
   writeMonoMs = 0;
   signMonoMs = 0;
   askMonoMs = 0;
-  /** This node writes nothing until then, because it is shutting down. */
-  awayMonoMs = 0;
   #patientMonoMs = 0;
 
   constructor(policy: LogPolicy) {

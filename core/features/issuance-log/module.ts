@@ -1,8 +1,10 @@
 // The issuance log module: its jobs, its lease, and the messages of its consensus protocol.
 // Invariant: a member's question is always answered, or its host would wait.
 
-import type { Context, Module, Transaction } from '../../contract/akamu.ts';
 import type { Commit, Page } from '../../runtime/module.ts';
+import { defineModule } from '../../runtime/module.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
+import type { Context, LogApp, WithLog } from './app.ts';
 import type { LogOrder, SignedLog } from './contract.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
@@ -16,7 +18,7 @@ import { growthKey } from './steps.ts';
 import { beginWalk, walk } from './walk.ts';
 import { work } from './work.ts';
 
-export const issuanceLog = {
+export const issuanceLog = defineModule<LogApp>()({
   commands: { 'log-status': { run: logStatus, runsUnready: true } },
   jobs: {
     log: {
@@ -58,10 +60,10 @@ export const issuanceLog = {
   },
   configured: followPolicy,
   committed,
-} satisfies Module;
+});
 
 /** Stores a checkpoint that the host has signed. */
-export function noteSigned(tx: Transaction, order: LogOrder, { note }: SignedLog): void {
+export function noteSigned(tx: Transaction<WithLog>, order: LogOrder, { note }: SignedLog): void {
   const log = startedLog(tx);
   if (log === undefined) return;
   tx.write(checkpointKey(order.log), { size: order.size, note, atMs: tx.now.wallMs });
@@ -71,12 +73,15 @@ export function noteSigned(tx: Transaction, order: LogOrder, { note }: SignedLog
 }
 
 /** A log that has not started yet ignores answers to what was asked under an earlier policy. */
-function startedLog(tx: Transaction): IssuanceLog | undefined {
+function startedLog(tx: Transaction<WithLog>): IssuanceLog | undefined {
   const log = logOf(tx.node)?.log;
   return log?.durable && log;
 }
 
-function advance(tx: Transaction, page: Page): (Page & { readonly job?: string }) | undefined {
+function advance(
+  tx: Transaction<LogApp>,
+  page: Page,
+): (Page & { readonly job?: string }) | undefined {
   const replica = logOf(tx.node);
   if (replica === undefined) return undefined;
   if (work(tx, replica, tx.unready === undefined)) return page;

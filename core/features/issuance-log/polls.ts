@@ -2,12 +2,11 @@
 // Invariant: a vote is on disk before it is sent, nodes with conflicting entries never vote
 // together, and a response applies only to its own request.
 
-import type { Transaction } from '../../contract/akamu.ts';
-import type { PollCall } from '../../contract/effect.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
 import { toBase64 } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
 import type { CallEnded, IncomingCall } from '../../runtime/peer-call.ts';
+import type { PollCall, Transaction } from './app.ts';
 import { isFalse } from './composed.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { Learner, type Word } from './learner.ts';

@@ -1,8 +1,8 @@
 // This node's replica of the issuance log, which exists while the policy asks for one.
 
-import type { Context } from '../../contract/akamu.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
 import { slot } from '../../runtime/context.ts';
+import type { Context } from './app.ts';
 import { IssuanceLog } from './issuance-log.ts';
 
 export interface LogReplica {

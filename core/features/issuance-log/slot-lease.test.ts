@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Record } from '../../crdt/record.ts';
 import { Leases } from '../../lease/leases.ts';
 import { PRIMITIVES } from '../../testing/rig.ts';
+import type { Transaction } from './app.ts';
 import { IssuanceLog } from './issuance-log.ts';
 import { orderName } from './rows.ts';
 import { holdsSlot } from './slot-lease.ts';

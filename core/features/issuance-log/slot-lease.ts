@@ -3,11 +3,18 @@
 // majority loses it.
 // Invariant: the lease only avoids competing proposals. Safety does not depend on it.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { RecordKey } from '../../crdt/record.ts';
 import { LEASE, leaseOf, mayTakeOver } from '../../lease/leases.ts';
-import { claimed, holdsLease, leaseState, renewed, takeOver } from '../../runtime/leases.ts';
-import { tagOf } from '../acme/records/creator.ts';
+import { nodeTag } from '../../lib/id.ts';
+import {
+  claimed,
+  departureOf,
+  holdsLease,
+  leaseState,
+  renewed,
+  takeOver,
+} from '../../runtime/leases.ts';
+import type { Transaction } from './app.ts';
 import { hasWork } from './composed.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { logOf } from './replica.ts';
@@ -27,10 +34,10 @@ export function holdsSlot(tx: Transaction, log: IssuanceLog): boolean {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
   const { monoMs } = tx.now;
-  if (monoMs < log.awayMonoMs) return false;
+  if (monoMs < departureOf(tx.node).untilMonoMs) return false;
   if (lease === undefined || holdsLease(tx, lease)) return true;
   if (log.slot!.votes.voters.length === 1) return true;
-  const own = tagOf(log.slot!.node);
+  const own = nodeTag(log.slot!.node);
   const isAwaited = log.orders.first(log.orders.size).some((name) => {
     return orderIn(name)?.startsWith(own) === true;
   });
@@ -63,7 +70,7 @@ export function slotExpired(tx: Transaction, key: RecordKey): void {
   const lease = tx.stored(key);
   const { node, votes } = log.slot ?? {};
   const mayVote = votes?.voters.includes(node!) === true && remembers(votes);
-  if (lease === undefined || !mayVote || monoMs < log.awayMonoMs) return;
+  if (lease === undefined || !mayVote || monoMs < departureOf(tx.node).untilMonoMs) return;
   const isLeft = leaseOf(lease)?.released === true;
   if (!isLeft && (!hasWork(log, node!, cluster!.membership) || monoMs < log.writeMonoMs)) return;
   if (!takeOver(tx, lease)) return;

@@ -2,9 +2,9 @@
 // stalled, if it is. Checkpoints are read from the database instead.
 // Invariant: reading the status changes nothing.
 
-import type { Context, Transaction } from '../../contract/akamu.ts';
 import type { Result } from '../../runtime/result.ts';
 import { done, refusal } from '../../runtime/result.ts';
+import type { Context, Transaction } from './app.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import type { LogReplica } from './replica.ts';

@@ -2,9 +2,9 @@
 // Invariant: votes, and any batch that they choose, are written in one transaction before they are
 // revealed. A step that misses the cache has no effect.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { RecordKey } from '../../crdt/record.ts';
 import { assert } from '../../lib/assert.ts';
+import type { Transaction } from './app.ts';
 import { append } from './append.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { readLogged, votesKey } from './rows.ts';

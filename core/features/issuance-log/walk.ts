@@ -6,11 +6,11 @@
 // Invariant: the scan reads one page at a time and pauses while the backlog is full. A saved
 // backlog accounts for every certificate that its vector covers.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Fields } from '../../crdt/record.ts';
 import { storedVector, vectorOf } from '../../crdt/replica.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { Page } from '../../runtime/module.ts';
+import type { Transaction } from './app.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';

@@ -2,9 +2,9 @@
 // while this node has the writer lease, and has the log signed.
 // Invariant: no order blocks on this job, and every step is idempotent.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { fromBase64, toBase64 } from '../../lib/bytes.ts';
 import { watch } from '../../runtime/leases.ts';
+import type { Transaction } from './app.ts';
 import { tilesOf } from './append.ts';
 import { composed } from './composed.ts';
 import type { LogSubtree } from './contract.ts';

@@ -1,9 +1,9 @@
 // Decides which notifications are due and which are over, from readings that the server takes.
 // Invariant: a notification that was sent is due again only after its cause was seen to be over.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { done } from '../../runtime/result.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import { toldIn } from './sent.ts';
 
 export type Reading =

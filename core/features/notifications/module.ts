@@ -1,13 +1,11 @@
 // The notifications module: which notifications are due or sent, and which node sends them.
 
-import type { Module } from '../../contract/akamu.ts';
-import { NOTICE } from '../acme/records/kinds.ts';
+import type { Module } from '../../runtime/module.ts';
 import { dueNotices } from './due.ts';
 import { noteNotices } from './sent.ts';
 import { acquireJobsLease, JOBS_LEASE } from './singleton.ts';
 
 export const notifications = {
-  kinds: [NOTICE],
   commands: {
     'take-duty': { run: acquireJobsLease, runsUnready: true },
     'due-notices': { run: dueNotices, runsUnready: true },

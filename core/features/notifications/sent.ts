@@ -2,9 +2,9 @@
 // the jobs lease does not send them again.
 // Invariant: the recorded times only increase.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Record } from '../../crdt/record.ts';
 import { done, refusal } from '../../runtime/result.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import { NOTICE } from '../acme/records/kinds.ts';
 
 /** Notifications handled by one command. */

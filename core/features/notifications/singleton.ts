@@ -2,9 +2,9 @@
 // ordinary lease; once it expires, the next node to poll takes it over.
 // Invariant: the lease is advisory. Each side of a partition elects a node, so jobs must be idempotent.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { acquire } from '../../runtime/leases.ts';
 import { done } from '../../runtime/result.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 
 export const JOBS_LEASE = 'duty';
 

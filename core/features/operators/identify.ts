@@ -3,10 +3,10 @@
 // Invariant: a disabled or deleted operator is rejected as soon as this node knows of it. All
 // rejections look the same, so they do not reveal which operators exist.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done, refusal } from '../../runtime/result.ts';
-import { storedStatus } from '../acme/records/records.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
 import { hashOf, operatorName, operatorsOf } from './operator.ts';
 import { casOf, roleOf } from './rights.ts';

@@ -1,6 +1,6 @@
 // The operators module: who may administer the CA, and in which role.
 
-import type { Module } from '../../contract/akamu.ts';
+import type { Module } from '../../runtime/module.ts';
 import { done } from '../../runtime/result.ts';
 import { identify } from './identify.ts';
 import { OPERATOR, operatorsOf, shownOperator } from './operator.ts';

@@ -2,13 +2,12 @@
 // partition can assign the same name. The commands are in core/features/operators.
 // Invariant: reading changes nothing, and credential hashes are never shown.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Selection } from '../../crdt/columns.ts';
+import { membersOf, registerMember, storedStatus, textIn } from '../../crdt/fields.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
-import { object, text, time } from '../../crdt/shape.ts';
-import { hash, membersOf, textIn } from '../acme/records/kinds.ts';
-import { registerMember, storedStatus } from '../acme/records/records.ts';
+import { hash, object, text, time } from '../../crdt/shape.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import { casOf, roleOf } from './rights.ts';
 
 /** Operators, not counting deleted ones. Both sides of a partition may fill it. */

@@ -2,11 +2,11 @@
 // sides of a partition can assign the same name. Tokens and sessions are in server/api.
 // Invariant: only a token's hash is stored, and disabling an operator is permanent.
 
-import type { Transaction } from '../../contract/akamu.ts';
+import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done, peersUnreachable, refusal } from '../../runtime/result.ts';
-import { storedStatus } from '../acme/records/records.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand } from './contract.ts';
 import { audit } from './events.ts';
 import {

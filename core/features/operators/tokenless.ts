@@ -3,9 +3,9 @@
 // Invariant: a node that has ever held an operator never allows that again, even if every operator
 // is deleted or lost. Never here: which routes always need credentials (server/api/route.ts).
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done } from '../../runtime/result.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import { operatorsOf } from './operator.ts';
 
 /** `unknown`: this node has no operator, but has not caught up with its peers either. */

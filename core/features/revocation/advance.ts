@@ -2,9 +2,9 @@
 // replacements, and revokes the certificates that are due.
 // Invariant: a certificate is revoked only if its own record says so in this transaction.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done } from '../../runtime/result.ts';
+import type { Transaction } from '../acme/app.ts';
 import { recallOf, replacedMsOf, standingRecall } from '../acme/records/recall.ts';
 import { issuedCertificate } from '../acme/records/records.ts';
 import { changeRecall, RECALL_PAGE } from './recall.ts';

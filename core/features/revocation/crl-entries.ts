@@ -2,13 +2,14 @@
 // certificate expires. The shell runs the queries a page at a time, and serves requests in between.
 // Invariant: the CRL has every revocation that was durable when the scan began.
 
-import type { EffectOf } from '../../contract/effect.ts';
 import type { Selection } from '../../crdt/columns.ts';
+import { registerMember } from '../../crdt/fields.ts';
 import type { Record } from '../../crdt/record.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
+import type { BuildCrl } from '../acme/app.ts';
 import { isCompromised, revocationReason } from '../acme/compromise.ts';
-import { certificateSpec, registerMember } from '../acme/records/records.ts';
+import { certificateSpec } from '../acme/records/records.ts';
 import { isRevocationReason } from '../acme/records/revocation-reason.ts';
 
 export interface CrlEntry {
@@ -30,10 +31,7 @@ export class CrlScan {
   readonly unnoted: string[] = [];
   readonly #ca: string;
 
-  constructor(
-    order: Pick<EffectOf<'build-crl'>, 'ca' | 'shownMs' | 'thisUpdateMs'>,
-    limit: number = PAGE,
-  ) {
+  constructor(order: Pick<BuildCrl, 'ca' | 'shownMs' | 'thisUpdateMs'>, limit: number = PAGE) {
     // RFC 5280 §3.3: an entry stays until it has appeared on a CRL issued after its expiry.
     const expiresAfterMs = Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS);
     this.query = { kind: 'certificate', state: 'revoked', expiresAfterMs, limit };

@@ -1,6 +1,7 @@
 // The revocation module: what operators can do about certificates that must no longer be trusted.
 
-import type { Module } from '../../contract/akamu.ts';
+import type { Module } from '../../runtime/module.ts';
+import type { AcmeApp } from '../acme/app.ts';
 import { advanceRecalls } from './advance.ts';
 import { changeRecall } from './recall.ts';
 import { revokeSerial } from './revoke.ts';
@@ -13,4 +14,4 @@ export const revocation = {
     'note-replaced': { run: changeRecall },
     'advance-recalls': { run: advanceRecalls },
   },
-} satisfies Module;
+} satisfies Module<AcmeApp>;

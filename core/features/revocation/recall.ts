@@ -4,13 +4,13 @@
 // certificates are never part of it. Ending a recall first writes a single record, which stops its
 // revocations while the certificates are still being updated. Invariant: nothing is revoked here.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { sameJson } from '../../crdt/canonical.ts';
 import { timestampMs } from '../../crdt/hlc.ts';
 import { last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { Refusal } from '../../runtime/result.ts';
 import { done, refusal } from '../../runtime/result.ts';
+import type { Transaction } from '../acme/app.ts';
 import { CERTIFICATE, NOTICE } from '../acme/records/kinds.ts';
 import { endKey, findEnd, isEnded, recallOf } from '../acme/records/recall.ts';
 import { issuedCertificate } from '../acme/records/records.ts';

@@ -3,9 +3,10 @@
 // transaction, so the caller reads it and passes the result to `advance-recalls`.
 // Invariant: a fleet counts as replaced only when each recalled certificate has its own successor.
 
+import { storedStatus } from '../../crdt/fields.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
 import { recallOf } from '../acme/records/recall.ts';
-import { certificateSpec, issuedMsOf, storedStatus } from '../acme/records/records.ts';
+import { certificateSpec, issuedMsOf } from '../acme/records/records.ts';
 
 /** A certificate, reduced to the fields that decide replacement. */
 export interface Candidate {

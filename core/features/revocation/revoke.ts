@@ -1,18 +1,19 @@
 // Revokes a certificate for an operator or for a recall.
 // Invariant: repeating the command changes nothing, and returns the current state.
 
-import type { Transaction } from '../../contract/akamu.ts';
 import { sameJson } from '../../crdt/canonical.ts';
+import { storedStatus } from '../../crdt/fields.ts';
 import type { Json } from '../../lib/json.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { done, refusal } from '../../runtime/result.ts';
+import type { Transaction } from '../acme/app.ts';
 import { cancelWith } from '../acme/auto-renewal.ts';
 import { revoke } from '../acme/certificate.ts';
 import { LOCAL, unknown } from '../acme/commands.ts';
 import { revocationReason } from '../acme/compromise.ts';
 import { CERTIFICATE } from '../acme/records/kinds.ts';
 import { standingRecall } from '../acme/records/recall.ts';
-import { certificateSpec, issuedCertificate, storedStatus } from '../acme/records/records.ts';
+import { certificateSpec, issuedCertificate } from '../acme/records/records.ts';
 import { isRevocationReason } from '../acme/records/revocation-reason.ts';
 import { isWithin } from '../operators/role.ts';
 

@@ -1,7 +1,7 @@
 // Requests that are wrong before anybody looks at a JWS: targets, methods, media types, bodies
 // (RFC 8555 §6.2, §6.3).
 
-import type { WebRequest } from '../../contract/input.ts';
+import type { WebRequest } from '../../lib/web.ts';
 import { type Row, row, type Scene } from './scene.ts';
 
 type Change = Partial<WebRequest>;

@@ -1,9 +1,9 @@
 // The server state the table of malformed requests is sent to, and the form of its rows.
 // Invariant: no row changes the scene, so one scene serves them all.
 
-import type { WebRequest } from '../../contract/input.ts';
 import type { ProblemType } from '../../features/acme/web/problem.ts';
 import { toBase64Url, toUtf8 } from '../../lib/bytes.ts';
+import type { WebRequest } from '../../lib/web.ts';
 import { type Bend, Client, derOf, type JsonBody, path } from '../client.ts';
 import { BASE_URL, Rig } from '../rig.ts';
 

@@ -2,10 +2,10 @@
 // Forwarded bodies travel as raw bytes next to the JSON. Decoding validates every member, and keeps
 // only those response headers that a node would set itself.
 
-import type { Relayed } from '../../../core/contract/effect.ts';
 import { ACME_LIMITS } from '../../../core/features/acme/limits.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
+import type { Relayed } from '../../../core/lib/web.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
 import type { FastCall } from './channel.ts';
 import { type Content, decodeText, membersOf } from './content.ts';

@@ -1,9 +1,8 @@
 // Counts ACME requests, validations and certificates.
 
-import type { Effect } from '../../../core/contract/effect.ts';
 import type { AttemptedType } from '../../../core/features/acme/contract/validation.ts';
 import type { AcmeEventKind } from '../../../core/features/acme/events.ts';
-import type { Input } from '../../../core/modules.ts';
+import type { Effect, Input } from '../../../core/modules.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { Observer } from '../../http/server.ts';

@@ -3,12 +3,12 @@
 // Invariant: only operators ever wait for it. Events that the core cannot take yet are kept, up to a
 // limit. Never here: events that change the database, which commit with the change (core).
 
-import type { EffectOf } from '../../../core/contract/effect.ts';
 import { sameJson } from '../../../core/crdt/canonical.ts';
 import type { AuditPlace, AuditTold } from '../../../core/features/audit/contract.ts';
 import { auditLine } from '../../../core/features/audit/trail.ts';
 import type { AuditChain } from '../../../core/lib/event.ts';
 import { defineEvents, event, type Report } from '../../../core/lib/event.ts';
+import type { EffectOf } from '../../../core/modules.ts';
 import type { Log } from '../../../io/log.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { AuditFeed, type AuditSink, type ReadPages } from './feed.ts';

@@ -4,9 +4,9 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Relayed, WebResponse } from '../../../core/contract/effect.ts';
 import type { PeerRequest } from '../../../core/host/peer-calls.ts';
 import { formatHttpDate } from '../../../core/lib/time.ts';
+import type { Relayed, WebResponse } from '../../../core/lib/web.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
 import { type Driver, ExchangeFault } from '../../../io/driver/driver.ts';
 import type { Metrics } from '../../../io/metrics.ts';

@@ -2,8 +2,8 @@
 // certificate, and the checkpoint, tiles and entries of log 1, from this node's own database.
 // Invariant: nothing beyond the signed checkpoint is served, and any request reads only a few rows.
 
-import type { WebResponse } from '../../../core/contract/effect.ts';
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import type { LogReader } from '../../../io/store/log-reader.ts';
 import { readTilePath, type TileName, widthIn, writeBundle } from './resources.ts';
 

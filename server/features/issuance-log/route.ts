@@ -5,7 +5,7 @@
 import type { IncomingMessage, RequestListener } from 'node:http';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import type { WebResponse } from '../../../core/contract/effect.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import { USE_GET } from '../../http/health.ts';
 import { type Observer, send } from '../../http/server.ts';
 import { AWAY, answerTo, isLogPath, type LogView } from './endpoints.ts';

@@ -5,10 +5,10 @@
 
 import type { IncomingMessage } from 'node:http';
 import { statusOf } from '../../../core/contract/admin-response.ts';
-import type { WebResponse } from '../../../core/contract/effect.ts';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
 import { operatorEvent } from '../../../core/features/operators/events.ts';
 import type { Report } from '../../../core/lib/event.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Command, ResultOf, ValueOf } from '../../../core/modules.ts';
 import type { AdminErrorCode } from '../../../core/runtime/error-code.ts';
 import { done, type Refusal, refusal } from '../../../core/runtime/result.ts';

@@ -4,7 +4,7 @@
 
 import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import type { WebResponse } from '../../../core/contract/effect.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import { type Answer, rendered } from '../../api/answer.ts';
 import { isEncrypted } from '../../api/caller.ts';
 import { openSession, type Session, sealSession } from './session.ts';

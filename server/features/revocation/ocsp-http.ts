@@ -3,8 +3,8 @@
 
 import { hash } from 'node:crypto';
 import type { IncomingMessage, RequestListener } from 'node:http';
-import type { WebResponse } from '../../../core/contract/effect.ts';
 import { CA_PATHS } from '../../../core/features/acme/contract/ca-paths.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
 import { Intake } from '../../../io/peer/intake.ts';
 import { type OcspFailure, ocspFailure } from '../../../io/pki/x509/ocsp-response.ts';

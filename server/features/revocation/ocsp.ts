@@ -4,10 +4,10 @@
 // clients can cause only bounded signing time, concurrent lookups and cache size.
 
 import { hash } from 'node:crypto';
-import type { WebResponse } from '../../../core/contract/effect.ts';
 import { CA_PATHS } from '../../../core/features/acme/contract/ca-paths.ts';
 import { toHex } from '../../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../core/lib/time.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import type { KeyAccess } from '../../../io/pki/signer/password.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import {

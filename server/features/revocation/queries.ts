@@ -1,6 +1,7 @@
 // Queries for recalls: their progress, their certificates, and the candidates for replacing those.
 // It only reads; core/features/revocation/ decides what is replaced and what is revoked.
 
+import { storedStatus } from '../../../core/crdt/fields.ts';
 import { valueOf } from '../../../core/crdt/lattice.ts';
 import type { Record } from '../../../core/crdt/record.ts';
 import {
@@ -10,7 +11,7 @@ import {
   recallOf,
   replacedMsOf,
 } from '../../../core/features/acme/records/recall.ts';
-import { certificateSpec, storedStatus } from '../../../core/features/acme/records/records.ts';
+import { certificateSpec } from '../../../core/features/acme/records/records.ts';
 import { TERMS, termOf } from '../../../core/features/acme/records/search-terms.ts';
 import {
   type Candidate,

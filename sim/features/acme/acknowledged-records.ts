@@ -1,10 +1,9 @@
 // The records that a response acknowledges, judged from the request and the response alone, as a
 // client would. This does not use the core's own list of answers that wait.
 
-import type { WebResponse } from '../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../core/contract/input.ts';
 import type { RecordKey } from '../../../core/crdt/record.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
+import type { WebRequest, WebResponse } from '../../../core/lib/web.ts';
 import type { Command } from '../../../core/modules.ts';
 import type { SimCrypto } from '../../lib/crypto.ts';
 import { bodyOf, headerOf, idOf, metadataOf, problemOf } from './client/exchange-metadata.ts';

@@ -3,10 +3,10 @@
 // the rank of the stored status beneath them. Failed issuance is stored, so it has its own rank.
 // Invariant: a higher rank is a later state.
 
-import type { WebResponse } from '../../../core/contract/effect.ts';
 import { ISSUE_PROBLEMS } from '../../../core/features/acme/contract/issuance.ts';
 import { AUTHORIZATION_FAILED } from '../../../core/features/acme/order.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import { bodyOf, headerOf, idOf } from './client/exchange-metadata.ts';
 
 export interface Shown {

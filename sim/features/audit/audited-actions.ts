@@ -3,12 +3,12 @@
 // Detects: missing lines, and lines in a later commit. Misses: events that change no record, such
 // as logins. Written from docs/audit.md, not from the core's event table.
 
-import type { EffectOf } from '../../../core/contract/effect.ts';
+import { membersOf } from '../../../core/crdt/fields.ts';
 import type { Last } from '../../../core/crdt/lattice.ts';
 import type { Record } from '../../../core/crdt/record.ts';
-import { membersOf } from '../../../core/features/acme/records/kinds.ts';
 import { auditPageIn } from '../../../core/features/audit/page.ts';
 import { formatTime } from '../../../core/lib/time.ts';
+import type { EffectOf } from '../../../core/modules.ts';
 import type { Checker } from '../../check/checker.ts';
 import { about } from '../../check/explanation.ts';
 import { isExempt } from '../../release/release.ts';

@@ -1,8 +1,8 @@
 // The key-value workload: nodes that have only the module of core/features/kv, under the same faults and
 // replication checkers as Akamu.
 
-import type { Akamu } from '../../../core/contract/akamu.ts';
 import { kv } from '../../../core/features/kv/kv.ts';
+import type { Akamu } from '../../../core/modules.ts';
 import { Registry } from '../../../core/runtime/registry.ts';
 import { situations } from '../../check/situations.ts';
 import { convergence } from '../../invariant/convergence.ts';

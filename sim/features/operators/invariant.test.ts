@@ -1,7 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../../../core/contract/effect.ts';
-import type { Input } from '../../../core/modules.ts';
+import type { Effect, Input } from '../../../core/modules.ts';
 import { History, status } from '../../testing/history.ts';
 import { disabledOperators } from './invariant.ts';
 

@@ -2,8 +2,8 @@
 // Detects: logins accepted from stale state, with any kind of credential.
 // Allows: logins on nodes that the change has not reached yet; replaced disks.
 
+import { storedStatus } from '../../../core/crdt/fields.ts';
 import type { Record } from '../../../core/crdt/record.ts';
-import { storedStatus } from '../../../core/features/acme/records/records.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../check/checker.ts';
 import { nodeHistory } from '../../check/explanation.ts';

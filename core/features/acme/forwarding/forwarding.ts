@@ -14,20 +14,21 @@
 // Invariant: a request is forwarded at most twice, to the creator only after its nonce is spent,
 // and never to an unresponsive node until that node has been heard from again.
 
-import type { Context, Transaction } from '../../../contract/akamu.ts';
-import type { RedeemCall, RelayCall, Relayed } from '../../../contract/effect.ts';
-import type { InputOf, WebRequest } from '../../../contract/input.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import { covers, EMPTY_VECTOR } from '../../../crdt/version-vector.ts';
 import { issuerOf } from '../../../gossip/descriptor.ts';
 import type { Gossip } from '../../../gossip/gossip.ts';
 import { toHex } from '../../../lib/bytes.ts';
+import { nodeTag } from '../../../lib/id.ts';
 import type { Json } from '../../../lib/json.ts';
+import type { Relayed, WebRequest } from '../../../lib/web.ts';
+import type { Context as RuntimeContext } from '../../../runtime/context.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import type { InputOf, RedeemCall, RelayCall, Transaction } from '../app.ts';
 import { ACME_LIMITS } from '../limits.ts';
-import { taggedIn, tagOf } from '../records/creator.ts';
+import { taggedIn } from '../records/creator.ts';
 import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
 import { noncesOf } from '../web/nonce.ts';
 import { Problem, problem } from '../web/problem.ts';
@@ -52,7 +53,7 @@ interface Progress {
 
 export const progressOf = slot((_: Memory): Progress => ({}));
 /** The requests that have a call to a peer in flight. */
-export const callsOf = slot((_: Context) => new Map<string, Progress>());
+export const callsOf = slot((_: RuntimeContext) => new Map<string, Progress>());
 
 /** A request that was handed back, awaits a peer, or has a peer's response. */
 export type Elsewhere =
@@ -160,8 +161,8 @@ function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
 function creatorOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): string | undefined {
   const { membership, rounds } = cluster;
   const { tag, key } = taggedIn(target) ?? {};
-  if (key === undefined || tag === tagOf(membership.self.node)) return undefined;
-  const creator = membership.peers.find((peer) => tagOf(peer) === tag);
+  if (key === undefined || tag === nodeTag(membership.self.node)) return undefined;
+  const creator = membership.peers.find((peer) => nodeTag(peer) === tag);
   if (creator === undefined || cluster.peers.isLegacy(creator)) return undefined;
   const dot = tx.stored(key)?.dot;
   if (dot === undefined || dot.origin.startsWith(`${creator}.`)) return creator;

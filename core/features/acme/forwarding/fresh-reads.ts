@@ -4,14 +4,14 @@
 // Invariant: such a request is served only after a sync with all reachable members, or with all
 // members but one.
 
-import type { Transaction } from '../../../contract/akamu.ts';
+import { storedStatus } from '../../../crdt/fields.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import type { Gossip } from '../../../gossip/gossip.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import type { Transaction } from '../app.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { isCreatedBy } from '../records/creator.ts';
-import { storedStatus } from '../records/records.ts';
 import { BUSY } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
 

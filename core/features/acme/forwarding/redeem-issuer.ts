@@ -2,12 +2,11 @@
 // Invariant: a nonce is reported as `spent` at most once, however often the input is run.
 // Never here: the other side (redeem.ts).
 
-import type { Transaction } from '../../../contract/akamu.ts';
-import type { RedeemCall } from '../../../contract/effect.ts';
 import type { Json } from '../../../lib/json.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { IncomingCall } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import type { RedeemCall, Transaction } from '../app.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { noncesOf } from '../web/nonce.ts';
 

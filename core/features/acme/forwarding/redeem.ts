@@ -3,8 +3,6 @@
 // writes. The issuer's side is in redeem-issuer.ts, and the nonce format in web/nonce.ts.
 // Invariant: a request runs only after the issuer has responded `spent`.
 
-import type { Transaction } from '../../../contract/akamu.ts';
-import type { RedeemCall } from '../../../contract/effect.ts';
 import type { Dot, RecordKey } from '../../../crdt/record.ts';
 import { vectorOf } from '../../../crdt/replica.ts';
 import { covers, isOrigin, isSeq } from '../../../crdt/version-vector.ts';
@@ -14,6 +12,7 @@ import { slot } from '../../../runtime/context.ts';
 import { syncKey } from '../../../runtime/node.ts';
 import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import type { RedeemCall, Transaction } from '../app.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { problem } from '../web/problem.ts';
 import { endCall, progressOf, startCall } from './forwarding.ts';

@@ -4,10 +4,10 @@
 // mode, or before tags existed, have none.
 // Invariant: a tag is only a hint for forwarding; two nodes may share one.
 
-import type { Transaction } from '../../../contract/akamu.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
+import { NODE_TAG_LENGTH, nodeTag } from '../../../lib/id.ts';
+import type { Transaction } from '../app.ts';
 
-const TAG = 4;
 const UNTAGGED = 22;
 const BY_ID = /^\/acme\/(order|authz|chall)\/(([\w-]{4})[\w-]{22})(?:[/?]|$)/;
 const BY_QUERY = /^\/acme\/cert\/([\w-]+)(?:\/full|\/alternate)?\?n=([\w-]{4})$/;
@@ -18,18 +18,14 @@ export interface Tagged {
   readonly key: RecordKey;
 }
 
-export function tagOf(node: string): string {
-  return node.slice(0, TAG).padEnd(TAG, '-');
-}
-
 /** A new ID that names this node as the creator. */
 export function newObjectId(tx: Transaction): string {
-  return (tx.isSingleNode ? '' : tagOf(tx.node.options.node)) + tx.newId();
+  return (tx.isSingleNode ? '' : nodeTag(tx.node.options.node)) + tx.newId();
 }
 
 /** Whether the ID of an order or authorization has the tag of this node. */
 export function isCreatedBy(id: string, node: string): boolean {
-  return id.length === TAG + UNTAGGED && id.startsWith(tagOf(node));
+  return id.length === NODE_TAG_LENGTH + UNTAGGED && id.startsWith(nodeTag(node));
 }
 
 /** Undefined if the request does not refer to a tagged object. */

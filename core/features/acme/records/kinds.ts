@@ -3,6 +3,7 @@
 // Invariant: handlers can read any record that passes, and any join of such records.
 
 import type { Columns } from '../../../crdt/columns.ts';
+import { membersOf, textIn } from '../../../crdt/fields.ts';
 import { field, kind } from '../../../crdt/kind.ts';
 import { valueOf } from '../../../crdt/lattice.ts';
 import type { Draft, Fields } from '../../../crdt/record.ts';
@@ -10,6 +11,7 @@ import {
   count,
   dictionary,
   flag,
+  hash,
   id,
   list,
   matching,
@@ -21,7 +23,6 @@ import {
   text,
   time,
 } from '../../../crdt/shape.ts';
-import { isJsonObject, type Json, type JsonObject } from '../../../lib/json.ts';
 import {
   type Identifier,
   identifierKey,
@@ -31,8 +32,6 @@ import {
 import type { CertificateTerms } from '../contract/issuance.ts';
 import type { OfferedType } from '../contract/validation.ts';
 
-/** The hash of a key, in unpadded base64url. */
-export const hash = matching(/^[A-Za-z0-9_-]{1,64}$/);
 /** At most 20 bytes (RFC 5280 §4.1.2.2). */
 const serial = matching(/^(?:[0-9a-f]{2}){1,20}$/);
 const base64 = matching(/^[A-Za-z0-9+/]+={0,2}$/);
@@ -296,7 +295,10 @@ export const EAB = kind('eab', {
 /** `shown` is the `thisUpdate` of the newest CRL that was served, Unix ms. */
 export const CRL = kind('crl', { fields: { number: field.max, shown: field.max }, isUrgent: true });
 
-/** When a notification was last sent, and when its cause was last seen to be over. Never deleted. */
+/**
+ * When a recall last started and ended. Notifications use the same kind, for when one was last sent
+ * and when its cause was last seen to be over. Never deleted.
+ */
 export const NOTICE = kind('notice', { fields: { told: field.max, over: field.max } });
 
 /** Nothing writes these, but released nodes know them, and all nodes must merge them alike. */
@@ -305,16 +307,6 @@ export const RESERVED = [
   kind('log-entry', { fields: { made: field.first() } }),
   kind('checkpoint', { fields: { made: field.first(), cosignatures: field.set } }),
 ];
-
-/** The object in a register; empty if there is none. */
-export function membersOf(register: Json | undefined): JsonObject {
-  const value = valueOf(register);
-  return isJsonObject(value) ? value : {};
-}
-
-export function textIn(value: Json | undefined): string | undefined {
-  return typeof value === 'string' ? value : undefined;
-}
 
 function expiresMs(fields: Fields): number | undefined {
   const { expiresMs } = membersOf(fields['made']);

@@ -1,8 +1,8 @@
 // Reads the recall (forced renewal) of a certificate. core/features/revocation/recall.ts writes it.
 
-import type { Transaction } from '../../../contract/akamu.ts';
 import type { Value } from '../../../crdt/kind.ts';
 import type { Draft, Record, RecordKey } from '../../../crdt/record.ts';
+import type { Transaction } from '../app.ts';
 import { CERTIFICATE } from './kinds.ts';
 
 export type Recall = Value<typeof CERTIFICATE, 'recall'>;

@@ -3,18 +3,18 @@
 // on every read.
 // Invariant: reading changes nothing.
 
-import type { Transaction } from '../../../contract/akamu.ts';
+import { registerMember, storedStatus } from '../../../crdt/fields.ts';
 import { isTimestamp, timestampMs } from '../../../crdt/hlc.ts';
 import type { Patch, Value } from '../../../crdt/kind.ts';
 import { unite } from '../../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../../crdt/record.ts';
 import { toBase64Url } from '../../../lib/bytes.ts';
-import type { Json } from '../../../lib/json.ts';
 import { LIMITS } from '../../../lib/limits.ts';
 import { identifierKey } from '../../../lib/names/identifier.ts';
 import type { Primitives } from '../../../lib/primitives.ts';
+import type { Transaction } from '../app.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
-import { ACCOUNT, AUTHORIZATION, CERTIFICATE, membersOf, ORDER } from './kinds.ts';
+import { ACCOUNT, AUTHORIZATION, CERTIFICATE, ORDER } from './kinds.ts';
 
 export type AccountKey = Value<typeof ACCOUNT, 'key'>;
 export type OrderSpec = Value<typeof ORDER, 'made'>;
@@ -77,17 +77,6 @@ export function issuedMsOf(record: Draft): number {
 export function issuedCertificate(tx: Transaction, serial: string): Draft | undefined {
   const found = tx.get('certificate', serial);
   return found?.fields['made'] === undefined ? undefined : found;
-}
-
-/** The stored value of a status field; empty if it is not set. */
-export function storedStatus(record: Draft, field: string): string {
-  const value = record.fields[field];
-  return typeof value === 'string' ? value : '';
-}
-
-/** A member of the object in a register; undefined if either is absent. */
-export function registerMember(record: Draft, field: string, member: string): Json | undefined {
-  return membersOf(record.fields[field])[member];
 }
 
 /** RFC 8555 §7.1.6: a pending or valid authorization expires. */

@@ -2,9 +2,9 @@
 // headers (RFC 8555 §6.5, §7.1) and CORS.
 // Invariant: every problem document that the server sends is built here.
 
-import type { WebResponse } from '../../../contract/effect.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import type { Json } from '../../../lib/json.ts';
+import type { WebResponse } from '../../../lib/web.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import type { Policy } from '../policy.ts';
 import { type Problem, problem, problemDocument } from './problem.ts';

@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NonceIdentity } from '../../../contract/akamu.ts';
 import { fromBase64Url, toBase64Url } from '../../../lib/bytes.ts';
 import { PRIMITIVES } from '../../../testing/rig.ts';
+import type { NonceIdentity } from '../app.ts';
 import { NonceBook } from './nonce.ts';
 
 const HOUR_MS = 3_600_000;

@@ -4,11 +4,11 @@
 // other nodes issued.
 // Invariant: each nonce can be spent at most once.
 
-import type { Context, NonceIdentity } from '../../../contract/akamu.ts';
 import { assert } from '../../../lib/assert.ts';
 import { equalBytes, fromBase64Url, toBase64Url, toHex } from '../../../lib/bytes.ts';
 import type { Primitives } from '../../../lib/primitives.ts';
 import { slot } from '../../../runtime/context.ts';
+import type { Context, NonceIdentity } from '../app.ts';
 import { ACME_LIMITS } from '../limits.ts';
 
 /** The size of each part in bytes, in order. 45 bytes encode to 60 characters. */

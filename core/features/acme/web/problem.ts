@@ -2,10 +2,10 @@
 // device attestation), and the exception that carries one from a handler to its response.
 // Invariant: every error response to a client is a Problem with a type from this table.
 
-import type { Relayed } from '../../../contract/effect.ts';
 import type { Coverage } from '../../../gossip/contract.ts';
 import { type Json, type JsonObject, toStorable } from '../../../lib/json.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
+import type { Relayed } from '../../../lib/web.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import {

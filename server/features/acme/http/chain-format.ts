@@ -3,9 +3,9 @@
 // (draft-ietf-tls-trust-anchor-ids, Certificate Properties): for Merkle Tree certificates, the
 // trust anchor ID. Invariant: all other certificates, and clients that don't ask, get plain PEM.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { uint, vector } from '../../../../core/features/issuance-log/presentation.ts';
 import { encodeTrustAnchorId } from '../../../../core/features/issuance-log/trust-anchor.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { authorityIn } from '../../issuance-log/authority-certificate.ts';

@@ -2,7 +2,7 @@
 // disconnected.
 
 import type { IncomingMessage, RequestListener } from 'node:http';
-import type { BodyFault, WebRequest } from '../../../../core/contract/input.ts';
+import type { BodyFault, WebRequest } from '../../../../core/lib/web.ts';
 import { isGone } from '../../../api/caller.ts';
 import type { ClientAddress } from '../../../http/client-address.ts';
 import { HTTP_LIMITS, type Observer, readBody, STOPPED, send } from '../../../http/server.ts';

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { createLog } from '../../../../io/log.ts';
 import { logRefusal } from './refusal-log.ts';
 

@@ -2,8 +2,8 @@
 // the error. Invariant: client input appears only in field values, never as a log line of its own.
 // Never here: metrics (../metrics.ts).
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { isJsonObject, parseJson } from '../../../../core/lib/json.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Log } from '../../../../io/log.ts';
 
 /** Logs a response that is a problem document (RFC 7807), even a forwarded one. */

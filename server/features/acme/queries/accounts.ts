@@ -1,13 +1,13 @@
 // Searches and shows ACME accounts for operators, from this node's database. Invariant: contacts
 // are client input, and are only ever treated as text.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import {
   accountKey,
   accountStatus,
   eabKeyOf,
-  registerMember,
 } from '../../../../core/features/acme/records/records.ts';
 import { searchTermsOf, TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import { sha256 } from '../../../../io/crypto/primitives.ts';

@@ -2,13 +2,13 @@
 // read-only. With `cas`, no part of a result depends on certificates of other CAs. Never here:
 // HTTP, core commands, what counts as renewed (renewals.ts).
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { revocationReason } from '../../../../core/features/acme/compromise.ts';
 import {
   certificateSpec,
   issuedMsOf,
   MANUAL,
-  registerMember,
   SERVER,
 } from '../../../../core/features/acme/records/records.ts';
 import { reasonName } from '../../../../core/features/acme/records/revocation-reason.ts';

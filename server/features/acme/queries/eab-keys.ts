@@ -1,6 +1,7 @@
 // Lists EAB keys for operators, with the accounts that used them. Invariant: secrets are never read
 // from the records.
 
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import {
   agreedFingerprint,
@@ -8,7 +9,6 @@ import {
   REMOVED,
 } from '../../../../core/features/acme/records/eab-listing.ts';
 import { eabPolicyOf } from '../../../../core/features/acme/records/kinds.ts';
-import { registerMember, storedStatus } from '../../../../core/features/acme/records/records.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { recordOf } from '../../../../io/store/row.ts';
 import { type Page, patternOf } from '../../../api/find.ts';

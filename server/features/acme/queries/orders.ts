@@ -1,6 +1,7 @@
 // Searches and shows recent orders for operators, with the reasons why they failed. Expired orders
 // are removed a day later. Invariant: the status is the one that an ACME client would see.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import {
@@ -9,7 +10,6 @@ import {
   challengeStatus,
   orderSpec,
   orderStatus,
-  registerMember,
 } from '../../../../core/features/acme/records/records.ts';
 import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import type { Reader } from '../../../../io/store/reader.ts';

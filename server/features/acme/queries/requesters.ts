@@ -1,8 +1,8 @@
 // Adds the contacts and the EAB key of the ordering account to certificates and orders.
 // Invariant: accounts belong to no CA, so an operator who is limited to some CAs gets none of this.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
-import { registerMember } from '../../../../core/features/acme/records/records.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { recordsOf } from '../../../api/find.ts';
 

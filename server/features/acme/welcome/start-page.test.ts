@@ -3,7 +3,7 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { drain, listen } from '../../../../io/http/listen.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { signCertificate } from '../../../../io/pki/x509/certificate.ts';

@@ -5,8 +5,8 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
-import type { WebResponse } from '../../../../core/contract/effect.ts';
 import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { subjectParts } from '../../../../io/pki/subject.ts';
 import type { Config } from '../../../config/setting/config.ts';

@@ -2,7 +2,6 @@
 // challenge, polling, finalize, polling, download. Pre-authorization reuses the first half.
 // Invariant: whatever responses it gets, a client sends only requests that a real one would.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
 import {
   isForDomains,
   type OfferedType,
@@ -11,6 +10,7 @@ import { fromBase64, toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { EPOCH_MS, MS } from '../../../lib/clock.ts';
 import { encodeToken, type SimKey } from '../../../lib/crypto.ts';
 import { PROPAGATION_US } from '../internet.ts';

@@ -2,7 +2,7 @@
 // time per client. After faults have stopped, clients each order one last certificate.
 // Invariant: every flow that starts ends as done, refused or lost.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { ClientDecision, Decision } from '../../../plan/plan.ts';
 import type { Actor, ActorFactory, World } from '../../../world/world.ts';
 import { SimulatedInternet } from '../internet.ts';

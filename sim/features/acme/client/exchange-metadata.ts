@@ -3,11 +3,10 @@
 // Invariant: a request that no client recorded (one corrupted in transit) is parsed from its text
 // and never counts as genuine.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import { isJsonObject, type JsonObject, parseJson } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 
 /** The ways in which a client deliberately breaks a request, which must then be rejected. */
 export const DEFECTS = ['url', 'signature', 'nonce', 'used-nonce', 'content-type', 'kid'] as const;

@@ -2,7 +2,7 @@
 // reading of responses.
 // Invariant: a stage's decision depends only on the response and the client's state.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { MS } from '../../../lib/clock.ts';
 import type { SimKey } from '../../../lib/crypto.ts';
 import type { World } from '../../../world/world.ts';

@@ -2,9 +2,9 @@
 // certificate's key, and deliberately malformed on demand.
 // Invariant: every request is recorded with its parsed metadata (exchange-facts.ts).
 
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import type { SimKey } from '../../../lib/crypto.ts';
 import type { World } from '../../../world/world.ts';
 import { type Defect, type Inner, noteRequest, routeOf } from './exchange-metadata.ts';

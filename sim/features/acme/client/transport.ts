@@ -2,8 +2,7 @@
 // badNonce or 503. It occasionally replays a request byte for byte.
 // Invariant: each call of `ask` ends in exactly one `done`, whichever messages are lost.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../../core/contract/input.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { MS, SECOND } from '../../../lib/clock.ts';
 import { stream } from '../../../lib/prng.ts';
 import type { Reply } from '../../../world/observation.ts';

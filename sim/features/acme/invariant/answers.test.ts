@@ -1,10 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
-import type { Command } from '../../../../core/modules.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
+import type { Command, Effect } from '../../../../core/modules.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import { History, record, refusal, response } from '../../../testing/history.ts';
 import { type Defect, noteRequest } from '../client/exchange-metadata.ts';

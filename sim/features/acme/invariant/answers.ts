@@ -4,12 +4,11 @@
 // with the records; missing headers. Misses: wrong records (left to other checkers); CRL and
 // directory bodies beyond their form. Allows: state changes while a request was parked.
 
-import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import type { RecallCommand } from '../../../../core/features/revocation/recall.ts';
 import type { Now } from '../../../../core/lib/time.ts';
-import type { Command } from '../../../../core/modules.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
+import type { Command, Effect } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
 import { schemaOf } from '../../../release/modules.ts';

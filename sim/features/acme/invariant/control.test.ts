@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../../../../core/contract/effect.ts';
+import type { Effect } from '../../../../core/modules.ts';
 import { History, record } from '../../../testing/history.ts';
 import { control } from './control.ts';
 

@@ -4,13 +4,10 @@
 // Detects: authorizations that become valid unvalidated; failed validations counted as passed.
 // Misses: bugs in the validator itself (sim/features/acme/internet.ts plays both sides).
 
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { isForDomains, OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import {
-  authorizationSpec,
-  registerMember,
-  storedStatus,
-} from '../../../../core/features/acme/records/records.ts';
+import { authorizationSpec } from '../../../../core/features/acme/records/records.ts';
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { about, recordText } from '../../../check/explanation.ts';

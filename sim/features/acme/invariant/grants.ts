@@ -3,14 +3,10 @@
 // Detects: grants for other names or other accounts; new authorizations, finalizations and STAR
 // renewals after a revocation. Allows: both on a node that the revocation has not reached yet.
 
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { grantCovers } from '../../../../core/features/acme/contract/grant.ts';
-import {
-  authorizationSpec,
-  orderSpec,
-  registerMember,
-  storedStatus,
-} from '../../../../core/features/acme/records/records.ts';
+import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { type Checker, type Finding, perProcess } from '../../../check/checker.ts';
 import { about, recordText } from '../../../check/explanation.ts';
 import { GRANTS } from '../grants.ts';

@@ -3,8 +3,7 @@
 // Detects: requests or results still outstanding after faults have stopped.
 // Misses: unfinished client flows (the run asks the clients) and lagging nodes (convergence.ts).
 
-import type { Effect } from '../../../../core/contract/effect.ts';
-import type { Input } from '../../../../core/modules.ts';
+import type { Effect, Input } from '../../../../core/modules.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { timeText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';

@@ -3,13 +3,14 @@
 // check, and no manual certificate is stored that was not handed to an operator.
 // Other checkers cover its audit line, its second disk, the issuance log and CRLs.
 
-import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { certificateSpec, MANUAL } from '../../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { identifierKey } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
+import type { Effect } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import { bodyOf } from '../client/exchange-metadata.ts';

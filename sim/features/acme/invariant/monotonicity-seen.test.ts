@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebRequest } from '../../../../core/contract/input.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import { History, response, status } from '../../../testing/history.ts';
 import { monotonicitySeen } from './monotonicity-seen.ts';
 

@@ -5,8 +5,8 @@
 // Allows: other nodes that lag; replaced disks; clock-derived statuses; with a Byzantine member,
 // records of deletable kinds.
 
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { CommandAnswers, type Told } from '../../../check/command-answers.ts';

@@ -1,7 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebResponse } from '../../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../../core/contract/input.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { History, refusal, response } from '../../../testing/history.ts';
 import { noteRequest } from '../client/exchange-metadata.ts';
 import { nonceSingleUse } from './nonce-single-use.ts';

@@ -7,9 +7,9 @@
 // Allows: rejecting a nonce that another request also carries, that comes from an earlier process
 // or another node, or that is forged, expired or outside the window.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { Now } from '../../../../core/lib/time.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { storyOf } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';

@@ -4,10 +4,10 @@
 // (monotonicity-seen.ts). Allows: replaced disks; orders and authorizations last shown so long ago
 // that they may have been swept, in true time or by a clock that stayed ahead.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { trueMs } from '../../../check/content.ts';
 import { about } from '../../../check/explanation.ts';

@@ -4,8 +4,8 @@
 // member has fully answered a sync request sent since. Misses: errors caused by a stale version of
 // an object. Allows: members whose last sync failed; nodes unknown to each other.
 
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import type { RecordKey } from '../../../../core/crdt/record.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../../../../core/contract/effect.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
+import type { Effect } from '../../../../core/modules.ts';
 import { History } from '../../../testing/history.ts';
 import { reportedKeys } from './reported-keys.ts';
 

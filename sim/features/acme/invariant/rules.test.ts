@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebRequest } from '../../../../core/contract/input.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import { History, record, refusal } from '../../../testing/history.ts';
 import { POLICY } from '../../../world/build.ts';

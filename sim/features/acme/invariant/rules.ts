@@ -6,6 +6,7 @@
 // Allows: usage from before the process started, which does not count; orders that replace a
 // certificate, which may be exempt.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
@@ -15,7 +16,6 @@ import {
   certificateSpec,
   issuedMsOf,
   orderSpec,
-  registerMember,
 } from '../../../../core/features/acme/records/records.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';

@@ -2,7 +2,7 @@
 // Detects: an order that becomes invalid because its signature failed.
 // Misses: orders that are never retried (the run asks the clients), and stale CRLs (crl.ts).
 
-import { storedStatus } from '../../../../core/features/acme/records/records.ts';
+import { storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
 

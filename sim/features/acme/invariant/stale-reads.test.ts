@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import { AKAMU, PLANNERS } from '../../../features.ts';
 import { quiet } from '../../../plan/options.ts';
 import { planOf } from '../../../plan/plan.ts';

@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect, WebResponse } from '../../../../core/contract/effect.ts';
 import { LIMITS } from '../../../../core/lib/limits.ts';
-import type { Input } from '../../../../core/modules.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
+import type { Effect, Input } from '../../../../core/modules.ts';
 import { History, refusal, status } from '../../../testing/history.ts';
 import { noteRequest } from '../client/exchange-metadata.ts';
 import { unreachableCreator } from './unreachable-creator.ts';

@@ -6,7 +6,8 @@
 // clones, removals or legacy peers.
 
 import type { RecordKey } from '../../../../core/crdt/record.ts';
-import { taggedIn, tagOf } from '../../../../core/features/acme/records/creator.ts';
+import { taggedIn } from '../../../../core/features/acme/records/creator.ts';
+import { nodeTag } from '../../../../core/lib/id.ts';
 import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
@@ -78,7 +79,7 @@ function needsOf(
   const key = isKnown ? object?.key : { kind: 'account', id: account };
   if (key === undefined || disk.get(key.kind, key.id) !== undefined) return [];
   const holders = world.cluster.filter((other) => {
-    const mayHaveTold = !isKnown || tagOf(other.id) === object?.tag;
+    const mayHaveTold = !isKnown || nodeTag(other.id) === object?.tag;
     return mayHaveTold && other.disk.get(key.kind, key.id) !== undefined;
   });
   return holders.map((holder) => ({ ...key, holder, since }));

@@ -2,9 +2,8 @@
 // §7.1 (links and objects), checked against the node's records at response time.
 // Read-only. The expected status is decided in model.ts.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import { sameJson } from '../../../../core/crdt/canonical.ts';
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { ChallengeType } from '../../../../core/features/acme/contract/validation.ts';
@@ -15,8 +14,6 @@ import {
   certificateSpec,
   challengeStatus,
   orderSpec,
-  registerMember,
-  storedStatus,
 } from '../../../../core/features/acme/records/records.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
 import {
@@ -25,6 +22,7 @@ import {
   sortIdentifiers,
 } from '../../../../core/lib/names/identifier.ts';
 import { formatTime } from '../../../../core/lib/time.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { POLICY } from '../../../world/build.ts';
 import { bodyOf, headerOf, idOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { serialOfRenewal } from '../serial-number.ts';

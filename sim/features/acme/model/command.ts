@@ -2,12 +2,12 @@
 // the response reports the resulting state. Written from docs/operators.md.
 // Read-only. The commands are chosen in sim/features/acme/commands.ts.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
 import { sameJson } from '../../../../core/crdt/canonical.ts';
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import { registerMember, storedStatus } from '../../../../core/features/acme/records/records.ts';
 import type { Json } from '../../../../core/lib/json.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { bodyOf } from '../client/exchange-metadata.ts';
 import type { CaCommand } from '../commands.ts';
 import { aboutOf } from '../commands.ts';

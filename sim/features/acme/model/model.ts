@@ -5,6 +5,7 @@
 // records come from is not the model's concern.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
 import {
@@ -20,9 +21,7 @@ import {
   certificateSpec,
   challengeStatus,
   orderSpec,
-  registerMember,
   SERVER,
-  storedStatus,
 } from '../../../../core/features/acme/records/records.ts';
 import { fromBase64Url, fromUtf8, toBase64 } from '../../../../core/lib/bytes.ts';
 import type { Json } from '../../../../core/lib/json.ts';

@@ -1,13 +1,9 @@
 // The reference model for orders: their status (RFC 8555 §7.1.6) and the outcome of finalization.
 // The rules in model.ts apply.
 
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import {
-  authorizationStatus,
-  orderSpec,
-  registerMember,
-  storedStatus,
-} from '../../../../core/features/acme/records/records.ts';
+import { authorizationStatus, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { ModelStore, StatusText } from './types.ts';
 

@@ -2,11 +2,12 @@
 // still valid gains the recall, or loses it when the recall ends.
 // The rules in model-command.ts apply.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
+import { storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { recallOf, replacedMsOf } from '../../../../core/features/acme/records/recall.ts';
-import { certificateSpec, storedStatus } from '../../../../core/features/acme/records/records.ts';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import type { RecallCommand } from '../../../../core/features/revocation/recall.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { bodyOf } from '../client/exchange-metadata.ts';
 import type { NodeModelStore } from './store.ts';
 

@@ -2,12 +2,9 @@
 // The rules in model.ts apply.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
+import { storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import {
-  certificateSpec,
-  orderSpec,
-  storedStatus,
-} from '../../../../core/features/acme/records/records.ts';
+import { certificateSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';

@@ -2,13 +2,10 @@
 // names that a subdomain authorization covers (RFC 9444).
 // The rules in model.ts apply. Rate limits are checked in sim/features/acme/invariant/rules.ts.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { Rules } from '../../../../core/features/acme/contract/rules.ts';
-import {
-  authorizationSpec,
-  orderSpec,
-  registerMember,
-} from '../../../../core/features/acme/records/records.ts';
+import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { type Identifier, identifierKey } from '../../../../core/lib/names/identifier.ts';
 import { KEYED } from '../profiles.ts';

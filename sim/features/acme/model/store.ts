@@ -3,6 +3,7 @@
 // checked against the state before it.
 // Invariant: a function of the node's disk and effects.
 
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import { keyText, type Record, type RecordKey } from '../../../../core/crdt/record.ts';
 import type { Schema } from '../../../../core/crdt/schema.ts';
@@ -11,8 +12,6 @@ import {
   accountKey,
   authorizationSpec,
   orderSpec,
-  registerMember,
-  storedStatus,
 } from '../../../../core/features/acme/records/records.ts';
 import { POLICY } from '../../../world/build.ts';
 import type { DiskView } from '../../../world/observation.ts';

@@ -2,10 +2,11 @@
 // reads match those records.
 // The rules in model-command.ts apply.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
-import { certificateSpec, storedStatus } from '../../../../core/features/acme/records/records.ts';
+import { storedStatus } from '../../../../core/crdt/fields.ts';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { caFileIn } from '../../../../core/features/ca/files.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { bodyOf } from '../client/exchange-metadata.ts';
 import type { TaskCommand } from '../server-tasks.ts';
 import type { NodeModelStore } from './store.ts';

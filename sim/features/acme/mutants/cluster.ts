@@ -2,7 +2,6 @@
 // barriers before an error, and the expiry of old records.
 // The rules in mutant.ts apply.
 
-import type { EffectOf, Relayed } from '../../../../core/contract/effect.ts';
 import { progressOf } from '../../../../core/features/acme/forwarding/forwarding.ts';
 import { signedOf } from '../../../../core/features/acme/routes.ts';
 import { NonceBook } from '../../../../core/features/acme/web/nonce.ts';
@@ -12,6 +11,8 @@ import { Peers } from '../../../../core/gossip/peers.ts';
 import { Leases } from '../../../../core/lease/leases.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { LIMITS } from '../../../../core/lib/limits.ts';
+import type { Relayed } from '../../../../core/lib/web.ts';
+import type { EffectOf } from '../../../../core/modules.ts';
 import type { Loaded } from '../../../../core/runtime/contract.ts';
 import { endOf } from '../../../../core/runtime/peer-call.ts';
 import { Transaction } from '../../../../core/runtime/transaction.ts';

@@ -1,8 +1,8 @@
 // Mutants that break monotonicity: a revoked, deactivated, decided or finished record returns to an
 // earlier state, or vanishes. The rules in mutant.ts apply.
 
-import type { Effect } from '../../../../core/contract/effect.ts';
 import { keyText, type Record } from '../../../../core/crdt/record.ts';
+import type { Effect } from '../../../../core/modules.ts';
 import {
   everyNth,
   type Members,

@@ -1,9 +1,9 @@
 // Mutants of the CA: validation, certificates, revocations and CRLs.
 // The rules in mutant.ts apply.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { IssuedCertificate } from '../../../../core/features/acme/contract/issuance.ts';
-import { registerMember } from '../../../../core/features/acme/records/records.ts';
 import type { CrlEntry } from '../../../../core/features/revocation/crl-entries.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../../../core/lib/bytes.ts';
 import { originOf } from '../../../check/explanation.ts';

@@ -1,9 +1,8 @@
 // Mutants of the ACME front end: nonces, signatures, response contents and unanswered requests.
 // The rules in mutant.ts apply.
 
-import type { WebResponse } from '../../../../core/contract/effect.ts';
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import type { Json } from '../../../../core/lib/json.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import {
   everyNth,
   type Members,

@@ -2,14 +2,10 @@
 // STAR renewals issued by two nodes, singleton jobs run on every node, and sessions that never end.
 // The rules in mutant.ts apply.
 
-import type { Effect } from '../../../../core/contract/effect.ts';
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import {
-  caOf,
-  orderSpec,
-  registerMember,
-  storedStatus,
-} from '../../../../core/features/acme/records/records.ts';
+import { caOf, orderSpec } from '../../../../core/features/acme/records/records.ts';
+import type { Effect } from '../../../../core/modules.ts';
 import { done } from '../../../../core/runtime/result.ts';
 import {
   type Members,

@@ -2,14 +2,15 @@
 // certificates of its CA, with their times and reasons, but may omit those that expired long ago.
 // CRLs in real DER are not checked.
 
-import type { EffectOf } from '../../../../core/contract/effect.ts';
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import { certificateSpec, registerMember } from '../../../../core/features/acme/records/records.ts';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { isRevocationReason } from '../../../../core/features/acme/records/revocation-reason.ts';
 import type { CrlEntry } from '../../../../core/features/revocation/crl-entries.ts';
 import { fromUtf8 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
+import type { EffectOf } from '../../../../core/modules.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import type { ListOrder } from '../../../lib/crypto.ts';

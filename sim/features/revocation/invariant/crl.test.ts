@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebRequest } from '../../../../core/contract/input.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import { History, response, status } from '../../../testing/history.ts';
 import { noteRequest } from '../../acme/client/exchange-metadata.ts';
 import { plainRequest } from '../../acme/client/request.ts';

@@ -5,7 +5,7 @@
 // of the log's CA. Allows: replaced disks, and an older CRL between a failed signature and the
 // next signed CRL.
 
-import { registerMember, storedStatus } from '../../../../core/features/acme/records/records.ts';
+import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
