@@ -25,7 +25,6 @@ import {
 } from './features/ca/issuers.ts';
 import type { OwnCertificate } from './features/ca/own-certificate.ts';
 import { OwnCertificateQueue } from './features/ca/own-certificate.ts';
-import { TokenWatch } from './features/ca/token-watch.ts';
 import type { PeerView } from './features/cluster/endpoints.ts';
 import {
   type ClusterOptions,
@@ -40,6 +39,7 @@ import { SecretRotation } from './features/cluster/secret-rotation.ts';
 import { awaitStart, saveStartBudget } from './features/cluster/start-budget.ts';
 import { LogSigner } from './features/issuance-log/log-signer.ts';
 import { buildList } from './features/revocation/crl-source.ts';
+import { TokenWatch } from './features/revocation/token-watch.ts';
 import type { Answerer, Engine, OperatorView } from './node/engine.ts';
 import { loadIdentity, type NodeIdentity } from './node/identity.ts';
 import { type Boot, type Run, Supervisor, type SupervisorOptions } from './node/supervisor.ts';
@@ -105,6 +105,10 @@ export class ServerEngine implements Engine {
   /** Undefined while the database is unavailable. */
   get running(): Running | undefined {
     return this.#supervisor.running;
+  }
+
+  get secret(): NodeSecret {
+    return this.#options.secret;
   }
 
   get isStalled(): boolean {

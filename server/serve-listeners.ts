@@ -19,7 +19,6 @@ import { answerReader } from './features/acme/mail.ts';
 import { observeRequests } from './features/acme/metrics.ts';
 import { withStartPage } from './features/acme/welcome/start-page.ts';
 import { AdminTls } from './features/ca/admin-tls.ts';
-import { isWithdrawn } from './features/ca/own-revocation.ts';
 import { identitySource } from './features/ca/server-identity.ts';
 import { ownNames } from './features/cluster/options.ts';
 import { withLog } from './features/issuance-log/route.ts';
@@ -27,6 +26,7 @@ import { FirstLogin } from './features/operators/first-login.ts';
 import { caServer } from './features/revocation/listener.ts';
 import { OcspResponses } from './features/revocation/ocsp.ts';
 import { withOcsp } from './features/revocation/ocsp-http.ts';
+import { isWithdrawn } from './features/revocation/own-revocation.ts';
 import { thisMachine } from './host/machine.ts';
 import { clientsBy } from './http/client-address.ts';
 import { speakTlsToo } from './http/dual-protocol.ts';
@@ -196,7 +196,7 @@ function serverSide(node: ServerNode): ServerSide {
     version: programVersion(),
     ...(store.sqlite && { sqlite: store.sqlite }),
     cosigners: () => issuanceLog.opened?.cosigners() ?? [],
-    channels: node.testedChannels,
+    tlsFor: node.tlsFor,
     readMailAnswer: answerReader(config, node.validator.resolver, log),
   };
 }

@@ -6,7 +6,7 @@ import { OFFERED_TYPES } from '../core/features/acme/contract/validation.ts';
 import type { Effect, Input } from '../core/modules.ts';
 import { ATTEMPT } from '../core/testing/attempt.ts';
 import { createMetrics, METRICS } from '../io/metrics.ts';
-import { syncAgeOf } from './features/cluster/metrics.ts';
+import { showSecretRotations, syncAgeOf } from './features/cluster/metrics.ts';
 import { watchCore } from './serve-metrics.ts';
 
 const NOW = { wallMs: 0, monoMs: 0 };
@@ -68,6 +68,12 @@ test('an attestation, which nobody probes, counts when it is judged', () => {
       'akamu_validations_total{type="device-attest-01",outcome="invalid"} 1',
     ],
   );
+});
+
+test('rotations of the cluster secret count towards their limit', () => {
+  const metrics = createMetrics();
+  showSecretRotations(metrics, { generation: 1 });
+  assert.match(metrics.render(), 'akamu_limit_usage_ratio{limit="secret_rotations"} 0.005\n');
 });
 
 test('the time since the last sync is 0 without peers, and grows while the core is down', () => {

@@ -6,7 +6,7 @@ import { labelOf } from '../core/runtime/labels.ts';
 import type { Watch } from '../io/driver/driver.ts';
 import type { Metrics } from '../io/metrics.ts';
 import { countAcmeEffect } from './features/acme/metrics.ts';
-import { clusterMeter, countPeerInput } from './features/cluster/metrics.ts';
+import { clusterMeter, countPeerInput, showSecretRotations } from './features/cluster/metrics.ts';
 import { storeMeter } from './node/meter.ts';
 import type { ServerEngine } from './serve-engine.ts';
 
@@ -60,6 +60,7 @@ export function exposition(metrics: Metrics, engine: ServerEngine): () => string
       }
     }
     measureCluster(gauges, node?.settingsDrift, membership?.channel.stats());
+    showSecretRotations(metrics, engine.secret.current);
     if (store !== undefined) measureStore(store.stats());
     return metrics.render();
   };

@@ -35,14 +35,13 @@ import type { CertificateAuthority, OpenedCa } from './features/ca/authority/ca.
 import { localCopies, shareCopies } from './features/ca/copies.ts';
 import { issuingFrom } from './features/ca/issuers.ts';
 import { OutboundTls } from './features/ca/outbound-tls.ts';
-import { isWithdrawn } from './features/ca/own-revocation.ts';
-import { tellOfEnds } from './features/ca/watch.ts';
+import { warnOfExpiry } from './features/ca/watch.ts';
 import type { ClusterOptions } from './features/cluster/join.ts';
 import { type NodeSecret, openSecret } from './features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from './features/cluster/options.ts';
 import { logReader } from './features/issuance-log/log-signer.ts';
 import { LogUpkeep } from './features/issuance-log/upkeep.ts';
-import { type Channel, channelsOf, syslogChannel } from './features/notifications/channels.ts';
+import { isWithdrawn } from './features/revocation/own-revocation.ts';
 import { ServiceManager } from './host/service-manager.ts';
 import { LiveConfig, type Reloaded } from './node/live-config.ts';
 import { openReader, openStore } from './node/store.ts';
@@ -85,7 +84,7 @@ export class ServerNode {
   static async open(options: NodeOptions): Promise<ServerNode> {
     const { config, store, log } = options;
     const cas = await openAuthorities(config, store, log);
-    tellOfEnds({ config: () => config, authorities: cas.authorities, log }, Date.now());
+    warnOfExpiry({ config: () => config, authorities: cas.authorities, log }, Date.now());
     const secret = await openSecret(config, store, cas.authorities, log);
     return new ServerNode(options, { ...cas, secret });
   }
@@ -134,17 +133,7 @@ export class ServerNode {
     return this.authorities.get(this.config.ca.find(({ isDefault }) => isDefault)!.id)!;
   }
 
-  /** The notification channels of the active configuration. */
-  readonly channels = (): readonly Channel[] => {
-    return channelsOf(this.live.current.notices, (destination) => this.#outbound.to(destination));
-  };
-
-  /** What `akamu notify test` sends through. */
-  readonly testedChannels = (): readonly Channel[] => {
-    const { auditSyslog } = this.config.server;
-    if (auditSyslog === undefined) return this.channels();
-    return [...this.channels(), syslogChannel(auditSyslog, this.#outbound.to('syslog'))];
-  };
+  readonly tlsFor: OutboundTls['to'] = (destination) => this.#outbound.to(destination);
 
   /** See `ServerEngine.start`. */
   async start(beforeWait?: () => Promise<void>): Promise<void> {

@@ -75,11 +75,13 @@ export function drain(server: Server, graceMs: number, responseMs = 0): Promise<
 
 /** From now on, every response closes its connection, so the client's next request is rebalanced. */
 export function endKeepAlive(server: Server): void {
-  const makeLast = (reply: ServerResponse): void => {
-    reply.shouldKeepAlive = false;
-  };
-  underWay.get(server)?.members().forEach(makeLast);
-  server.prependListener('request', (_, reply: ServerResponse) => makeLast(reply));
+  if (server.listeners('request').includes(closeAfter)) return;
+  for (const reply of underWay.get(server)?.members() ?? []) reply.shouldKeepAlive = false;
+  server.prependListener('request', closeAfter);
+}
+
+function closeAfter(_: unknown, reply: ServerResponse): void {
+  reply.shouldKeepAlive = false;
 }
 
 /** Tracks in-flight responses for `endKeepAlive`. */

@@ -13,8 +13,8 @@ import type { AnswerReading } from '../features/acme/validate/mail-answer.ts';
 import type { AuditLog } from '../features/audit/audit-log.ts';
 import type { Authorities } from '../features/ca/issuers.ts';
 import type { CosignerStatus } from '../features/issuance-log/cosigners.ts';
-import type { Channel } from '../features/notifications/channels.ts';
 import type { OperatorSide } from '../node/engine.ts';
+import type { JobContext } from '../node/jobs.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import type { Answer } from './answer.ts';
 import type { Returns } from './schema.ts';
@@ -76,8 +76,7 @@ export interface ServerSide {
   readonly sqlite?: SqliteInfo;
   /** The cosigners of the issuance log. */
   readonly cosigners: () => readonly CosignerStatus[];
-  /** The configured notification channels, and syslog. */
-  readonly channels: () => readonly Channel[];
+  readonly tlsFor: JobContext['tlsFor'];
   /** Parses and verifies a reply to a challenge email. */
   readonly readMailAnswer: (mail: Uint8Array) => Promise<AnswerReading>;
 }

@@ -3,7 +3,7 @@
 
 import { done, type Result, refusal } from '../../core/runtime/result.ts';
 import { effectiveConfig } from '../config/index.ts';
-import { testChannels } from '../features/notifications/channels.ts';
+import { testChannels, testedChannels } from '../features/notifications/channels.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { type Route, route } from './route.ts';
 import { CONFIG, NOTIFICATION_TEST, RELOADED, STATISTICS } from './schemas/server.ts';
@@ -42,8 +42,10 @@ export const SERVER_ROUTES: readonly Route[] = [
     least: 'ca_operations',
     does: 'Send a test notification from this node through every channel.',
     returns: NOTIFICATION_TEST,
-    run: async ({ server: { channels, config }, who }) => {
-      return done({ channels: await testChannels(channels(), config().baseUrl, who.name) });
+    run: async ({ server: { tlsFor, config }, who }) => {
+      return done({
+        channels: await testChannels(testedChannels(config(), tlsFor), config().baseUrl, who.name),
+      });
     },
   }),
 ];

@@ -2,7 +2,11 @@
 // Invariant: every command loads every feature's `feature.ts`, so that file imports only types and
 // small tables. Everything else is loaded on demand, through a function that calls `import()`.
 
+import type { JobContext, Task } from './jobs.ts';
+
 export interface Feature {
   /** The name of the feature's folder. */
   readonly name: string;
+  /** Its background jobs. */
+  readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
 }

@@ -3,8 +3,24 @@
 // job is idempotent, and one that fails or is slow does not block the others. Never here: the
 // election (core/features/notifications/singleton.ts), the jobs themselves.
 
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import type { Log } from '../../io/log.ts';
+import type { Reader } from '../../io/store/reader.ts';
+import type { Config, Destination } from '../config/setting/config.ts';
+import type { Room } from '../host/disk.ts';
 import type { OperatorSide, OperatorView } from './engine.ts';
+
+/** What a feature's jobs are created from. Features declare further members. */
+export interface JobContext {
+  /** The active configuration. */
+  readonly config: () => Config;
+  /** Reads the node's database directly, bypassing the core. */
+  readonly reader: Reader;
+  readonly tlsFor: (destination: Destination) => ClientTls;
+  /** Free space on the database's disk; undefined if the database is on another host. */
+  readonly room: () => Promise<Room> | undefined;
+  readonly log: Log;
+}
 
 export interface Task {
   /** Completes the log message `cannot …` when the job fails. */
@@ -25,36 +41,36 @@ export function runSingletonJobs(
   log: Log,
   everyMs: number = EVERY_MS,
 ): () => void {
-  let isLooking = false;
-  let isOver = false;
-  const underWay = new Set<Task>();
-  const look = async (): Promise<void> => {
+  let isPolling = false;
+  let isStopped = false;
+  const running = new Set<Task>();
+  const poll = async (): Promise<void> => {
     const node = view();
-    if (isLooking || node === 'stopped') return;
-    isLooking = true;
+    if (isPolling || node === 'stopped') return;
+    isPolling = true;
     try {
       const wanted = await wantedOf(tasks);
-      if (isOver) return;
+      if (isStopped) return;
       const isOurs = wanted.some(({ isOfEach }) => !isOfEach) && (await holdsJobsLease(node));
-      if (isOver) return;
-      const due = wanted.filter((task) => (isOurs || task.isOfEach) && !underWay.has(task));
+      if (isStopped) return;
+      const due = wanted.filter((task) => (isOurs || task.isOfEach) && !running.has(task));
       for (const task of due) {
-        underWay.add(task);
+        running.add(task);
         void task
           .run(node)
           .catch((error: unknown) => {
             // Shutdown closes the database under jobs that are still running.
-            if (!isOver) tellFailure(task, error, log);
+            if (!isStopped) logFailure(task, error, log);
           })
-          .finally(() => underWay.delete(task));
+          .finally(() => running.delete(task));
       }
     } finally {
-      isLooking = false;
+      isPolling = false;
     }
   };
-  const timer = setInterval(() => void look(), everyMs).unref();
+  const timer = setInterval(() => void poll(), everyMs).unref();
   return () => {
-    isOver = true;
+    isStopped = true;
     clearInterval(timer);
   };
 }
@@ -70,7 +86,7 @@ async function holdsJobsLease(node: OperatorSide): Promise<boolean> {
   return answer?.ok === true && answer.value.isOurs;
 }
 
-function tellFailure({ what }: Task, error: unknown, log: Log): void {
+function logFailure({ what }: Task, error: unknown, log: Log): void {
   const reason = error instanceof Error ? error.message : String(error);
   log.warn('node', `cannot ${what}; retrying`, { reason });
 }

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
 import type { LogPolicy } from '../../core/features/issuance-log/contract.ts';
 import type { Fingerprints } from '../../core/gossip/contract.ts';
 import { createPrimitives } from '../../io/crypto/primitives.ts';
@@ -211,8 +212,9 @@ export class Member {
       ...{ gossip: peers, operator, first, names: [], refusals: new Refusals(audit.report) },
       server: {
         ...{ reload, audit, config: () => config, reader, statistics, cosigners: () => [] },
-        ...{ authorities, version: '1.2.3', channels: () => [], secret: () => secret.current },
+        ...{ authorities, version: '1.2.3', secret: () => secret.current },
         fault: () => engine.fault,
+        tlsFor: () => () => createSecureContext(),
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
       },
       pages: openConsole(() => ({ caName: 'Test CA' })),

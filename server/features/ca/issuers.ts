@@ -9,6 +9,12 @@ import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 /** The opened CAs by id. */
 export type Authorities = ReadonlyMap<string, OpenedCa>;
 
+declare module '../../node/jobs.ts' {
+  interface JobContext {
+    readonly authorities: Authorities;
+  }
+}
+
 /** Looks up a configured CA, or one of its successors, by ID. */
 export function authorityOf(
   authorities: Authorities,

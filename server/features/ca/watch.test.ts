@@ -10,7 +10,7 @@ import { createMetrics } from '../../../io/metrics.ts';
 import { readConfig } from '../../config/index.ts';
 import { openCa } from './authority/ca.ts';
 import { firstSecret } from './authority/cluster-secret-file.ts';
-import { tellOfEnds, watchAuthorities } from './watch.ts';
+import { warnOfExpiry, watchAuthorities } from './watch.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const YEAR_MS = 365.25 * 86_400_000;
@@ -49,7 +49,6 @@ test('the metrics show how close the root CRL and the cluster secret are to thei
     metrics,
   };
   watchAuthorities(watched, { files: [], secret })();
-  assert.match(metrics.render(), 'akamu_limit_usage_ratio{limit="secret_rotations"} 0.005\n');
   assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.0[23]/);
 });
 
@@ -65,7 +64,7 @@ test('the end of a CA and that of its root are told months ahead', () => {
       now: Date.now,
       write,
     });
-    tellOfEnds({ config, authorities, log }, NOW_MS + years * YEAR_MS);
+    warnOfExpiry({ config, authorities, log }, NOW_MS + years * YEAR_MS);
     return lines.map((line) => line.replace(/ id=.*\n/, '')).join('; ');
   };
   assert.is(saidAfter(9.4), '');

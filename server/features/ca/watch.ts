@@ -4,7 +4,6 @@
 
 import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
 import { issuingOf } from '../../../core/features/ca/rollover.ts';
-import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
 import { CRL_LABEL } from '../../../core/lib/pem.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Log } from '../../../io/log.ts';
@@ -37,7 +36,7 @@ const MONTHS_MS = 180 * DAY_MS;
 /** Starts watching. Returns a function that stops it. */
 export function watchAuthorities(watched: Watched, first: CaSource): () => void {
   let known = first;
-  let told = dayOf(Date.now());
+  let warnedDay = dayOf(Date.now());
   let issuing = issuingIds(watched.authorities, Date.now());
   measure(watched);
   const timer = setInterval(() => {
@@ -51,11 +50,13 @@ export function watchAuthorities(watched: Watched, first: CaSource): () => void 
         known = { files, secret };
         if (isNew) reopenAuthorities(watched.config(), watched.authorities, known, watched.log);
         const now = issuingIds(watched.authorities, Date.now());
-        if (isNew || now !== issuing) watched.changed();
+        if (isNew || now !== issuing) {
+          watched.changed();
+          measure(watched);
+        }
         issuing = now;
-        measure(watched);
-        if (isNew || dayOf(Date.now()) !== told) tellOfEnds(watched, Date.now());
-        told = dayOf(Date.now());
+        if (isNew || dayOf(Date.now()) !== warnedDay) warnOfExpiry(watched, Date.now());
+        warnedDay = dayOf(Date.now());
       })
       .catch((error: unknown) => {
         watched.log.error('ca', 'cannot check the CAs', { reason: String(error) });
@@ -78,7 +79,7 @@ function sameFiles(a: CaFiles, b: CaFiles): boolean {
 }
 
 /** Warns about every CA that is revoked, has expired or expires soon, unless it is retired. */
-export function tellOfEnds(
+export function warnOfExpiry(
   { config, authorities, log }: Pick<Watched, 'config' | 'authorities' | 'log'>,
   nowMs: number,
 ): void {
@@ -103,12 +104,17 @@ export function tellOfEnds(
     } else if (leftMs < Math.min(MONTHS_MS, (expiresMs - startsMs) / 3)) {
       log.warn('ca', 'the CA certificate expires in a few months', { id, days_left, fix });
     }
-    if (authority.rootPem !== authority.chainPem) tellOfRoot(authority, id, nowMs, log);
+    if (authority.rootPem !== authority.chainPem) warnOfRootExpiry(authority, id, nowMs, log);
   }
 }
 
 /** Clients need time to install the next root certificate. */
-function tellOfRoot(authority: CertificateAuthority, id: string, nowMs: number, log: Log): void {
+function warnOfRootExpiry(
+  authority: CertificateAuthority,
+  id: string,
+  nowMs: number,
+  log: Log,
+): void {
   const days_left = Math.floor((authority.rootExpiresMs - nowMs) / DAY_MS);
   if (days_left * DAY_MS >= MONTHS_MS) return;
   const fix = rootAdvice(authority);
@@ -130,18 +136,13 @@ function issuingIds(authorities: Authorities, nowMs: number): string {
   return [...authorities.values()].map((ca) => issuingOf(ca, nowMs).id).join(' ');
 }
 
-function measure({ authorities, secret, metrics }: Watched): void {
+function measure({ authorities, metrics }: Watched): void {
   const crlLengths = [...authorities.values()].map((ca) => {
     const { rootList } = ca.heirs.at(-1) ?? ca;
     return rootList === undefined ? 0 : toPem(CRL_LABEL, rootList.der).length;
   });
-  const usages = {
-    root_crl: Math.max(...crlLengths) / MAX_CA_FILE_LENGTH,
-    secret_rotations: secret().generation / MAX_SECRET_ROTATIONS,
-  };
-  for (const [limit, usage] of Object.entries(usages)) {
-    metrics.set('akamu_limit_usage_ratio', usage, { limit });
-  }
+  const usage = Math.max(...crlLengths) / MAX_CA_FILE_LENGTH;
+  metrics.set('akamu_limit_usage_ratio', usage, { limit: 'root_crl' });
   for (const [ca, authority] of authorities) {
     const { expiresMs, rootExpiresMs } = issuingOf(authority, Date.now());
     const set = (certificate: 'issuing' | 'root', ms: number): void => {

@@ -1,5 +1,6 @@
 // The metrics of gossip and of calls to peers.
 
+import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
 import type { Drift } from '../../../core/gossip/settings-drift.ts';
 import type { Input } from '../../../core/modules.ts';
 import type { Gauges } from '../../../core/node.ts';
@@ -56,6 +57,14 @@ export function clusterMeter(
     if (drift !== undefined) showDrift(metrics, drift);
     metrics.set('akamu_gossip_last_sync_age_seconds', syncAge(gauges, hostNow().monoMs));
   };
+}
+
+export function showSecretRotations(
+  metrics: Metrics,
+  { generation }: { generation: number },
+): void {
+  const usage = generation / MAX_SECRET_ROTATIONS;
+  metrics.set('akamu_limit_usage_ratio', usage, { limit: 'secret_rotations' });
 }
 
 function showGauges(metrics: Metrics, { lags, leases, origins, setAside }: Gauges): void {

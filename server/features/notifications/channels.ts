@@ -10,7 +10,7 @@ import { joinLines } from '../../../core/lib/text.ts';
 import { connectionError } from '../../../io/connection-error.ts';
 import type { ClientTls } from '../../../io/files/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
-import type { Destination, NoticesConfig } from '../../config/setting/config.ts';
+import type { Config, Destination, NoticesConfig } from '../../config/setting/config.ts';
 import { type SmtpServer, sendMail } from '../acme/validate/mailer.ts';
 import { sendOnce } from '../audit/syslog.ts';
 import { type Message, subjectOf, testMessage, textOf } from './message.ts';
@@ -54,8 +54,15 @@ export function channelsOf(config: NoticesConfig, tlsFor: TlsFor): readonly Chan
   ];
 }
 
+/** What `akamu notify test` sends through. */
+export function testedChannels({ notices, server }: Config, tlsFor: TlsFor): readonly Channel[] {
+  const channels = channelsOf(notices, tlsFor);
+  if (server.auditSyslog === undefined) return channels;
+  return [...channels, syslogChannel(server.auditSyslog, tlsFor('syslog'))];
+}
+
 /** Syslog receives the audit log and no notifications, so this channel is only for the test. */
-export function syslogChannel(address: string, tls: ClientTls): Channel {
+function syslogChannel(address: string, tls: ClientTls): Channel {
   const send = async (message: Message): Promise<Delivery> => {
     // `audit verify --file` skips JSON with a `message`, even if it is stored without a header.
     const text = JSON.stringify({

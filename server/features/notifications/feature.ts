@@ -4,4 +4,5 @@ import type { Feature } from '../../node/feature.ts';
 
 export const notificationsFeature: Feature = {
   name: 'notifications',
+  jobs: async (context) => (await import('./job.ts')).notificationJobs(context),
 };

@@ -5,13 +5,8 @@
 
 import { NOTICES_PAGE } from '../../../core/features/notifications/sent.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
-import type { Log } from '../../../io/log.ts';
-import type { Reader } from '../../../io/store/reader.ts';
-import type { Config } from '../../config/setting/config.ts';
-import type { Room } from '../../host/disk.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import type { Task } from '../../node/jobs.ts';
-import type { Authorities } from '../ca/issuers.ts';
+import type { JobContext, Task } from '../../node/jobs.ts';
 import {
   type Alert,
   endingCas,
@@ -23,17 +18,11 @@ import {
   revokedCas,
   stalledLog,
 } from './alerts.ts';
-import type { Channel } from './channels.ts';
+import { type Channel, channelsOf } from './channels.ts';
 import { type Message, messageOf } from './message.ts';
 
-export interface NoticeOptions {
-  readonly config: () => Config;
+export interface NoticeOptions extends Omit<JobContext, 'tlsFor'> {
   readonly channels: () => readonly Channel[];
-  readonly authorities: Authorities;
-  readonly reader: Reader;
-  /** Free space on the database's disk; undefined if the database is on another host. */
-  readonly room: () => Promise<Room> | undefined;
-  readonly log: Log;
   readonly nowMs?: () => number;
 }
 
@@ -49,6 +38,11 @@ const MAX_REPEAT_PAUSE_MS = 4 * MINUTE_MS;
 interface BackOff {
   readonly failures: number;
   readonly untilMs: number;
+}
+
+export function notificationJobs(context: JobContext): readonly Task[] {
+  const channels = () => channelsOf(context.config().notices, context.tlsFor);
+  return noticeTasks({ ...context, channels });
 }
 
 /** Two jobs: cluster-wide notifications, and those that each node sends about itself. */

@@ -19,7 +19,7 @@ import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { Member } from '../../testing/member.ts';
-import { isWithdrawn } from '../ca/own-revocation.ts';
+import { isWithdrawn } from './own-revocation.ts';
 import { recallTask } from './recall-job.ts';
 
 const HOUR_MS = 3_600_000;
