@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Record } from './crdt/record.ts';
-import type { IssueRequest } from './features/acme/contract/issuance.ts';
+import type { IssueRequest } from './features/ca/issuance.ts';
 import { SCHEMA } from './modules.ts';
 import { Client, type JsonBody, path, type Reply, read } from './testing/client.ts';
 import { type Draw, generator, pick } from './testing/mutation.ts';

@@ -16,6 +16,8 @@ import type { LogFields } from '../io/log.ts';
 import { Handover } from '../io/peer/handover.ts';
 import { Notices, say } from '../io/peer/peer-log.ts';
 import { LogReader } from '../io/store/log-reader.ts';
+import type { OwnCertificate } from './features/acme/own-certificates/own-certificate.ts';
+import { OwnCertificateQueue } from './features/acme/own-certificates/own-certificate.ts';
 import type { Validator } from './features/acme/validate/validator.ts';
 import {
   type Authorities,
@@ -23,8 +25,6 @@ import {
   issueCertificate,
   unavailable,
 } from './features/ca/issuers.ts';
-import type { OwnCertificate } from './features/ca/own-certificate.ts';
-import { OwnCertificateQueue } from './features/ca/own-certificate.ts';
 import type { PeerView } from './features/cluster/endpoints.ts';
 import {
   type ClusterOptions,

@@ -17,9 +17,9 @@ import { admitClients, clientTrust } from './features/acme/http/client-certifica
 import { edge } from './features/acme/http/edge.ts';
 import { answerReader } from './features/acme/mail.ts';
 import { observeRequests } from './features/acme/metrics.ts';
+import { AdminTls } from './features/acme/own-certificates/admin-tls.ts';
+import { identitySource } from './features/acme/own-certificates/server-identity.ts';
 import { withStartPage } from './features/acme/welcome/start-page.ts';
-import { AdminTls } from './features/ca/admin-tls.ts';
-import { identitySource } from './features/ca/server-identity.ts';
 import { ownNames } from './features/cluster/options.ts';
 import { withLog } from './features/issuance-log/route.ts';
 import { FirstLogin } from './features/operators/first-login.ts';

@@ -72,7 +72,7 @@ test('an attestation, which nobody probes, counts when it is judged', () => {
 
 test('rotations of the cluster secret count towards their limit', () => {
   const metrics = createMetrics();
-  showSecretRotations(metrics, { generation: 1 });
+  showSecretRotations(metrics, { generation: 3 });
   assert.match(metrics.render(), 'akamu_limit_usage_ratio{limit="secret_rotations"} 0.005\n');
 });
 

@@ -21,6 +21,7 @@ import type { Config } from './config/setting/config.ts';
 import { sharedSettings } from './config/shared.ts';
 import { attestationPolicy, attestationRoots } from './features/acme/attestation.ts';
 import { mailWayOf } from './features/acme/mail.ts';
+import { OutboundTls } from './features/acme/own-certificates/outbound-tls.ts';
 import { policyOf } from './features/acme/policy.ts';
 import { warnOfProfiles } from './features/acme/profiles.ts';
 import { StatisticsService } from './features/acme/queries/statistics.ts';
@@ -34,7 +35,6 @@ import { type CaSource, openAuthorities, rememberAuthorities } from './features/
 import type { CertificateAuthority, OpenedCa } from './features/ca/authority/ca.ts';
 import { localCopies, shareCopies } from './features/ca/copies.ts';
 import { issuingFrom } from './features/ca/issuers.ts';
-import { OutboundTls } from './features/ca/outbound-tls.ts';
 import { warnOfExpiry } from './features/ca/watch.ts';
 import type { ClusterOptions } from './features/cluster/join.ts';
 import { type NodeSecret, openSecret } from './features/cluster/node-secret.ts';

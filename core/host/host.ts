@@ -4,8 +4,8 @@
 // Invariants: every request ends exactly once, and no vote leaves the node unless the vote file
 // has it.
 
-import type { IssueAnswer } from '../features/acme/contract/issuance.ts';
 import type { ValidationResult } from '../features/acme/contract/validation.ts';
+import type { IssueAnswer } from '../features/ca/issuance.ts';
 import { unreachable } from '../lib/assert.ts';
 import { InFlight } from '../lib/in-flight.ts';
 import type { Json } from '../lib/json.ts';

@@ -1,8 +1,8 @@
 // The I/O that a host needs. The server implements it in io/driver and the simulator in sim/world.
 // A port that takes a `done` callback calls it at most once; on an error it fails the host instead.
 
-import type { IssueAnswer, IssueRequest } from '../features/acme/contract/issuance.ts';
 import type { ValidationRequest, ValidationResult } from '../features/acme/contract/validation.ts';
+import type { IssueAnswer, IssueRequest } from '../features/ca/issuance.ts';
 import type { LogOrder, SignedLog } from '../features/issuance-log/contract.ts';
 import type { Effect, EffectOf, Input } from '../modules.ts';
 import type { Loaded } from '../runtime/contract.ts';

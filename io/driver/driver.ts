@@ -2,12 +2,12 @@
 // and Node's timers to the callback ports of core/host, and offers promises to the server.
 // Ordering and durability rules belong in core/runtime and core/host, which the simulator runs too.
 
-import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import type {
   CaaQuestion,
   ValidationRequest,
   ValidationResult,
 } from '../../core/features/acme/contract/validation.ts';
+import type { IssueAnswer, IssueRequest } from '../../core/features/ca/issuance.ts';
 import type { LogOrder, SignedLog } from '../../core/features/issuance-log/contract.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { type Answered, Host } from '../../core/host/host.ts';

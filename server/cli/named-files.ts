@@ -95,7 +95,7 @@ function caCheck(ca: CaConfig, path: Path, nowMs: number): Check {
     if (files === undefined) return [];
     // Expiry is only a warning here: the database may have a renewed certificate.
     checkIssuing(files.issuer.certificate, certFile, Number.NEGATIVE_INFINITY);
-    return files.doubts?.(nowMs) ?? [];
+    return files.warnings?.(nowMs) ?? [];
   };
   return { settings, run };
 }

@@ -3,7 +3,7 @@
 // Invariant: the built-in defaults produce no warning, and neither does a setting that the file
 // omits. Never here: hard constraints (relations.ts).
 
-import { caUrl } from '../../core/features/acme/contract/ca-paths.ts';
+import { caUrl } from '../../core/features/ca/paths.ts';
 import { parseNetwork } from '../../core/lib/names/ip-network.ts';
 import { trimEnd } from '../../core/lib/text.ts';
 import { parseListenAddress } from '../../io/address.ts';

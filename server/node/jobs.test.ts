@@ -178,7 +178,7 @@ test('a member is down since it last answered a call, or else since this node st
 
 test('the end of a CA is told of at some moments, by another id each time', () => {
   const endMs = 3650 * DAY_MS;
-  const ca = { id: 'a', heirs: [], startsMs: 0, expiresMs: endMs, rootExpiresMs: 2 * endMs };
+  const ca = { id: 'a', successors: [], startsMs: 0, expiresMs: endMs, rootExpiresMs: 2 * endMs };
   const idsAt = (days: number): readonly string[] => {
     const authorities = new Map([['a', ca as unknown as OpenedCa]]);
     return endingCas(authorities, endMs - days * DAY_MS).map(({ id }) => id);

@@ -3,7 +3,7 @@
 // signature is a keyed hash of the message, so a forged or corrupted one is rejected. With
 // --real-crypto, sim/cli injects real cryptography instead.
 
-import type { IssueRequest, IssueResult } from '../../core/features/acme/contract/issuance.ts';
+import type { IssueRequest, IssueResult } from '../../core/features/ca/issuance.ts';
 import type { CrlEntry } from '../../core/features/revocation/crl-entries.ts';
 import type { AttestationQuestion, AttestedKey } from '../../core/lib/attestation.ts';
 import {

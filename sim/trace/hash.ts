@@ -4,7 +4,7 @@
 
 import { statusOf } from '../../core/contract/admin-response.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import type { IssueAnswer } from '../../core/features/acme/contract/issuance.ts';
+import type { IssueAnswer } from '../../core/features/ca/issuance.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { WebResponse } from '../../core/lib/web.ts';

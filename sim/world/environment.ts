@@ -3,7 +3,7 @@
 // Interfaces only; no logic.
 
 import type { Schema } from '../../core/crdt/schema.ts';
-import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
+import type { IssueAnswer, IssueRequest } from '../../core/features/ca/issuance.ts';
 import type { BuiltList, CrlOrder } from '../../core/host/ports.ts';
 import type { Akamu, Command, Input } from '../../core/modules.ts';
 import type { Node as Runtime } from '../../core/runtime/node.ts';

@@ -2,8 +2,8 @@
 // crash between events or at any boundary of the executor (core/runtime/executor.ts).
 // Invariant: only the disk and the vote file survive a process.
 
-import type { IssueAnswer, IssueRequest } from '../../core/features/acme/contract/issuance.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
+import type { IssueAnswer, IssueRequest } from '../../core/features/ca/issuance.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';

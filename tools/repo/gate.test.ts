@@ -15,7 +15,7 @@ test('one file emits the issue effect, and it asks the gate', () => {
   assert.equal(filesWith(/(?<!readonly )kind: 'issue'/), ['core/features/acme/issue.ts']);
   assert.equal(filesWith(/(?<![.\w]|function )gate\(/), [
     'core/features/acme/issue.ts',
-    'server/features/ca/own-certificate.ts',
+    'server/features/acme/own-certificates/own-certificate.ts',
   ]);
 });
 

@@ -7,8 +7,8 @@ import type { Context as RuntimeContext } from '../../runtime/context.ts';
 import type { App, Options } from '../../runtime/contract.ts';
 import type { Call, CallEnded, IncomingCall } from '../../runtime/peer-call.ts';
 import type { Transaction as RuntimeTransaction } from '../../runtime/transaction.ts';
+import type { IssueAnswer, IssueRequest } from '../ca/issuance.ts';
 import type { LogOrder, SignedLog } from '../issuance-log/contract.ts';
-import type { IssueAnswer, IssueRequest } from './contract/issuance.ts';
 import type { CaaQuestion, ValidationRequest, ValidationResult } from './contract/validation.ts';
 import type { Policy } from './policy.ts';
 

@@ -216,13 +216,13 @@ test('RFC 8555 §7.6: a revoked certificate is revoked after a restart, and can 
 });
 
 test('a node that has yet to open the new key of a CA asks for patience, and spoils no order', () => {
-  const heir = {
+  const successor = {
     ...POLICY.cas[0],
     id: 'default.0a1b2c3d',
     successorOf: 'default',
-    chainPem: 'heir',
+    chainPem: 'successor',
   };
-  const rig = new Rig({ policy: { cas: [heir, ...POLICY.cas] } });
+  const rig = new Rig({ policy: { cas: [successor, ...POLICY.cas] } });
   const client = Client.registered(rig);
   const { url, pem } = client.certificate(['a.example.com']);
   const order = client.order(['a.example.com']).body;

@@ -5,7 +5,7 @@ import { Client, type JsonBody, path, type Reply, serialIn } from '../../testing
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, PRIMITIVES, plainIssue, Rig } from '../../testing/rig.ts';
-import type { IssueRequest } from './contract/issuance.ts';
+import type { IssueRequest } from '../ca/issuance.ts';
 
 interface Issued {
   readonly serial: string;

@@ -5,7 +5,7 @@ import type { Identifier } from '../../lib/names/identifier.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, PRIMITIVES, plainIssue, Rig } from '../../testing/rig.ts';
-import type { IssueRequest } from './contract/issuance.ts';
+import type { IssueRequest } from '../ca/issuance.ts';
 import { ACME_LIMITS } from './limits.ts';
 
 const NAMES: readonly Identifier[] = [

@@ -11,18 +11,18 @@ import { csrNamesMistake } from '../../lib/names/identifier.ts';
 import { slot } from '../../runtime/context.ts';
 import { claimed, holdsLease, isLeasedElsewhere, release } from '../../runtime/leases.ts';
 import type { Memory } from '../../runtime/transaction.ts';
+import {
+  type IssueAnswer,
+  type IssueRequest,
+  type IssueResult,
+  issueProblemOf,
+} from '../ca/issuance.ts';
 import { isAccountKey, placesOfKey } from './account.ts';
 import type { Transaction } from './app.ts';
 import { requireAttestedKey } from './attestation.ts';
 import { openedCa } from './ca-certificates.ts';
 import { methodsOf } from './caa.ts';
 import { compromiseOf } from './compromise.ts';
-import {
-  type IssueAnswer,
-  type IssueRequest,
-  type IssueResult,
-  issueProblemOf,
-} from './contract/issuance.ts';
 import { audit } from './events.ts';
 import type { Denial } from './gate.ts';
 import { denialOf, loadForGate, problemFor, requestCertificate } from './issue.ts';

@@ -14,12 +14,12 @@ import {
 import { mappedIpv4 } from '../../lib/names/ip-address.ts';
 import { domainOf } from '../../lib/names/mail-address.ts';
 import { constraintAgainst } from '../../lib/names/name-constraints.ts';
+import type { CertificateTerms, IssueProblem } from '../ca/issuance.ts';
 import type { CaPolicy } from '../ca/policy.ts';
 import { caById } from '../ca/policy.ts';
 import { aLabelFault } from './a-label.ts';
 import { refusalOfDevice } from './attestation.ts';
 import { COMPROMISED } from './compromise.ts';
-import type { CertificateTerms, IssueProblem } from './contract/issuance.ts';
 import { isGranting } from './grant.ts';
 import { refusalOfAddress } from './mail-reply.ts';
 import type { Policy } from './policy.ts';

@@ -5,6 +5,7 @@
 import { type First, first } from '../../crdt/lattice.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
 import { toBase64 } from '../../lib/bytes.ts';
+import type { LogProof } from '../ca/issuance.ts';
 import { caById } from '../ca/policy.ts';
 import { tilesOf } from '../issuance-log/append.ts';
 import { LOG_CA, type LogOrder, type SignedLog } from '../issuance-log/contract.ts';
@@ -12,7 +13,6 @@ import { inclusionProof } from '../issuance-log/proof.ts';
 import { logOf } from '../issuance-log/replica.ts';
 import { orderIn, orderName, placeKey, placeOf } from '../issuance-log/rows.ts';
 import type { Context, Transaction } from './app.ts';
-import type { LogProof } from './contract/issuance.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { Policy } from './policy.ts';
 import { ORDER } from './records/kinds.ts';

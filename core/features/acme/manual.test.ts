@@ -4,7 +4,7 @@ import type { Identifier } from '../../lib/names/identifier.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { type Reply, read } from '../../testing/client.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../testing/rig.ts';
-import type { IssueRequest } from './contract/issuance.ts';
+import type { IssueRequest } from '../ca/issuance.ts';
 import type { Profile } from './contract/profile.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { ManualCommand } from './manual.ts';

@@ -12,6 +12,7 @@ import { slot } from '../../runtime/context.ts';
 import type { Wait } from '../../runtime/module.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import type { Memory } from '../../runtime/transaction.ts';
+import type { IssueAnswer, IssueRequest } from '../ca/issuance.ts';
 import type { CaPolicy } from '../ca/policy.ts';
 import { caById, issuingCa } from '../ca/policy.ts';
 import { LOG_CA } from '../issuance-log/contract.ts';
@@ -20,7 +21,6 @@ import { isAccountKey } from './account.ts';
 import type { Context, Transaction } from './app.ts';
 import { chainOf, storeWithoutOrder } from './certificate.ts';
 import { LOCAL } from './commands.ts';
-import type { IssueAnswer, IssueRequest } from './contract/issuance.ts';
 import { audit } from './events.ts';
 import {
   MANUAL_ACCOUNT,

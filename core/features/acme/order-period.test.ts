@@ -4,7 +4,7 @@ import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client, type JsonBody, path } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
-import type { IssueRequest } from './contract/issuance.ts';
+import type { IssueRequest } from '../ca/issuance.ts';
 
 const HOUR_MS = 3_600_000;
 const VALIDITY_MS = 90 * DAY_MS;

@@ -4,9 +4,9 @@
 
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { done } from '../../runtime/result.ts';
+import type { IssuedCertificate } from '../ca/issuance.ts';
 import type { Transaction } from './app.ts';
 import { storeWithoutOrder } from './certificate.ts';
-import type { IssuedCertificate } from './contract/issuance.ts';
 import { audit } from './events.ts';
 import { SERVER } from './records/records.ts';
 

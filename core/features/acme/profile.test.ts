@@ -5,7 +5,7 @@ import { Client, type JsonBody, path } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, POLICY, Rig } from '../../testing/rig.ts';
-import type { CertificateTerms, IssueRequest } from './contract/issuance.ts';
+import type { CertificateTerms, IssueRequest } from '../ca/issuance.ts';
 import type { Profile } from './contract/profile.ts';
 import { boundClient, createKey, KID, registerWithKey, SECRET } from './testing/eab-key.ts';
 

@@ -6,6 +6,7 @@ import type { WebRequest, WebResponse } from '../../lib/web.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
 import type { Memory } from '../../runtime/transaction.ts';
+import { CA_PATHS } from '../ca/paths.ts';
 import { listOrders, newAccount, updateAccount } from './account.ts';
 import type { AcmeApp, Context, Transaction } from './app.ts';
 import { newAuthorization, updateAuthorization } from './authorization.ts';
@@ -25,7 +26,6 @@ import {
 } from './certificate.ts';
 import { certificateStatus } from './certificate-status.ts';
 import { respondToChallenge } from './challenge.ts';
-import { CA_PATHS } from './contract/ca-paths.ts';
 import { directoryPrefix } from './contract/profile.ts';
 import { chainCrls, revocationList } from './crl.ts';
 import { directory, newNonce, scopedBy } from './directory.ts';

@@ -6,7 +6,7 @@ import { Client, derOf, type JsonBody, path, type Reply } from '../../testing/cl
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
-import type { IssueRequest } from './contract/issuance.ts';
+import type { IssueRequest } from '../ca/issuance.ts';
 import { MTC_PROFILE, type Profile } from './contract/profile.ts';
 import type { Policy } from './policy.ts';
 

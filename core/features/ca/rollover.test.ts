@@ -8,8 +8,11 @@ const ADDED = fc.array(TIME, { maxLength: 5 }).map((times) => times.toSorted((a,
 
 /** A CA whose successors were added at these times. Generation 0 is the original. */
 function rekeyed(added: readonly number[]) {
-  const heirs = added.map((ms, index) => ({ generation: index + 1, sinceMs: activationMs(ms) }));
-  return { generation: 0, heirs };
+  const successors = added.map((ms, index) => ({
+    generation: index + 1,
+    sinceMs: activationMs(ms),
+  }));
+  return { generation: 0, successors };
 }
 
 test('property: the issuer is the latest key that was added at least two minutes ago', () => {
@@ -26,8 +29,8 @@ test('the next key takes over at once from one that is revoked or expired, and n
   assert.is(issuingOf(ca, 1).generation, 0);
   assert.is(issuingOf({ ...ca, revocation: {} }, 1).generation, 1);
   assert.is(issuingOf({ ...ca, expiresMs: 1 }, 1).generation, 1);
-  const heirs = ca.heirs.map((heir) => ({ ...heir, revocation: {} }));
-  assert.is(issuingOf({ ...ca, heirs }, 200_000).generation, 1);
+  const successors = ca.successors.map((successor) => ({ ...successor, revocation: {} }));
+  assert.is(issuingOf({ ...ca, successors }, 200_000).generation, 1);
 });
 
 test('property: a node that lacks the keys of the last two minutes makes the same choice', () => {
@@ -45,7 +48,7 @@ test('property: the policy lists the issuer first, then every other key in order
       const ca = rekeyed(added);
       const [first, ...rest] = issuingFirst(ca, nowMs);
       assert.is(first, issuingOf(ca, nowMs));
-      assert.equal(rest.toSpliced(first!.generation, 0, first!), [ca, ...ca.heirs]);
+      assert.equal(rest.toSpliced(first!.generation, 0, first!), [ca, ...ca.successors]);
     }),
   );
 });

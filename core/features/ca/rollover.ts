@@ -15,10 +15,10 @@ interface Successor extends Key {
 
 interface Rekeyed extends Key {
   /** The successors, oldest first. */
-  readonly heirs: readonly Successor[];
+  readonly successors: readonly Successor[];
 }
 
-type Generation<Ca extends Rekeyed> = Ca | Ca['heirs'][number];
+type Generation<Ca extends Rekeyed> = Ca | Ca['successors'][number];
 
 /** Time for gossip to bring the new key to every node, since any node may finalize an order. */
 export const PROPAGATION_MS = 120_000;
@@ -33,13 +33,13 @@ export function activationMs(addedMs: number, delayMs: number = PROPAGATION_MS):
  * longer issue, the newest key takes over without delay.
  */
 export function issuingOf<Ca extends Rekeyed>(ca: Ca, nowMs: number): Generation<Ca> {
-  const active: Generation<Ca> = ca.heirs.findLast(({ sinceMs }) => sinceMs <= nowMs) ?? ca;
+  const active: Generation<Ca> = ca.successors.findLast(({ sinceMs }) => sinceMs <= nowMs) ?? ca;
   const { revocation, expiresMs = Number.POSITIVE_INFINITY } = active;
-  return revocation === undefined && nowMs < expiresMs ? active : (ca.heirs.at(-1) ?? ca);
+  return revocation === undefined && nowMs < expiresMs ? active : (ca.successors.at(-1) ?? ca);
 }
 
 /** A CA and all its successors in the order of `Policy.cas`, where the issuing one comes first. */
 export function issuingFirst<Ca extends Rekeyed>(ca: Ca, nowMs: number): readonly Generation<Ca>[] {
   const issuing = issuingOf(ca, nowMs);
-  return [issuing, ...[ca, ...ca.heirs].filter((each) => each !== issuing)];
+  return [issuing, ...[ca, ...ca.successors].filter((each) => each !== issuing)];
 }

@@ -1,10 +1,10 @@
 // Derives the core's policy from the configuration and the opened CAs. Invariant: it is pure, so a
 // reload gives the same policy as a restart. Never here: defaults (server/config), files.
 
-import { MAIL_PURPOSE } from '../../../core/features/acme/contract/issuance.ts';
 import { MTC_PROFILE, type Profile } from '../../../core/features/acme/contract/profile.ts';
 import { CHALLENGE_TYPES } from '../../../core/features/acme/contract/validation.ts';
 import type { Policy } from '../../../core/features/acme/policy.ts';
+import { MAIL_PURPOSE } from '../../../core/features/ca/issuance.ts';
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { issuingFirst } from '../../../core/features/ca/rollover.ts';
 import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';

@@ -2,11 +2,8 @@
 // can be issued; one with an EKU that its CA certificate does not allow is left out, with a
 // warning. Never here: config syntax (server/config), who may use a profile.
 
-import type {
-  CertificateTerms,
-  LeafKeyUsage,
-} from '../../../core/features/acme/contract/issuance.ts';
 import type { Profile } from '../../../core/features/acme/contract/profile.ts';
+import type { CertificateTerms, LeafKeyUsage } from '../../../core/features/ca/issuance.ts';
 import { ownValue } from '../../../core/lib/json.ts';
 import type { DottedOid } from '../../../core/lib/x509.ts';
 import type { Log } from '../../../io/log.ts';

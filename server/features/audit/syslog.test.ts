@@ -15,8 +15,8 @@ import { createLog, type Log } from '../../../io/log.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
 import { until } from '../../testing/member.ts';
+import { issueToServer } from '../acme/own-certificates/own-certificate.ts';
 import { openCa } from '../ca/authority/ca.ts';
-import { issueToServer } from '../ca/own-certificate.ts';
 import type { PlacedLine } from './feed.ts';
 import { frameOf, Syslog } from './syslog.ts';
 

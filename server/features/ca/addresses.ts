@@ -1,10 +1,12 @@
 // The CRL and issuer URLs that go into certificates (RFC 5280 §4.2.1.13, §4.2.2.1). They use plain
 // HTTP, because a client would need them to verify our TLS. Invariant: a URL goes into a
 // certificate only if the configuration says that it is served. Never here: the resources
-// themselves (core/features/acme/contract/ca-paths.ts).
+// themselves (core/features/ca/paths.ts).
 
-import { caUrl } from '../../../core/features/acme/contract/ca-paths.ts';
+import { caUrl } from '../../../core/features/ca/paths.ts';
+import { type Identifier, readDnsName, readIpAddress } from '../../../core/lib/names/identifier.ts';
 import { parseListenAddress } from '../../../io/address.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
 import type { CaConfig, Config } from '../../config/setting/config.ts';
 
 /** An absent URL is left out of certificates. */
@@ -30,7 +32,7 @@ export function caAddresses(config: Config, { id, crlUrl }: CaConfig): CaAddress
 }
 
 /** The URLs for a successor of that CA (after a re-key). Only Akamu serves them. */
-export function heirAddresses(
+export function successorAddresses(
   config: Config,
   { crlUrl }: CaConfig,
   id: string,
@@ -54,4 +56,14 @@ function listenerOf({ caListenAddr, baseUrl }: Config): string | undefined {
   if (address?.kind !== 'tcp' || address.port === 0) return undefined;
   const port = address.port === 80 ? '' : `:${address.port}`;
   return `http://${new URL(baseUrl).hostname}${port}`;
+}
+
+/** The name that a listener at this URL needs a certificate for. */
+export function hostOf(baseUrl: string): Identifier {
+  const host = new URL(baseUrl).hostname.replace(/^\[|\]$/g, '');
+  const ip = readIpAddress(host);
+  if (ip.ok) return ip.value;
+  const dns = readDnsName(host);
+  if (dns.ok) return dns.value;
+  throw new OperatorError(`the host in base_url is not a valid certificate name: ${dns.reason}`);
 }

@@ -24,7 +24,7 @@ import type { CaConfig, Config, DatabaseConfig } from '../../config/setting/conf
 import { implausible } from '../../host/build-date.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import { databaseName, openReader } from '../../node/store.ts';
-import { caAddresses, heirAddresses } from './addresses.ts';
+import { caAddresses, hostOf, successorAddresses } from './addresses.ts';
 import { type CertificateAuthority, type OpenedCa, openCa } from './authority/ca.ts';
 import { firstSecret, readSecretFile } from './authority/cluster-secret-file.ts';
 import { CaError, type CaConfig as PlainCaConfig } from './authority/config.ts';
@@ -33,7 +33,6 @@ import type { Lineage } from './authority/database-match.ts';
 import { copyOf } from './authority/replaced-key.ts';
 import { localCopy, sharedCopy } from './copies.ts';
 import type { Authorities } from './issuers.ts';
-import { hostOf } from './own-certificate.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const FACT = 'ca/';
@@ -108,9 +107,9 @@ export function reopenAuthorities(
       const history = historyOf(ca, files, secret, copyOf(issuer, secret));
       const opened = open(config, ca, history, { database, keyIds });
       authorities.set(ca.id, opened);
-      const { expiresMs, heirs } = opened;
-      const expires = new Date((heirs.at(-1) ?? { expiresMs }).expiresMs).toISOString();
-      log.info('ca', 'CA reloaded', { id: ca.id, heirs: heirs.length, expires });
+      const { expiresMs, successors } = opened;
+      const expires = new Date((successors.at(-1) ?? { expiresMs }).expiresMs).toISOString();
+      log.info('ca', 'CA reloaded', { id: ca.id, successors: successors.length, expires });
     } catch (error) {
       log.error('ca', 'cannot reload the CA', { id: ca.id, reason: String(error) });
     }
@@ -178,7 +177,7 @@ function openOne(
     });
   }
   log.info('ca', 'opened', { id, key_type: keyType, expires: new Date(expiresMs).toISOString() });
-  for (const { message, fix } of authority.doubts(Date.now())) {
+  for (const { message, fix } of authority.warnings(Date.now())) {
     log.warn('ca', message, { id, file: ca.certFile, fix });
   }
   if (!isTokenUri(ca.keyFile)) warnOfKeyFile(ca, log);
@@ -263,8 +262,8 @@ function warnOfOtherKey({ id, keyIds }: OpenedCa, lineage: Lineage | undefined, 
 /** GnuTLS accepts a revoked certificate if it also has the CRL of another CA with that name. */
 function warnOfNames(authorities: Authorities, log: Log): void {
   const ids = new Map<string, string>();
-  for (const [id, { issuer, heirs }] of authorities) {
-    const name = toHex((heirs.at(-1)?.issuer ?? issuer).certificate.subject);
+  for (const [id, { issuer, successors }] of authorities) {
+    const name = toHex((successors.at(-1)?.issuer ?? issuer).certificate.subject);
     const other = ids.get(name);
     ids.set(name, id);
     if (other === undefined) continue;
@@ -289,7 +288,7 @@ export function plainConfig(config: Config, ca: CaConfig): PlainCaConfig {
     commonName: ownName(config, ca),
     ...caAddresses(config, ca),
     ...(ocspUrl !== undefined && { ocspUrl }),
-    heirAddresses: (id) => heirAddresses(config, ca, id),
+    successorAddresses: (id) => successorAddresses(config, ca, id),
   };
 }
 

@@ -1,6 +1,6 @@
 // Looks up the issuers of a node's CAs, and signs the certificates that the core orders.
 
-import type { IssueAnswer, IssueRequest } from '../../../core/features/acme/contract/issuance.ts';
+import type { IssueAnswer, IssueRequest } from '../../../core/features/ca/issuance.ts';
 import { issuingOf } from '../../../core/features/ca/rollover.ts';
 import type { Unavailable } from '../../../core/host/ports.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
@@ -21,7 +21,7 @@ export function authorityOf(
   id: string,
 ): CertificateAuthority | undefined {
   const opened = authorities.get(id.split('.')[0]!);
-  return opened?.id === id ? opened : opened?.heirs.find((heir) => heir.id === id);
+  return opened?.id === id ? opened : opened?.successors.find((successor) => successor.id === id);
 }
 
 /** Looks up the issuing CA by a configured ID; undefined if that CA is not open yet. */

@@ -66,8 +66,8 @@ test('after a key change the chain is that of the key in use', () => {
   const source = sourceOf();
   const [main, lab] = [source.authorities.get('main')!, source.authorities.get('lab')!];
   const sinceMs = Date.now();
-  const heirs = [{ ...lab, id: 'main.k2', sinceMs }];
-  const authorities = new Map([['main', { ...main, heirs }]]);
+  const successors = [{ ...lab, id: 'main.k2', sinceMs }];
+  const authorities = new Map([['main', { ...main, successors }]]);
   const at = (nowMs: number): unknown => {
     const { name, crl, otherKeys } = describeCas({ ...source, authorities }, nowMs)[0]!;
     return [name, crl.url, ...otherKeys.map(({ id, state }) => `${id} ${state}`)];

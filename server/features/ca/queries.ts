@@ -1,8 +1,8 @@
 // The CAs of a node as operators see them: their chains, and where clients find them.
 // Invariant: public data only. With `cas`, nothing in the result depends on the other CAs.
 
-import { caUrl } from '../../../core/features/acme/contract/ca-paths.ts';
 import { directoryPrefix, MTC_PROFILE } from '../../../core/features/acme/contract/profile.ts';
+import { caUrl } from '../../../core/features/ca/paths.ts';
 import { issuingOf } from '../../../core/features/ca/rollover.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import { isWithin } from '../../../core/features/operators/role.ts';
@@ -14,7 +14,7 @@ import { type CertificateSummary, summarize } from '../../../io/pki/x509/summary
 import { isRetired, issuesWithoutProfile } from '../../config/index.ts';
 import type { CaConfig, Config } from '../../config/setting/config.ts';
 import { profilesOf } from '../acme/profiles.ts';
-import { caAddresses, heirAddresses } from './addresses.ts';
+import { caAddresses, successorAddresses } from './addresses.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { predatesRotation } from './authority/sealed-key.ts';
 import { type Authorities, issuingFrom } from './issuers.ts';
@@ -150,7 +150,7 @@ function otherKeysOf(
   opened: OpenedCa,
   issuing: CertificateAuthority,
 ): readonly OtherKey[] {
-  const keys: readonly CertificateAuthority[] = [opened, ...opened.heirs];
+  const keys: readonly CertificateAuthority[] = [opened, ...opened.successors];
   const current = keys.indexOf(issuing);
   return keys.flatMap((key, at): OtherKey[] => {
     const certificate = at === current ? undefined : chainOf(key)[0];
@@ -171,7 +171,7 @@ function otherKeysOf(
 
 function crlOf(config: Config, settings: CaConfig, id: string): Endpoint {
   const { crlUrl } =
-    id === settings.id ? caAddresses(config, settings) : heirAddresses(config, settings, id);
+    id === settings.id ? caAddresses(config, settings) : successorAddresses(config, settings, id);
   return endpoint(crlUrl, caUrl(config.baseUrl, 'crl-of', id));
 }
 

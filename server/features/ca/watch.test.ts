@@ -28,10 +28,9 @@ function fixture() {
   return { ca, config: () => read.config, authorities: new Map([['default', ca]]) };
 }
 
-test('the metrics show how close the root CRL and the cluster secret are to their limits', () => {
+test('the metrics show how close the root CRL is to its limit', () => {
   const { ca, ...rest } = fixture();
-  const first = firstSecret(ca.issuer.key);
-  const secret = [1, 2, 3].reduce((before) => before.rotate(random(32)), first);
+  const secret = firstSecret(ca.issuer.key);
   const metrics = createMetrics();
   const log = createLog({
     level: 'info',
@@ -52,7 +51,7 @@ test('the metrics show how close the root CRL and the cluster secret are to thei
   assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.0[23]/);
 });
 
-test('the end of a CA and that of its root are told months ahead', () => {
+test('the end of a CA and that of its root are logged months ahead', () => {
   const { config, authorities } = fixture();
   const saidAfter = (years: number): string => {
     const lines: string[] = [];

@@ -138,7 +138,7 @@ function issuingIds(authorities: Authorities, nowMs: number): string {
 
 function measure({ authorities, metrics }: Watched): void {
   const crlLengths = [...authorities.values()].map((ca) => {
-    const { rootList } = ca.heirs.at(-1) ?? ca;
+    const { rootList } = ca.successors.at(-1) ?? ca;
     return rootList === undefined ? 0 : toPem(CRL_LABEL, rootList.der).length;
   });
   const usage = Math.max(...crlLengths) / MAX_CA_FILE_LENGTH;

@@ -13,11 +13,11 @@ import { createLog } from '../../../io/log.ts';
 import { type LoadResult, readConfig } from '../../config/index.ts';
 import { openStore } from '../../node/store.ts';
 import { ServerNode } from '../../serve-node.ts';
+import { identitySource } from '../acme/own-certificates/server-identity.ts';
 import { plainConfig } from '../ca/authorities.ts';
 import { openCa } from '../ca/authority/ca.ts';
 import type { LaterFile } from '../ca/authority/create.ts';
 import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts';
-import { identitySource } from '../ca/server-identity.ts';
 import { currentCaFiles } from '../ca/watch.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-secret-'));

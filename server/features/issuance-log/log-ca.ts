@@ -4,11 +4,7 @@
 // Invariant: the entry and the certificate depend only on the order, so all nodes produce the same
 // ones.
 
-import type {
-  IssueAnswer,
-  IssueRequest,
-  LogProof,
-} from '../../../core/features/acme/contract/issuance.ts';
+import type { IssueAnswer, IssueRequest, LogProof } from '../../../core/features/ca/issuance.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import { encodeEntry } from '../../../core/features/issuance-log/entry.ts';
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
@@ -53,7 +49,7 @@ export function openLogCa(config: CaConfig, key: CaKey, anchorPem: string): LogC
       ...authority,
       // No chain is served: a client that can verify the certificate has the anchor.
       chainPem: '',
-      heirs: [],
+      successors: [],
       issue: async () => ({ ok: false, problem: 'serverInternal', detail }),
     },
     issue: (request) => orRefused(() => issue(leaf, issuing, request)),

@@ -1,8 +1,8 @@
 // The issuance log's effect handlers. The engine has them from its start, but they get their key
 // only when the log opens. Invariant: the key is set before a policy with a log is applied.
 
-import type { IssueRequest } from '../../../core/features/acme/contract/issuance.ts';
 import type { Policy } from '../../../core/features/acme/policy.ts';
+import type { IssueRequest } from '../../../core/features/ca/issuance.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import type { LogKey } from '../../../io/driver/driver.ts';
 import { LogReader } from '../../../io/store/log-reader.ts';

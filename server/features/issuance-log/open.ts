@@ -13,7 +13,7 @@ import type { LogReader } from '../../../io/store/log-reader.ts';
 import { callsPeers } from '../../config/derived.ts';
 import { logKeyFile, trustAnchorIdOf } from '../../config/log-settings.ts';
 import type { Config } from '../../config/setting/config.ts';
-import { heirAddresses } from '../ca/addresses.ts';
+import { successorAddresses } from '../ca/addresses.ts';
 import { fingerprint, plainConfig } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import type { Authorities } from '../ca/issuers.ts';
@@ -114,7 +114,7 @@ function requireSameLog(votes: VoteFile, file: string): void {
 function caConfig(config: Config): Parameters<typeof openLogCa>[0] {
   const ca = config.ca.find(({ isDefault }) => isDefault)!;
   const { crlUrl: _, ocspUrl: __, issuerUrl: ___, ...plain } = plainConfig(config, ca);
-  return { ...plain, ...heirAddresses(config, ca, LOG_CA) };
+  return { ...plain, ...successorAddresses(config, ca, LOG_CA) };
 }
 
 /**

@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert';
 import { readConfig } from '../../config/index.ts';
 import type { Config } from '../../config/setting/config.ts';
 import { Member } from '../../testing/member.ts';
-import { operatorIssuer } from '../ca/operator-certificate.ts';
+import { operatorIssuer } from '../acme/own-certificates/operator-certificate.ts';
 import { welcomeFirstOperator } from './first-operator.ts';
 
 let directory = '';

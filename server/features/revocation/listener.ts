@@ -1,7 +1,7 @@
 // The plain-HTTP listener for CRLs and CA certificates, which clients fetch before they can trust
 // anything (RFC 5280 §8 warns against serving a CRL over TLS that depends on the same CA).
 // Invariant: no signed request or account data passes through here. Never here: the resources under
-// /ca/ (core/features/acme/contract/ca-paths.ts).
+// /ca/ (core/features/ca/paths.ts).
 
 import type { RequestListener, Server } from 'node:http';
 import type { Log } from '../../../io/log.ts';

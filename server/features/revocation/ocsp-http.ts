@@ -3,7 +3,7 @@
 
 import { hash } from 'node:crypto';
 import type { IncomingMessage, RequestListener } from 'node:http';
-import { CA_PATHS } from '../../../core/features/acme/contract/ca-paths.ts';
+import { CA_PATHS } from '../../../core/features/ca/paths.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
 import { Intake } from '../../../io/peer/intake.ts';

@@ -176,11 +176,11 @@ test('RFC 6960 §2.3: what is well formed and cannot be answered is not called m
 });
 
 test('a CA answers with each of its keys, and itself where it may have no responder', async () => {
-  const { heirs: _, ...next } = opened('next');
-  const heir = { ...next, id: 'first.next', sinceMs: 0 };
+  const { successors: _, ...next } = opened('next');
+  const successor = { ...next, id: 'first.next', sinceMs: 0 };
   const limits = { ...ca.limits, allowsPurpose: (name: string) => name !== 'ocspSigning' };
-  const family = { ...ca, limits, heirs: [heir] };
-  const young = issued({ ...next, heirs: [] });
+  const family = { ...ca, limits, successors: [successor] };
+  const young = issued({ ...next, successors: [] });
   const asked: string[] = [];
   const known: Known = new Map([leaf, young].map(({ serial }) => [serial, good]));
   const all = responses([family], known, {
@@ -191,7 +191,7 @@ test('a CA answers with each of its keys, and itself where it may have no respon
   });
   const own = await successful(all, requestFor(ca, [leaf.file]));
   assert.match(judged(ca, own, leaf.file), /Response verify OK[\s\S]*: good/);
-  const of = { ...next, heirs: [] };
+  const of = { ...next, successors: [] };
   const other = await successful(all, requestFor(of, [young.file]));
   assert.match(judged(of, other, young.file), /Response verify OK[\s\S]*: good/);
   assert.equal(asked, ['first', 'first.next']);

@@ -4,7 +4,7 @@
 // clients can cause only bounded signing time, concurrent lookups and cache size.
 
 import { hash } from 'node:crypto';
-import { CA_PATHS } from '../../../core/features/acme/contract/ca-paths.ts';
+import { CA_PATHS } from '../../../core/features/ca/paths.ts';
 import { toHex } from '../../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../core/lib/time.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
@@ -170,7 +170,7 @@ export class OcspResponses {
   #caOf(id: CertId): Speaker | undefined {
     const all = [...this.#options.authorities.values()];
     for (const first of all) {
-      const found = [first, ...first.heirs].find((ca) => isNamed(ca, id));
+      const found = [first, ...first.successors].find((ca) => isNamed(ca, id));
       if (found !== undefined) return found;
     }
     // Several CAs may share a root.

@@ -3,7 +3,7 @@
 // Invariant: each change is logged once. Never here: what happens to orders and CRLs during an
 // outage (core/features/acme/signer-outage.ts).
 
-import { caUrl } from '../../../core/features/acme/contract/ca-paths.ts';
+import { caUrl } from '../../../core/features/ca/paths.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
 import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';

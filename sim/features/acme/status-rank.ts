@@ -3,8 +3,8 @@
 // the rank of the stored status beneath them. Failed issuance is stored, so it has its own rank.
 // Invariant: a higher rank is a later state.
 
-import { ISSUE_PROBLEMS } from '../../../core/features/acme/contract/issuance.ts';
 import { AUTHORIZATION_FAILED } from '../../../core/features/acme/order.ts';
+import { ISSUE_PROBLEMS } from '../../../core/features/ca/issuance.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import { bodyOf, headerOf, idOf } from './client/exchange-metadata.ts';

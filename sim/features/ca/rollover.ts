@@ -16,8 +16,8 @@ export function withRollover(policy: Policy, { rekeySecs }: Options, wallMs: num
   if (rekeySecs === 0) return policy;
   const old = defaultCa(policy);
   const next = { ...old, id: SUCCESSOR, successorOf: old.id };
-  const heirs = [{ ca: next, sinceMs: activationMs(EPOCH_MS + rekeySecs * 1000) }];
-  const family = issuingFirst({ ca: old, heirs }, wallMs).map(({ ca }) => ca);
+  const successors = [{ ca: next, sinceMs: activationMs(EPOCH_MS + rekeySecs * 1000) }];
+  const family = issuingFirst({ ca: old, successors }, wallMs).map(({ ca }) => ca);
   const isOther = (id: string): boolean => id !== old.id && id !== SUCCESSOR;
   const cas = [...family, ...policy.cas.filter(({ id }) => isOther(id))] as [
     CaPolicy,

@@ -2,8 +2,8 @@
 // inclusion proof from that entry to a signed subtree, the certificate.
 // Invariant: like every simulated CA, it is a pure function of the request.
 
-import type { IssueAnswer, IssueRequest } from '../../../core/features/acme/contract/issuance.ts';
 import type { Policy } from '../../../core/features/acme/policy.ts';
+import type { IssueAnswer, IssueRequest } from '../../../core/features/ca/issuance.ts';
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { encodeEntry } from '../../../core/features/issuance-log/entry.ts';
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';

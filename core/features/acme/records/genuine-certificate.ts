@@ -1,5 +1,5 @@
 // Checks that a peer's certificate record matches its serial number. The serial is derived from the
-// order, the CSR and the validity (core/features/acme/contract/issuance.ts), so two records with the same serial
+// order, the CSR and the validity (core/features/ca/issuance.ts), so two records with the same serial
 // can differ only in the signature, and the DER must match the record. The CA's signature is not
 // verified: a node that has the CA's key can sign anything.
 // Invariant: an honest node's record always passes, on either side of a partition, and a stored

@@ -29,7 +29,7 @@ import {
   isWildcard,
   readIdentifier,
 } from '../../../lib/names/identifier.ts';
-import type { CertificateTerms } from '../contract/issuance.ts';
+import type { CertificateTerms } from '../../ca/issuance.ts';
 import type { OfferedType } from '../contract/validation.ts';
 
 /** At most 20 bytes (RFC 5280 §4.1.2.2). */

@@ -18,8 +18,8 @@ import { createServer } from '../../../http/server.ts';
 import type { TlsIdentity } from '../../../http/tls.ts';
 import { ListenerTls } from '../../../http/tls.ts';
 import { type OpenedCa, openCa } from '../../ca/authority/ca.ts';
-import { issueToOperator } from '../../ca/operator-certificate.ts';
-import { identitySource } from '../../ca/server-identity.ts';
+import { issueToOperator } from '../own-certificates/operator-certificate.ts';
+import { identitySource } from '../own-certificates/server-identity.ts';
 import { admitClients, clientTrust } from './client-certificates.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-clients-'));
@@ -136,7 +136,7 @@ test('where one is required, nobody comes without', () => {
 test('another CA under our root is not trusted, but both keys of a re-keyed CA are', async () => {
   const sibling = { ...own, issuer: others.issuer };
   await withListener('', async (attempt) => assert.is(await attempt(ofOwn), 'refused'), sibling);
-  const rekeyed = { ...own, heirs: [{ ...others, sinceMs: NOW_MS }] };
+  const rekeyed = { ...own, successors: [{ ...others, sinceMs: NOW_MS }] };
   const both = async (attempt: Try): Promise<void> => {
     assert.equal([await attempt(ofOwn), await attempt(ofOthers)], [200, 200]);
   };

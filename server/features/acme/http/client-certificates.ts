@@ -53,7 +53,7 @@ export function admitClients(
 
 /** The certificates that sign for a CA, before and after re-keying. Its root may have other CAs. */
 function issuersOf(ca: OpenedCa): readonly X509Certificate[] {
-  return [ca, ...ca.heirs].map(({ issuer }) => new X509Certificate(issuer.certificate.der));
+  return [ca, ...ca.successors].map(({ issuer }) => new X509Certificate(issuer.certificate.der));
 }
 
 function refusalOf(

@@ -334,12 +334,12 @@ async function serials(reader: Reader, search: Omit<CertificateSearch, 'limit'>)
 }
 
 /** A CA that was given another key goes on under its id, a dot and a tag. */
-const HEIRS = ['default', 'default.k2', 'default.k3', 'defaults'].map((ca, n) => {
+const SUCCESSORS = ['default', 'default.k2', 'default.k3', 'defaults'].map((ca, n) => {
   const { fields, ...rest } = certificate(`d${n}`, 'www.test', 60 - n);
   const { value } = fields['made'] as { readonly value: object };
   return { ...rest, fields: { ...fields, made: at({ ...value, ca }) } };
 });
-const HEIR_CASES: typeof CASES = {
+const SUCCESSOR_CASES: typeof CASES = {
   'certificates of a CA, whichever of its keys has signed them, or of one key': async (reader) => {
     assert.is(await serials(reader, { ca: 'default' }), 'd0 d1 d2');
     assert.is(await serials(reader, { ca: 'default.k2' }), 'd1');
@@ -370,7 +370,7 @@ function defineOn(
 const SETS = [
   ['', RECORDS, CASES],
   [', of days and of months', MIXED, MIXED_CASES],
-  [', of a CA with several keys', HEIRS, HEIR_CASES],
+  [', of a CA with several keys', SUCCESSORS, SUCCESSOR_CASES],
 ] as const;
 
 for (const [kind, ...set] of SETS) {

@@ -122,7 +122,7 @@ test('hundreds of stored files hide neither a new key nor a revocation', () => {
       ({ ca }) => ca === 'default',
     );
     const ca = openCa(config, { ...door(), later });
-    assert.equal([ca.revocation?.serial, ca.heirs.length], [serial, 1]);
+    assert.equal([ca.revocation?.serial, ca.successors.length], [serial, 1]);
   });
 });
 

@@ -2,10 +2,7 @@
 // Invariant: once open, it needs no file or clock, only its signer.
 
 import { hash } from 'node:crypto';
-import type {
-  IssueRequest,
-  IssueResult,
-} from '../../../../core/features/acme/contract/issuance.ts';
+import type { IssueRequest, IssueResult } from '../../../../core/features/ca/issuance.ts';
 import { assert } from '../../../../core/lib/assert.ts';
 import { constraintAgainst } from '../../../../core/lib/names/name-constraints.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -56,7 +53,7 @@ export interface CertificateAuthority {
   /** The name and purpose constraints of its chain. */
   readonly limits: ChainLimits;
   /** Reasons why clients may reject certificates issued at this time. */
-  doubts(nowMs: number): readonly Doubt[];
+  warnings(nowMs: number): readonly Doubt[];
   /** Issues a certificate for an order. Rejects only with SignerUnavailable. */
   issue(request: IssueRequest): Promise<IssueResult>;
   /** For our own listeners, which need a certificate even if it violates `limits`. */
@@ -66,14 +63,14 @@ export interface CertificateAuthority {
 }
 
 /** The successor of a re-keyed CA. Its id is the original id, a dot and a tag. */
-export interface HeirCa extends CertificateAuthority {
+export interface SuccessorCa extends CertificateAuthority {
   /** When it starts to take new orders. */
   readonly sinceMs: number;
 }
 
 export interface OpenedCa extends CertificateAuthority {
   /** Oldest first. */
-  readonly heirs: readonly HeirCa[];
+  readonly successors: readonly SuccessorCa[];
   /** Set if the CA's files no longer hold its first key. */
   readonly replacement?: Replacement;
   /** The keys that were added to the CA, as the database stores them (sealed-key.ts). */
@@ -82,14 +79,14 @@ export interface OpenedCa extends CertificateAuthority {
 
 /** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
 export function openCa(config: CaConfig, door: CaDoor): OpenedCa {
-  const { files, heirs, replacement } = openCaFiles(config, door);
+  const { files, successors, replacement } = openCaFiles(config, door);
   return {
     ...authorityOf(config, files),
     ...(replacement && { replacement }),
     sealedKeys: door.later?.flatMap(({ key }) => key ?? []) ?? [],
-    heirs: heirs.map(({ tag, sinceMs, files: own }) => {
+    successors: successors.map(({ tag, sinceMs, files: own }) => {
       const id = `${config.id}.${tag}`;
-      const addresses = config.heirAddresses?.(id);
+      const addresses = config.successorAddresses?.(id);
       const { crlUrl: _, issuerUrl: __, ...same } = config;
       return { ...authorityOf({ ...same, id, ...addresses }, own), sinceMs };
     }),
@@ -130,7 +127,7 @@ export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthor
     rootExpiresMs: top.notAfterMs,
     revocation: files.revocation,
     limits,
-    doubts: files.doubts ?? (() => []),
+    warnings: files.warnings ?? (() => []),
     issue: async (request) => {
       assert(request.ca === config.id, `CA ${config.id} was asked to issue for CA ${request.ca}`);
       const detail = beyondLimits(limits, request);

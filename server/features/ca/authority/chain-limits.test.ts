@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { IssueResult } from '../../../../core/features/acme/contract/issuance.ts';
+import type { IssueResult } from '../../../../core/features/ca/issuance.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { toPem } from '../../../../io/pki/pem.ts';

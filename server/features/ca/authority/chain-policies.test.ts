@@ -10,7 +10,7 @@ import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { objectionTo } from '../../../../core/lib/names/name-constraints.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
-import { issueToServer } from '../own-certificate.ts';
+import { issueToServer } from '../../acme/own-certificates/own-certificate.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import type { CaConfig } from './config.ts';
 import { leafOf } from './testing/leaf.ts';
@@ -62,7 +62,7 @@ test('RFC 5280 §6.1: leaves carry the policies that the chain requires, and no 
     const isHopeless = expected?.length === 0;
     const rejection = pki.rejection(leafOf(ca) + ca.chainPem, ca.rootPem!);
     assert.is(rejection, isHopeless ? 'no explicit policy' : undefined, what);
-    assert.is(/no certificate policy/.test(JSON.stringify(ca.doubts(Date.now()))), isHopeless);
+    assert.is(/no certificate policy/.test(JSON.stringify(ca.warnings(Date.now()))), isHopeless);
   }
 });
 
@@ -76,7 +76,7 @@ test('a chain with negative or zero serial numbers and a padded keyUsage issues'
 test('a CA that is not valid yet says so', () => {
   const ca = under({}, {}, {});
   const nowMs = Date.now() - 100 * DAY_MS;
-  assert.match(ca.doubts(nowMs)[0]!.message, 'is not valid until');
+  assert.match(ca.warnings(nowMs)[0]!.message, 'is not valid until');
   assert.throws(() => issueToServer(['https://a.test'], ca, 90, nowMs), /is not valid until 20/);
 });
 

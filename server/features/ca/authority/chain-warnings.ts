@@ -29,14 +29,17 @@ type Check = (
 ) => Doubt | undefined;
 
 /** Everything that some client rejects. `chain` starts with the issuing certificate. */
-export function chainDoubts(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
-  return [...chainErrors(chain, nowMs), ...applied([extensionDoubt, keyDoubt, nameDoubt], chain)];
+export function chainWarnings(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
+  return [
+    ...chainErrors(chain, nowMs),
+    ...applied([extensionWarning, keyWarning, nameWarning], chain),
+  ];
 }
 
 /** What fails path validation (RFC 5280 §6.1) in any client. Throws Refusal or DerError. */
 export function chainErrors(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
-  const inTime: Check = (certificate) => timeDoubt(certificate, nowMs);
-  return applied([inTime, signerDoubt, lengthDoubt, keyIdDoubt, policyDoubt], chain);
+  const inTime: Check = (certificate) => timeWarning(certificate, nowMs);
+  return applied([inTime, signerWarning, lengthWarning, keyIdWarning, policyWarning], chain);
 }
 
 function applied(checks: readonly Check[], chain: readonly Certificate[]): readonly Doubt[] {
@@ -47,7 +50,7 @@ function applied(checks: readonly Check[], chain: readonly Certificate[]): reado
   });
 }
 
-function signerDoubt({ extensions, version }: Certificate): Doubt | undefined {
+function signerWarning({ extensions, version }: Certificate): Doubt | undefined {
   const constraints = findExtension(extensions, 'basicConstraints');
   const isCa = constraints ? readBasicConstraints(constraints.value).ca : version < 3;
   if (isCa && allowsUsage(extensions, 'keyCertSign')) return undefined;
@@ -55,7 +58,7 @@ function signerDoubt({ extensions, version }: Certificate): Doubt | undefined {
   return { message: 'may not sign certificates', fix };
 }
 
-function keyIdDoubt(
+function keyIdWarning(
   { extensions }: Certificate,
   below: number,
   chain: readonly Certificate[],
@@ -71,7 +74,7 @@ function keyIdDoubt(
   return { message, fix: 'use the parent certificate that it was issued under' };
 }
 
-function timeDoubt({ notBeforeMs, notAfterMs }: Certificate, nowMs: number): Doubt | undefined {
+function timeWarning({ notBeforeMs, notAfterMs }: Certificate, nowMs: number): Doubt | undefined {
   if (notAfterMs <= nowMs) {
     const fix = 'renew it with the same key and replace the old certificate';
     return { message: `expired at ${new Date(notAfterMs).toISOString()}`, fix };
@@ -81,7 +84,7 @@ function timeDoubt({ notBeforeMs, notAfterMs }: Certificate, nowMs: number): Dou
   return { message: `is not valid until ${new Date(notBeforeMs).toISOString()}`, fix };
 }
 
-function extensionDoubt({ extensions, issuer, subject }: Certificate): Doubt | undefined {
+function extensionWarning({ extensions, issuer, subject }: Certificate): Doubt | undefined {
   const isRoot = equalBytes(issuer, subject);
   const wanted = [
     'keyUsage',
@@ -97,7 +100,7 @@ function extensionDoubt({ extensions, issuer, subject }: Certificate): Doubt | u
   return { message, fix: 'reissue it with the missing extensions' };
 }
 
-function lengthDoubt({ extensions }: Certificate, below: number): Doubt | undefined {
+function lengthWarning({ extensions }: Certificate, below: number): Doubt | undefined {
   const constraints = findExtension(extensions, 'basicConstraints');
   const most = constraints && readBasicConstraints(constraints.value).pathLength;
   if (most === undefined || most >= below) return undefined;
@@ -105,7 +108,7 @@ function lengthDoubt({ extensions }: Certificate, below: number): Doubt | undefi
   return { message, fix: 'reissue it with a larger pathLenConstraint' };
 }
 
-function policyDoubt(
+function policyWarning(
   _: Certificate,
   below: number,
   chain: readonly Certificate[],
@@ -116,7 +119,7 @@ function policyDoubt(
   return { message, fix: 'reissue it with a policy that its parent certificates allow' };
 }
 
-function keyDoubt({ spki }: Certificate): Doubt | undefined {
+function keyWarning({ spki }: Certificate): Doubt | undefined {
   const key = readPublicKey(spki);
   if (key.ok) return undefined;
   const message = `has a key that some clients reject: ${key.reason.replace(/;.*/, '')}`;
@@ -126,7 +129,7 @@ function keyDoubt({ spki }: Certificate): Doubt | undefined {
   };
 }
 
-function nameDoubt(
+function nameWarning(
   { issuer }: Certificate,
   below: number,
   chain: readonly Certificate[],

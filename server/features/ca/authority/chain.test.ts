@@ -93,9 +93,9 @@ function open(cert: string, rootCert: string = '', days = 0): OpenedCa {
   return openCa({ ...files, ...names, validityDays: 90, caValidityYears: 10 }, door);
 }
 
-function doubtsOf(ca: OpenedCa, days = 0): string {
+function warningsOf(ca: OpenedCa, days = 0): string {
   return ca
-    .doubts(NOW_MS + days * DAY_MS)
+    .warnings(NOW_MS + days * DAY_MS)
     .map(({ message, fix }) => `${message}; ${fix}`)
     .join('\n');
 }
@@ -122,7 +122,7 @@ test('a chain is complete in whatever order and files its certificates are', () 
   ];
   for (const [cert, rootCert] of ways) {
     const ca = open(cert, rootCert);
-    assert.equal([ca.chainPem, ca.rootPem, doubtsOf(ca)], [issuing + policy, root, '']);
+    assert.equal([ca.chainPem, ca.rootPem, warningsOf(ca)], [issuing + policy, root, '']);
   }
 });
 
@@ -130,7 +130,7 @@ test('a certificate that is missing in the middle is named, and the root is not 
   const missing =
     /the certificate of "O=House, CN=policy", the issuer of "O=House, CN=issuing", is missing; add it/;
   const ca = open(issuing, root);
-  assert.match(doubtsOf(ca), missing);
+  assert.match(warningsOf(ca), missing);
   assert.is(ca.rootPem, undefined);
   assert.match(refusalOf(issuing + root), missing);
 });
@@ -138,7 +138,7 @@ test('a certificate that is missing in the middle is named, and the root is not 
 test('a certificate of somebody else is refused, or as a root of its own doubted', () => {
   const foreign = /of "O=House, CN=stranger" is not part of this CA's chain; remove it/;
   assert.match(refusalOf(issuing + policy + root + stranger), foreign);
-  assert.match(doubtsOf(open(issuing + policy + root, stranger)), foreign);
+  assert.match(warningsOf(open(issuing + policy + root, stranger)), foreign);
 });
 
 test('a root that got another key has not signed what it is put above', () => {
@@ -167,7 +167,7 @@ test('a root with a key that we would not certify stands above a CA all the same
   const ca = open(below + brainpool);
   assert.is(ca.rootPem, brainpool);
   assert.match(
-    doubtsOf(ca),
+    warningsOf(ca),
     /"O=House, CN=pool" has a key that some clients reject: the key's algorithm/,
   );
 });
@@ -183,18 +183,18 @@ test('RFC 5280 §7.1: a name in another string type is the same name', () => {
   const printable = make('typed-again', { key: 'typed.key', more: ['-config', config('default')] });
   const ca = open(below + printable);
   assert.is(ca.rootPem, printable);
-  assert.match(doubtsOf(ca), /"O=House, CN=child" encodes its issuer name differently.*GnuTLS/);
+  assert.match(warningsOf(ca), /"O=House, CN=child" encodes its issuer name differently.*GnuTLS/);
 });
 
 test('what is over, or not begun, is told with its date', () => {
   const brief = make('root-brief', { key: 'root.key', days: 10 });
-  assert.is(doubtsOf(open(direct + brief)), '');
+  assert.is(warningsOf(open(direct + brief)), '');
   assert.match(
-    doubtsOf(open(direct + brief, '', 20), 20),
+    warningsOf(open(direct + brief, '', 20), 20),
     /^the certificate of "O=House, CN=root" expired at 20/,
   );
   assert.match(
-    doubtsOf(open(direct + root), -2),
+    warningsOf(open(direct + root), -2),
     /direct" is not valid until 20.*; check this machine's clock/,
   );
 });
@@ -215,9 +215,9 @@ test('what strict clients refuse is doubted, and nothing else', () => {
   ];
   for (const [extensions, lacks] of cases) {
     const cert = make('direct', { by: 'root', key: 'issuing.key', extensions });
-    const doubts = doubtsOf(open(cert + root));
-    assert.match(doubts, lacks);
-    assert.is(verifies(cert, ['-x509_strict']), doubts === '', doubts);
+    const warnings = warningsOf(open(cert + root));
+    assert.match(warnings, lacks);
+    assert.is(verifies(cert, ['-x509_strict']), warnings === '', warnings);
   }
 });
 
@@ -227,10 +227,10 @@ test('a root that allows fewer CAs below it than there are is doubted', () => {
     extensions: ['basicConstraints=critical,CA:TRUE,pathlen:1', CA[1]!, ...IDS],
   });
   assert.match(
-    doubtsOf(open(issuing + policy + narrow)),
+    warningsOf(open(issuing + policy + narrow)),
     /allows 1 intermediate CAs below it but has 2/,
   );
-  assert.is(doubtsOf(open(direct + narrow)), '');
+  assert.is(warningsOf(open(direct + narrow)), '');
 });
 
 /** Whether openssl believes in a leaf below this certificate and the root. */

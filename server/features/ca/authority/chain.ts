@@ -1,7 +1,7 @@
 // Builds a CA's chain from the certificates in its files, which may be in any order, by following
 // their signatures.
 // Invariant: each certificate in a chain is signed by the next.
-// Never here: whether clients will accept the chain (chain-doubts.ts).
+// Never here: whether clients will accept the chain (chain-warnings.ts).
 
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
@@ -19,7 +19,7 @@ import {
   readSignatureAlgorithm,
   verifySignature,
 } from '../../../../io/pki/x509/signature-algorithm.ts';
-import { chainDoubts, type Doubt } from './chain-warnings.ts';
+import { chainWarnings, type Doubt } from './chain-warnings.ts';
 import { CaError, type CaPaths, rootBeside } from './config.ts';
 
 export interface Chain {
@@ -28,7 +28,7 @@ export interface Chain {
   /** The parents on a second path, to another root. */
   readonly alternate: readonly Certificate[] | undefined;
   /** Problems that clients would have with the chain at this time. */
-  readonly doubts: (nowMs: number) => readonly Doubt[];
+  readonly warnings: (nowMs: number) => readonly Doubt[];
 }
 
 /**
@@ -56,14 +56,14 @@ export function findChain(
   const isMeant = !isSelfIssued(top) || paths.rootCert !== rootBeside(paths.cert);
   const [stranger] = strangers;
   const strange = stranger !== undefined && isMeant ? [explain(top, stranger)] : [];
-  return { above, alternate, doubts: (nowMs) => [...strange, ...chainDoubts(chain, nowMs)] };
+  return { above, alternate, warnings: (nowMs) => [...strange, ...chainWarnings(chain, nowMs)] };
 }
 
 /** The paths from `issuing` upwards. At a fork, the first match in `known` is the default. */
 export function chainsAbove(
   issuing: Certificate,
   known: readonly Certificate[],
-): Omit<Chain, 'doubts'> {
+): Omit<Chain, 'warnings'> {
   const above = certificatesAbove(issuing, known);
   const top = above.at(-1) ?? issuing;
   const others = [issuing, ...above].slice(0, -1).flatMap((lower, at) => {

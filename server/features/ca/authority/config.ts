@@ -34,7 +34,9 @@ export interface CaConfig extends KeyAccess {
   readonly rootCrlUrl?: string;
   readonly rootUrl?: string;
   /** The URLs of a successor CA (succession.ts), by its id. */
-  readonly heirAddresses?: (id: string) => Pick<CaConfig, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'>;
+  readonly successorAddresses?: (
+    id: string,
+  ) => Pick<CaConfig, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'>;
 }
 
 export interface CaPaths extends KeyAccess {

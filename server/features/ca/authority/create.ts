@@ -92,7 +92,7 @@ export interface CaFiles {
   /** Set if this key was revoked (revoked-key.ts). */
   readonly revocation?: Revocation;
   /** Reasons why clients may reject issued certificates. */
-  readonly doubts?: Chain['doubts'];
+  readonly warnings?: Chain['warnings'];
   /** Describes what was just created. */
   readonly made?: string;
 }

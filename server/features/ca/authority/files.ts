@@ -46,7 +46,7 @@ function openOrCreate(config: CaConfig, paths: CaPaths, door: CaDoor): Successio
       const whole = withHistory(files, paths, door, door.nowMs);
       const { issuer, above } = latestOf(whole);
       // A later key is in the database, so it can be renewed only while the server runs.
-      if (door.hasPeers || whole.heirs.length > 0) checkCa(issuer.certificate, paths.cert);
+      if (door.hasPeers || whole.successors.length > 0) checkCa(issuer.certificate, paths.cert);
       else checkIssuing(issuer.certificate, paths.cert, door.nowMs, above);
       return whole;
     }

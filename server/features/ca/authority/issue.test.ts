@@ -8,7 +8,7 @@ import type {
   IssuedCertificate,
   IssueRequest,
   IssueResult,
-} from '../../../../core/features/acme/contract/issuance.ts';
+} from '../../../../core/features/ca/issuance.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { sortIdentifiers } from '../../../../core/lib/names/identifier.ts';

@@ -3,10 +3,7 @@
 // policy; no clock, no randomness.
 
 import { canonical } from '../../../../core/crdt/canonical.ts';
-import type {
-  IssueRequest,
-  IssueResult,
-} from '../../../../core/features/acme/contract/issuance.ts';
+import type { IssueRequest, IssueResult } from '../../../../core/features/ca/issuance.ts';
 import { fromBase64Url, toHex } from '../../../../core/lib/bytes.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { isDevice } from '../../../../core/lib/names/device.ts';

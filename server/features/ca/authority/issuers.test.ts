@@ -31,7 +31,7 @@ function made(name: string): CaConfig & { readonly rootKeyFile: string } {
     ...{ certFile: join(directory, name, 'cert.pem'), commonName: 'CA', validityDays: 90 },
     ...({ keyType: 'ec:P-256', caValidityYears: 2 } as const),
     rootKeyFile: join(directory, name, 'root-key.pem'),
-    heirAddresses: (id: string) => ({ crlUrl: `http://ca.test/ca/${id}/crl` }),
+    successorAddresses: (id: string) => ({ crlUrl: `http://ca.test/ca/${id}/crl` }),
   };
   openCa(config, at(NOW_MS));
   return config;
@@ -63,9 +63,9 @@ test('a CA whose later key has expired still opens, so that the key can be renew
   const config = made('expired');
   const later = [signed(config, NOW_MS, true)];
   const door = { ...at(NOW_MS + 3 * YEAR_MS), later };
-  assert.ok(openCa(config, door).heirs[0]!.expiresMs < door.nowMs);
+  assert.ok(openCa(config, door).successors[0]!.expiresMs < door.nowMs);
   const renewed = openCa(config, { ...door, later: [...later, ...renewalFiles(config, door)] });
-  assert.ok(renewed.heirs[0]!.expiresMs > door.nowMs);
+  assert.ok(renewed.successors[0]!.expiresMs > door.nowMs);
 });
 
 test('a new key makes a CA of its own below the same root, and every node can open it', () => {
@@ -75,11 +75,11 @@ test('a new key makes a CA of its own below the same root, and every node can op
     openCa(config, { ...at(NOW_MS), later }),
     openCa(config, { ...at(NOW_MS), later }),
   ];
-  const [heir] = first.heirs;
-  assert.match(heir!.id, /^default\.[0-9a-f]{8}$/);
-  assert.is(heir!.rootPem, first.rootPem);
-  assert.not.equal(heir!.issuer.certificate.subject, first.issuer.certificate.subject);
-  assert.equal(second.heirs[0]!.issuer.key.seed(), heir!.issuer.key.seed());
+  const [successor] = first.successors;
+  assert.match(successor!.id, /^default\.[0-9a-f]{8}$/);
+  assert.is(successor!.rootPem, first.rootPem);
+  assert.not.equal(successor!.issuer.certificate.subject, first.issuer.certificate.subject);
+  assert.equal(second.successors[0]!.issuer.key.seed(), successor!.issuer.key.seed());
   assert.not(later[0]!.key!.includes('PRIVATE'));
 });
 
@@ -88,13 +88,15 @@ test('RFC 5280 §5: lists speak for all certificates of a name, so no two keys h
   const later: LaterFile[] = [];
   for (const secs of [0, 1, 2]) later.push(signed(config, NOW_MS + secs * 1000, true, later));
   const ca = openCa(config, { ...at(NOW_MS), later });
-  const subjects = [ca, ...ca.heirs].map(({ chainPem }) => new X509Certificate(chainPem).subject);
+  const subjects = [ca, ...ca.successors].map(
+    ({ chainPem }) => new X509Certificate(chainPem).subject,
+  );
   assert.equal(new Set(subjects).size, 4);
   assert.equal(subjects.slice(1, 3), ['CN=CA 2026-09-01', 'CN=CA 2026-09-01T00:00:01.000']);
 });
 
-test('an heir issues once all nodes have heard of it; addresses without an id stay with the first', () => {
-  const config = made('heir');
+test('a successor issues once all nodes have heard of it; addresses without an id stay with the first', () => {
+  const config = made('successor');
   const ca = openCa(config, { ...at(NOW_MS), later: [signed(config, NOW_MS, true)] });
   const read = readConfig('', 'test');
   if (!read.ok) throw new Error('the defaults are no configuration');
@@ -104,9 +106,9 @@ test('an heir issues once all nodes have heard of it; addresses without an id st
       ({ id, successorOf }) => `${id}${successorOf === undefined ? '' : ` of ${successorOf}`}`,
     );
   };
-  const heir = `${ca.heirs[0]!.id} of default`;
-  assert.equal(idsAt(NOW_MS + 60_000), ['default', heir]);
-  assert.equal(idsAt(NOW_MS + 120_000), [heir, 'default']);
+  const successor = `${ca.successors[0]!.id} of default`;
+  assert.equal(idsAt(NOW_MS + 60_000), ['default', successor]);
+  assert.equal(idsAt(NOW_MS + 120_000), [successor, 'default']);
 });
 
 test('a root that would end first gets a new certificate for its key, and the old one goes on', () => {
@@ -116,7 +118,7 @@ test('a root that would end first gets a new certificate for its key, and the ol
   const later = renewalFiles(config, at(atMs));
   const after = openCa(config, { ...at(atMs), later });
   assert.ok(after.rootExpiresMs > after.expiresMs && after.expiresMs > before.rootExpiresMs);
-  assert.equal(after.doubts(atMs), []);
+  assert.equal(after.warnings(atMs), []);
   const issuing = new X509Certificate(after.chainPem);
   for (const { rootPem } of [before, after]) {
     assert.ok(issuing.verify(new X509Certificate(rootPem!).publicKey));
@@ -131,7 +133,7 @@ test('what another root has signed, or nobody, counts for nothing', () => {
   const foreign = [signed(other, NOW_MS, false), signed(other, NOW_MS, true)];
   const list = rootListFile(other, at(NOW_MS + 5000));
   const later = [...foreign, list, { atMs: NOW_MS, pem: 'nothing' }];
-  const plain = (ca: OpenedCa) => [ca.chainPem, ca.rootList?.number, ca.heirs.length];
+  const plain = (ca: OpenedCa) => [ca.chainPem, ca.rootList?.number, ca.successors.length];
   assert.equal(plain(openCa(own, { ...at(NOW_MS), later })), plain(openCa(own, at(NOW_MS))));
 });
 
@@ -155,7 +157,7 @@ test('a file that cannot be read to its end keeps no node from starting', () => 
   // The first part of the name of its issuer says that it is longer than the name.
   parseCertificate(der).issuer[3] = 0x7f;
   const later = [{ atMs: NOW_MS, pem: toPem('CERTIFICATE', der) }];
-  assert.is(openCa(config, { ...at(NOW_MS), later }).heirs.length, 0);
+  assert.is(openCa(config, { ...at(NOW_MS), later }).successors.length, 0);
 });
 
 test('without the key of the root nothing is signed, and the message helps', () => {

@@ -1,6 +1,6 @@
 // The state of a CA after renewals: its files plus everything signed for it later. A new
 // certificate for the same key, including the root's, replaces the old one. A new key creates a
-// successor ("heir"): a separate CA with its own CRLs and chain. The first key is kept, because it
+// successor: a separate CA with its own CRLs and chain. The first key is kept, because it
 // signs the CRLs for older certificates.
 // Invariant: only what the parent signed, or a chain record names (chain-record.ts), has any effect.
 
@@ -15,7 +15,7 @@ import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { chainsAbove, isSignedBy, listSignerOf } from './chain.ts';
 import { chainRecordsIn, type StoredChain } from './chain-record.ts';
-import { chainDoubts } from './chain-warnings.ts';
+import { chainWarnings } from './chain-warnings.ts';
 import { belongsTogether, certificatesIn } from './checks.ts';
 import { firstSecret } from './cluster-secret-file.ts';
 import type { CaFiles, LaterFile, Replacement } from './create.ts';
@@ -23,7 +23,7 @@ import { withRevocations } from './revoked-key.ts';
 import { CRL_LABEL, isNextList, rootListIn } from './root-list.ts';
 import { unsealKey } from './sealed-key.ts';
 
-export interface Heir {
+export interface Successor {
   /** Distinguishes the successors of one CA. */
   readonly tag: string;
   /** When it starts to issue, which leaves time for it to reach every node. */
@@ -34,7 +34,7 @@ export interface Heir {
 export interface Succession {
   readonly files: CaFiles;
   /** Oldest first. */
-  readonly heirs: readonly Heir[];
+  readonly successors: readonly Successor[];
   readonly replacement?: Replacement;
 }
 
@@ -56,39 +56,42 @@ export function succession(
 
 function withLater(files: CaFiles, later: readonly LaterFile[], keys: SuccessorKeys): Succession {
   const sorted = [...later].sort((a, b) => a.atMs - b.atMs || (a.pem < b.pem ? -1 : 1));
-  const plain = applyAll({ files, heirs: [] }, sorted, (before, each) =>
+  const plain = applyAll({ files, successors: [] }, sorted, (before, each) =>
     succeed(before, each, keys),
   );
   const { above } = plain.files;
-  const withRoot = plain.heirs.map((heir) => ({ ...heir, files: { ...heir.files, above } }));
+  const withRoot = plain.successors.map((successor) => ({
+    ...successor,
+    files: { ...successor.files, above },
+  }));
   const records = chainRecordsIn(sorted);
-  const whole = applyAll({ ...plain, heirs: withRoot }, records, (before, each) =>
+  const whole = applyAll({ ...plain, successors: withRoot }, records, (before, each) =>
     withChain(before, each, keys),
   );
   // Only replaced files add a plain successor after a chain record.
   const lastMs = activationMs(records.at(-1)?.atMs ?? 0);
-  const isLate = ({ tag }: Heir): boolean =>
-    plain.heirs.some((heir) => heir.tag === tag && heir.sinceMs > lastMs);
-  const heirs = whole.heirs.toSorted((a, b) => Number(isLate(a)) - Number(isLate(b)));
+  const isLate = ({ tag }: Successor): boolean =>
+    plain.successors.some((successor) => successor.tag === tag && successor.sinceMs > lastMs);
+  const successors = whole.successors.toSorted((a, b) => Number(isLate(a)) - Number(isLate(b)));
   const pems = [
     ...(files.rootList ? [toPem(CRL_LABEL, files.rootList.der)] : []),
     ...sorted.map(({ pem }) => pem),
   ];
-  return mapFiles({ ...whole, heirs }, (each) => {
+  return mapFiles({ ...whole, successors }, (each) => {
     const chain = [each.issuer.certificate, ...each.above];
-    const doubts = each === files ? files.doubts : undefined;
+    const warnings = each === files ? files.warnings : undefined;
     const signer = listSignerOf(each);
     return {
       ...each,
       rootList: signer === undefined ? each.rootList : latestList(pems, signer),
-      doubts: doubts ?? ((nowMs) => chainDoubts(chain, nowMs)),
+      warnings: warnings ?? ((nowMs) => chainWarnings(chain, nowMs)),
     };
   });
 }
 
 /** Every key of a CA with its certificates, oldest first. */
-export function generationsOf({ files, heirs }: Succession): readonly CaFiles[] {
-  return [files, ...heirs.map((heir) => heir.files)];
+export function generationsOf({ files, successors }: Succession): readonly CaFiles[] {
+  return [files, ...successors.map((successor) => successor.files)];
 }
 
 /** The newest key, which may not issue yet. */
@@ -112,8 +115,11 @@ function applyAll<T>(
   }, start);
 }
 
-function mapFiles({ files, heirs }: Succession, map: (each: CaFiles) => CaFiles): Succession {
-  return { files: map(files), heirs: heirs.map((heir) => ({ ...heir, files: map(heir.files) })) };
+function mapFiles({ files, successors }: Succession, map: (each: CaFiles) => CaFiles): Succession {
+  return {
+    files: map(files),
+    successors: successors.map((successor) => ({ ...successor, files: map(successor.files) })),
+  };
 }
 
 function latestList(pems: readonly string[], root: Certificate): RevocationList | undefined {
@@ -135,41 +141,46 @@ function withChain(before: Succession, record: StoredChain, keys: SuccessorKeys)
     return mapFiles(before, (each) => (each === old ? filesFor(old.issuer.key) : each));
   }
   const key = keyFor(certificate, record, before.files.issuer.key, keys);
-  return key ? withHeir(before, filesFor(key), activationMs(record.atMs, record.delayMs)) : before;
+  return key
+    ? withSuccessor(before, filesFor(key), activationMs(record.atMs, record.delayMs))
+    : before;
 }
 
-function withHeir(before: Succession, files: CaFiles, sinceMs: number): Succession {
+function withSuccessor(before: Succession, files: CaFiles, sinceMs: number): Succession {
   return {
     ...before,
-    heirs: [...before.heirs, { tag: tagOf(files.issuer.keyId), sinceMs, files }],
+    successors: [...before.successors, { tag: tagOf(files.issuer.keyId), sinceMs, files }],
   };
 }
 
 /** Applies a plain certificate, as earlier releases do. Throws Refusal or DerError. */
 function succeed(before: Succession, later: LaterFile, keys: SuccessorKeys): Succession {
-  const { files, heirs } = before;
+  const { files, successors } = before;
   const top = files.above.at(-1);
   const [certificate] = certificatesIn(later.pem);
   if (top === undefined || certificate === undefined) return before;
   if (isSelfIssued(certificate)) {
     const isNext = isSignedBy(certificate, top) && certificate.notAfterMs > top.notAfterMs;
     const above = [...files.above.slice(0, -1), certificate];
-    return isNext && isSelfIssued(top) ? { files: { ...files, above }, heirs } : before;
+    return isNext && isSelfIssued(top) ? { files: { ...files, above }, successors } : before;
   }
   if (!isSignedBy(certificate, files.above[0]!)) return before;
   const renewed = renewal(files.issuer, certificate);
-  if (renewed !== undefined) return { files: { ...files, issuer: renewed }, heirs };
-  const renewedHeirs = heirs.map((heir) => {
-    const issuer = renewal(heir.files.issuer, certificate);
-    return issuer && { ...heir, files: { ...heir.files, issuer } };
+  if (renewed !== undefined) return { files: { ...files, issuer: renewed }, successors };
+  const renewedSuccessors = successors.map((successor) => {
+    const issuer = renewal(successor.files.issuer, certificate);
+    return issuer && { ...successor, files: { ...successor.files, issuer } };
   });
-  if (renewedHeirs.some((heir) => heir !== undefined)) {
-    return { files, heirs: heirs.map((heir, at) => renewedHeirs[at] ?? heir) };
+  if (renewedSuccessors.some((successor) => successor !== undefined)) {
+    return {
+      files,
+      successors: successors.map((successor, at) => renewedSuccessors[at] ?? successor),
+    };
   }
   const key = keyFor(certificate, later, files.issuer.key, keys);
   if (key === undefined) return before;
   const issuer = makeIssuer(key, certificate.der);
-  return withHeir(before, { issuer, above: files.above }, activationMs(later.atMs));
+  return withSuccessor(before, { issuer, above: files.above }, activationMs(later.atMs));
 }
 
 /** The issuer with a new certificate for the same key. The later expiry wins. */

@@ -8,7 +8,7 @@ import {
   type CertificateTerms,
   type IssueRequest,
   LEAF_KEY_USAGES,
-} from '../../../../core/features/acme/contract/issuance.ts';
+} from '../../../../core/features/ca/issuance.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import {

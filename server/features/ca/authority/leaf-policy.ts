@@ -2,10 +2,7 @@
 // profile.
 // Invariant: terms override the configuration, because an order's terms are the same on all nodes.
 
-import type {
-  CertificateTerms,
-  LeafKeyUsage,
-} from '../../../../core/features/acme/contract/issuance.ts';
+import type { CertificateTerms, LeafKeyUsage } from '../../../../core/features/ca/issuance.ts';
 import { isDevice, partsOf } from '../../../../core/lib/names/device.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';

@@ -4,8 +4,8 @@
 import { X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
 import { mailTerms } from '../../../../core/features/acme/profile.ts';
+import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';

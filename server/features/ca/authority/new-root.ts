@@ -59,7 +59,7 @@ export function newRoot(
     old,
   );
   const id = `${config.id}.${tagOf(keyIdOf(key.publicKey.bits))}`;
-  const crlUrl = config.heirAddresses?.(id).rootCrlUrl;
+  const crlUrl = config.successorAddresses?.(id).rootCrlUrl;
   const extensions = previous.extensions.filter(({ oid }) => oid !== OID.nameConstraints);
   const own = [...pointers(crlUrl === undefined ? {} : { crlUrl }), ...constraints];
   const issuing = signed(planSuccessor({ ...previous, extensions }, root, parts, own), root);

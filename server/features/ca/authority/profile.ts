@@ -4,7 +4,7 @@
 // here: signing and linting (lint.ts).
 
 import { createHmac, hash } from 'node:crypto';
-import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
+import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import { toUtf8 } from '../../../../core/lib/bytes.ts';
 import { formatTime, graceOf, lasting } from '../../../../core/lib/time.ts';
 import type { CertificatePlan } from '../../../../io/pki/x509/certificate.ts';

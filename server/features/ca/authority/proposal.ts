@@ -111,7 +111,7 @@ function needsNoRecord(
   const renewsRoot = (each: Certificate): boolean =>
     [each, top].every(isSelfIssued) && isSignedBy(each, top) && each.notAfterMs > top.notAfterMs;
   const renewsFirstKey =
-    whole.heirs.length === 0 && issuing.notAfterMs > issuer.certificate.notAfterMs;
+    whole.successors.length === 0 && issuing.notAfterMs > issuer.certificate.notAfterMs;
   return changed.every(renewsRoot) && (renewsFirstKey || isNewKey(proposal, whole));
 }
 

@@ -15,7 +15,7 @@ import { rootListIn } from './root-list.ts';
 /** The keys of a CA, as succession.ts lists them. */
 interface Keys {
   readonly files: CaFiles;
-  readonly heirs: readonly { readonly files: CaFiles }[];
+  readonly successors: readonly { readonly files: CaFiles }[];
 }
 
 /** Sets `revocation` for each key of a CA. `first` is what its files on disk contain. */
@@ -24,7 +24,7 @@ export function withRevocations<Whole extends Keys>(
   first: CaFiles,
   later: readonly LaterFile[],
 ): Whole {
-  const all = [first, whole.files, ...whole.heirs.map(({ files }) => files)];
+  const all = [first, whole.files, ...whole.successors.map(({ files }) => files)];
   const lists = [...all.flatMap(({ rootList }) => rootList ?? []), ...listsIn(later, all)];
   if (lists.every(({ revoked }) => revoked.length === 0)) return whole;
   const known = [first.issuer.certificate, ...later.flatMap(readableCertificates)];
@@ -38,13 +38,16 @@ export function withRevocations<Whole extends Keys>(
     const revocation = inUse[0] ?? earlier[0];
     return revocation === undefined ? files : { ...files, revocation };
   };
-  const heirs = whole.heirs.map((heir) => ({ ...heir, files: mark(heir.files) }));
-  return { ...whole, files: mark(whole.files), heirs };
+  const successors = whole.successors.map((successor) => ({
+    ...successor,
+    files: mark(successor.files),
+  }));
+  return { ...whole, files: mark(whole.files), successors };
 }
 
 /** Call before a key is certified, put into a CSR or imported. Throws CaError if it was revoked. */
-export function requireUnrevoked({ files, heirs }: Keys, spki: Uint8Array): void {
-  for (const { issuer, revocation } of [files, ...heirs.map((heir) => heir.files)]) {
+export function requireUnrevoked({ files, successors }: Keys, spki: Uint8Array): void {
+  for (const { issuer, revocation } of [files, ...successors.map((successor) => successor.files)]) {
     if (revocation === undefined || !equalBytes(issuer.certificate.spki, spki)) continue;
     throw new CaError(
       `this key cannot be certified again, because certificate ${revocation.serial} was ` +

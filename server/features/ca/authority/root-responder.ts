@@ -38,7 +38,7 @@ const RETRY_MS = 60_000;
 
 /** A CA's root; undefined if it is unknown or is not the direct parent. */
 export function rootAbove(
-  { id, issuer, heirs, rootPem, rootList }: OpenedCa,
+  { id, issuer, successors, rootPem, rootList }: OpenedCa,
   keyFile: string,
   access: KeyAccess,
 ): RootAuthority | undefined {
@@ -46,7 +46,7 @@ export function rootAbove(
   const certificate = parseCertificate(fromPem(rootPem)[0]!.der);
   const key = readPublicKey(certificate.spki);
   if (!key.ok) return undefined;
-  const issued = [issuer, ...heirs.map((heir) => heir.issuer)].filter((below) => {
+  const issued = [issuer, ...successors.map((successor) => successor.issuer)].filter((below) => {
     return !isSelfIssued(below.certificate) && isSignedBy(below.certificate, certificate);
   });
   if (issued.length === 0) return undefined;

@@ -108,7 +108,7 @@ function chainRecordError(
 }
 
 function chainsOf(ca: OpenedCa): readonly { readonly pem: string }[] {
-  return [ca, ...ca.heirs].map(({ chainPem, rootPem, alternate }) => ({
+  return [ca, ...ca.successors].map(({ chainPem, rootPem, alternate }) => ({
     pem: [chainPem, rootPem, alternate?.chainPem, alternate?.rootPem].join(''),
   }));
 }

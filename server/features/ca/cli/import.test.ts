@@ -135,7 +135,7 @@ class Host {
     const config = { ...files, ...settings, validityDays: 90, caValidityYears: 10 };
     const door = { nowMs: Date.now(), random: randomBytes, later: later ?? (await this.later()) };
     const ca = openCa(config, door);
-    return [ca, ...ca.heirs];
+    return [ca, ...ca.successors];
   }
 
   async latest(): Promise<CertificateAuthority> {
@@ -295,7 +295,10 @@ test('a pending key cannot be imported once the cluster secret has been rotated'
   await host.start();
   await host.request(' --new-key', {});
   const { issuer } = await host.latest();
-  const [whole, secret] = [{ files: { issuer, above: [] }, heirs: [] }, firstSecret(issuer.key)];
+  const [whole, secret] = [
+    { files: { issuer, above: [] }, successors: [] },
+    firstSecret(issuer.key),
+  ];
   const state = { whole, secret, later: await host.later() };
   const file = readCertFile('file', host.pki.path('signed.pem'))!;
   assert.is(importableKeys(state, file).length, 2);

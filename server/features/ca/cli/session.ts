@@ -27,10 +27,11 @@ import { read, withConfig } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/setting/config.ts';
 import { implausible } from '../../../host/build-date.ts';
 import { requireCurrentSecret } from '../../cluster/cli/rekey.ts';
+import { hostOf } from '../addresses.ts';
 import { certifiedUrl, peekCaFiles, plainConfig } from '../authorities.ts';
 import { saveCertificates, saveKey } from '../authority/cert-file.ts';
 import { listSignerOf } from '../authority/chain.ts';
-import { chainDoubts } from '../authority/chain-warnings.ts';
+import { chainWarnings } from '../authority/chain-warnings.ts';
 import { openKey } from '../authority/checks.ts';
 import { firstSecret } from '../authority/cluster-secret-file.ts';
 import { type CaConfig, CaError, caPaths } from '../authority/config.ts';
@@ -48,7 +49,6 @@ import {
 import { withRevocations } from '../authority/revoked-key.ts';
 import { CRL_LABEL } from '../authority/root-list.ts';
 import { tryLeaves } from '../authority/trial-leaves.ts';
-import { hostOf } from '../own-certificate.ts';
 
 /** One command's view of a CA's settings. */
 export interface CaCommand {
@@ -144,7 +144,7 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   const { changesRoot = false } = proposal;
   await tryLeaves({ current: latestOf(whole), next, changesRoot, ownName }, ca, door);
   const { certificate } = next.issuer;
-  for (const { message, fix } of chainDoubts([certificate, ...next.above], door.nowMs)) {
+  for (const { message, fix } of chainWarnings([certificate, ...next.above], door.nowMs)) {
     context.tell(messageText(`warning: ${message}; ${fix}`, context.isTerminal));
   }
   const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
@@ -155,7 +155,7 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
     const waitMs = latestOf(whole).revocation ? 0 : delayMs;
     return { ...installed, ...(hasNewKey && { delayMs: waitMs }) };
   }
-  if (later !== undefined && (hasNewKey || whole.heirs.length > 0)) {
+  if (later !== undefined && (hasNewKey || whole.successors.length > 0)) {
     throw new CaError('--output only works for the key in key_file; omit it');
   }
   const { rootList } = latestOf(whole);
@@ -212,7 +212,7 @@ function requireSuccessors({ ca, later, whole }: CaSession): void {
         '[[ca]] with a new key in the token instead (see docs/rollover.md)',
     );
   }
-  if (ca.crlUrl === undefined || ca.heirAddresses?.('').crlUrl !== undefined) return;
+  if (ca.crlUrl === undefined || ca.successorAddresses?.('').crlUrl !== undefined) return;
   throw new CaError(
     'crl_url points to another server, which would need a second CRL for the new key; keep the ' +
       'key, or serve that URL from Akamu (see docs/revocation.md)',

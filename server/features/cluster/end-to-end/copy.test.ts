@@ -19,9 +19,9 @@ test('a copy does not start while the node that it was made of runs, and takes i
     assert.match(refused, 'start this one with an empty database');
     const { node } = a;
     await a.close();
-    const heir = await start('copy', { gossip: {} });
-    await heir.ready();
-    assert.is(heir.node, node);
+    const successor = await start('copy', { gossip: {} });
+    await successor.ready();
+    assert.is(successor.node, node);
   }));
 
 test.run();

@@ -11,8 +11,8 @@ import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConfig } from '../../../config/index.ts';
+import { issueToServer } from '../../acme/own-certificates/own-certificate.ts';
 import { openCa } from '../../ca/authority/ca.ts';
-import { issueToServer } from '../../ca/own-certificate.ts';
 
 const CLIENT = new URL('../../../../io/peer/https-client.js', import.meta.url).href;
 

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
+import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import type { WebRequest } from '../../../../core/lib/web.ts';
 import { History, record, response, status } from '../../../testing/history.ts';
 import { oneCertificate } from './one-certificate.ts';

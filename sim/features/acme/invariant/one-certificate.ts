@@ -7,8 +7,8 @@
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
+import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';

@@ -9,7 +9,6 @@
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import type { IssueRequest } from '../../../../core/features/acme/contract/issuance.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import {
   authorizationSpec,
@@ -17,6 +16,7 @@ import {
   issuedMsOf,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
+import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { about, originOf, recordText } from '../../../check/explanation.ts';

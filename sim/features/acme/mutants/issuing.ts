@@ -3,7 +3,7 @@
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
-import type { IssuedCertificate } from '../../../../core/features/acme/contract/issuance.ts';
+import type { IssuedCertificate } from '../../../../core/features/ca/issuance.ts';
 import type { CrlEntry } from '../../../../core/features/revocation/crl-entries.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../../../core/lib/bytes.ts';
 import { originOf } from '../../../check/explanation.ts';

@@ -2,27 +2,23 @@
 // Invariant: its key never leaves the memory of this process.
 
 import { randomBytes } from 'node:crypto';
-import { gate, type OwnApplication } from '../../../core/features/acme/gate.ts';
-import type { OwnCertificateCommand } from '../../../core/features/acme/own-certificate.ts';
-import { toBase64Url } from '../../../core/lib/bytes.ts';
-import {
-  type Identifier,
-  readDnsName,
-  readIpAddress,
-  sortIdentifiers,
-} from '../../../core/lib/names/identifier.ts';
-import { CLOCK_GRACE_MS, DAY_MS } from '../../../core/lib/time.ts';
-import { OperatorError } from '../../../io/operator-error.ts';
-import { toPem } from '../../../io/pki/pem.ts';
-import { signCertificate } from '../../../io/pki/x509/certificate.ts';
-import { basicConstraintsLeaf } from '../../../io/pki/x509/extensions.ts';
-import { generateCaKey } from '../../../io/pki/x509/keys.ts';
-import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
-import { encodeName } from '../../../io/pki/x509/name.ts';
-import type { TlsIdentity } from '../../http/tls.ts';
-import type { OperatorSide } from '../../node/engine.ts';
-import type { CertificateAuthority } from './authority/ca.ts';
-import { positiveSerial, wholeSecond } from './authority/profile.ts';
+import { gate, type OwnApplication } from '../../../../core/features/acme/gate.ts';
+import type { OwnCertificateCommand } from '../../../../core/features/acme/own-certificate.ts';
+import { toBase64Url } from '../../../../core/lib/bytes.ts';
+import { type Identifier, sortIdentifiers } from '../../../../core/lib/names/identifier.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { basicConstraintsLeaf } from '../../../../io/pki/x509/extensions.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { encodeName } from '../../../../io/pki/x509/name.ts';
+import type { TlsIdentity } from '../../../http/tls.ts';
+import type { OperatorSide } from '../../../node/engine.ts';
+import { hostOf } from '../../ca/addresses.ts';
+import type { CertificateAuthority } from '../../ca/authority/ca.ts';
+import { positiveSerial, wholeSecond } from '../../ca/authority/profile.ts';
 
 const LIFETIME_MS = 30 * DAY_MS;
 
@@ -98,14 +94,4 @@ export function requireApproval(
   const denial = gate({ for: holder, ca, identifiers }, nowMs);
   if (denial === undefined) return;
   throw new OperatorError(`cannot issue the ${holder}'s own certificate: ${denial.detail}`);
-}
-
-/** The name that a listener at this URL needs a certificate for. */
-export function hostOf(baseUrl: string): Identifier {
-  const host = new URL(baseUrl).hostname.replace(/^\[|\]$/g, '');
-  const ip = readIpAddress(host);
-  if (ip.ok) return ip.value;
-  const dns = readDnsName(host);
-  if (dns.ok) return dns.value;
-  throw new OperatorError(`the host in base_url is not a valid certificate name: ${dns.reason}`);
 }

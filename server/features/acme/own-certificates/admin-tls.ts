@@ -4,14 +4,15 @@
 
 import type { Server, ServerOptions } from 'node:https';
 import { createServer, type Server as TlsServer } from 'node:tls';
-import { objectionTo } from '../../../core/lib/names/name-constraints.ts';
-import type { Log } from '../../../io/log.ts';
-import { accountOf } from '../../../io/operator-error.ts';
-import type { Config } from '../../config/setting/config.ts';
-import { HTTP_LIMITS } from '../../http/server.ts';
-import { ListenerTls, type Withdrawn } from '../../http/tls.ts';
-import type { CertificateAuthority } from './authority/ca.ts';
-import { hostOf, type OwnCertificate } from './own-certificate.ts';
+import { objectionTo } from '../../../../core/lib/names/name-constraints.ts';
+import type { Log } from '../../../../io/log.ts';
+import { accountOf } from '../../../../io/operator-error.ts';
+import type { Config } from '../../../config/setting/config.ts';
+import { HTTP_LIMITS } from '../../../http/server.ts';
+import { ListenerTls, type Withdrawn } from '../../../http/tls.ts';
+import { hostOf } from '../../ca/addresses.ts';
+import type { CertificateAuthority } from '../../ca/authority/ca.ts';
+import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 
 export interface AdminTlsOptions {

@@ -2,8 +2,8 @@
 // on the request and the CA, so all nodes issue the same one for an order. The serial is a PRF of
 // the order and the CSR under a CA-derived secret, and the validity comes from the order.
 
-import type { Identifier } from '../../../lib/names/identifier.ts';
-import type { DottedOid, SubjectPart } from '../../../lib/x509.ts';
+import type { Identifier } from '../../lib/names/identifier.ts';
+import type { DottedOid, SubjectPart } from '../../lib/x509.ts';
 
 export interface IssueRequest {
   /** The id of the issuing `[[ca]]`. */

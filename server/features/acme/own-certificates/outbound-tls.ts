@@ -5,14 +5,14 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { SecureContext } from 'node:tls';
-import { type ClientTls, trustingContext } from '../../../io/files/client-tls.ts';
-import type { Log } from '../../../io/log.ts';
-import { accountOf } from '../../../io/operator-error.ts';
-import { tlsTrust } from '../../../io/pki/trust-anchors.ts';
-import type { Config, Destination } from '../../config/setting/config.ts';
-import type { TlsIdentity } from '../../http/tls.ts';
-import { fromFiles, type IdentitySource, type Withdrawn } from '../../http/tls.ts';
-import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import { type ClientTls, trustingContext } from '../../../../io/files/client-tls.ts';
+import type { Log } from '../../../../io/log.ts';
+import { accountOf } from '../../../../io/operator-error.ts';
+import { tlsTrust } from '../../../../io/pki/trust-anchors.ts';
+import type { Config, Destination } from '../../../config/setting/config.ts';
+import type { TlsIdentity } from '../../../http/tls.ts';
+import { fromFiles, type IdentitySource, type Withdrawn } from '../../../http/tls.ts';
+import type { CertificateAuthority, OpenedCa } from '../../ca/authority/ca.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 
@@ -80,7 +80,7 @@ export class OutboundTls {
   #ownTrust(): string {
     const { config, authorities } = this.#options;
     const cas = config.ca.flatMap(({ id }) => authorities.get(id) ?? []);
-    const issuers = cas.flatMap((ca) => [ca, ...ca.heirs]);
+    const issuers = cas.flatMap((ca) => [ca, ...ca.successors]);
     return tlsTrust(issuers.map((ca) => new X509Certificate(ca.rootPem ?? ca.chainPem)));
   }
 
