@@ -2,7 +2,7 @@
 // console. Invariant: every request gets exactly one response, even if its handler fails.
 
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import { responseOf } from '../core/contract/admin-response.ts';
+import { responseOf } from '../core/admin-response.ts';
 import type { WebResponse } from '../core/lib/web.ts';
 import { refusal } from '../core/runtime/result.ts';
 import type { Log } from '../io/log.ts';

@@ -1,7 +1,7 @@
 // The result of a command: a typed value, or an error that says what is wrong and what to do.
 
+import type { AdminErrorCode } from '../lib/error-code.ts';
 import type { JsonObject } from '../lib/json.ts';
-import type { AdminErrorCode } from './error-code.ts';
 
 export interface Refusal {
   readonly ok: false;
@@ -37,12 +37,6 @@ export function notStorable(kind: string, field: string): Refusal {
   const error = `nothing was changed, because the ${kind} record would be invalid (${field})`;
   const fix = 'check the request for a mistyped ID, unusual characters or a very long value';
   return refusal('invalid_request', error, fix);
-}
-
-/** The error for an object that this node lacks and an unreachable node may have. */
-export function peersUnreachable(error: string): Refusal {
-  const fix = 'retry, or check the nodes with: akamu cluster status';
-  return refusal('peers_unreachable', `${error}, and some nodes are unreachable`, fix);
 }
 
 /** Replaces a result whose write no peer has stored, if the durability is `strict`. */

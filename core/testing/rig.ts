@@ -4,7 +4,7 @@
 
 import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { readAttestation } from '../../server/features/acme/validate/device-attest-01.ts';
-import { responseOf } from '../contract/admin-response.ts';
+import { responseOf } from '../admin-response.ts';
 import type { RangeQuery } from '../crdt/columns.ts';
 import { meets, type Selection } from '../crdt/columns.ts';
 import { changedMetadata, replicaFrom } from '../crdt/metadata.ts';

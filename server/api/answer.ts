@@ -1,6 +1,6 @@
 // The return value of an admin route's handler, and its rendering as an HTTP response.
 
-import { responseOf } from '../../core/contract/admin-response.ts';
+import { responseOf } from '../../core/admin-response.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Result } from '../../core/runtime/result.ts';
 

@@ -3,7 +3,7 @@
 // role does not allow it, and every error says what to do.
 
 import type { IncomingMessage } from 'node:http';
-import { statusOf } from '../../core/contract/admin-response.ts';
+import { statusOf } from '../../core/admin-response.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { notReady, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';

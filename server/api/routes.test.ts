@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ADMIN_ERRORS } from '../../core/runtime/error-code.ts';
+import { ADMIN_ERRORS } from './errors.ts';
 import { openApi } from './openapi.ts';
 import { ROUTES, routesAt } from './routes.ts';
 import { download, flag, type Returns } from './schema.ts';
@@ -73,7 +73,7 @@ test('a route can return JSON, a download, or either', () => {
 
 test('docs/api.md lists every error code with its status and meaning', () => {
   const page = readFileSync(new URL('../../../docs/api.md', import.meta.url), 'utf8');
-  const rows = Object.entries(ADMIN_ERRORS).map(([code, { status, meaning }]) => {
+  const rows = ADMIN_ERRORS.map(({ code, status, meaning }) => {
     return `| \`${code}\` | ${status} | ${meaning} |`;
   });
   assert.equal(page.match(/^\| `\w+` \| \d{3} \|.*$/gm), rows);

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { statusOf } from '../../core/contract/admin-response.ts';
+import { statusOf } from '../../core/admin-response.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Refusal } from '../../core/runtime/result.ts';
 import { printableData } from '../../io/printable.ts';

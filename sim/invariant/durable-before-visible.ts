@@ -1,6 +1,6 @@
 // Checks that nothing leaves a node before it is durable there. Each visible effect must wait for
 // all earlier commits, and the contents of responses, sync requests and deltas must be on disk.
-// Requests for the next delta and forwarded responses need not wait (core/contract/effect.ts).
+// Requests for the next delta and forwarded responses need not wait (`goesAhead`).
 // Detects: effects that overtake a commit, responses and deltas emitted before their persist, a
 // vector ahead of the disk. Misses: clock-dependent statuses (answers.ts).
 // Allows: a valid order whose certificate is durable on another node and has not arrived yet; a

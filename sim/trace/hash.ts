@@ -2,7 +2,7 @@
 // without the cost of formatting it. The switch over observation kinds is exhaustive, so a new kind
 // cannot be missed.
 
-import { statusOf } from '../../core/contract/admin-response.ts';
+import { statusOf } from '../../core/admin-response.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { IssueAnswer } from '../../core/features/ca/issuance.ts';
 import { unreachable } from '../../core/lib/assert.ts';

@@ -2,7 +2,7 @@
 // details. Lines are truncated to 140 characters with `…`. A line depends only on its observation,
 // never on the host.
 
-import { statusOf } from '../../core/contract/admin-response.ts';
+import { statusOf } from '../../core/admin-response.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { counted } from '../../core/lib/time.ts';

@@ -1,7 +1,7 @@
 // One process on a simulated machine: the product's host (core/host) with simulated ports.
 // Invariant: once the process has ended, none of its timers or callbacks runs.
 
-import { responseOf } from '../../core/contract/admin-response.ts';
+import { responseOf } from '../../core/admin-response.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Answered } from '../../core/host/host.ts';
 import { Host, waitsForDisk } from '../../core/host/host.ts';

@@ -5,7 +5,7 @@
 // with its peers before it binds a key. A partitioned node binds the key anyway.
 
 import { registerMember, storedStatus } from '../../crdt/fields.ts';
-import { first, last, valueOf } from '../../crdt/lattice.ts';
+import { first, last } from '../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../crdt/record.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { toId } from '../../lib/id.ts';
@@ -164,7 +164,7 @@ function knownHolder(
   const found = places.map(({ kind, id }) => tx.get(kind, id));
   const bound = found.pop();
   const made = found.find((account) => account !== undefined);
-  const changed = bound && tx.get('account', String(valueOf(bound.fields['account'])));
+  const changed = bound && tx.get('account', KEY.read(bound, 'account'));
   const account = [made, changed].find((candidate) => {
     return candidate !== undefined && accountKey(candidate).thumbprint === thumbprint;
   });
@@ -223,8 +223,8 @@ function accountBody(tx: Transaction, policy: Policy, account: Draft): JsonObjec
   const binding = registerMember(account, 'eab', 'jws');
   return {
     status: accountStatus(tx, account),
-    contact: valueOf(fields['contact']) ?? [],
-    ...(fields['terms'] !== undefined && { termsOfServiceAgreed: true }),
+    contact: ACCOUNT.read({ fields }, 'contact') ?? [],
+    ...(ACCOUNT.read({ fields }, 'terms') !== undefined && { termsOfServiceAgreed: true }),
     ...(binding !== undefined && { externalAccountBinding: binding }),
     orders: `${accountUrl(policy, id)}/orders`,
   };

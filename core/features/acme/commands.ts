@@ -5,7 +5,8 @@
 import { featureGate } from '../../gossip/gates.ts';
 import { fromBase64Url } from '../../lib/bytes.ts';
 import type { Refusal } from '../../runtime/result.ts';
-import { done, peersUnreachable, refusal } from '../../runtime/result.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import { peersUnreachable } from '../operators/refusals.ts';
 import { deactivate } from './account.ts';
 import type { Transaction } from './app.ts';
 import { readGrant } from './contract/grant.ts';

@@ -45,7 +45,7 @@ export function noteCompromises(tx: Transaction, serials: readonly string[]): vo
 
 /** Whether a certificate's key was reported as compromised, at revocation or later. */
 export function isCompromised(certificate: Pick<Draft, 'fields'>): boolean {
-  return certificate.fields['compromise'] !== undefined;
+  return CERTIFICATE.read(certificate, 'compromise') !== undefined;
 }
 
 /** The revocation reason (RFC 5280 §5.3.1). A later report of key compromise takes precedence. */

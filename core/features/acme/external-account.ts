@@ -192,7 +192,7 @@ export function keyChangeUsage(node: Context): number {
 export function disableIfRemoved(tx: Transaction, row: Draft): void {
   const [{ policy }, { node }] = [tx, tx.node.options];
   const { id } = row;
-  if (row.fields['listed'] === undefined || isConfigured(tx, policy, id)) return;
+  if (EAB.read(row, 'listed') === undefined || isConfigured(tx, policy, id)) return;
   // The row may be stale, so read the record again.
   const listed = relisted(tx.get('eab', id), node, REMOVED);
   if (listed === undefined) return;

@@ -37,7 +37,7 @@ export function needsAbsentLog({ now }: Transaction, policy: Policy, order: Draf
 
 /** Queues the entry, if any, of an order that was just written or merged. */
 export function noteEntry(node: Context, { id, fields }: Pick<Record, 'id' | 'fields'>): void {
-  if (fields['entry'] === undefined || fields['status'] !== 'processing') return;
+  if (fields['entry'] === undefined || ORDER.read({ fields }, 'status') !== 'processing') return;
   logOf(node)?.log.lacksOrder(orderName(id, (fields['entry'] as First).at), node.now.monoMs);
 }
 

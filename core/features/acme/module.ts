@@ -156,7 +156,7 @@ function derive(node: Context, { isNew, isBulk }: Commit, record: Record): void 
   if (record.kind === 'order') noteEntry(node, record);
   else if (record.kind === 'authorization')
     reusableOf(node)[isBulk ? 'pass' : 'write'](record, now.wallMs);
-  else if (record.kind === 'certificate' && record.fields['status'] === 'revoked') {
+  else if (record.kind === 'certificate' && CERTIFICATE.read(record, 'status') === 'revoked') {
     crlsOf(node).outdate(certificateSpec(record).ca);
   }
 }
@@ -175,7 +175,7 @@ function indexAuthorizations(tx: Transaction, page: Page): Page | undefined {
 
 function disableRemovedKeys(tx: Transaction, page: Page): Page | undefined {
   return forPage(tx, page, { kind: 'eab' }, (rows) => {
-    tx.need(rows.filter(({ fields }) => fields['listed'] !== undefined).map(keyOf));
+    tx.need(rows.filter((row) => EAB.read(row, 'listed') !== undefined).map(keyOf));
     for (const row of rows) disableIfRemoved(tx, row);
   });
 }

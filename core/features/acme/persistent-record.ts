@@ -9,7 +9,7 @@
 // Invariant: a record covers other names only if it says so, and only for the account it names.
 
 import { registerMember } from '../../crdt/fields.ts';
-import { unite, valueOf } from '../../crdt/lattice.ts';
+import { unite } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import { readDnsName } from '../../lib/names/identifier.ts';
@@ -20,6 +20,7 @@ import type { Transaction } from './app.ts';
 import type { ValidationResult, WantedRecord } from './contract/validation.ts';
 import { ACME_LIMITS } from './limits.ts';
 import type { Policy } from './policy.ts';
+import { ACCOUNT, AUTHORIZATION } from './records/kinds.ts';
 import {
   type AuthorizationSpec,
   accountKey,
@@ -159,11 +160,11 @@ export function requireLasting(order: Draft, authorizations: readonly (Draft | u
 }
 
 function aboveOf({ fields }: Draft): string | undefined {
-  return valueOf(fields['above']) as string | undefined;
+  return AUTHORIZATION.read({ fields }, 'above');
 }
 
 function formerKeys({ fields }: Draft): readonly string[] {
-  return (fields['keys'] as readonly string[] | undefined) ?? [];
+  return ACCOUNT.read({ fields }, 'keys') ?? [];
 }
 
 function placeOf(name: string): string {

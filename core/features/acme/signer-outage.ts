@@ -10,6 +10,7 @@ import { release } from '../../runtime/leases.ts';
 import type { Job } from '../../runtime/module.ts';
 import type { AcmeApp, Context, Transaction } from './app.ts';
 import { loadForGate } from './issue.ts';
+import { ORDER } from './records/kinds.ts';
 import { caOf, orderSpec } from './records/records.ts';
 
 const FIRST_BACKOFF_MS = 1_000;
@@ -54,7 +55,7 @@ export function noteSignerFailed(node: Context, ca: string): void {
 /** Leaves an order that could not be signed to another node, or to a later attempt. */
 export function postpone(tx: Transaction, { order: id }: { readonly order: string }): void {
   const order = tx.get('order', id);
-  if (order?.fields['status'] !== ACTIVE) return;
+  if (order === undefined || ORDER.read(order, 'status') !== ACTIVE) return;
   const ca = caOf(orderSpec(order));
   release(tx, order);
   tx.mark('an order waited for a signer');

@@ -87,7 +87,7 @@ export function rekey(
 export function confirmSecret(tx: Transaction, { fingerprint }: Pick<RekeyCommand, 'fingerprint'>) {
   const id = shareId(tx.node.options.node, fingerprint);
   const share = tx.get(SECRET_SHARE.name, id);
-  if (share !== undefined && share.fields['confirmed'] === undefined) {
+  if (share !== undefined && SECRET_SHARE.read(share, 'confirmed') === undefined) {
     tx.put(SECRET_SHARE, id, { confirmed: first(tx.timestamp(), tx.now.wallMs) });
     syncNow(tx);
   }
@@ -101,7 +101,8 @@ export function rekeyProgress(tx: Transaction, { fingerprint }: Pick<RekeyComman
   return done({
     members: members.map(({ node, url }) => {
       const share = tx.get(SECRET_SHARE.name, shareId(node, fingerprint));
-      const state = share?.fields['confirmed'] === undefined ? 'pending' : 'confirmed';
+      const state =
+        (share && SECRET_SHARE.read(share, 'confirmed')) === undefined ? 'pending' : 'confirmed';
       return { node, url, share: share === undefined ? 'none' : state } as const;
     }),
   });

@@ -6,7 +6,7 @@ import { issue } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../../testing/rig.ts';
 import type { Transaction } from './app.ts';
-import { composed } from './composed.ts';
+import { composeBatch } from './compose-batch.ts';
 import { type DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
 import {
@@ -319,7 +319,7 @@ test('a batch with its first entry is no longer than others take it', () => {
   const get = (kind: string, id: string): object | undefined => {
     return kind === 'order' ? { kind, id, fields } : undefined;
   };
-  const { entries } = composed(
+  const { entries } = composeBatch(
     { need: () => {}, get } as unknown as Transaction,
     log,
     'a',
@@ -342,7 +342,7 @@ test('certificates of a former log go before an order that would get one of thei
     return kind === 'certificate' && former.includes(id) ? { kind, id, fields: made } : undefined;
   };
   const tx = { need: () => {}, get, primitives: PRIMITIVES } as unknown as Transaction;
-  const names = composed(tx, log, 'a', undefined)!.entries.map((text) => text.split(' ')[0]);
+  const names = composeBatch(tx, log, 'a', undefined)!.entries.map((text) => text.split(' ')[0]);
   assert.equal(names, ['', ...former, 'order:new:1']);
 });
 
@@ -363,7 +363,7 @@ test('an order that is gone before the log has its entry is no longer waited for
   log.begin('a', durable, 0);
   log.awaitOrder('order:gone:1', undefined, 0);
   const nothingThere = { need: () => {}, get: () => undefined } as unknown as Transaction;
-  composed(nothingThere, log, 'a', undefined);
+  composeBatch(nothingThere, log, 'a', undefined);
   assert.is(log.awaited.size, 0);
 });
 

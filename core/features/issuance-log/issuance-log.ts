@@ -45,7 +45,7 @@ export class IssuanceLog {
   /** There may be entries to write, or votes to recover. */
   isWanting = true;
   /** The cursor of the scan for unlogged certificates; undefined if no scan is running. */
-  walkedTo: string | undefined;
+  scannedTo: string | undefined;
   /** The ranges of new writes to scan instead of all certificates. */
   news: readonly RangeQuery[] = [];
   /** When the last full scan ran (Unix ms), and when the backlog is next saved. */

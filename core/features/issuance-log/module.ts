@@ -7,16 +7,16 @@ import type { Transaction } from '../../runtime/transaction.ts';
 import type { Context, LogApp, WithLog } from './app.ts';
 import type { LogOrder, SignedLog } from './contract.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import { runJob } from './job.ts';
 import { LOG_LIMITS } from './limits.ts';
 import { readQuestion } from './message.ts';
+import { growthKey } from './paxos-step.ts';
 import { answerPoll, missAnswer, takeAnswer } from './polls.ts';
 import { followPolicy, logOf } from './replica.ts';
 import { checkpointKey } from './rows.ts';
+import { beginScan, scan } from './scan.ts';
 import { slotExpired } from './slot-lease.ts';
 import { logStatus } from './status.ts';
-import { growthKey } from './steps.ts';
-import { beginWalk, walk } from './walk.ts';
-import { work } from './work.ts';
 
 export const issuanceLog = defineModule<LogApp>()({
   commands: { 'log-status': { run: logStatus, runsUnready: true } },
@@ -33,7 +33,7 @@ export const issuanceLog = defineModule<LogApp>()({
       pauses: (tx) => !tx.memory.waited || logOf(tx.node)?.log.backlog.isFull === true,
       run: (tx, page) => {
         const replica = logOf(tx.node);
-        return replica && walk(tx, replica.log, page);
+        return replica && scan(tx, replica.log, page);
       },
     },
   },
@@ -84,9 +84,9 @@ function advance(
 ): (Page & { readonly job?: string }) | undefined {
   const replica = logOf(tx.node);
   if (replica === undefined) return undefined;
-  if (work(tx, replica, tx.unready === undefined)) return page;
+  if (runJob(tx, replica, tx.unready === undefined)) return page;
   if (replica.log.takeLeftOutOrders()) return { ...page, job: 'resume-order' };
-  return beginWalk(replica.log, page);
+  return beginScan(replica.log, page);
 }
 
 function committed(node: Context, { records, metadata, isMerge }: Commit): void {

@@ -7,7 +7,7 @@ import { toBase64 } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
 import type { CallEnded, IncomingCall } from '../../runtime/peer-call.ts';
 import type { PollCall, Transaction } from './app.ts';
-import { isFalse } from './composed.ts';
+import { hasWrongEntry } from './compose-batch.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { Learner, type Word } from './learner.ts';
 import { LOG_LIMITS } from './limits.ts';
@@ -20,8 +20,8 @@ import {
   readAnswer,
   readQuestion,
 } from './message.ts';
+import { advance } from './paxos-step.ts';
 import { batchKey } from './rows.ts';
-import { advance } from './steps.ts';
 import { type Batch, type Question, remembers } from './votes.ts';
 import type { SlotEffect } from './write-slot.ts';
 
@@ -223,7 +223,7 @@ function fork(tx: Transaction, log: IssuanceLog, peer: string): LogAnswer {
 function isFair(tx: Transaction, { durable }: IssuanceLog, peer: string, asked: Question): boolean {
   if (asked.kind === 'recall') return true;
   if (asked.ballot.epoch > durable!.epoch + LOG_LIMITS.logEpochs) return false;
-  if (asked.kind === 'promise' || !isFalse(tx, asked.batch)) return true;
+  if (asked.kind === 'promise' || !hasWrongEntry(tx, asked.batch)) return true;
   const message = 'peer proposed an issuance log entry that does not match the certificate';
   tx.log('error', 'gossip', message, { peer });
   return false;

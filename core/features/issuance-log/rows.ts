@@ -116,7 +116,7 @@ export function votesKey(log: string): RecordKey {
   return { kind: 'log.votes', id: log };
 }
 
-/** The saved backlog: see walk.ts. */
+/** The saved backlog: see scan.ts. */
 export function knownKey(log: string): RecordKey {
   return { kind: 'log.known', id: log };
 }

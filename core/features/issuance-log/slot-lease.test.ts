@@ -27,7 +27,7 @@ function mayWrite(monoMs: number, order?: string): boolean {
   log.begin('ours', { votes, head: '', epoch: 0, voter: 'ours', count: 0 }, 0);
   if (order !== undefined) log.orders.add(orderName(order, 'at'));
   const tx = {
-    node: { leases },
+    node: { leases, slots: new Map() },
     get: () => SLOT,
     now: { wallMs: 0, monoMs },
   } as unknown as Transaction;

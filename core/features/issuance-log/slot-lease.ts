@@ -15,7 +15,7 @@ import {
   takeOver,
 } from '../../runtime/leases.ts';
 import type { Transaction } from './app.ts';
-import { hasWork } from './composed.ts';
+import { hasWork } from './compose-batch.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { logOf } from './replica.ts';
 import { orderIn } from './rows.ts';

@@ -50,7 +50,7 @@ export function logStatus(tx: Transaction): Result<LogStatus> {
   return done({
     size: log.size,
     waiting,
-    isCounting: log.walkedTo !== undefined,
+    isCounting: log.scannedTo !== undefined,
     stopped: reasonToStop(voters),
     voters,
   });

@@ -70,7 +70,9 @@ function remove(tx: Transaction, { key }: Named) {
   if (!isKey(key)) return INVALID;
   // The rows are as old as their load, so skip those that have been deleted since.
   const current = tx.records(rowsOf(tx, key).map(keyOf));
-  const ids = current.flatMap((record) => (record?.fields['value'] ? [record.id] : []));
+  const ids = current.flatMap((record) =>
+    record && ENTRY.read(record, 'value') !== undefined ? [record.id] : [],
+  );
   for (const id of ids) tx.delete(ENTRY, id);
   return done({ existed: ids.length > 0 });
 }

@@ -13,11 +13,11 @@ export const NOTICES_PAGE = 200;
 const ID = /^[\x21-\x7e]{1,200}$/;
 
 /** When a notification was last sent and when its cause was last seen resolved, in Unix ms. */
-export function toldIn({ fields }: Pick<Record, 'fields'>): {
+export function toldIn(notice: Pick<Record, 'fields'>): {
   readonly toldMs: number;
   readonly overMs: number;
 } {
-  return { toldMs: Number(fields['told'] ?? 0), overMs: Number(fields['over'] ?? 0) };
+  return { toldMs: NOTICE.read(notice, 'told') ?? 0, overMs: NOTICE.read(notice, 'over') ?? 0 };
 }
 
 export interface NoticeCommand {

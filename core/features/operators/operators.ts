@@ -5,7 +5,7 @@
 import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
-import { done, peersUnreachable, refusal } from '../../runtime/result.ts';
+import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand } from './contract.ts';
 import { audit } from './events.ts';
@@ -17,6 +17,7 @@ import {
   operatorsOf,
   shownOperator,
 } from './operator.ts';
+import { peersUnreachable } from './refusals.ts';
 import { casOf, rightsFields, roleOf } from './rights.ts';
 import { mayAct, type Role } from './role.ts';
 import { hadOperator } from './tokenless.ts';

@@ -46,8 +46,8 @@ const ID = /^[A-Za-z0-9_-]{1,64}$/;
 const MAX_URL = 1_000;
 
 export function changeRecall(tx: Transaction, command: RecallCommand, by = 'local operator') {
-  const fault = faultOf(command);
-  if (fault !== undefined) return fault;
+  const error = validate(command);
+  if (error !== undefined) return error;
   const { serials } = command;
   tx.need(serials.map((id) => ({ kind: 'certificate', id })));
   const found = serials.map((serial) => issuedCertificate(tx, serial));
@@ -55,7 +55,7 @@ export function changeRecall(tx: Transaction, command: RecallCommand, by = 'loca
     (one): one is Draft => one !== undefined && isValid(one, tx.now.wallMs),
   );
   const isWhole = command.kind === 'end-recall' && command.isWhole === true;
-  if (isWhole) endWhole(tx, command.recall);
+  if (isWhole) endRecall(tx, command.recall);
   const changed = current.filter((certificate) => write(tx, certificate, command));
   if ((changed.length > 0 || isWhole) && command.kind !== 'note-replaced') {
     const kind = command.kind === 'recall' ? 'recall-started' : 'recall-ended';
@@ -64,7 +64,7 @@ export function changeRecall(tx: Transaction, command: RecallCommand, by = 'loca
   return done({ changed: changed.length, current: current.length });
 }
 
-function faultOf(command: RecallCommand): Refusal | undefined {
+function validate(command: RecallCommand): Refusal | undefined {
   if (command.serials.length > RECALL_PAGE) {
     const fix = `send at most ${RECALL_PAGE} at a time`;
     return refusal('too_large', 'too many certificates in one request', fix);
@@ -98,7 +98,7 @@ function faultOf(command: RecallCommand): Refusal | undefined {
 }
 
 /** The end is never recorded before the start, even if the starting node's clock was ahead. */
-function endWhole(tx: Transaction, recall: string): void {
+function endRecall(tx: Transaction, recall: string): void {
   tx.put(NOTICE, endKey(recall).id, {
     over: Math.max(timestampMs(tx.timestamp()), begunMs(findEnd(tx, recall))),
   });
@@ -106,7 +106,7 @@ function endWhole(tx: Transaction, recall: string): void {
 
 /** The start time of the most recently recalled certificates. */
 function begunMs(end: Draft | undefined): number {
-  return Number(end?.fields['told'] ?? 0);
+  return (end && NOTICE.read(end, 'told')) ?? 0;
 }
 
 /** Returns false if the certificate is already in that state. */
@@ -114,7 +114,7 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   const { id, fields } = certificate;
   const before = recallOf(certificate);
   if (command.kind === 'note-replaced') {
-    if (fields['renewed'] !== undefined) return false;
+    if (CERTIFICATE.read(certificate, 'renewed') !== undefined) return false;
     tx.put(CERTIFICATE, id, { renewed: tx.now.wallMs });
     return true;
   }
@@ -122,7 +122,7 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
     if (before === undefined || before.id !== command.recall) return false;
     const end = findEnd(tx, command.recall);
     // A new recall with the same name has started since.
-    if (end?.fields['over'] !== undefined && !isEnded(before, end)) return false;
+    if (end && NOTICE.read(end, 'over') !== undefined && !isEnded(before, end)) return false;
     const over = { ...before, isOver: true };
     tx.put(CERTIFICATE, id, { recall: last(fields['recall'], tx.timestamp(), over) });
     return true;
@@ -130,7 +130,8 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   const { kind: _, serials: __, recall, ...terms } = command;
   const end = findEnd(tx, recall);
   const isMore = before?.id === recall && !isEnded(before, end);
-  const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, Number(end?.fields['over'] ?? 0) + 1);
+  const endedMs = (end && NOTICE.read(end, 'over')) ?? 0;
+  const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, endedMs + 1);
   const next = { id: recall, atMs, ...terms };
   if (before !== undefined && sameJson(before, next)) return false;
   tx.put(CERTIFICATE, id, { recall: last(fields['recall'], tx.timestamp(), next) });

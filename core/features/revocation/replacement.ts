@@ -5,6 +5,7 @@
 
 import { storedStatus } from '../../crdt/fields.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
+import { CERTIFICATE } from '../acme/records/kinds.ts';
 import { recallOf } from '../acme/records/recall.ts';
 import { certificateSpec, issuedMsOf } from '../acme/records/records.ts';
 
@@ -66,7 +67,7 @@ export function firstRecallMs(candidates: readonly Candidate[]): number {
 }
 
 export function hasNamedSuccessor({ fields }: Draft): boolean {
-  return fields['replaced'] !== undefined;
+  return CERTIFICATE.read({ fields }, 'replaced') !== undefined;
 }
 
 /** Whether there is anything left to renew or revoke. */

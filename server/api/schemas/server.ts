@@ -1,12 +1,12 @@
 // Response schemas for statistics, the configuration and errors.
 
-import { ADMIN_ERRORS } from '../../../core/runtime/error-code.ts';
 import type { SqliteInfo } from '../../../io/store/store.ts';
 import type { ConfigError } from '../../config/index.ts';
 import type { Day, Reason, Statistics, Week } from '../../features/acme/queries/statistics.ts';
 import { SETTINGS_DRIFT } from '../../features/cluster/schemas.ts';
 import type { ChannelTest } from '../../features/notifications/channels.ts';
 import type { Reloaded } from '../../node/live-config.ts';
+import { ADMIN_ERRORS } from '../errors.ts';
 import {
   choice,
   flag,
@@ -96,12 +96,15 @@ const CONFIG_ERROR = object<ConfigError>('ConfigError', 'An error in the config 
   excerpt: texts('Always empty: the API does not reveal the contents of the file.'),
 });
 
-const CODES = Object.entries(ADMIN_ERRORS).map(([code, { status, meaning }]) => {
+const CODES = ADMIN_ERRORS.map(({ code, status, meaning }) => {
   return `* \`${code}\` (${status}): ${meaning}`;
 });
 
 export const ERROR: Schema = object('Error', 'The request failed.', {
-  code: choice(Object.keys(ADMIN_ERRORS), `Stable error code.\n\n${CODES.join('\n')}`),
+  code: choice(
+    ADMIN_ERRORS.map(({ code }) => code),
+    `Stable error code.\n\n${CODES.join('\n')}`,
+  ),
   error: text('What is wrong. The wording can change between versions.'),
   fix: text('How to fix it. The wording can change between versions.'),
   mistakes: optional(list(CONFIG_ERROR, 'Only with `invalid_config`.')),

@@ -2,7 +2,7 @@
 // Invariant: it is stricter than JSON Schema. A member that the document does not list is an error.
 
 import * as assert from 'uvu/assert';
-import { ADMIN_ERRORS, type AdminErrorCode } from '../../../core/runtime/error-code.ts';
+import { type AdminErrorCode, ERROR_STATUS } from '../../../core/lib/error-code.ts';
 import { openApi } from '../openapi.ts';
 import type { Method } from '../route.ts';
 import { ROUTES, routesAt } from '../routes.ts';
@@ -55,7 +55,7 @@ export class ApiClient {
     const { status, type, text } = await this.#send(method, target, body);
     assert.is(type, 'application/json', `${method} ${target}: ${text}`);
     const error = this.#check({ $ref: '#/components/schemas/Error' }, text, target);
-    assert.equal([error['code'], status], [code, ADMIN_ERRORS[code].status], `${target}: ${text}`);
+    assert.equal([error['code'], status], [code, ERROR_STATUS[code]], `${target}: ${text}`);
     return error;
   }
 

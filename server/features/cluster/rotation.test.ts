@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { statusOf } from '../../../core/contract/admin-response.ts';
+import { statusOf } from '../../../core/admin-response.ts';
 import type { Command } from '../../../core/modules.ts';
 import { done, type Result, refusal } from '../../../core/runtime/result.ts';
 import type { Driver } from '../../../io/driver/driver.ts';

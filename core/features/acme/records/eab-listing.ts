@@ -5,6 +5,7 @@
 
 import { LATTICES, MAX_SET_MEMBERS } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
+import { EAB } from './kinds.ts';
 
 /** The fingerprint of a key that a node has removed from its file. */
 export const REMOVED = '';
@@ -36,7 +37,7 @@ export function relisted(
 }
 
 export function entriesOf(key: Draft | undefined): readonly string[] {
-  return (key?.fields['listed'] ?? []) as readonly string[];
+  return (key && EAB.read(key, 'listed')) ?? [];
 }
 
 /**

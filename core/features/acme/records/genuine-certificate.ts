@@ -9,6 +9,7 @@ import { sameJson } from '../../../crdt/canonical.ts';
 import type { Record } from '../../../crdt/record.ts';
 import { fromBase64 } from '../../../lib/bytes.ts';
 import type { CertificateFacts, Primitives } from '../../../lib/primitives.ts';
+import { CERTIFICATE } from './kinds.ts';
 import { type CertificateSpec, certificateSpec } from './records.ts';
 
 /**
@@ -20,9 +21,9 @@ export function falseCertificate(
   held: Record | undefined,
   { readCertificate }: Pick<Primitives, 'readCertificate'>,
 ): 'certificate.made' | undefined {
-  if (theirs.kind !== 'certificate' || theirs.fields['made'] === undefined) return undefined;
+  if (theirs.kind !== 'certificate' || !CERTIFICATE.read(theirs, 'made')) return undefined;
   const made = certificateSpec(theirs);
-  const ours = held?.fields['made'] === undefined ? undefined : certificateSpec(held);
+  const ours = held && CERTIFICATE.read(held, 'made');
   if (ours !== undefined && ours.der === made.der && saysTheSame(made, ours)) return undefined;
   const bytes = fromBase64(made.der);
   const reading = bytes && readCertificate(bytes);
@@ -45,7 +46,7 @@ function saysTheSame(made: CertificateSpec, facts: Omit<CertificateFacts, 'seria
  * honest nodes was then deceived by a Byzantine one, and there is no way to tell which.
  */
 export function isDisputed(theirs: Record, held: Record | undefined): boolean {
-  if (theirs.kind !== 'certificate' || theirs.fields['made'] === undefined) return false;
+  if (theirs.kind !== 'certificate' || !CERTIFICATE.read(theirs, 'made')) return false;
   if (held?.fields['made'] === undefined) return false;
   const { der: _, ...facts } = certificateSpec(theirs);
   const { der: __, ...known } = certificateSpec(held);

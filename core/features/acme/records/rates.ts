@@ -11,6 +11,7 @@ import type { Record } from '../../../crdt/record.ts';
 import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
 import { mailboxOf } from '../../../lib/names/mail-address.ts';
 import type { Now } from '../../../lib/time.ts';
+import { CERTIFICATE } from './kinds.ts';
 import {
   authorizationSpec,
   certificateSpec,
@@ -99,7 +100,7 @@ function keysOf(record: Record, nowMs: number): readonly RateKey[] {
     return [`account ${account}`, ...names, ...(client ? [`client ${client}` as const] : [])];
   }
   if (record.kind === 'certificate') {
-    if (record.fields['made'] === undefined || issuedMsOf(record) < nowMs - HOUR_MS) return [];
+    if (!CERTIFICATE.read(record, 'made') || issuedMsOf(record) < nowMs - HOUR_MS) return [];
     const { account, identifiers, order, renewalOf = order } = certificateSpec(record);
     const isOrdered = account !== SERVER && account !== MANUAL && renewalOf === order;
     return isOrdered ? identifiers.map((name) => `issued ${identifierKey(name)}` as const) : [];

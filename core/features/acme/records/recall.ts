@@ -3,7 +3,7 @@
 import type { Value } from '../../../crdt/kind.ts';
 import type { Draft, Record, RecordKey } from '../../../crdt/record.ts';
 import type { Transaction } from '../app.ts';
-import { CERTIFICATE } from './kinds.ts';
+import { CERTIFICATE, NOTICE } from './kinds.ts';
 
 export type Recall = Value<typeof CERTIFICATE, 'recall'>;
 
@@ -23,12 +23,12 @@ export function endKey(recall: string): RecordKey & { readonly kind: 'notice' } 
 
 /** Whether a recall started before one with its name was ended. `end` is the `endKey` record. */
 export function isEnded({ atMs }: Recall, end: Pick<Record, 'fields'> | undefined): boolean {
-  return atMs <= Number(end?.fields['over'] ?? -1);
+  return atMs <= ((end && NOTICE.read(end, 'over')) ?? -1);
 }
 
 /** When a recalled certificate was found to have been replaced, Unix ms. */
-export function replacedMsOf({ fields }: Pick<Record, 'fields'>): number | undefined {
-  return fields['renewed'] as number | undefined;
+export function replacedMsOf(certificate: Pick<Record, 'fields'>): number | undefined {
+  return CERTIFICATE.read(certificate, 'renewed');
 }
 
 /** A certificate's active recall, unless that has since been ended as a whole. */

@@ -76,7 +76,7 @@ export function issuedMsOf(record: Draft): number {
  */
 export function issuedCertificate(tx: Transaction, serial: string): Draft | undefined {
   const found = tx.get('certificate', serial);
-  return found?.fields['made'] === undefined ? undefined : found;
+  return found && CERTIFICATE.read(found, 'made') ? found : undefined;
 }
 
 /** RFC 8555 §7.1.6: a pending or valid authorization expires. */

@@ -19,7 +19,7 @@ import type { Batch } from './votes.ts';
 type Members = Pick<Membership, 'members' | 'removed'>;
 
 /** Undefined if none of the next candidates needs an entry. Those are then removed from the backlog. */
-export function composed(
+export function composeBatch(
   tx: Transaction,
   log: IssuanceLog,
   node: string,
@@ -76,7 +76,7 @@ export function composed(
  * Whether a batch has the wrong entry for a certificate that this node knows. The certificate would
  * count as logged, and so would never get its real entry.
  */
-export function isFalse(tx: Transaction, { entries }: Batch): boolean {
+export function hasWrongEntry(tx: Transaction, { entries }: Batch): boolean {
   const logged = entries.map(readLogged).filter(({ serial }) => serial !== '');
   tx.need(logged.map(({ serial }) => keyOf(serial)));
   return logged.some(({ serial, entry }) => {

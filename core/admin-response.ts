@@ -1,8 +1,8 @@
 // Renders the result of a command as a response of the admin API.
 
-import type { WebResponse } from '../lib/web.ts';
-import { ADMIN_ERRORS } from '../runtime/error-code.ts';
-import type { Result } from '../runtime/result.ts';
+import { ERROR_STATUS } from './lib/error-code.ts';
+import type { WebResponse } from './lib/web.ts';
+import type { Result } from './runtime/result.ts';
 
 const HEADERS = [
   ['Content-Type', 'application/json'],
@@ -10,7 +10,7 @@ const HEADERS = [
 ] as const;
 
 export function statusOf(result: Result): number {
-  return result.ok ? 200 : ADMIN_ERRORS[result.code].status;
+  return result.ok ? 200 : ERROR_STATUS[result.code];
 }
 
 export function responseOf(result: Result): WebResponse {

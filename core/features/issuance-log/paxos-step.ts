@@ -8,9 +8,9 @@ import type { Transaction } from './app.ts';
 import { append } from './append.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { readLogged, votesKey } from './rows.ts';
+import { saveBacklog } from './scan.ts';
 import { voteFileText } from './vote-file.ts';
 import type { Ballot } from './votes.ts';
-import { noteKnown } from './walk.ts';
 import { type SlotEffect, type SlotInput, step } from './write-slot.ts';
 
 /** The key that is notified when the log grows. */
@@ -41,7 +41,7 @@ export function advance(
     if (effect.kind === 'outvoted') log.outvoted(effect.epoch, tx.now.monoMs);
     if (effect.kind !== 'append') continue;
     log.grown(effect.place, effect.batch.entries.map(readLogged), tx.now.monoMs);
-    noteKnown(tx, log);
+    saveBacklog(tx, log);
     tx.notify(growthKey(log));
   }
   return effects;

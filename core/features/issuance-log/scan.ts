@@ -27,9 +27,9 @@ type Known = {
 };
 
 /** Saves the backlog if it is complete, small, and was not saved recently. */
-export function noteKnown(tx: Transaction, log: IssuanceLog): void {
+export function saveBacklog(tx: Transaction, log: IssuanceLog): void {
   const { backlog, policy, walkedMs } = log;
-  const isKnown = log.walkedTo === undefined && log.news.length === 0 && !backlog.isIncomplete;
+  const isKnown = log.scannedTo === undefined && log.news.length === 0 && !backlog.isIncomplete;
   if (!isKnown || backlog.size > FORMAT.tileWidth || tx.now.monoMs < log.noteMonoMs) return;
   const seen = Object.fromEntries(vectorOf(tx.replica));
   tx.write(knownKey(policy.id), {
@@ -41,7 +41,7 @@ export function noteKnown(tx: Transaction, log: IssuanceLog): void {
 }
 
 /** Resumes from the saved backlog (`fields`) at startup. */
-export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | undefined): void {
+export function resumeBacklog(tx: Transaction, log: IssuanceLog, fields: Fields | undefined): void {
   const { seen, lacking, walkedMs } = (fields ?? { walkedMs: 0 }) as Known;
   const agoMs = tx.now.wallMs - walkedMs;
   if (agoMs < 0 || agoMs > LOG_LIMITS.logWalkMs || !log.backlog.takeIncomplete()) return;
@@ -54,28 +54,28 @@ export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | und
 }
 
 /** Starts the scan job; undefined if no scan is needed or one is already running. */
-export function beginWalk(log: IssuanceLog, cursor: Page): (Page & { job: string }) | undefined {
-  if (log.walkedTo !== undefined) return undefined;
+export function beginScan(log: IssuanceLog, cursor: Page): (Page & { job: string }) | undefined {
+  if (log.scannedTo !== undefined) return undefined;
   if (log.backlog.takeIncomplete()) log.news = [];
   else if (log.news.length === 0) return undefined;
-  log.walkedTo = '';
+  log.scannedTo = '';
   return { ...cursor, job: 'log-walk', afterId: '' };
 }
 
 /** Scans one page. Returns the next one, if any. */
-export function walk(tx: Transaction, log: IssuanceLog, cursor: Page): Page | undefined {
+export function scan(tx: Transaction, log: IssuanceLog, cursor: Page): Page | undefined {
   // This scan was started for a log that has since been disabled.
-  if (log.walkedTo !== cursor.afterId) return undefined;
+  if (log.scannedTo !== cursor.afterId) return undefined;
   const isOfNews = log.news.length > 0;
-  log.walkedTo = isOfNews ? lookAtNews(tx, log) : lookAtAll(tx, log, cursor.afterId);
-  if (log.walkedTo !== undefined) return { ...cursor, afterId: log.walkedTo };
+  log.scannedTo = isOfNews ? scanNewWrites(tx, log) : scanCertificates(tx, log, cursor.afterId);
+  if (log.scannedTo !== undefined) return { ...cursor, afterId: log.scannedTo };
   if (!isOfNews) log.walkedMs = cursor.nowMs;
-  noteKnown(tx, log);
+  saveBacklog(tx, log);
   return undefined;
 }
 
 /** Scans a page of one origin's new writes. Returns the next cursor; undefined at the end. */
-function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
+function scanNewWrites(tx: Transaction, log: IssuanceLog): string | undefined {
   const [range, ...rest] = log.news;
   const [rows] = tx.ranges([range!]);
   for (const { kind, id, fields } of rows!) {
@@ -89,7 +89,7 @@ function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
 }
 
 /** Scans a page of certificates after this serial. Returns the next cursor, if any. */
-function lookAtAll(tx: Transaction, log: IssuanceLog, afterId: string): string | undefined {
+function scanCertificates(tx: Transaction, log: IssuanceLog, afterId: string): string | undefined {
   const { id } = log.policy;
   const selections = [
     { kind: 'certificate', ...(afterId !== '' && { afterId }), limit: LIMITS.selectionPage },

@@ -6,28 +6,28 @@ import { fromBase64, toBase64 } from '../../lib/bytes.ts';
 import { watch } from '../../runtime/leases.ts';
 import type { Transaction } from './app.ts';
 import { tilesOf } from './append.ts';
-import { composed } from './composed.ts';
+import { composeBatch } from './compose-batch.ts';
 import type { LogSubtree } from './contract.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
+import { advance, keep, save } from './paxos-step.ts';
 import { askVoters, inquire } from './polls.ts';
 import type { LogReplica } from './replica.ts';
 import { checkpointKey, knownKey, votesKey } from './rows.ts';
+import { resumeBacklog } from './scan.ts';
 import { holdsSlot, renewSlot, slotKey } from './slot-lease.ts';
-import { advance, keep, save } from './steps.ts';
 import { coveringSubtrees } from './subtree.ts';
 import { subtreeHash } from './tiles.ts';
 import { emptyHash } from './tree-hash.ts';
 import { countBeyond, hasLostVotes, isBeyondRecall, isFarBehind, leftAt } from './vote-file.ts';
 import { firstVotes, forgetful, remembers } from './votes.ts';
-import { goOnFrom } from './walk.ts';
 
 /**
  * Performs one step that is due, and returns true if it should be called again. `isReady`: this
  * node may serve, and so may vote. A read may restart the transaction, so each call does only one
  * step and changes memory only after its last read.
  */
-export function work(tx: Transaction, logReplica: LogReplica, isReady: boolean): boolean {
+export function runJob(tx: Transaction, logReplica: LogReplica, isReady: boolean): boolean {
   const { log, cluster, node } = logReplica;
   const { monoMs } = tx.now;
   if (log.durable === undefined) begin(tx, logReplica);
@@ -67,7 +67,7 @@ function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const signed = tx.get(checkpoint.kind, checkpoint.id)?.fields['size'] ?? 0;
   if (cluster !== undefined) watch(tx.node, tx.stored(slotKey(log)));
   log.begin(node, durable, signed as number);
-  goOnFrom(tx, log, tx.get(known.kind, known.id)?.fields);
+  resumeBacklog(tx, log, tx.get(known.kind, known.id)?.fields);
   const isLost = hasLostVotes(durable, log.policy.voteFile);
   if (isLost && cluster === undefined) {
     // Write nothing, so that restoring the latest database and vote file resumes the log.
@@ -126,7 +126,9 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const isSure = remembers(votes);
   const { lacking } = log;
   const batch =
-    isVoter && isSure ? (asking?.wish ?? composed(tx, log, node, cluster?.membership)) : undefined;
+    isVoter && isSure
+      ? (asking?.wish ?? composeBatch(tx, log, node, cluster?.membership))
+      : undefined;
   const mayWrite = batch !== undefined && (cluster === undefined || holdsSlot(tx, log));
   if (mayWrite || (isVoter && !isSure && !isBeyondRecall(log.durable!))) {
     const effects = advance(

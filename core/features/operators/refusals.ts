@@ -1,0 +1,9 @@
+// The refusals that operators' commands share.
+
+import { type Refusal, refusal } from '../../runtime/result.ts';
+
+/** The error for an object that this node lacks and an unreachable node may have. */
+export function peersUnreachable(error: string): Refusal {
+  const fix = 'retry, or check the nodes with: akamu cluster status';
+  return refusal('peers_unreachable', `${error}, and some nodes are unreachable`, fix);
+}

@@ -1,0 +1,39 @@
+// What each error code of the admin API means. The OpenAPI document is generated from this table,
+// and a test compares it with docs/api.md.
+
+import { type AdminErrorCode, ERROR_STATUS } from '../../core/lib/error-code.ts';
+
+const MEANINGS: { readonly [code in AdminErrorCode]: string } = {
+  invalid_request:
+    'A path parameter, query parameter or body field is missing, unknown or invalid.',
+  unauthenticated: 'The request has no token, session or registered client certificate.',
+  invalid_credentials:
+    'The token, session or login link is not valid, or the operator is disabled or deleted.',
+  session_expired: 'The session has timed out. Log in again.',
+  permission_denied: "The operator's role or CA restriction does not allow this request.",
+  credentials_required: 'This request needs credentials even before the first operator exists.',
+  https_required: 'The request came from another host over plain HTTP.',
+  cross_site_request: 'A browser sent the request on behalf of another website.',
+  not_found: 'The object does not exist, or belongs to a CA that the operator cannot access.',
+  unknown_route: 'This version of Akamu has no such path.',
+  method_not_allowed: 'The path does not support this method. See the `Allow` header.',
+  already_exists: 'The operator name or EAB key ID is taken, or the first operator already exists.',
+  not_enabled: 'The request needs clustering or the issuance log, which is off on this node.',
+  rotation_pending: 'The previous node key rotation has not finished. Retry shortly.',
+  conflict: 'The current state does not allow the change, such as deleting the last administrator.',
+  too_large: 'The request exceeds a size limit.',
+  unsupported_media_type: '`Content-Type` is not `application/json`.',
+  invalid_config: 'The config file has errors and was not reloaded. `mistakes` lists them.',
+  issuance_denied: 'The name policy, the profile, CAA or the key does not allow this certificate.',
+  locked_out: 'Too many wrong tokens were sent for this operator. The correct token still works.',
+  internal_error: "An unexpected error occurred. See the node's log.",
+  unavailable: 'The node is not ready or is overloaded, or a database query or DNS lookup failed.',
+  peers_unreachable:
+    'The node cannot tell whether the object exists, because other nodes are unreachable.',
+  not_replicated:
+    'The change is saved on this node, but no peer has confirmed it and `durability` is `strict`.',
+};
+
+export const ADMIN_ERRORS = Object.entries(MEANINGS).map(([code, meaning]) => {
+  return { code, status: ERROR_STATUS[code as AdminErrorCode], meaning };
+});
