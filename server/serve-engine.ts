@@ -8,6 +8,7 @@ import { fromBase64Url, toHex } from '../core/lib/bytes.ts';
 import { LIMITS } from '../core/lib/limits.ts';
 import type { Primitives } from '../core/lib/primitives.ts';
 import type { NodeOptions } from '../core/modules.ts';
+import { SCHEMA } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
 import { Driver, type Ports, type Watch } from '../io/driver/driver.ts';
 import { recordedNode, type Steppable } from '../io/driver/recorder.ts';
@@ -227,7 +228,7 @@ export class ServerEngine implements Engine {
       }));
     if (membership !== undefined) boot.defer(() => leaveCluster(membership));
     const bootId = new Uint8Array(randomBytes(4));
-    const identity = await loadIdentity(store, toHex(bootId), membership?.descriptor.node);
+    const identity = await loadIdentity(store, SCHEMA, toHex(bootId), membership?.descriptor.node);
     // As late as possible: an attempt that fails before this takes no origin, and is free.
     if (budget !== undefined) await saveStartBudget(store, budget);
     const { node, door } = this.#createNode(bootId, identity, membership?.gossip);

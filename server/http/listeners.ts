@@ -9,19 +9,19 @@ import type { Config } from '../config/setting/config.ts';
 
 type Name = 'acme' | 'admin' | 'ca' | 'gossip';
 
-interface Place {
+interface Binding {
   readonly setting: string;
   /** Undefined if the listener is not configured. */
   readonly address: (config: Config) => string | undefined;
 }
 
-const PLACES: { readonly [name in Name]: Place } = {
+const BINDINGS: { readonly [name in Name]: Binding } = {
   acme: { setting: 'listen_addr', address: (config) => config.listenAddr },
   admin: { setting: '[admin] listen_addr', address: ({ admin }) => admin.listenAddr },
   ca: { setting: 'ca_listen_addr', address: (config) => config.caListenAddr },
   gossip: { setting: '[gossip] listen_addr', address: ({ gossip }) => gossip?.listenAddr },
 };
-const NAMES = Object.keys(PLACES) as Name[];
+const NAMES = Object.keys(BINDINGS) as Name[];
 
 export type Listeners = { readonly [name in Name]: Server };
 
@@ -32,7 +32,7 @@ export async function openListeners(
 ): Promise<{ readonly [name in Name]?: string }> {
   const addresses: { [name in Name]?: string } = {};
   for (const name of NAMES) {
-    const { setting, address } = PLACES[name];
+    const { setting, address } = BINDINGS[name];
     const text = address(config);
     if (text === undefined) continue;
     const shared = name === 'admin' ? await shareAdminPort(config, servers.admin) : undefined;
@@ -48,7 +48,7 @@ export async function openListeners(
  */
 async function shareAdminPort(config: Config, server: Server): Promise<string | undefined> {
   if (!sharesAdminPort(config)) return undefined;
-  const setting = `${PLACES.admin.setting} (its port also accepts gossip from other hosts)`;
+  const setting = `${BINDINGS.admin.setting} (its port also accepts gossip from other hosts)`;
   try {
     return await listen(server, config.admin.listenAddr, setting, true);
   } catch (error) {

@@ -95,8 +95,8 @@ async function emptyStore(
   isForced: boolean,
 ): Promise<{ readonly store: Store; readonly before: string | undefined }> {
   const store = await openStore(database, { mustExist: false });
-  const facts = await store.meta();
-  if (facts.size === 0 || facts.get(UNFINISHED) === mark) return { store, before: undefined };
+  const meta = await store.meta();
+  if (meta.size === 0 || meta.get(UNFINISHED) === mark) return { store, before: undefined };
   await store.close();
   const target = parseDatabaseUrl(database.url);
   const name = databasePlace(database);
@@ -189,12 +189,12 @@ function missingFiles(
   saved: ReadonlyMap<string, string>,
 ): readonly { readonly path: string; readonly content: string; readonly mode: number }[] {
   const wanted = filesOf(config);
-  const stranger = [...saved.keys()].find((name) => {
+  const unknown = [...saved.keys()].find((name) => {
     // A key that has moved into a token since the backup is not restored.
     return !wanted.some((file) => file.name.split('/')[0] === name.split('/')[0]);
   });
-  if (stranger !== undefined) {
-    const id = stranger.split('/')[0];
+  if (unknown !== undefined) {
+    const id = unknown.split('/')[0];
     throw new OperatorError(`the backup contains CA "${id}", which is not in the config file`);
   }
   return wanted.flatMap(({ name, path, mode, encrypt }) => {

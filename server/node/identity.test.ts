@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../core/modules.ts';
 import { MemoryStore } from '../../io/store/memory.ts';
 import { type Store, StoreError } from '../../io/store/store.ts';
 import { loadIdentity } from './identity.ts';
@@ -27,22 +28,25 @@ async function reasonOf(promise: Promise<unknown>): Promise<string> {
 
 test('a database that can be read but not written makes no identity', async () => {
   const store = new MemoryStore();
-  assert.match(await reasonOf(loadIdentity(readOnly(store), '00000001')), /read only/);
-  await loadIdentity(store, '00000001');
-  assert.match(await reasonOf(loadIdentity(readOnly(store), '00000002')), /read only/);
+  assert.match(await reasonOf(loadIdentity(readOnly(store), SCHEMA, '00000001')), /read only/);
+  await loadIdentity(store, SCHEMA, '00000001');
+  assert.match(await reasonOf(loadIdentity(readOnly(store), SCHEMA, '00000002')), /read only/);
 });
 
 test('a damaged fact is named, and nothing is replaced', async () => {
   const store = new MemoryStore();
-  await loadIdentity(store, '00000001');
+  await loadIdentity(store, SCHEMA, '00000001');
   await store.commit({ records: [], forget: [], meta: new Map([['replica/origin', '!']]) });
-  assert.match(await reasonOf(loadIdentity(store, '00000002')), /"replica\/origin" is invalid/);
+  assert.match(
+    await reasonOf(loadIdentity(store, SCHEMA, '00000002')),
+    /"replica\/origin" is invalid/,
+  );
 });
 
 test('a node keeps its id and origin over restarts', async () => {
   const store = new MemoryStore();
-  const first = await loadIdentity(store, '00000001');
-  const second = await loadIdentity(store, '00000002');
+  const first = await loadIdentity(store, SCHEMA, '00000001');
+  const second = await loadIdentity(store, SCHEMA, '00000002');
   assert.is(second.node, first.node);
   assert.is(second.replica.origin, first.replica.origin);
 });

@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
 import { toId } from '../../core/lib/id.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Store } from '../../io/store/store.ts';
 
@@ -22,12 +22,13 @@ export interface NodeIdentity {
  */
 export async function loadIdentity(
   store: Store,
+  schema: Schema,
   boot: string,
   keyed?: string,
 ): Promise<NodeIdentity> {
   const meta = await store.meta();
   const known = keyed ?? meta.get('node');
-  const replica = replicaFrom(SCHEMA, meta, boot);
+  const replica = replicaFrom(schema, meta, boot);
   if (replica !== undefined && 'broken' in replica) {
     throw new OperatorError(
       `the database is corrupted: metadata entry "${replica.broken}" is invalid`,
@@ -35,13 +36,13 @@ export async function loadIdentity(
   }
   if (known !== undefined && replica !== undefined) {
     // A database that can be read but not written must not make the node ready.
-    const facts = new Map([['boot', boot] as const, ['node', known] as const]);
-    await store.commit({ records: [], forget: [], meta: facts });
+    const entries = new Map([['boot', boot] as const, ['node', known] as const]);
+    await store.commit({ records: [], forget: [], meta: entries });
     return { node: known, replica };
   }
   const node = known ?? toId(randomBytes(20));
-  const fresh = emptyReplica(SCHEMA, `${node}.${boot}`, boot);
-  const facts = new Map([...changedMetadata(undefined, fresh), ['node', node] as const]);
-  await store.commit({ records: [], forget: [], meta: facts });
+  const fresh = emptyReplica(schema, `${node}.${boot}`, boot);
+  const entries = new Map([...changedMetadata(undefined, fresh), ['node', node] as const]);
+  await store.commit({ records: [], forget: [], meta: entries });
   return { node, replica: fresh };
 }

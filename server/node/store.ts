@@ -42,15 +42,15 @@ export function databasePlace(config: DatabaseConfig): string {
  */
 export async function awaitStore(config: DatabaseConfig, log: Log): Promise<Store> {
   const beganMs = performance.now();
-  for (let saidMs = -REMIND_MS; ; ) {
+  for (let loggedMs = -REMIND_MS; ; ) {
     try {
-      return await whole(await openAloud(config, log), config);
+      return await requireComplete(await openWithNotice(config, log), config);
     } catch (error) {
       const nowMs = performance.now();
-      if (!mayPass(config, error, nowMs - beganMs)) throw error;
-      if (nowMs - saidMs >= REMIND_MS) {
+      if (!isTransient(config, error, nowMs - beganMs)) throw error;
+      if (nowMs - loggedMs >= REMIND_MS) {
         log.warn('node', 'waiting for the database', { reason: (error as StoreError).message });
-        saidMs = nowMs;
+        loggedMs = nowMs;
       }
       await sleep(RETRY_MS);
     }
@@ -78,7 +78,7 @@ export function logSqliteDriver({ sqlite }: Store, log: Log): void {
 }
 
 /** Logs a slow open: a second start in one directory waits for the first, and would look hung. */
-async function openAloud(config: DatabaseConfig, log: Log): Promise<Store> {
+async function openWithNotice(config: DatabaseConfig, log: Log): Promise<Store> {
   const slow = setTimeout(() => {
     const reason = 'another process may have it open, or a schema migration is running';
     log.info('node', 'waiting for the database', { database: databaseName(config), reason });
@@ -91,7 +91,7 @@ async function openAloud(config: DatabaseConfig, log: Log): Promise<Store> {
 }
 
 /** Rejects a partly restored database, which the node would otherwise treat as complete. */
-async function whole(store: Store, config: DatabaseConfig): Promise<Store> {
+async function requireComplete(store: Store, config: DatabaseConfig): Promise<Store> {
   try {
     if (!(await store.meta()).has(UNFINISHED)) return store;
     const name = databaseName(config);
@@ -105,7 +105,7 @@ async function whole(store: Store, config: DatabaseConfig): Promise<Store> {
   }
 }
 
-function mayPass({ url }: DatabaseConfig, error: unknown, waitedMs: number): boolean {
+function isTransient({ url }: DatabaseConfig, error: unknown, waitedMs: number): boolean {
   if (error instanceof ServerAway) return true;
   const isLocked = error instanceof StoreError && error.fault === 'locked';
   const isServer = parseDatabaseUrl(url)?.kind !== 'sqlite';

@@ -1,9 +1,8 @@
 // The issuance log's effect handlers. The engine has them from its start, but they get their key
 // only when the log opens. Invariant: the key is set before a policy with a log is applied.
 
-import type { Policy } from '../../../core/features/acme/policy.ts';
 import type { IssueRequest } from '../../../core/features/ca/issuance.ts';
-import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
+import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
 import type { LogKey } from '../../../io/driver/driver.ts';
 import { LogReader } from '../../../io/store/log-reader.ts';
 import type { OperatorView } from '../../node/engine.ts';
@@ -37,12 +36,12 @@ export class LogSigner {
   }
 
   /** Adds the vote file's current content to a policy. If it is unreadable, the log is disabled. */
-  withVotes(policy: Policy): Policy {
+  withVotes<P extends { readonly log?: LogPolicy }>(policy: P): P | Omit<P, 'log'> {
     const { log, ...rest } = policy;
     if (log === undefined) return policy;
     try {
       const voteFile = this.key?.voteFile();
-      return voteFile === undefined ? policy : { ...rest, log: { ...log, voteFile } };
+      return voteFile === undefined ? policy : { ...policy, log: { ...log, voteFile } };
     } catch (error) {
       // Deferred, because the policy that onError applies must come after this one.
       setImmediate(() => this.onError(error));
