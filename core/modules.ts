@@ -9,7 +9,6 @@ import { issuanceLog } from './features/issuance-log/module.ts';
 import { notifications } from './features/notifications/module.ts';
 import { operators } from './features/operators/module.ts';
 import { revocation } from './features/revocation/module.ts';
-import type { Json } from './lib/json.ts';
 import type { WebResponse } from './lib/web.ts';
 import type { RuntimeEffect, RuntimeInput } from './runtime/contract.ts';
 import type { AppOf, CommandOf, CommandValue, Module } from './runtime/module.ts';
@@ -48,16 +47,3 @@ export type Input = RuntimeInput<Akamu, Command> | Akamu['input'];
 /** Everything that a node can ask its host to do. */
 export type Effect = RuntimeEffect<Akamu>;
 export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;
-
-/**
- * True for effects that need not wait for the disk: a sync request for the next delta, calls to
- * peers on behalf of a client request, and the peers' responses to those. They reveal nothing
- * written here, and their vector and cursor only tell the peer what to send. So the next delta is
- * in flight while this one is persisted, and a client does not wait for other clients' writes.
- */
-export function goesAhead(effect: Effect): boolean {
-  if (effect.kind === 'call') return effect.method !== 'poll';
-  if (effect.kind === 'respond') return effect.response.from !== undefined;
-  if (effect.kind !== 'send-sync' || effect.push !== null) return false;
-  return (effect.ask as { readonly cursor?: Json }).cursor != null;
-}

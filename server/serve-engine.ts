@@ -7,18 +7,17 @@ import type { GossipOptions } from '../core/gossip/gossip.ts';
 import { fromBase64Url, toHex } from '../core/lib/bytes.ts';
 import { LIMITS } from '../core/lib/limits.ts';
 import type { Primitives } from '../core/lib/primitives.ts';
-import type { NodeOptions } from '../core/modules.ts';
-import { SCHEMA } from '../core/modules.ts';
+import { type NodeOptions, SCHEMA } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
-import { Driver, type Ports, type Watch } from '../io/driver/driver.ts';
-import { recordedNode, type Steppable } from '../io/driver/recorder.ts';
 import { entropy, hostNow } from '../io/host.ts';
 import type { LogFields } from '../io/log.ts';
 import { Handover } from '../io/peer/handover.ts';
 import { Notices, say } from '../io/peer/peer-log.ts';
-import { LogReader } from '../io/store/log-reader.ts';
-import type { OwnCertificate } from './features/acme/own-certificates/own-certificate.ts';
-import { OwnCertificateQueue } from './features/acme/own-certificates/own-certificate.ts';
+import { Driver, type Ports, type Watch } from './driver.ts';
+import {
+  type OwnCertificate,
+  OwnCertificateQueue,
+} from './features/acme/own-certificates/own-certificate.ts';
 import type { Validator } from './features/acme/validate/validator.ts';
 import {
   type Authorities,
@@ -38,12 +37,14 @@ import { PeerWatch } from './features/cluster/peer-watch.ts';
 import { createRotation, type KeyRotation } from './features/cluster/rotation.ts';
 import { SecretRotation } from './features/cluster/secret-rotation.ts';
 import { awaitStart, saveStartBudget } from './features/cluster/start-budget.ts';
+import { LogReader } from './features/issuance-log/log-reader.ts';
 import { LogSigner } from './features/issuance-log/log-signer.ts';
 import { buildList } from './features/revocation/crl-source.ts';
 import { TokenWatch } from './features/revocation/token-watch.ts';
 import type { Answerer, Engine, OperatorView } from './node/engine.ts';
 import { loadIdentity, type NodeIdentity } from './node/identity.ts';
 import { type Boot, type Run, Supervisor, type SupervisorOptions } from './node/supervisor.ts';
+import { recordedNode, type Steppable } from './recorder.ts';
 
 export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' | 'log'> {
   readonly primitives: Primitives;

@@ -3,8 +3,8 @@
 
 import type { Input } from '../core/modules.ts';
 import { labelOf } from '../core/runtime/labels.ts';
-import type { Watch } from '../io/driver/driver.ts';
 import type { Metrics } from '../io/metrics.ts';
+import type { Watch } from './driver.ts';
 import { countAcmeEffect } from './features/acme/metrics.ts';
 import { clusterMeter, countPeerInput, showSecretRotations } from './features/cluster/metrics.ts';
 import { storeMeter } from './node/meter.ts';

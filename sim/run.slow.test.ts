@@ -1,12 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { keyText, type Record } from '../core/crdt/record.ts';
-import { waitsForDisk } from '../core/host/host.ts';
 import type { EffectOf } from '../core/modules.ts';
 import { CommitLog } from '../core/runtime/commit-log.ts';
 import type { Checker, Finding } from './check/checker.ts';
 import type { Result } from './check/verdict.ts';
 import { AKAMU } from './features.ts';
+import { goesAhead } from './invariant/durable-before-visible.ts';
 import { patch } from './mutants/mutant.ts';
 import { planFaults } from './plan/faults.ts';
 import { quiet } from './plan/options.ts';
@@ -262,7 +262,8 @@ function orderWatch(tell: (text: string) => void): (seen: Observation) => void {
     if (seen.kind === 'start') nodes.delete(seen.node);
     const node = entryOf(nodes, seen.node, () => ({ made: [], durable: 0, due: new Map() }));
     if (seen.kind === 'durable') node.durable += seen.changes.length;
-    const isFree = seen.kind === 'visible' && !waitsForDisk(seen.effect);
+    const isFree =
+      seen.kind === 'visible' && (seen.effect.kind === 'members' || goesAhead(seen.effect));
     if (seen.kind === 'visible' && !isFree) {
       COUNTS.visible++;
       const due = node.due.get(seen.effect) ?? Number.POSITIVE_INFINITY;

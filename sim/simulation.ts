@@ -4,8 +4,8 @@
 
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
 import type { Schema } from '../core/crdt/schema.ts';
+import type { BuiltList, CrlOrder } from '../core/features/acme/effects.ts';
 import { type CrlEntry, CrlScan } from '../core/features/revocation/crl-entries.ts';
-import type { BuiltList, CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
 import type { WebRequest } from '../core/lib/web.ts';
 import { type Command, type Input, SCHEMA } from '../core/modules.ts';

@@ -140,7 +140,7 @@ export interface Synced {
   readonly kind: 'synced';
   readonly peer: string;
   readonly isResponse: boolean;
-  /** The side that responds made the call (core/host/reverse-sync.ts). */
+  /** The side that responds made the call (core/runtime/host/reverse-sync.ts). */
   readonly isReversed: boolean;
   /** It came with the response to another call of ours, so the peer made no call. */
   readonly isPiggybackResponse: boolean;

@@ -72,6 +72,8 @@ export const LIMITS = {
   orphanRounds: 8,
   /** Peer requests in progress: deltas being built, and nonces being redeemed for other nodes. */
   peerRequests: 4_096,
+  /** A call to a peer ends within this time. */
+  peerCallMs: 5500,
 
   /** The delay between a write and its push, so that related writes share one. */
   pushDelayMs: 20,

@@ -200,6 +200,7 @@ export class Executor<I, E extends { readonly kind: string }> {
   }
 }
 
-function nameOf(effect: { readonly kind: string; readonly method?: string }): string {
+/** The method of a peer call, or the kind of any other effect. */
+export function nameOf(effect: { readonly kind: string; readonly method?: string }): string {
   return effect.method ?? effect.kind;
 }

@@ -5,7 +5,8 @@
 import type { RelayCall } from '../features/acme/app.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import { PROTOCOL } from '../gossip/protocol.ts';
-import { inputOf } from '../host/peer-calls.ts';
+import type { Input } from '../modules.ts';
+import { inputOf as hostInputOf } from '../runtime/host/peer-calls.ts';
 import type { CallOutcome } from '../runtime/peer-call.ts';
 import { incomingPoll } from './calls.ts';
 import { Rig, type RigOptions } from './rig.ts';
@@ -248,6 +249,10 @@ export class Cluster {
 }
 
 type Message = Exclude<Rig['outbox'][number], { kind: 'reply' }>;
+
+function inputOf(message: Message, outcome: CallOutcome): Input {
+  return hostInputOf(message, outcome) as Input;
+}
 
 const NOT_TAKEN: CallOutcome = { why: 'not taken', reason: 'nobody answers' };
 const NOT_UNDERSTOOD: CallOutcome = { why: 'not understood', reason: 'an older release' };

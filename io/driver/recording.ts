@@ -5,18 +5,14 @@
 // digests. The results of keyed operations (MACs) are recorded, so replay does not need the keys.
 
 import { createHash } from 'node:crypto';
-import type { ReplicaState } from '../../core/crdt/replica.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Effect, Input, NodeOptions } from '../../core/modules.ts';
 
 /** Increment this whenever older recordings can no longer be replayed. */
 export const RECORDING_FORMAT = 1;
 
-/** A node's options without the primitives, and with empty keys. */
-export type RecordedOptions = Omit<NodeOptions, 'primitives'>;
-
-export type RecordingLine =
-  | { readonly line: 'node'; readonly format: number; readonly making: RecordedOptions }
+/** `making`: the node's options without the primitives, and with empty keys. */
+export type RecordingLine<Options = unknown, Input = unknown> =
+  | { readonly line: 'node'; readonly format: number; readonly making: Options }
   | { readonly line: 'input'; readonly now: Now; readonly input: Input }
   | {
       readonly line: 'done';
@@ -37,8 +33,8 @@ export function recordingText(line: RecordingLine): string {
 }
 
 /** Parses a line from `recordingText`. Throws a descriptive Error if it is invalid. */
-export function readRecordingLine(text: string): RecordingLine {
-  const line = unpack(JSON.parse(text)) as RecordingLine;
+export function readRecordingLine<Options, Input>(text: string): RecordingLine<Options, Input> {
+  const line = unpack(JSON.parse(text)) as RecordingLine<Options, Input>;
   if (line.line === 'node' && line.format !== RECORDING_FORMAT) {
     throw new Error(
       `the recording has format ${line.format}, but this version reads format ${RECORDING_FORMAT}`,
@@ -47,44 +43,11 @@ export function readRecordingLine(text: string): RecordingLine {
   return line;
 }
 
-/** The options of a node without its keys; their names and lengths stay. */
-export function withoutKeys({
-  nonces,
-  policy,
-  replica,
-  ...rest
-}: RecordedOptions): RecordedOptions {
-  // Callers may pass a whole ReplicaState. Its schema is code, and the Node supplies its own.
-  const { schema: _, ...stored } = replica as ReplicaState;
-  return {
-    ...rest,
-    replica: stored,
-    nonces: { ...nonces, key: new Uint8Array() },
-    policy: withoutSecrets(policy),
-  };
-}
-
-/** Redacts the secrets in an input. Only `configure` and `create-eab` have any. */
-export function inputWithoutKeys(input: Input): Input {
-  if (input.kind === 'command' && input.command.kind === 'create-eab') {
-    // Keep the length, which the core checks. The sealed secret is recorded separately.
-    const secret = 'A'.repeat(input.command.secret.length);
-    return { ...input, command: { ...input.command, secret } };
-  }
-  if (input.kind !== 'configure') return input;
-  return { ...input, policy: withoutSecrets(input.policy) };
-}
-
 /** Hashes the effects in order, to 16 hex digits. */
-export function digestEffects(effects: readonly Effect[]): string {
+export function digestEffects(effects: readonly unknown[]): string {
   const hash = createHash('sha256');
   for (const effect of effects) hash.update(JSON.stringify(pack(effect))).update('\n');
   return hash.digest('hex').slice(0, 16);
-}
-
-function withoutSecrets<P extends RecordedOptions['policy']>(policy: P): P {
-  const eabKeys = new Map([...policy.eabKeys.keys()].map((kid) => [kid, new Uint8Array()]));
-  return { ...policy, eabKeys };
 }
 
 /** Converts data to JSON. Types that JSON lacks become objects with a single `$…` member. */

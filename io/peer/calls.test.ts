@@ -119,7 +119,7 @@ async function meetAndRun(
   calls.members({ kind: 'members', members: [theirs.descriptor], removed: [], farewells: [] });
   const to = { peer: theirs.node, url, ask: 1 } as const;
   const ask = (isBrief: boolean): Promise<Json> => {
-    return calls.ask({ kind: 'send-sync', ...to, push: null, isBrief });
+    return calls.sync({ kind: 'send-sync', ...to, push: null, isBrief });
   };
   const call = { kind: 'call', request: 1, peer: theirs.node, url } as const;
   const redeem = async (): Promise<Json> => {

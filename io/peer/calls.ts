@@ -2,12 +2,13 @@
 // operators. Every call has a timeout, and a response is used only if the channel verifies it. The
 // core decides which peer to call and when.
 
-import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
-import { isReversePoll } from '../../core/host/reverse-sync.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { EffectOf } from '../../core/modules.ts';
-import type { CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import type { SyncCall } from '../../core/runtime/host/peer-calls.ts';
+import type { Members } from '../../core/runtime/host/ports.ts';
+import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
+import type { Call, CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
 import type { PeerPort } from '../driver/driver.ts';
 import type { ClientTls } from '../files/client-tls.ts';
 import type { Metrics } from '../metrics.ts';
@@ -49,7 +50,7 @@ const SEALED_EVERY_MS = 60_000;
 /** After a fast sync gets no response, syncs with that peer are sealed for this long. */
 const FAST_PAUSE_MS = 5_000;
 /** Timeout for calls that a client waits on: slightly shorter than the core's own. */
-const HURRIED_MS = ACME_LIMITS.relayMs - 500;
+const HURRIED_MS = LIMITS.peerCallMs - 500;
 /** Plain connections per peer. A forwarded request can occupy one for seconds. */
 const FAST_CONNECTIONS = 256;
 const OWN_URL_EVERY_MS = 60_000;
@@ -106,13 +107,7 @@ export class Calls implements PeerPort {
     return this.#unmet.reasons;
   }
 
-  readonly ask = async ({
-    peer,
-    url,
-    ask,
-    push,
-    isBrief,
-  }: EffectOf<'send-sync'>): Promise<Json> => {
+  readonly sync = async ({ peer, url, ask, push, isBrief }: SyncCall): Promise<Json> => {
     // A repeated poll would be held, while a client waits.
     if (!isReversePoll(ask)) this.#asks.set(peer, ask);
     const { fromMs, untilMs } = this.#fastTimes.get(peer) ?? { fromMs: 0, untilMs: 0 };
@@ -145,10 +140,10 @@ export class Calls implements PeerPort {
     return page;
   };
 
-  readonly call = async (call: EffectOf<'call'>): Promise<CallOutcome> => {
+  readonly call = async (call: Call): Promise<CallOutcome> => {
     const startMs = performance.now();
     const { method, peer, url, body } = call;
-    if ('ask' in body) this.#asks.set(peer, body.ask);
+    if ('ask' in body) this.#asks.set(peer, body.ask as Json);
     try {
       const content = await this.#hurry(peer, url, { kind: method, ...body } as FastCall);
       if (method === 'poll') return { answer: content.json };
@@ -164,7 +159,7 @@ export class Calls implements PeerPort {
     }
   };
 
-  readonly introduce = async (url: string): Promise<NodeDescriptor> => {
+  readonly handshake = async (url: string): Promise<NodeDescriptor> => {
     try {
       const descriptor = await this.whoIs(url);
       this.#unmet.found(url);
@@ -175,7 +170,7 @@ export class Calls implements PeerPort {
     }
   };
 
-  /** Like `introduce`, but a failure is not recorded as a contact error. */
+  /** Like `handshake`, but a failure is not recorded as a contact error. */
   readonly whoIs = async (url: string): Promise<NodeDescriptor> => {
     const introduction = this.#channel.introduce(url);
     const answer = await this.#post('identity', url, introduction.body);
@@ -216,7 +211,7 @@ export class Calls implements PeerPort {
     this.#channel.heardBoot(node, boot);
   }
 
-  readonly members = ({ members, removed, farewells }: EffectOf<'members'>): void => {
+  readonly members = ({ members, removed, farewells }: Members): void => {
     for (const { node, fault } of this.#channel.members(members, removed, farewells)) {
       this.#notices.say('warn', 'ignoring a peer whose descriptor is not authentic', node, {
         fault,

@@ -1,10 +1,10 @@
-// Passes what syncs show about peers' clocks to core/host/peer-clocks.ts, and reports clock skew in
+// Passes what syncs show about peers' clocks to core/runtime/host/peer-clocks.ts, and reports clock skew in
 // the log and as a metric. For a response this is the Date header, which is unauthenticated and has
 // whole seconds only, but which every release sends even when it rejects our request.
 
-import type { ClockCutoff } from '../../core/host/clock-cutoff.ts';
-import { PeerClocks } from '../../core/host/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { ClockCutoff } from '../../core/runtime/host/clock-cutoff.ts';
+import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import { hostNow } from '../host.ts';
 import type { Metrics } from '../metrics.ts';
 import type { Notices } from './peer-log.ts';

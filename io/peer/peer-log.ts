@@ -1,7 +1,7 @@
 // Rate-limited logging about peers and anything else that can reach a listener. Each line reports
 // how many like it were suppressed since the previous one.
 
-import type { EffectOf } from '../../core/modules.ts';
+import type { LogEffect } from '../../core/lib/log.ts';
 import type { Log, LogFields } from '../log.ts';
 import { type Pace, Paced } from './rate-limited-log.ts';
 
@@ -57,7 +57,7 @@ export class Notices {
 }
 
 /** Logs a line from the core. Lines about a peer are rate-limited, as it could flood the log. */
-export function say(log: Log, notices: Notices, line: Omit<EffectOf<'log'>, 'kind'>): void {
+export function say(log: Log, notices: Notices, line: Omit<LogEffect<string>, 'kind'>): void {
   const { level, target, message, fields } = line;
   const { peer, ...rest } = fields as LogFields;
   if (target !== 'gossip' || level === 'debug' || typeof peer !== 'string') {

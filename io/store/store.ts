@@ -7,8 +7,7 @@ import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
-import type { EffectOf } from '../../core/modules.ts';
-import type { Loaded } from '../../core/runtime/contract.ts';
+import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { OperatorError } from '../operator-error.ts';
 
 /** Changes that become durable together. Applied in this order: records, forget, meta. */
@@ -22,7 +21,7 @@ export interface Batch {
 }
 
 /** The reads in one `load` effect. */
-export type Query = Pick<EffectOf<'load'>, 'keys' | 'selections' | 'ranges'>;
+export type Query = Pick<Load, 'keys' | 'selections' | 'ranges'>;
 
 /**
  * The maximum number of queued requests. It exceeds what the core can queue, including gossip, so

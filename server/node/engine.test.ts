@@ -3,9 +3,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../../core/lib/limits.ts';
-import type { Driver } from '../../io/driver/driver.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
 import type { Store } from '../../io/store/store.ts';
+import type { Driver } from '../driver.ts';
 import type { PeerSide } from '../features/cluster/endpoints.ts';
 import { saveStartBudget } from '../features/cluster/start-budget.ts';
 import type { Member } from '../testing/member.ts';

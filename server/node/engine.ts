@@ -1,8 +1,9 @@
 // What listeners, routes and jobs see of a node's engine. server/serve-engine.ts implements it.
 
-import type { WebRequest } from '../../core/lib/web.ts';
-import type { Answered, Driver } from '../../io/driver/driver.ts';
+import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
+import type { Answered } from '../../core/runtime/host/host.ts';
 import type { Store } from '../../io/store/store.ts';
+import type { Driver } from '../driver.ts';
 
 /** The interface of a running node for operators and jobs. Features declare further members. */
 export interface OperatorSide {
@@ -14,7 +15,7 @@ export interface OperatorSide {
 export type OperatorView = OperatorSide | 'stopped';
 
 /** Handles a request, now or later. Returns a function to call if the client disconnects. */
-export type Answerer = (web: WebRequest, answered: Answered) => () => void;
+export type Answerer = (web: WebRequest, answered: Answered<WebResponse>) => () => void;
 
 export interface Engine {
   /** Fails the request immediately if the node cannot serve. */

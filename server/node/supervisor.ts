@@ -6,8 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
+import type { App } from '../../core/runtime/contract.ts';
+import type { HostPorts } from '../../core/runtime/host/ports.ts';
 import type { StorageOperation } from '../../core/runtime/storage-watchdog.ts';
-import type { Driver, Ports } from '../../io/driver/driver.ts';
+import type { RuntimeDriver } from '../../io/driver/driver.ts';
 import type { Log } from '../../io/log.ts';
 import { accountOf } from '../../io/operator-error.ts';
 import { type Store, StoreError } from '../../io/store/store.ts';
@@ -15,7 +17,7 @@ import { type Store, StoreError } from '../../io/store/store.ts';
 /** One run of the core, from a boot to the next failure. */
 export interface Run {
   readonly store: Store;
-  readonly driver: Pick<Driver, 'isStalled' | 'checkStorage' | 'fail' | 'close'>;
+  readonly driver: Pick<RuntimeDriver<App, never>, 'isStalled' | 'checkStorage' | 'fail' | 'close'>;
   /** Periodic upkeep. A rejection restarts the node, unless the database is only overloaded. */
   readonly check: () => Promise<void>;
 }
@@ -24,7 +26,7 @@ export interface Run {
 export interface Boot {
   readonly store: Store;
   /** For the driver. */
-  readonly ports: Pick<Ports, 'stalled' | 'recovered' | 'fail'>;
+  readonly ports: Pick<HostPorts, 'stalled' | 'recovered' | 'fail'>;
   /** Aborted when the supervisor closes. */
   readonly signal: AbortSignal;
   /** Reports why the boot has to wait for minutes. */

@@ -19,6 +19,8 @@ import type { Observation } from '../world/observation.ts';
 import { NOT_DETERMINISTIC } from './one.ts';
 import type { Command } from './session.ts';
 
+type Line = RecordingLine<Parameters<typeof replayRecording>[0], RecordedStep['input']>;
+
 const CRASH_CODE = 2;
 
 export const runRecording: Command = (session) => {
@@ -60,7 +62,7 @@ export const runRecording: Command = (session) => {
 };
 
 interface Recording {
-  readonly making: Extract<RecordingLine, { line: 'node' }>['making'];
+  readonly making: Extract<Line, { line: 'node' }>['making'];
   readonly steps: readonly RecordedStep[];
   readonly notes: readonly string[];
 }
@@ -84,7 +86,7 @@ function readRecording(file: string): Recording | string {
   }
 }
 
-function readLine(text: string, number: number): RecordingLine {
+function readLine(text: string, number: number): Line {
   try {
     return readRecordingLine(text);
   } catch (error) {
@@ -92,7 +94,7 @@ function readLine(text: string, number: number): RecordingLine {
   }
 }
 
-function stepsOf(lines: readonly RecordingLine[]): readonly RecordedStep[] {
+function stepsOf(lines: readonly Line[]): readonly RecordedStep[] {
   return lines.flatMap((line, index): RecordedStep[] => {
     if (line.line !== 'input') return [];
     const { now, input } = line;

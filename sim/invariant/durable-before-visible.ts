@@ -9,10 +9,9 @@
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
-import type { Json } from '../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Effect } from '../../core/modules.ts';
-import { goesAhead } from '../../core/modules.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
 import { about, lostTombstone, nodeHistory, seenOf } from '../check/explanation.ts';
@@ -106,6 +105,14 @@ const SHOWN: ReadonlySet<string> = new Set<Effect['kind']>([
 function isShown(effect: Effect): boolean {
   if (effect.kind === 'validate') return effect.request.type === 'email-reply-00';
   return SHOWN.has(effect.kind) && !goesAhead(effect);
+}
+
+/** The effects that may be visible before the disk has caught up, stated apart from the host's rule. */
+export function goesAhead(effect: Effect): boolean {
+  if (effect.kind === 'call') return effect.method !== 'poll';
+  if (effect.kind === 'respond') return effect.response.from !== undefined;
+  if (effect.kind !== 'send-sync' || effect.push !== null) return false;
+  return isJsonObject(effect.ask) && effect.ask['cursor'] != null;
 }
 
 function shows(

@@ -1,7 +1,7 @@
 // Mutants of the check that takes a node with a wrong clock out of service.
 
-import { ClockCutoff } from '../../core/host/clock-cutoff.ts';
-import { PeerClocks } from '../../core/host/peer-clocks.ts';
+import { ClockCutoff } from '../../core/runtime/host/clock-cutoff.ts';
+import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import { type Mutant, patch, UNCHANGED } from './mutant.ts';
 
 const JUMPS = {

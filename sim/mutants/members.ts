@@ -2,9 +2,9 @@
 // and which origin numbers its events.
 // The rules in mutant.ts apply.
 
+import { Rotation } from '../../core/features/cluster/key-rotator.ts';
 import { Bootstrap } from '../../core/gossip/bootstrap.ts';
 import { Membership } from '../../core/gossip/membership.ts';
-import { Rotation } from '../../core/host/rotation.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
 import { type Mutant, type Mutation, onEffect, type Patch, patch, UNCHANGED } from './mutant.ts';

@@ -1,8 +1,9 @@
 // The connections of clients and operators to one simulated process.
 // Invariant: each one ends once: with a response, a hang-up, or a reset when the process dies.
 
-import type { Answered, Host } from '../../core/host/host.ts';
-import type { Via, WebRequest } from '../../core/lib/web.ts';
+import type { Via, WebRequest, WebResponse } from '../../core/lib/web.ts';
+import type { Akamu, Command } from '../../core/modules.ts';
+import type { Answered, Host } from '../../core/runtime/host/host.ts';
 import { stream } from '../lib/prng.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import type { Environment } from './environment.ts';
@@ -15,11 +16,11 @@ export class Connections {
   readonly #env: Environment;
   readonly #index: number;
   readonly #entity: number;
-  readonly #host: Host;
+  readonly #host: Host<Akamu, Command>;
   /** By request number. A forwarded request has no `call`. */
   readonly #open = new Map<number, { readonly web: WebRequest; readonly call?: number }>();
 
-  constructor(env: Environment, index: number, boot: number, host: Host) {
+  constructor(env: Environment, index: number, boot: number, host: Host<Akamu, Command>) {
     this.#env = env;
     this.#index = index;
     this.#entity = index * MAX_BOOTS + boot;
@@ -27,7 +28,7 @@ export class Connections {
   }
 
   /** Sends the response to a call, or resets its connection if there is none. */
-  responder(client: Endpoint, call: number): Answered {
+  responder(client: Endpoint, call: number): Answered<WebResponse> {
     return (response) => {
       const reset = { kind: 'reset', call, refused: false } as const;
       const content = response ? ({ kind: 'response', call, response } as const) : reset;
@@ -36,7 +37,11 @@ export class Connections {
   }
 
   /** Accepts a request from a client's `call`, or `via` a peer. */
-  accept(web: WebRequest, answered: Answered, source: { call: number } | { via: Via }): void {
+  accept(
+    web: WebRequest,
+    answered: Answered<WebResponse>,
+    source: { call: number } | { via: Via },
+  ): void {
     const request = this.#host.open((response) => {
       this.#open.delete(request);
       answered(response);

@@ -3,8 +3,8 @@
 // Interfaces only; no logic.
 
 import type { Schema } from '../../core/crdt/schema.ts';
+import type { BuiltList, CrlOrder } from '../../core/features/acme/effects.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/features/ca/issuance.ts';
-import type { BuiltList, CrlOrder } from '../../core/host/ports.ts';
 import type { Akamu, Command, Input } from '../../core/modules.ts';
 import type { Node as Runtime } from '../../core/runtime/node.ts';
 import type { Registry } from '../../core/runtime/registry.ts';

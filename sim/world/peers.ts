@@ -2,14 +2,14 @@
 // calls into network messages, and models what sealing adds: KEM keys, per-process keys and clock
 // checks. Admission, timeouts and the inputs that result are the product's own code.
 
-import { isFresh } from '../../core/host/freshness.ts';
-import type { Host } from '../../core/host/host.ts';
-import type { PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
-import { PeerClocks } from '../../core/host/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { EffectOf } from '../../core/modules.ts';
+import type { Akamu, Command, EffectOf } from '../../core/modules.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
+import { isFresh } from '../../core/runtime/host/freshness.ts';
+import type { Host } from '../../core/runtime/host/host.ts';
+import type { PeerCall, PeerRequest } from '../../core/runtime/host/peer-calls.ts';
+import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import type { Release } from '../release/description.ts';
@@ -25,7 +25,7 @@ import { machineAt } from './peer-urls.ts';
 export interface Owner extends LocalNode {
   readonly index: number;
   readonly boot: number;
-  readonly host: Host;
+  readonly host: Host<Akamu, Command>;
   readonly connections: Connections;
   readonly startTimer: StartTimer;
   keys(): NodeKeys;
@@ -60,7 +60,7 @@ export class Peers {
     this.clocks.keep(new Set(members.map(({ node }) => node)));
   }
 
-  call(call: PeerCall, done: (outcome: CallOutcome) => void): void {
+  call(call: PeerCall<Akamu>, done: (outcome: CallOutcome) => void): void {
     const method = call.kind === 'call' ? call.method : call.kind;
     if (!knowsCall(this.#release, method)) {
       // Nothing is sent. The core falls back to what this release did without the call.
@@ -119,7 +119,12 @@ export class Peers {
     this.#calls.stop();
   }
 
-  #contentOf(call: PeerCall, exchange: number, to: Endpoint, hello: Hello | undefined): Content {
+  #contentOf(
+    call: PeerCall<Akamu>,
+    exchange: number,
+    to: Endpoint,
+    hello: Hello | undefined,
+  ): Content {
     const header = { exchange, boot: this.#owner.boot, issuedMs: this.#owner.now().wallMs };
     switch (call.kind) {
       case 'send-sync': {

@@ -1,18 +1,18 @@
-// One process on a simulated machine: the product's host (core/host) with simulated ports.
+// One process on a simulated machine: the product's host (core/runtime/host) with simulated ports.
 // Invariant: once the process has ended, none of its timers or callbacks runs.
 
 import { responseOf } from '../../core/admin-response.ts';
+import { effectHandlers } from '../../core/effects.ts';
+import { Rotation, type RotationPorts } from '../../core/features/cluster/key-rotator.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
-import type { Answered } from '../../core/host/host.ts';
-import { Host, waitsForDisk } from '../../core/host/host.ts';
-import type { HostPorts } from '../../core/host/ports.ts';
-import { Rotation, type RotationPorts } from '../../core/host/rotation.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Effect, Input } from '../../core/modules.ts';
+import type { Akamu, Command, Effect, Input } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';
+import { type Answered, Host } from '../../core/runtime/host/host.ts';
+import type { HostPorts } from '../../core/runtime/host/ports.ts';
 import type { Result } from '../../core/runtime/result.ts';
 import { signingOf } from '../features/acme/signer.ts';
 import { ROLLOVER_CHECK_MS } from '../features/ca/rollover.ts';
@@ -55,7 +55,7 @@ export interface Platform extends Hardware {
 const RESPONSES = new WeakMap<Effect, Effect>();
 
 export class Process {
-  readonly host: Host;
+  readonly host: Host<Akamu, Command>;
   readonly alarm: Alarm;
   readonly storage: Storage;
   readonly #env: Environment;
@@ -196,7 +196,7 @@ export class Process {
     return true;
   }
 
-  #ports(env: Environment, machine: Platform): HostPorts {
+  #ports(env: Environment, machine: Platform): HostPorts<Akamu> {
     const { index } = machine;
     return {
       now: () => machine.now(),
@@ -209,29 +209,32 @@ export class Process {
       probeStorage: (done) => this.storage.probe(done),
       stalled: () => env.mark('storage missed its deadline', index),
       recovered: () => env.mark('stalled storage recovered', index),
-      validate: (request, done) => {
-        env.internet().validate(index, request, (result) => this.#later(0, () => done(result)));
-      },
-      // The internet is consulted even without a CAA check, so any issuance can stall or fail.
-      checkCaa: ({ request }, done) => {
-        env.internet().permit(index, request.order, (refusal) => {
-          this.whenAwake(() => done(refusal ?? { ok: true }));
-        });
-      },
-      issue: (request, done) => {
-        const signing = signingOf(env, machine, request.ca);
-        const finish = (): void =>
-          done(signing?.fails ? 'unavailable' : env.build.issue(request, index));
-        if (signing === undefined) finish();
-        else this.#later(signing.afterUs, finish);
-      },
-      buildCrl: (order, done) => {
-        const built = env.buildCrl(index, order);
-        const { afterUs = 0, fails } = signingOf(env, machine, order.ca) ?? {};
-        this.#later(CRL_US + afterUs, () => done(fails ? 'unavailable' : built));
-      },
-      signLog,
-      logFailed: (error) => {
+      effects: effectHandlers({
+        validate: (request, done) => {
+          env.internet().validate(index, request, (result) => this.#later(0, () => done(result)));
+        },
+        // The internet is consulted even without a CAA check, so any issuance can stall or fail.
+        checkCaa: ({ request }, done) => {
+          env.internet().permit(index, request.order, (refusal) => {
+            this.whenAwake(() => done(refusal ?? { ok: true }));
+          });
+        },
+        issue: (request, done) => {
+          const signing = signingOf(env, machine, request.ca);
+          const finish = (): void =>
+            done(signing?.fails ? 'unavailable' : env.build.issue(request, index));
+          if (signing === undefined) finish();
+          else this.#later(signing.afterUs, finish);
+        },
+        buildCrl: (order, done) => {
+          const built = env.buildCrl(index, order);
+          const { afterUs = 0, fails } = signingOf(env, machine, order.ca) ?? {};
+          this.#later(CRL_US + afterUs, () => done(fails ? 'unavailable' : built));
+        },
+        signLog,
+        audited: () => {},
+      }),
+      sidecarFailed: (error) => {
         throw error;
       },
       call: (call, done) => this.#peers.call(call, done),
@@ -241,7 +244,7 @@ export class Process {
       probe: {
         boundary: (boundary) => machine.reached(boundary),
         performing: (effect) => {
-          if (!isOutput(effect)) return;
+          if (!isOutput(effect, this.host)) return;
           env.observe({
             kind: 'visible',
             atUs: env.queue.nowUs,
@@ -285,8 +288,8 @@ export class Process {
 }
 
 /** Whether performing an effect is a `visible` event. Storage reports loads when it serves them. */
-function isOutput(effect: Effect): boolean {
-  if (effect.kind === 'validate') return waitsForDisk(effect);
+function isOutput(effect: Effect, host: Process['host']): boolean {
+  if (effect.kind === 'validate') return host.waitsForDisk(effect);
   return !INTERNAL.has(effect.kind);
 }
 

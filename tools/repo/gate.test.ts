@@ -21,8 +21,8 @@ test('one file emits the issue effect, and it asks the gate', () => {
 
 test('only the host passes orders to the signer', () => {
   assert.equal(filesWith(/\.issue\((?:request|\{)/), [
-    'core/host/host.ts',
-    'io/driver/driver.ts',
+    'core/features/acme/effects.ts',
+    'server/driver.ts',
     'server/features/ca/issuers.ts',
     'server/serve-engine.ts',
   ]);

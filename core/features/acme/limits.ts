@@ -15,12 +15,10 @@ export const ACME_LIMITS = {
   reusableFilterBits: 4_194_304,
 
   /** How long a forwarded request waits for the peer. The shell times out a little sooner. */
-  relayMs: 5500,
+  relayMs: LIMITS.peerCallMs,
   /** The peer's deadline for responding, even if it forwards the request to a third node. */
   relayedMs: 4000,
   relayedSpentMs: 3000,
-  /** Nonces that a legacy peer may redeem in one call. */
-  redemptionNonces: 64,
   /** How long a request then waits for the issuer's earlier writes, if one delta was not enough. */
   coverageMs: 1000,
   /** The size of the delta in a redemption response. */

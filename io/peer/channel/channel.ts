@@ -4,8 +4,8 @@
 // ChannelRefusal.
 
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
-import type { FreshnessLimits } from '../../../core/host/freshness.ts';
 import type { Json } from '../../../core/lib/json.ts';
+import type { FreshnessLimits } from '../../../core/runtime/host/freshness.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
 import type { RefusalName } from './refusal.ts';

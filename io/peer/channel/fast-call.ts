@@ -2,7 +2,6 @@
 // Forwarded bodies travel as raw bytes next to the JSON. Decoding validates every member, and keeps
 // only those response headers that a node would set itself.
 
-import { ACME_LIMITS } from '../../../core/features/acme/limits.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
 import type { Relayed } from '../../../core/lib/web.ts';
@@ -29,6 +28,7 @@ const HEADERS: ReadonlySet<string> = new Set([
   'Retry-After',
   'Vary',
 ]);
+const MAX_NONCES = 64;
 const MAX_HEADERS = 64;
 const PLAIN = /^[\x20-\x7e]{0,4096}$/;
 /** What the peer can return instead of a response. */
@@ -121,6 +121,6 @@ function isListOfHeaders(json: Json | undefined): json is readonly (readonly [st
 }
 
 function isListOfNonces(json: Json | undefined): json is readonly string[] {
-  if (!Array.isArray(json) || json.length > ACME_LIMITS.redemptionNonces) return false;
+  if (!Array.isArray(json) || json.length > MAX_NONCES) return false;
   return json.every((nonce) => typeof nonce === 'string');
 }

@@ -15,9 +15,9 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
-import type { FreshnessLimits } from '../../../core/host/freshness.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { Now } from '../../../core/lib/time.ts';
+import type { FreshnessLimits } from '../../../core/runtime/host/freshness.ts';
 import { wordAt } from './content.ts';
 import { refuse } from './refusal.ts';
 import { ReplayGuard, requireFresh } from './replay-guard.ts';

@@ -4,7 +4,7 @@
 // other boots. No boot is forgotten, so no number is accepted twice, and no clock is involved.
 // Losing this state in a restart is safe, because messages also carry the recipient's boot id.
 
-import { type FreshnessLimits, isFresh } from '../../../core/host/freshness.ts';
+import { type FreshnessLimits, isFresh } from '../../../core/runtime/host/freshness.ts';
 import { ChannelRefusal, refuse } from './refusal.ts';
 
 /** How far a message's number may lag behind the highest one seen. */

@@ -2,10 +2,10 @@
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
-import type { Driver } from '../../../io/driver/driver.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import type { Driver } from '../../driver.ts';
 import { readableCertificates } from './authority/chain-record.ts';
 import type { KeyCopy } from './authority/create.ts';
 import { copyOf } from './authority/replaced-key.ts';

@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Relayed, Via, WebRequest, WebResponse } from '../../../core/lib/web.ts';
+import type { Answered } from '../../../core/runtime/host/host.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
-import type { Answered } from '../../../io/driver/driver.ts';
 import { createLog } from '../../../io/log.ts';
 import { createMetrics } from '../../../io/metrics.ts';
 import { type Channel, NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
@@ -28,7 +28,7 @@ const ANSWER: WebResponse = { status: 201, headers: [], body: 'made', route: 'ne
 interface Core {
   readonly requests: (readonly [WebRequest, Via | undefined])[];
   abandoned: number;
-  answer: (answered: Answered) => void;
+  answer: (answered: Answered<WebResponse>) => void;
   fault: string | undefined;
   readonly handover: Handover;
 }
@@ -59,7 +59,7 @@ async function withNode(
   };
   const driver = {
     command: async () => undefined,
-    request: (web: WebRequest, answered: Answered, via?: Via) => {
+    request: (web: WebRequest, answered: Answered<WebResponse>, via?: Via) => {
       core.requests.push([web, via]);
       core.answer(answered);
       return () => core.abandoned++;
@@ -147,7 +147,7 @@ test('a request can go back, and of one that a stopping node had nobody can tell
 
 test('a stopping node takes no new forwarded request, and waits for the one in flight', async () => {
   await withNode(async (core, relay) => {
-    const arrived = new Promise<Answered>((resolve) => {
+    const arrived = new Promise<Answered<WebResponse>>((resolve) => {
       core.answer = resolve;
     });
     const inFlight = relay();

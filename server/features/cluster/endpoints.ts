@@ -4,11 +4,11 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import type { PeerRequest } from '../../../core/host/peer-calls.ts';
 import { formatHttpDate } from '../../../core/lib/time.ts';
 import type { Relayed, WebResponse } from '../../../core/lib/web.ts';
+import type { PeerRequest } from '../../../core/runtime/host/peer-calls.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
-import { type Driver, ExchangeFault } from '../../../io/driver/driver.ts';
+import { ExchangeFault } from '../../../io/driver/driver.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { Calls } from '../../../io/peer/calls.ts';
 import {
@@ -29,6 +29,7 @@ import { MUX_PATH } from '../../../io/peer/mux-frames.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../io/peer/paths.ts';
 import type { Notices } from '../../../io/peer/peer-log.ts';
 import type { SharedSettings } from '../../config/shared.ts';
+import type { Driver } from '../../driver.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 

@@ -7,7 +7,6 @@ import * as assert from 'uvu/assert';
 import { statusOf } from '../../../core/admin-response.ts';
 import type { Command } from '../../../core/modules.ts';
 import { done, type Result, refusal } from '../../../core/runtime/result.ts';
-import type { Driver } from '../../../io/driver/driver.ts';
 import {
   makeNodeKeys,
   type NodeKeys,
@@ -15,6 +14,7 @@ import {
   readNodeKeys,
 } from '../../../io/peer/identity/node-keys.ts';
 import type { Batch } from '../../../io/store/store.ts';
+import type { Driver } from '../../driver.ts';
 import { createRotation, type KeyRotation } from './rotation.ts';
 
 const NOW = Date.UTC(2026, 0, 1);

@@ -1,10 +1,10 @@
-// Connects key rotation (core/host/rotation.ts) to real keys, the database and the peer channel.
+// Connects key rotation (core/features/cluster/key-rotator.ts) to real keys, the database and the peer channel.
 
-import { Rotation } from '../../../core/host/rotation.ts';
-import type { Driver } from '../../../io/driver/driver.ts';
+import { Rotation } from '../../../core/features/cluster/key-rotator.ts';
 import type { Channel } from '../../../io/peer/channel/channel.ts';
 import { type NodeKeys, rotateKemKey } from '../../../io/peer/identity/node-keys.ts';
 import type { Notices } from '../../../io/peer/peer-log.ts';
+import type { Driver } from '../../driver.ts';
 
 export type KeyRotation = Rotation<NodeKeys>;
 

@@ -9,11 +9,11 @@ import { MEMBERS_CHANGED, SECRET_SHARE, shareId } from '../../../core/features/c
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { done, type Refusal, type Result, refusal } from '../../../core/runtime/result.ts';
-import type { Driver } from '../../../io/driver/driver.ts';
 import type { Log } from '../../../io/log.ts';
 import { type ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
 import { openShare, sealShare } from '../../../io/peer/identity/secret-share.ts';
 import type { Store } from '../../../io/store/store.ts';
+import type { Driver } from '../../driver.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import type { Membership } from './join.ts';
 import { MAKE_WRITABLE, type NodeSecret } from './node-secret.ts';

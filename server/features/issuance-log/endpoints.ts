@@ -4,7 +4,7 @@
 
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
-import type { LogReader } from '../../../io/store/log-reader.ts';
+import type { LogReader } from './log-reader.ts';
 import { readTilePath, type TileName, widthIn, writeBundle } from './resources.ts';
 
 /** Read access to a node's log; undefined while its database is unavailable. */

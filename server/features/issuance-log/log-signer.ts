@@ -3,10 +3,10 @@
 
 import type { IssueRequest } from '../../../core/features/ca/issuance.ts';
 import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
-import type { LogKey } from '../../../io/driver/driver.ts';
-import { LogReader } from '../../../io/store/log-reader.ts';
+import type { LogKey } from '../../driver.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import type { LogCa } from './log-ca.ts';
+import { LogReader } from './log-reader.ts';
 
 declare module '../../node/engine.ts' {
   interface OperatorSide {

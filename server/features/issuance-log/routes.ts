@@ -12,13 +12,13 @@ import type { ValueOf } from '../../../core/modules.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
 import { sha256 } from '../../../io/crypto/primitives.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
-import type { LogReader } from '../../../io/store/log-reader.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Route, route, type ServerSide } from '../../api/route.ts';
 import { found } from '../../api/search.ts';
 import { findCertificates, serialIn } from '../acme/queries/certificates.ts';
 import { entriesFor } from './certificate-proof.ts';
 import { readCheckpoint } from './checkpoint.ts';
+import type { LogReader } from './log-reader.ts';
 import { readNote } from './note.ts';
 import { widthIn } from './resources.ts';
 import {

@@ -4,7 +4,7 @@
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
 import type { Tiles } from '../../../core/features/issuance-log/tiles.ts';
 import { sha256 } from '../../../io/crypto/primitives.ts';
-import type { LogReader } from '../../../io/store/log-reader.ts';
+import type { LogReader } from './log-reader.ts';
 
 const { tileWidth, hashBytes } = FORMAT;
 const NO_HASH = new Uint8Array(hashBytes);

@@ -8,12 +8,12 @@ import type { LogPolicy } from '../../../core/features/issuance-log/contract.ts'
 import { assert } from '../../../core/lib/assert.ts';
 import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
-import type { LogReader } from '../../../io/store/log-reader.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { logKeyFile } from '../../config/log-settings.ts';
 import type { Config } from '../../config/setting/config.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { FolderFault, folderFault } from './folder.ts';
+import type { LogReader } from './log-reader.ts';
 import type { LogSigner } from './log-signer.ts';
 import { foundLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
 

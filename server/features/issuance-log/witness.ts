@@ -8,10 +8,10 @@ import { nameOf, readTrustAnchorId } from '../../../core/features/issuance-log/t
 import { fromBase64, toBase64 } from '../../../core/lib/bytes.ts';
 import { readPublicKey } from '../../../io/pki/x509/public-key.ts';
 import { attempt, demand, refuse } from '../../../io/pki/x509/refusal.ts';
-import type { LogReader } from '../../../io/store/log-reader.ts';
 import { certificatesIn } from '../ca/authority/checks.ts';
 import type { Checkpoint } from './checkpoint.ts';
 import { type Cosigner, isBy, keyIdOf, signedAt } from './cosignature.ts';
+import type { LogReader } from './log-reader.ts';
 import { readSignatureLines, signatureLine } from './note.ts';
 import { storedProof } from './stored-proof.ts';
 

@@ -1,8 +1,8 @@
 // Builds a CRL: runs the queries of core/features/revocation/crl-entries.ts, encodes each page as it
 // arrives, and signs the result.
 
+import type { BuiltList, CrlOrder } from '../../../core/features/acme/effects.ts';
 import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
-import type { BuiltList, CrlOrder } from '../../../io/driver/driver.ts';
 import { encodeEntries } from '../../../io/pki/x509/crl.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';

@@ -3,11 +3,11 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Driver } from '../../../../io/driver/driver.ts';
 import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
 import { REFUSALS } from '../../../../io/peer/channel/refusal.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../../io/peer/paths.ts';
+import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { type Member, until } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';

@@ -2,12 +2,12 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Json, JsonObject } from '../lib/json.ts';
-import { LIMITS } from '../lib/limits.ts';
-import type { CallOutcome } from '../runtime/peer-call.ts';
-import type { PeerCall } from './peer-calls.ts';
+import type { Json, JsonObject } from '../../lib/json.ts';
+import { LIMITS } from '../../lib/limits.ts';
+import type { CallOutcome } from '../peer-call.ts';
+import type { PeerCall, SyncCall } from './peer-calls.ts';
 import { ReversePoller } from './reverse-poller.ts';
-import { ReverseSync, type SyncCall } from './reverse-sync.ts';
+import { ReverseSync } from './reverse-sync.ts';
 
 const REFUSED = { why: 'not taken', reason: 'connection refused' } as const;
 const PAGE = { protocol: 1 };

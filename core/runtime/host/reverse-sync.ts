@@ -12,15 +12,14 @@
 // Invariants: a sync ends exactly once, by whichever route answers first. It is reversed only after
 // a direct call has failed or hung while the peer was polling, and direct calls are still tried.
 
-import { protocolIn } from '../gossip/protocol.ts';
-import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
-import { LIMITS } from '../lib/limits.ts';
-import type { EffectOf } from '../modules.ts';
-import { type Ended, Exchanges } from '../runtime/exchanges.ts';
-import type { CallOutcome } from '../runtime/peer-call.ts';
+import { protocolIn } from '../../gossip/protocol.ts';
+import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
+import { LIMITS } from '../../lib/limits.ts';
+import { type Ended, Exchanges } from '../exchanges.ts';
+import type { CallOutcome } from '../peer-call.ts';
+import type { SyncCall } from './peer-calls.ts';
 import type { HostPorts } from './ports.ts';
 
-export type SyncCall = EffectOf<'send-sync'>;
 type Reply = { readonly answer: Json };
 type Done = (outcome: CallOutcome, isReversed: boolean) => void;
 

@@ -2,7 +2,7 @@
 // Invariant: reads a few rows at a time, however long the log is. A row that does not exist yet is
 // undefined. Never here: HTTP, the drafts' wire formats, writing.
 
-import { FORMAT } from '../../core/features/issuance-log/format.ts';
+import { FORMAT } from '../../../core/features/issuance-log/format.ts';
 import {
   batchesFrom,
   type Checkpoint,
@@ -14,8 +14,8 @@ import {
   placeOf,
   tileHashes,
   tileKey,
-} from '../../core/features/issuance-log/rows.ts';
-import type { Store } from './store.ts';
+} from '../../../core/features/issuance-log/rows.ts';
+import type { Store } from '../../../io/store/store.ts';
 
 export class LogReader {
   readonly #store: Pick<Store, 'load' | 'select'>;

@@ -5,18 +5,17 @@
 
 import { closeSync, mkdirSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Primitives } from '../../core/lib/primitives.ts';
-import type { Now } from '../../core/lib/time.ts';
-import type { Effect, Input, NodeOptions } from '../../core/modules.ts';
-import { Node } from '../../core/node.ts';
+import type { ReplicaState } from '../core/crdt/replica.ts';
+import type { Primitives } from '../core/lib/primitives.ts';
+import type { Now } from '../core/lib/time.ts';
+import type { Effect, Input, NodeOptions } from '../core/modules.ts';
+import { Node } from '../core/node.ts';
 import {
   digestEffects,
-  inputWithoutKeys,
   RECORDING_FORMAT,
   type RecordingLine,
   recordingText,
-  withoutKeys,
-} from './recording.ts';
+} from '../io/driver/recording.ts';
 
 export interface RecorderOptions {
   readonly dir: string;
@@ -94,6 +93,36 @@ function listening(primitives: Primitives, keyed: Uint8Array[]): Primitives {
       return content;
     },
   };
+}
+
+type RecordedOptions = Omit<NodeOptions, 'primitives'>;
+
+/** The options of a node without its keys; their names and lengths stay. */
+function withoutKeys({ nonces, policy, replica, ...rest }: RecordedOptions): RecordedOptions {
+  // Callers may pass a whole ReplicaState. Its schema is code, and the Node supplies its own.
+  const { schema: _, ...stored } = replica as ReplicaState;
+  return {
+    ...rest,
+    replica: stored,
+    nonces: { ...nonces, key: new Uint8Array() },
+    policy: withoutSecrets(policy),
+  };
+}
+
+/** Redacts the secrets in an input. Only `configure` and `create-eab` have any. */
+function inputWithoutKeys(input: Input): Input {
+  if (input.kind === 'command' && input.command.kind === 'create-eab') {
+    // Keep the length, which the core checks. The sealed secret is recorded separately.
+    const secret = 'A'.repeat(input.command.secret.length);
+    return { ...input, command: { ...input.command, secret } };
+  }
+  if (input.kind !== 'configure') return input;
+  return { ...input, policy: withoutSecrets(input.policy) };
+}
+
+function withoutSecrets<P extends RecordedOptions['policy']>(policy: P): P {
+  const eabKeys = new Map([...policy.eabKeys.keys()].map((kid) => [kid, new Uint8Array()]));
+  return { ...policy, eabKeys };
 }
 
 function open(options: RecorderOptions, nowMs: number): RecordingFile | undefined {

@@ -3,7 +3,7 @@
 // stale data if the clock has cut it off (clock-cutoff.ts).
 // Invariant: a single peer cannot take a node out of service while another peer agrees with it.
 
-import type { Now } from '../lib/time.ts';
+import type { Now } from '../../lib/time.ts';
 import { ClockCutoff } from './clock-cutoff.ts';
 
 /** Certificates are backdated by an hour, so a smaller error is harmless. */

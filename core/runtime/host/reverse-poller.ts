@@ -3,13 +3,12 @@
 // Invariant: only a peer that has invited it is polled, with one poll at a time. Any failure ends
 // the polling until the next invitation.
 
-import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
-import type { Ended } from '../runtime/exchanges.ts';
-import type { PeerRequest } from './peer-calls.ts';
+import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
+import type { Ended } from '../exchanges.ts';
+import type { SyncCall, SyncRequest } from './peer-calls.ts';
 import type { HostPorts } from './ports.ts';
-import type { SyncCall } from './reverse-sync.ts';
 
-type Serve = (request: PeerRequest, ended: Ended<{ readonly answer: Json }>) => void;
+type Serve = (request: SyncRequest, ended: Ended<{ readonly answer: Json }>) => void;
 
 export class ReversePoller {
   readonly #ports: Pick<HostPorts, 'call'>;

@@ -3,9 +3,9 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Relayed, WebResponse } from '../../core/lib/web.ts';
-import type { Effect, Input } from '../../core/modules.ts';
-import type { CallOutcome } from '../../core/runtime/peer-call.ts';
+import type { Relayed, WebResponse } from '../core/lib/web.ts';
+import type { Effect, Input } from '../core/modules.ts';
+import type { CallOutcome } from '../core/runtime/peer-call.ts';
 import { Driver, type Ports } from './driver.ts';
 
 const WEB = { method: 'POST', target: '/', contentType: 'application/jose+json', body: '{}' };

@@ -3,13 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { emptyReplica } from '../../core/crdt/replica.ts';
-import type { Input, NodeOptions } from '../../core/modules.ts';
-import { SCHEMA } from '../../core/modules.ts';
-import { Node } from '../../core/node.ts';
-import { createPrimitives } from '../crypto/primitives.ts';
+import { emptyReplica } from '../core/crdt/replica.ts';
+import { type Input, type NodeOptions, SCHEMA } from '../core/modules.ts';
+import { Node } from '../core/node.ts';
+import { createPrimitives } from '../io/crypto/primitives.ts';
+import { readRecordingLine } from '../io/driver/recording.ts';
 import { recordedNode } from './recorder.ts';
-import { readRecordingLine } from './recording.ts';
 
 const SECRET = new TextEncoder().encode('an HMAC key of thirty-two octets');
 const NONCE_KEY = new TextEncoder().encode('the key under which nonces stand');

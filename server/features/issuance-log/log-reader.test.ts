@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { NO_EVENT, type Record } from '../../core/crdt/record.ts';
-import { batchKey, loggedText } from '../../core/features/issuance-log/rows.ts';
+import { NO_EVENT, type Record } from '../../../core/crdt/record.ts';
+import { batchKey, loggedText } from '../../../core/features/issuance-log/rows.ts';
+import { MemoryStore } from '../../../io/store/memory.ts';
 import { LogReader } from './log-reader.ts';
-import { MemoryStore } from './memory.ts';
 
 /** A log with batches of these lengths, beside another one that comes after it. */
 async function storeWith(lengths: readonly number[]): Promise<MemoryStore> {

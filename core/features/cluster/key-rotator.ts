@@ -3,11 +3,11 @@
 // Invariants: one rotation runs at a time. A key is durable before it is used, and in use before it
 // is announced, so the next start finishes a rotation that was interrupted.
 
-import type { NodeDescriptor } from '../gossip/descriptor.ts';
-import type { Command } from '../modules.ts';
-import type { Result } from '../runtime/result.ts';
-import { refusal } from '../runtime/result.ts';
-import type { Answered } from './host.ts';
+import type { NodeDescriptor } from '../../gossip/descriptor.ts';
+import type { Command } from '../../modules.ts';
+import type { Answered } from '../../runtime/host/host.ts';
+import type { Result } from '../../runtime/result.ts';
+import { refusal } from '../../runtime/result.ts';
 
 /** If `store` or `use` fails, the shell must stop the node and call `abort` instead of `done`. */
 export interface RotationPorts<Keys> {

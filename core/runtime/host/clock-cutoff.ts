@@ -4,7 +4,7 @@
 // Invariant: a node whose clock agrees with a majority of the nodes that it has heard is never at
 // fault, and neither is one that has seen the other clock jump in an even split.
 
-import type { Now } from '../lib/time.ts';
+import type { Now } from '../../lib/time.ts';
 
 /** A peer's time may be known to the second only, so a smaller gap is noise. */
 const MIN_GAP_MS = 2_000;

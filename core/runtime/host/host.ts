@@ -1,65 +1,51 @@
-// Hosts one Akamu node on the executor: says which effects wait for the disk, sends each effect to
-// its port, turns results into inputs, and tracks the requests of clients and peers.
+// Hosts one node on the executor: says which effects wait for the disk, sends each effect to its
+// port or handler, turns results into inputs, and tracks the requests of clients and peers.
 // While storage is stalled, the node is paused and every request ends without a response.
-// Invariants: every request ends exactly once, and no vote leaves the node unless the vote file
-// has it.
+// Invariants: every request ends exactly once, and no effect reveals a sidecar that was not written.
 
-import type { ValidationResult } from '../features/acme/contract/validation.ts';
-import type { IssueAnswer } from '../features/ca/issuance.ts';
-import { unreachable } from '../lib/assert.ts';
-import { InFlight } from '../lib/in-flight.ts';
-import type { Json } from '../lib/json.ts';
-import { LIMITS } from '../lib/limits.ts';
-import type { WebResponse } from '../lib/web.ts';
-import type { Command, Effect, EffectOf, Input, ResultOf } from '../modules.ts';
-import { goesAhead } from '../modules.ts';
-import type { Failed } from '../runtime/commit-log.ts';
-import type { Loaded } from '../runtime/contract.ts';
-import { type Ended, Exchanges } from '../runtime/exchanges.ts';
-import { Executor, type StateMachine } from '../runtime/executor.ts';
-import type { Result } from '../runtime/result.ts';
-import { type StorageOperation, StorageWatchdog } from '../runtime/storage-watchdog.ts';
-import { inputOf, type PeerRequest } from './peer-calls.ts';
-import type { HostPorts, Unavailable } from './ports.ts';
+import type { NetworkInput } from '../../gossip/contract.ts';
+import { unreachable } from '../../lib/assert.ts';
+import { InFlight } from '../../lib/in-flight.ts';
+import type { Json } from '../../lib/json.ts';
+import { LIMITS } from '../../lib/limits.ts';
+import type { Failed } from '../commit-log.ts';
+import type { App, Load, Loaded, RuntimeEffect, RuntimeInput } from '../contract.ts';
+import { type Ended, Exchanges } from '../exchanges.ts';
+import { Executor, nameOf, type StateMachine } from '../executor.ts';
+import type { Call, IncomingCall } from '../peer-call.ts';
+import type { Result } from '../result.ts';
+import { type StorageOperation, StorageWatchdog } from '../storage-watchdog.ts';
+import { inputOf, type PeerCall, type PeerRequest, type SyncCall } from './peer-calls.ts';
+import type { EffectHandler, HostPorts } from './ports.ts';
 import { ReversePoller } from './reverse-poller.ts';
-import { isReversePoll, ReverseSync, type SyncCall } from './reverse-sync.ts';
+import { isReversePoll, ReverseSync } from './reverse-sync.ts';
 
 /** Receives undefined if the node stopped or stalled before it could respond. */
-export type Answered<T = WebResponse> = (answer: T | undefined) => void;
+export type Answered<T> = (answer: T | undefined) => void;
 
 /** A core that has not replied by then never will: it rejected the request or its database hangs. */
 const EXCHANGE_TIMEOUT_MS = 10_000;
 
-/** True if an effect must wait until the changes before it are durable. */
-export function waitsForDisk(effect: Effect): boolean {
-  switch (effect.kind) {
-    case 'issue':
-    case 'members':
-    case 'wake':
-    case 'mark':
-      return false;
-    case 'validate':
-      // Other challenges only probe. This one sends an email with a token that we must remember.
-      return effect.request.type === 'email-reply-00';
-    default:
-      return !goesAhead(effect);
-  }
-}
+type Input<A extends App, Command> = RuntimeInput<A, Command> | A['input'];
+/** The effects that the host performs itself. */
+type OwnEffect = RuntimeEffect<{ effect: Call; response: unknown; event: string }>;
 
-export class Host {
-  readonly executor: Executor<Input, Effect>;
-  readonly #ports: HostPorts;
+export class Host<A extends App, Command extends { readonly kind: string }> {
+  readonly executor: Executor<Input<A, Command>, RuntimeEffect<A>>;
+  readonly #ports: HostPorts<A>;
+  readonly #handlers: ReadonlyMap<string, EffectHandler<RuntimeEffect<A>, A['input']>>;
   readonly #watchdog: StorageWatchdog;
-  readonly #requests = new InFlight<Answered<WebResponse | Result>>();
+  readonly #requests = new InFlight<Answered<unknown>>();
   readonly #exchanges: Exchanges<{ readonly answer: Json }>;
-  /** The open exchanges whose replies carry votes. */
-  readonly #polls = new Set<number>();
+  /** The open exchanges whose replies reveal the sidecar. */
+  readonly #revealing = new Set<number>();
   readonly #reverse: ReverseSync;
   readonly #poller: ReversePoller;
-  #withholdsVotes = false;
+  #isSidecarLost = false;
 
-  constructor(node: StateMachine<Input, Effect>, ports: HostPorts) {
+  constructor(node: StateMachine<Input<A, Command>, RuntimeEffect<A>>, ports: HostPorts<A>) {
     this.#ports = ports;
+    this.#handlers = new Map(Object.entries(ports.effects));
     this.#exchanges = new Exchanges(ports.startTimer, LIMITS.peerRequests);
     this.#reverse = new ReverseSync(ports);
     this.#poller = new ReversePoller(ports, (request, ended) => this.#exchange(request, ended));
@@ -69,7 +55,10 @@ export class Host {
       recovered: () => this.#recover(),
     });
     this.#watchdog = watchdog;
-    const table = { waits: waitsForDisk, perform: (effect: Effect) => this.#perform(effect) };
+    const table = {
+      waits: this.waitsForDisk,
+      perform: (effect: RuntimeEffect<A>) => this.#perform(effect),
+    };
     this.executor = new Executor(node, table, {
       ...ports,
       commit: (changes, committed, failed) => {
@@ -77,7 +66,7 @@ export class Host {
       },
       writeSidecar: (text, written, failed) => {
         const done = watchdog.watch('sidecar', written);
-        ports.writeSidecar(text, done, (error) => this.#withholdVotes(error, done, failed));
+        ports.writeSidecar(text, done, (error) => this.#sidecarFailed(error, done, failed));
       },
       fail: (error) => {
         this.stop();
@@ -85,6 +74,12 @@ export class Host {
       },
     });
   }
+
+  /** True if an effect must wait until the changes before it are durable. */
+  readonly waitsForDisk = (effect: RuntimeEffect<A>): boolean => {
+    const handler = this.#handlers.get(nameOf(effect));
+    return !(handler === undefined ? goesAhead(effect as OwnEffect) : handler.goesAhead?.(effect));
+  };
 
   /** True while storage misses its deadline. The node is not ready then. */
   get isStalled(): boolean {
@@ -97,12 +92,12 @@ export class Host {
   }
 
   /** A stalled node drops client requests. It keeps commands, which may finish work that has begun. */
-  submit(input: Input): void {
+  submit(input: Input<A, Command>): void {
     if (input.kind !== 'request' || !this.isStalled) this.executor.submit(input);
   }
 
   /** Registers a request and returns its number. The caller then submits the input. */
-  open<T extends WebResponse | Result = WebResponse>(answered: Answered<T>): number {
+  open<T extends A['response'] | Result = A['response']>(answered: Answered<T>): number {
     // The node answers a request with `respond`, and a command with its `result`.
     const request = this.#requests.add(answered as Answered<unknown>);
     if (this.executor.isStopped || this.isStalled) this.#requests.take(request)!(undefined);
@@ -115,10 +110,10 @@ export class Host {
   }
 
   /** Runs an admin command. `by` names the operator, for the log. */
-  command<C extends Command>(command: C, answered: Answered<ResultOf<C>>, by?: string): void {
+  command(command: Command, answered: Answered<Result>, by?: string): void {
     // A peer would wait in vain for the response to a sync that a stopping node has fetched.
     if (command.kind === 'leave') this.#poller.stop();
-    const request = this.open(answered as Answered<Result>);
+    const request = this.open(answered);
     this.submit({ kind: 'command', request, command, ...(by !== undefined && { by }) });
   }
 
@@ -154,11 +149,12 @@ export class Host {
     let opened = 0;
     const begin = (exchange: number): void => {
       opened = exchange;
-      if ('method' in request && request.method === 'poll') this.#polls.add(exchange);
-      this.submit({ ...request, exchange });
+      if (this.#handlers.get(nameOf(request))?.revealsSidecar) this.#revealing.add(exchange);
+      const input: NetworkInput | IncomingCall = { ...request, exchange };
+      this.submit(input);
     };
     this.#exchanges.open(EXCHANGE_TIMEOUT_MS, begin, (outcome) => {
-      this.#polls.delete(opened);
+      this.#revealing.delete(opened);
       ended(outcome);
     });
   }
@@ -179,9 +175,15 @@ export class Host {
     this.executor.resume();
   }
 
-  #perform(effect: Effect): void {
+  #perform(effect: RuntimeEffect<A>): void {
+    const handler = this.#handlers.get(nameOf(effect));
+    if (this.#isSidecarLost && handler?.revealsSidecar) return;
+    if (handler?.perform === undefined) this.#performOwn(effect as OwnEffect);
+    else handler.perform(effect, this.executor);
+  }
+
+  #performOwn(effect: OwnEffect): void {
     const ports = this.#ports;
-    if (this.#withholdsVotes && this.#revealsVotes(effect)) return;
     switch (effect.kind) {
       case 'persist':
       case 'release':
@@ -193,6 +195,7 @@ export class Host {
         this.#requests.take(effect.request)?.(effect.result);
         break;
       case 'reply':
+        if (this.#isSidecarLost && this.#revealing.has(effect.exchange)) break;
         this.#exchanges.end(effect.exchange, { answer: effect.page });
         break;
       case 'load':
@@ -203,27 +206,7 @@ export class Host {
         break;
       case 'send-handshake':
       case 'call':
-        ports.call(effect, (outcome) => this.submit(inputOf(effect, outcome)));
-        break;
-      case 'validate':
-        this.#validate(effect);
-        break;
-      case 'issue':
-        ports.checkCaa(effect, (permission) => this.#issue(effect, permission));
-        break;
-      case 'build-crl':
-        ports.buildCrl(effect, (built) => {
-          const { ca, number } = effect;
-          if (built === 'unavailable') this.submit({ kind: 'crl-unsigned', ca, number });
-          else this.submit({ kind: 'crl-built', ca, number, ...built });
-        });
-        break;
-      case 'sign-log':
-        this.submit({
-          kind: 'log-signed',
-          order: effect.order,
-          signed: ports.signLog(effect.order),
-        });
+        ports.call(effect as PeerCall<A>, (outcome) => this.submit(inputOf(effect, outcome)));
         break;
       case 'members':
         this.#reverse.keep(effect.members);
@@ -233,7 +216,6 @@ export class Host {
         ports.wake(effect.monoMs);
         break;
       case 'log':
-      case 'audited':
       case 'mark':
         ports.report(effect);
         break;
@@ -246,59 +228,39 @@ export class Host {
     this.#reverse.send(call, (outcome, isReversed) => {
       const input = inputOf(call, outcome);
       this.submit(isReversed && input.kind === 'sync-response' ? { ...input, isReversed } : input);
-      if ('answer' in outcome && !isReversed) this.#poller.accept(call, outcome.answer as Json);
+      if ('answer' in outcome && !isReversed) this.#poller.accept(call, outcome.answer);
     });
   }
 
-  #load(load: EffectOf<'load'>): void {
+  #load(load: Load): void {
     const done = (loaded: Loaded): void => this.submit({ kind: 'loaded', load: load.load, loaded });
     this.#ports.read(load, this.#watchdog.watch('read', done));
   }
 
-  #validate({ authorization, request }: EffectOf<'validate'>): void {
-    this.#ports.validate(request, (result) => {
-      this.submit({ kind: 'validated', authorization, attempt: request, result });
-    });
-  }
-
-  #issue({ request }: EffectOf<'issue'>, permission: ValidationResult): void {
-    const done = (result: IssueAnswer | Unavailable): void => {
-      if (result === 'unavailable') this.submit({ kind: 'unsigned', order: request.order });
-      else this.submit({ kind: 'issued', order: request.order, csr: request.csr, result });
-    };
-    try {
-      if (permission.ok) this.#ports.issue(request, done);
-      else done(caaRejection(permission));
-    } catch (error) {
-      this.executor.fail(error);
-    }
-  }
-
-  #revealsVotes(effect: Effect): boolean {
-    if (effect.kind === 'reply') return this.#polls.has(effect.exchange);
-    return effect.kind === 'call' ? effect.method === 'poll' : effect.kind === 'sign-log';
-  }
-
   /**
-   * Pauses the issuance log, which later resumes from the votes in the database. Its effects that
-   * are waiting now are dropped like lost messages, and the rest of the node keeps running.
+   * Pauses the feature that writes the sidecar. Its effects that are waiting now are dropped like
+   * lost messages, and the rest of the node keeps running.
    */
-  #withholdVotes(error: unknown, resume: () => void, failed: Failed): void {
-    this.#withholdsVotes = true;
+  #sidecarFailed(error: unknown, resume: () => void, failed: Failed): void {
+    this.#isSidecarLost = true;
     try {
-      this.#ports.logFailed(error);
+      this.#ports.sidecarFailed(error);
     } catch (fatal) {
       failed(fatal);
       return;
     }
     this.executor.afterDurable(() => {
-      this.#withholdsVotes = false;
+      this.#isSidecarLost = false;
     });
     resume();
   }
 }
 
-function caaRejection({ problem, detail }: Extract<ValidationResult, { ok: false }>): IssueAnswer {
-  const isForClient = problem === 'caa' || problem === 'dns';
-  return { ok: false, problem: isForClient ? problem : 'serverInternal', detail };
+/**
+ * A request for the next delta reveals nothing written here: its vector and cursor only tell the
+ * peer what to send. So the next delta is in flight while this one is persisted.
+ */
+function goesAhead(effect: OwnEffect): boolean {
+  if (effect.kind !== 'send-sync') return ['members', 'wake', 'mark'].includes(effect.kind);
+  return effect.push === null && (effect.ask as { readonly cursor?: Json }).cursor != null;
 }

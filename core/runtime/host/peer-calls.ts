@@ -1,0 +1,36 @@
+// Calls to peers, and the input that each outcome becomes.
+// Invariant: a call ends in exactly one input, with the response or the reason why there is none.
+
+import type { NetworkEffect, NetworkInput } from '../../gossip/contract.ts';
+import type { NodeDescriptor } from '../../gossip/descriptor.ts';
+import type { Json } from '../../lib/json.ts';
+import type { App } from '../contract.ts';
+import {
+  type Call,
+  type CallEnded,
+  type CallOutcome,
+  endOf,
+  type IncomingCall,
+} from '../peer-call.ts';
+
+export type SyncCall = Extract<NetworkEffect, { kind: 'send-sync' }>;
+export type SyncRequest = Omit<Extract<NetworkInput, { kind: 'sync-request' }>, 'exchange'>;
+
+export type PeerCall<A extends App = App> =
+  | Extract<NetworkEffect, { url: string }>
+  | Extract<A['effect'], Call>;
+
+/** A peer's request, before it has an exchange number. The core answers it with a `reply`. */
+export type PeerRequest = SyncRequest | Omit<IncomingCall, 'exchange'>;
+
+export function inputOf(call: PeerCall | Call, outcome: CallOutcome): NetworkInput | CallEnded {
+  if (call.kind === 'call') return endOf(call, outcome);
+  if (call.kind === 'send-sync') {
+    return 'answer' in outcome
+      ? { kind: 'sync-response', from: call.peer, page: outcome.answer as Json }
+      : { kind: 'unreachable', peer: call.peer, reason: outcome.reason };
+  }
+  return 'answer' in outcome
+    ? { kind: 'handshake', url: call.url, descriptor: outcome.answer as NodeDescriptor }
+    : { kind: 'handshake-failed', url: call.url, reason: outcome.reason };
+}

@@ -1,0 +1,95 @@
+// Akamu's driver: the generic driver, with the validator and the signers behind the features' effects.
+
+import { effectHandlers, type FeaturePorts } from '../core/effects.ts';
+import type {
+  CaaQuestion,
+  ValidationRequest,
+  ValidationResult,
+} from '../core/features/acme/contract/validation.ts';
+import type { BuiltList, CrlOrder, Unavailable } from '../core/features/acme/effects.ts';
+import type { IssueAnswer, IssueRequest } from '../core/features/ca/issuance.ts';
+import type { LogOrder, SignedLog } from '../core/features/issuance-log/contract.ts';
+import { assert } from '../core/lib/assert.ts';
+import type { Via, WebRequest } from '../core/lib/web.ts';
+import type { Akamu, Command, Effect, Input, ResultOf } from '../core/modules.ts';
+import type { StateMachine } from '../core/runtime/executor.ts';
+import type { Answered } from '../core/runtime/host/host.ts';
+import { type DriverPorts, RuntimeDriver } from '../io/driver/driver.ts';
+
+/** The issuance log's signing key, and the vote file next to it. */
+export interface LogKey {
+  /** Synchronous, because it takes only a few milliseconds. */
+  readonly sign: (order: LogOrder) => SignedLog;
+  /** The file's current text, or undefined if it does not exist. */
+  readonly voteFile: () => string | undefined;
+  /** Resolves when the text is durable. */
+  readonly writeVoteFile: (text: string) => Promise<void>;
+}
+
+export interface Ports
+  extends Omit<DriverPorts<Akamu, Command>, 'effects' | 'writeSidecar' | 'sidecarFailed'> {
+  readonly entropy: (length: number) => Uint8Array;
+  readonly validate: (request: ValidationRequest) => Promise<ValidationResult>;
+  /** Checks CAA records. */
+  readonly permit: (questions: readonly CaaQuestion[]) => Promise<ValidationResult>;
+  readonly issue: (request: IssueRequest) => Promise<IssueAnswer | Unavailable>;
+  readonly buildCrl: (order: CrlOrder) => Promise<BuiltList | Unavailable>;
+  /** Undefined while this node keeps no issuance log. */
+  readonly logKey?: () => LogKey | undefined;
+  /** Pauses the issuance log. Without it, the node fails when the vote file cannot be written. */
+  readonly logFailed?: ((error: unknown) => void) | undefined;
+  readonly audited: FeaturePorts['audited'];
+}
+
+export type Watch = Ports['watch'];
+
+export class Driver extends RuntimeDriver<Akamu, Command> {
+  readonly #entropy: Ports['entropy'];
+
+  constructor(node: StateMachine<Input, Effect>, ports: Ports) {
+    const pass = <T>(result: Promise<T>, done: (value: T) => void): void => {
+      result.then(done).catch((error: unknown) => this.fail(error));
+    };
+    const logKey = (): LogKey => {
+      const key = ports.logKey?.();
+      assert(key !== undefined, 'a node that keeps the issuance log has its key');
+      return key;
+    };
+    super(node, {
+      ...ports,
+      effects: effectHandlers({
+        validate: (request, done) => pass(ports.validate(request), done),
+        checkCaa: ({ caa }, done) => {
+          if (caa.length === 0) done({ ok: true });
+          else pass(ports.permit(caa), done);
+        },
+        issue: (request, done) => pass(ports.issue(request), done),
+        buildCrl: (order, done) => pass(ports.buildCrl(order), done),
+        signLog: (order) => logKey().sign(order),
+        audited: (effect) => ports.audited(effect),
+      }),
+      // Async, so that a missing key is a rejection too.
+      writeSidecar: async (text) => logKey().writeVoteFile(text),
+      sidecarFailed: (error) => {
+        if (ports.logFailed === undefined) throw error;
+        ports.logFailed(error);
+      },
+    });
+    this.#entropy = ports.entropy;
+  }
+
+  /**
+   * Handles a client's request; `via` names the peer that forwarded it. `answered` is called once,
+   * possibly before this returns. The returned function abandons the request.
+   */
+  request(web: WebRequest, answered: Answered<Akamu['response']>, via?: Via): () => void {
+    const request = this.host.open(answered);
+    const input = { kind: 'request', request, web, entropy: this.#entropy(32) } as const;
+    this.submit(via === undefined ? input : { via, ...input });
+    return () => this.host.abandon(request);
+  }
+
+  override command<C extends Command>(command: C, by?: string): Promise<ResultOf<C> | undefined> {
+    return super.command(command, by) as Promise<ResultOf<C> | undefined>;
+  }
+}
