@@ -99,14 +99,14 @@ export class Bootstrap {
     if (this.#knowsEnough) return true;
     // Until they are loaded, it can look as if there were no members to wait for.
     if (!membership.isLoaded && !membership.isPassive) return false;
-    const strangers = membership.unidentified.length;
+    const unidentified = membership.unidentified.length;
     // A passive node calls no peers, so it would wait forever.
     const peers = membership.isPassive ? [] : membership.peers;
-    const hasNobody = peers.length + strangers === 0;
+    const hasNobody = peers.length + unidentified === 0;
     // After a first sync, a URL that was tried and has never answered does not hold up a new
     // cluster. A known member does, because it may have data.
     const excused = this.#met.size > 0 ? membership.unanswered.length : 0;
-    const hasAll = strangers === excused && peers.every((peer) => this.#met.has(peer));
+    const hasAll = unidentified === excused && peers.every((peer) => this.#met.has(peer));
     const isAnyone = wasEstablished && this.#met.size > 0;
     const sinceMonoMs = wasEstablished ? startMonoMs : this.#firstMonoMs;
     const isOver = sinceMonoMs !== undefined && monoMs - sinceMonoMs >= this.#timeoutMs;

@@ -55,7 +55,7 @@ class Peer {
   async post(path: string, from: string, body: Buffer): Promise<Reply> {
     this.posts.push(path);
     if (path === GOSSIP_PATHS.fast.path) return await this.onFast(from, body);
-    const asked = await this.channel.openAsk(from, body);
+    const asked = await this.channel.openSync(from, body);
     return { status: 200, body: await this.channel.sealAnswer(asked, 'sealed') };
   }
 }

@@ -73,7 +73,7 @@ export class Calls implements PeerPort {
   /** Sealed syncs in flight to fetch a session key for waiting clients, by peer. */
   readonly #meetings = new Map<string, Promise<void>>();
   /** The latest sync request sent to each peer. */
-  readonly #asks = new Map<string, Json>();
+  readonly #syncRequests = new Map<string, Json>();
   /** Per peer, the monotonic time window in which brief syncs may use the fast channel. */
   readonly #fastTimes = new Map<string, { readonly fromMs: number; readonly untilMs: number }>();
 
@@ -109,7 +109,7 @@ export class Calls implements PeerPort {
 
   readonly sync = async ({ peer, url, ask, push, isBrief }: SyncCall): Promise<Json> => {
     // A repeated poll would be held, while a client waits.
-    if (!isReversePoll(ask)) this.#asks.set(peer, ask);
+    if (!isReversePoll(ask)) this.#syncRequests.set(peer, ask);
     const { fromMs, untilMs } = this.#fastTimes.get(peer) ?? { fromMs: 0, untilMs: 0 };
     let nextFromMs = fromMs;
     if (isBrief && performance.now() >= fromMs && performance.now() < untilMs) {
@@ -124,7 +124,7 @@ export class Calls implements PeerPort {
         if (!(error instanceof ChannelRefusal)) nextFromMs = performance.now() + FAST_PAUSE_MS;
       }
     }
-    const page = await this.#asked(peer, url, ask, push).catch((error: Error) => {
+    const page = await this.#sealedSync(peer, url, ask, push).catch((error: Error) => {
       if (isAboutClocks(error)) this.#skew.cutoff.checked(peer, 'outgoing', false);
       if (error instanceof Answered || error instanceof ChannelRefusal) throw error;
       this.#skew.cutoff.unreachable(peer);
@@ -143,7 +143,7 @@ export class Calls implements PeerPort {
   readonly call = async (call: Call): Promise<CallOutcome> => {
     const startMs = performance.now();
     const { method, peer, url, body } = call;
-    if ('ask' in body) this.#asks.set(peer, body.ask as Json);
+    if ('ask' in body) this.#syncRequests.set(peer, body.ask as Json);
     try {
       const content = await this.#hurry(peer, url, { kind: method, ...body } as FastCall);
       if (method === 'poll') return { answer: content.json };
@@ -223,7 +223,8 @@ export class Calls implements PeerPort {
     this.#absences.keep(ids);
     this.#met.clear();
     for (const node of removed) this.#fastTimes.delete(node);
-    for (const peer of this.#asks.keys()) if (!ids.has(peer)) this.#asks.delete(peer);
+    for (const peer of this.#syncRequests.keys())
+      if (!ids.has(peer)) this.#syncRequests.delete(peer);
   };
 
   close(): void {
@@ -260,10 +261,10 @@ export class Calls implements PeerPort {
   #meet(peer: string, url: string): Promise<void> {
     const known = this.#meetings.get(peer);
     if (known !== undefined) return known;
-    const ask = this.#asks.get(peer);
+    const ask = this.#syncRequests.get(peer);
     if (ask === undefined)
       return refuse('no-fast-key', 'no message has been sent to this peer yet');
-    const meeting = this.#asked(peer, url, ask, null, GOSSIP_PATHS.fast.timeoutMs)
+    const meeting = this.#sealedSync(peer, url, ask, null, GOSSIP_PATHS.fast.timeoutMs)
       .then(() => {})
       .catch((error: Error) => refuse('no-fast-key', error.message))
       .finally(() => this.#meetings.delete(peer));
@@ -271,14 +272,14 @@ export class Calls implements PeerPort {
     return meeting;
   }
 
-  async #asked(
+  async #sealedSync(
     peer: string,
     url: string,
     ask: Json,
     push: Json | null,
     timeoutMs?: number,
   ): Promise<Json> {
-    const seal = (): Promise<Sent> => this.#channel.sealAsk(peer, ask, push);
+    const seal = (): Promise<Sent> => this.#channel.sealSync(peer, ask, push);
     const { sent, answer } = await this.#exchange('sync', peer, url, seal, timeoutMs);
     return await this.#opened(url, () => {
       return this.#channel.openAnswer(sent, senderOf(answer), answer.body);

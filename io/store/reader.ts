@@ -43,7 +43,7 @@ export class ReaderOnDemand implements Reader {
     if (this.#waiting >= MAX_WAITING) return Promise.reject(new StoreError('overloaded'));
     clearTimeout(this.#idle);
     this.#waiting += 1;
-    const answer = this.#last.then(() => this.#ask(sql, values));
+    const answer = this.#last.then(() => this.#request(sql, values));
     this.#last = answer.then(
       () => this.#rest(),
       () => this.#rest(),
@@ -58,7 +58,7 @@ export class ReaderOnDemand implements Reader {
     await this.#drop();
   }
 
-  async #ask(sql: string, values: readonly Cell[]): Promise<Rows> {
+  async #request(sql: string, values: readonly Cell[]): Promise<Rows> {
     this.#connection ??= this.#open();
     try {
       return await (await this.#connection).ask(sql, values);

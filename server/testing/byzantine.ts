@@ -60,7 +60,7 @@ export class Liar {
   /** Asks, and hands over a page. The page that is answered, or the status without one. */
   async say(url: string, victim: string, ask: Json, push: Json | null): Promise<Json | number> {
     for (let isSecond = false; ; isSecond = true) {
-      const sent: Sent = await this.#channel.sealAsk(victim, ask, push);
+      const sent: Sent = await this.#channel.sealSync(victim, ask, push);
       const answer = await this.#post('sync', url, sent.body);
       if (answer.status === REFUSALS.boot.status && !isSecond) {
         this.#channel.heardBoot(victim, headerOf(answer, BOOT_HEADER));

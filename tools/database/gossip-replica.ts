@@ -119,8 +119,8 @@ export class GossipReplica {
 
   async #ask(peer: GossipReplica, push: Json | null, traffic: Traffic): Promise<void> {
     const ask = encodeRequest(syncRequest(this.#state, peer.channel.node));
-    const sent = await this.channel.sealAsk(peer.channel.node, ask, push);
-    const asked = await peer.channel.openAsk(this.channel.node, sent.body);
+    const sent = await this.channel.sealSync(peer.channel.node, ask, push);
+    const asked = await peer.channel.openSync(this.channel.node, sent.body);
     if (asked.push !== null) peer.#take(this, asked.push);
     const page = peer.#answer(asked.ask);
     const body = await peer.channel.sealAnswer(asked, page);

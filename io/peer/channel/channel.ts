@@ -56,7 +56,7 @@ export interface Sent {
 }
 
 /** A peer's sync request. Pass it back to seal the response, at most once. */
-export interface Asked {
+export interface OpenedSync {
   /** Node id of the sender. */
   readonly from: string;
   /** The sender's wall clock when it sealed the request, Unix ms. */
@@ -83,7 +83,7 @@ export type FastCall =
   | { readonly kind: 'sync'; readonly ask: Json; readonly push: Json | null };
 
 /** A peer's fast-channel request. Pass it back to seal the response, at most once. */
-export interface FastAsked {
+export interface FastRequest {
   readonly from: string;
   readonly call: FastCall;
 }
@@ -125,10 +125,10 @@ export interface Channel {
   ): readonly Forged[];
 
   /** Builds the body for POST …/admin/gossip/sync. Fails with `no-kem-key`. */
-  sealAsk(peer: string, ask: Json, push: Json | null): Promise<Sent>;
+  sealSync(peer: string, ask: Json, push: Json | null): Promise<Sent>;
   /** `header` is the request's NODE_ID_HEADER, or undefined if it was missing. */
-  openAsk(header: string | undefined, body: Uint8Array): Promise<Asked>;
-  sealAnswer(asked: Asked, page: Json): Promise<Uint8Array>;
+  openSync(header: string | undefined, body: Uint8Array): Promise<OpenedSync>;
+  sealAnswer(asked: OpenedSync, page: Json): Promise<Uint8Array>;
   /** Returns the peer's delta. `header` is the response's NODE_ID_HEADER. */
   openAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Json>;
   /**
@@ -142,8 +142,8 @@ export interface Channel {
    * sealed message has arrived since the peer started. The caller then needs a sealed sync.
    */
   sealFast(peer: string, call: FastCall): Promise<Sent>;
-  openFast(header: string | undefined, body: Uint8Array): Promise<FastAsked>;
-  sealFastAnswer(asked: FastAsked, answer: Content): Promise<Uint8Array>;
+  openFast(header: string | undefined, body: Uint8Array): Promise<FastRequest>;
+  sealFastAnswer(asked: FastRequest, answer: Content): Promise<Uint8Array>;
   openFastAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Content>;
 
   /** Starts a handshake: builds the body for POST …/admin/gossip/identity at `url`. */

@@ -19,11 +19,11 @@ import {
   LIMITS,
   NOW,
   pair,
-  pairOfStrangers,
   refused,
   refusedAny,
   sharedPair,
   throws,
+  unacquaintedPair,
 } from './testing/pair.ts';
 
 const PAGE = {
@@ -37,7 +37,7 @@ test.after.each(end);
 test.after(endShared);
 
 test('there is no fast call before a sealed message has brought the key', async () => {
-  const [alice, bob] = pairOfStrangers();
+  const [alice, bob] = unacquaintedPair();
   await refused('no-fast-key', () => alice.sealFast(bob.node, CALL));
   await refused('no-fast-key', () => bob.openFast(alice.node, new Uint8Array(100)));
 });

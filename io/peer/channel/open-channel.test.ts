@@ -16,11 +16,11 @@ import {
   LIMITS,
   NOW,
   pair,
-  pairOfStrangers,
   refused,
   sharedPair,
   throws,
   UNIDENTIFIED,
+  unacquaintedPair,
 } from './testing/pair.ts';
 
 const PAGE = {
@@ -33,12 +33,12 @@ test.after(endShared);
 
 test('senders without a name, with a bad one, unknown and removed are told apart', async () => {
   const [alice, bob] = await pair();
-  const { body } = await alice.sealAsk(bob.node, 1, null);
-  await refused('header', () => bob.openAsk(undefined, body));
-  await refused('header', () => bob.openAsk(`${alice.node} `, body));
-  await refused('sender', () => bob.openAsk(UNIDENTIFIED.descriptor.node, body));
+  const { body } = await alice.sealSync(bob.node, 1, null);
+  await refused('header', () => bob.openSync(undefined, body));
+  await refused('header', () => bob.openSync(`${alice.node} `, body));
+  await refused('sender', () => bob.openSync(UNIDENTIFIED.descriptor.node, body));
   bob.members([ALICE.descriptor], [ALICE.descriptor.node]);
-  await refused('removed', () => bob.openAsk(alice.node, body));
+  await refused('removed', () => bob.openSync(alice.node, body));
   const { refused: counts } = bob.stats();
   assert.is(counts.header, 2);
   assert.is(counts.sender, 1);
@@ -46,22 +46,22 @@ test('senders without a name, with a bad one, unknown and removed are told apart
 });
 
 test('the first ask names no boot and is sent again with the one that the refusal brings', async () => {
-  const [alice, bob] = pairOfStrangers();
-  const { body } = await alice.sealAsk(bob.node, 1, null);
-  await refused('boot', () => bob.openAsk(alice.node, body));
+  const [alice, bob] = unacquaintedPair();
+  const { body } = await alice.sealSync(bob.node, 1, null);
+  await refused('boot', () => bob.openSync(alice.node, body));
   assert.not(alice.heardBoot(bob.node, undefined));
   assert.not(alice.heardBoot(bob.node, 'nonsense'));
   assert.not(alice.heardBoot(UNIDENTIFIED.descriptor.node, bob.boot));
   assert.ok(alice.heardBoot(bob.node, bob.boot));
   assert.not(alice.heardBoot(bob.node, bob.boot), 'no news the second time');
-  const again = await alice.sealAsk(bob.node, 1, null);
-  assert.is((await bob.openAsk(alice.node, again.body)).ask, 1);
+  const again = await alice.sealSync(bob.node, 1, null);
+  assert.is((await bob.openSync(alice.node, again.body)).ask, 1);
 });
 
 test('an ask and its page, large ones in the thread, arrive as they were', async () => {
   const [alice, bob] = await sharedPair();
-  const sent = await alice.sealAsk(bob.node, { cursor: null }, PAGE);
-  const asked = await bob.openAsk(alice.node, sent.body);
+  const sent = await alice.sealSync(bob.node, { cursor: null }, PAGE);
+  const asked = await bob.openSync(alice.node, sent.body);
   assert.equal(asked, { from: alice.node, issueMs: NOW, ask: { cursor: null }, push: PAGE });
   const body = await bob.sealAnswer(asked, PAGE);
   assert.equal(await alice.openAnswer(sent, bob.node, body), PAGE);
@@ -77,21 +77,21 @@ test("with a maximum age of five minutes, a node ten minutes ahead rejects all o
     clock.ms = channel === ahead ? NOW + 600_000 : NOW;
     return work();
   };
-  const question = await at(behind, () => behind.sealAsk(ahead.node, 1, null));
-  await at(ahead, () => refused('freshness', () => ahead.openAsk(behind.node, question.body)));
-  const sent = await at(ahead, () => ahead.sealAsk(behind.node, 1, null));
-  const asked = await at(behind, () => behind.openAsk(ahead.node, sent.body));
+  const question = await at(behind, () => behind.sealSync(ahead.node, 1, null));
+  await at(ahead, () => refused('freshness', () => ahead.openSync(behind.node, question.body)));
+  const sent = await at(ahead, () => ahead.sealSync(behind.node, 1, null));
+  const asked = await at(behind, () => behind.openSync(ahead.node, sent.body));
   const answer = await at(behind, () => behind.sealAnswer(asked, 2));
   await at(ahead, () => refused('freshness', () => ahead.openAnswer(sent, behind.node, answer)));
 });
 
 test('an answer is made once and taken once, from the node that was asked', async () => {
   const [alice, bob] = await sharedPair();
-  const sent = await alice.sealAsk(bob.node, 1, null);
-  const asked = await bob.openAsk(alice.node, sent.body);
+  const sent = await alice.sealSync(bob.node, 1, null);
+  const asked = await bob.openSync(alice.node, sent.body);
   const body = await bob.sealAnswer(asked, 2);
   await throws(/answered already/, () => bob.sealAnswer(asked, 3));
-  const other = await alice.sealAsk(bob.node, 1, null);
+  const other = await alice.sealSync(bob.node, 1, null);
   await refused('unbound', () => alice.openAnswer(sent, EVE.descriptor.node, body));
   await refused('unbound', () => alice.openAnswer({ ...sent }, bob.node, body));
   assert.is(await alice.openAnswer(sent, bob.node, body), 2);
@@ -102,19 +102,19 @@ test('an answer is made once and taken once, from the node that was asked', asyn
 test('an answer to one request is no answer to another', async () => {
   const [alice, bob] = await sharedPair();
   const [first, second] = [
-    await alice.sealAsk(bob.node, 1, null),
-    await alice.sealAsk(bob.node, 1, null),
+    await alice.sealSync(bob.node, 1, null),
+    await alice.sealSync(bob.node, 1, null),
   ];
-  const body = await bob.sealAnswer(await bob.openAsk(alice.node, first.body), 'one');
+  const body = await bob.sealAnswer(await bob.openSync(alice.node, first.body), 'one');
   await refused('unbound', () => alice.openAnswer(second, bob.node, body));
 });
 
 test('an answer after a restart of the asker finds nobody', async () => {
   const [alice, bob] = await sharedPair();
-  const sent = await alice.sealAsk(bob.node, 1, null);
-  const body = await bob.sealAnswer(await bob.openAsk(alice.node, sent.body), 2);
+  const sent = await alice.sealSync(bob.node, 1, null);
+  const body = await bob.sealAnswer(await bob.openSync(alice.node, sent.body), 2);
   const renewed = channelOf(ALICE, [BOB.descriptor]);
-  const own = await renewed.sealAsk(bob.node, 1, null);
+  const own = await renewed.sealSync(bob.node, 1, null);
   await refused('boot', () => renewed.openAnswer(own, bob.node, body));
 });
 
@@ -122,11 +122,11 @@ test('a removed member that is told so may answer, and say nothing else', async 
   const [alice, bob] = await pair();
   await exchange(bob, alice);
   const [ask, call] = [
-    await bob.sealAsk(alice.node, 1, null),
+    await bob.sealSync(alice.node, 1, null),
     await bob.sealFast(alice.node, CALL),
   ];
   alice.members([BOB.descriptor], [], [bob.node]);
-  await refused('removed', () => alice.openAsk(bob.node, ask.body));
+  await refused('removed', () => alice.openSync(bob.node, ask.body));
   await refused('removed', () => alice.openFast(bob.node, call.body));
   await refused('no-fast-key', () => alice.sealFast(bob.node, CALL));
   await exchange(alice, bob);
@@ -139,8 +139,8 @@ test('members that are not genuine are left out and named', async () => {
   assert.is(forged.length, 1);
   assert.is(forged[0]!.node, BOB.descriptor.node);
   assert.match(forged[0]!.fault, /does not match the descriptor/);
-  await refused('no-kem-key', () => alice.sealAsk(BOB.descriptor.node, 1, null));
-  await refused('no-kem-key', () => alice.sealAsk(alice.node, 1, null));
+  await refused('no-kem-key', () => alice.sealSync(BOB.descriptor.node, 1, null));
+  await refused('no-kem-key', () => alice.sealSync(alice.node, 1, null));
 });
 
 test('a peer that has replaced its KEM key is reached with either', async () => {
@@ -161,20 +161,20 @@ test('keys of another node are no new keys', async () => {
 test('a key replaced while the channel is open changes nothing for what is under way', async () => {
   const [alice, bob] = await pair();
   const [ask, other] = [
-    await alice.sealAsk(bob.node, 'sealed to the old key', null),
-    await bob.sealAsk(alice.node, 'sealed to the old key', null),
+    await alice.sealSync(bob.node, 'sealed to the old key', null),
+    await bob.sealSync(alice.node, 'sealed to the old key', null),
   ];
   const renewed = rotateKemKey(BOB, NOW);
   await bob.renew(renewed);
   assert.equal(bob.descriptor, renewed.descriptor);
-  const asked = await bob.openAsk(alice.node, ask.body);
+  const asked = await bob.openSync(alice.node, ask.body);
   const body = await bob.sealAnswer(asked, 'page');
   assert.is(await alice.openAnswer(ask, bob.node, body), 'page', 'vouched for by the same node');
-  const answer = await alice.sealAnswer(await alice.openAsk(bob.node, other.body), 'page');
+  const answer = await alice.sealAnswer(await alice.openSync(bob.node, other.body), 'page');
   assert.is(await bob.openAnswer(other, alice.node, answer), 'page');
   await callFast(alice, bob);
   await callFast(bob, alice);
-  await refused('replay', () => bob.openAsk(alice.node, ask.body));
+  await refused('replay', () => bob.openSync(alice.node, ask.body));
 });
 
 test('whoever knows the key before the last is not understood until it takes the new one', async () => {
@@ -183,8 +183,8 @@ test('whoever knows the key before the last is not understood until it takes the
   const second = rotateKemKey(first, NOW);
   await bob.renew(first);
   await bob.renew(second);
-  const { body } = await alice.sealAsk(bob.node, 1, null);
-  await refused('decryption', () => bob.openAsk(alice.node, body));
+  const { body } = await alice.sealSync(bob.node, 1, null);
+  await refused('decryption', () => bob.openSync(alice.node, body));
   alice.members([first.descriptor], []);
   await exchange(alice, bob);
   alice.members([second.descriptor], []);
@@ -205,19 +205,19 @@ test('an introduction tells of the new key, and one with the old key is outdated
 
 test('what is under way when the channel is closed is refused, and so is what comes later', async () => {
   const [alice, bob] = await pair();
-  const underWay = alice.sealAsk(bob.node, 1, null);
+  const underWay = alice.sealSync(bob.node, 1, null);
   const closed = alice.close();
   await throws(/cannot be used: it was closed/, () => underWay);
   await closed;
-  await throws(/cannot be used: it was closed/, () => alice.sealAsk(bob.node, 1, null));
+  await throws(/cannot be used: it was closed/, () => alice.sealSync(bob.node, 1, null));
   await alice.close();
 });
 
 test('bytes and messages are counted', async () => {
   const [alice, bob] = await sharedPair();
   const before = [alice.stats(), bob.stats()] as const;
-  const sent = await alice.sealAsk(bob.node, 1, null);
-  await bob.openAsk(alice.node, sent.body);
+  const sent = await alice.sealSync(bob.node, 1, null);
+  await bob.openSync(alice.node, sent.body);
   assert.is(alice.stats().sealed, before[0].sealed + 1);
   assert.is(alice.stats().bytesOut, before[0].bytesOut + sent.body.length);
   assert.is(bob.stats().opened, before[1].opened + 1);

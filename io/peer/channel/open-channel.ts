@@ -14,16 +14,16 @@ import { NODE_ID } from '../identity/node-id.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import {
   type AnsweredHandshake,
-  type Asked,
   type Channel,
   type ChannelLimits,
   type ChannelOptions,
   type ChannelStats,
   FAST_BYTES,
-  type FastAsked,
   type FastCall,
+  type FastRequest,
   type Forged,
   type Handshake,
+  type OpenedSync,
   type Sent,
 } from './channel.ts';
 import {
@@ -75,9 +75,9 @@ class ThreadedChannel implements Channel {
   readonly #admission: Admission;
   /** Unauthenticated boot ids from error responses since each peer's last sealed message. */
   readonly #heardBoots = new Map<string, string>();
-  readonly #sentAsks = new WeakSet<Sent>();
-  readonly #askedOf = new WeakMap<Asked, { readonly hash: string; readonly boot: string }>();
-  readonly #dueFast = new WeakMap<Sent | FastAsked, Pending>();
+  readonly #sentRequests = new WeakSet<Sent>();
+  readonly #askedOf = new WeakMap<OpenedSync, { readonly hash: string; readonly boot: string }>();
+  readonly #dueFast = new WeakMap<Sent | FastRequest, Pending>();
   /** Handshakes in progress, with their URL and what this node sent. */
   readonly #introductions = new WeakMap<Handshake, readonly [string, Hello]>();
   readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
@@ -133,16 +133,16 @@ class ThreadedChannel implements Channel {
     return forged;
   }
 
-  sealAsk(peer: string, ask: Json, push: Json | null): Promise<Sent> {
+  sealSync(peer: string, ask: Json, push: Json | null): Promise<Sent> {
     return this.#counted(async () => {
       const body = await this.#seal('ask', peer, this.#bootOf(peer), '', { ask, push });
       const sent = { peer, body };
-      this.#sentAsks.add(sent);
+      this.#sentRequests.add(sent);
       return sent;
     });
   }
 
-  openAsk(header: string | undefined, body: Uint8Array): Promise<Asked> {
+  openSync(header: string | undefined, body: Uint8Array): Promise<OpenedSync> {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'request');
       const hash = bodyHash(body);
@@ -154,7 +154,7 @@ class ThreadedChannel implements Channel {
     });
   }
 
-  sealAnswer(asked: Asked, page: Json): Promise<Uint8Array> {
+  sealAnswer(asked: OpenedSync, page: Json): Promise<Uint8Array> {
     return this.#counted(() => {
       const about = this.#askedOf.get(asked);
       if (about === undefined) throw new Error('this ask was answered already, or is not ours');
@@ -166,9 +166,9 @@ class ThreadedChannel implements Channel {
   openAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Json> {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'response');
-      if (from !== sent.peer || !this.#sentAsks.has(sent)) refuse('unbound', `from ${from}`);
+      if (from !== sent.peer || !this.#sentRequests.has(sent)) refuse('unbound', `from ${from}`);
       const { content } = await this.#open('answer', from, bodyHash(sent.body), body);
-      if (!this.#sentAsks.delete(sent)) refuse('unbound', 'it was already answered');
+      if (!this.#sentRequests.delete(sent)) refuse('unbound', 'it was already answered');
       return membersOf(content, ['page'])['page']!;
     });
   }
@@ -193,7 +193,7 @@ class ThreadedChannel implements Channel {
     });
   }
 
-  openFast(header: string | undefined, body: Uint8Array): Promise<FastAsked> {
+  openFast(header: string | undefined, body: Uint8Array): Promise<FastRequest> {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'request');
       requireSize(body, FAST_BYTES);
@@ -205,7 +205,7 @@ class ThreadedChannel implements Channel {
     });
   }
 
-  sealFastAnswer(asked: FastAsked, answer: Content): Promise<Uint8Array> {
+  sealFastAnswer(asked: FastRequest, answer: Content): Promise<Uint8Array> {
     return this.#counted(async () => {
       const due = this.#takeDue(asked);
       return this.#sealed(sealFastAnswer(due, await this.#pack(answer)), FAST_BYTES);
@@ -333,7 +333,7 @@ class ThreadedChannel implements Channel {
     return { json: parseContent((await this.#thread.run(['unpack', packed])) as string) };
   }
 
-  #takeDue(asked: FastAsked): Pending {
+  #takeDue(asked: FastRequest): Pending {
     const due = this.#dueFast.get(asked);
     if (due === undefined) throw new Error('this call was answered already, or is not ours');
     this.#dueFast.delete(asked);

@@ -98,7 +98,7 @@ class ServerStore implements Store {
       throw error;
     }
     const records = batch.records.length;
-    await this.#ask(true, async (session) => {
+    await this.#request(true, async (session) => {
       // This connection is the only writer, so the rows cannot change before the commit.
       const { revised, terms } = changes;
       const stale = revised.length === 0 ? [] : staleTerms(await session.load(revised), terms);
@@ -110,7 +110,7 @@ class ServerStore implements Store {
   async load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]> {
     const [texts, possible] = keysOf(keys);
     const ask = (session: Session): Promise<FoundRow[]> => session.load(possible);
-    const rows = await this.#ask(false, possible.length === 0 ? async () => [] : ask);
+    const rows = await this.#request(false, possible.length === 0 ? async () => [] : ask);
     return this.#unpackSome(texts, rows);
   }
 
@@ -118,7 +118,7 @@ class ServerStore implements Store {
     for (const { limit } of [...selections, ...ranges]) requireLimit(limit);
     const [texts, possible] = keysOf(keys);
     const asked = selections.map((selection) => isSatisfiable(selection) && { ...selection });
-    const [rows, selected, found] = await this.#ask(
+    const [rows, selected, found] = await this.#request(
       false,
       async (session) =>
         [
@@ -141,22 +141,22 @@ class ServerStore implements Store {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (!isSatisfiable(selection)) return [];
     const copy = { ...selection };
-    return this.#unpack(await this.#ask(false, (session) => session.select(copy)));
+    return this.#unpack(await this.#request(false, (session) => session.select(copy)));
   }
 
   async after(origin: string, seq: number, limit: number): Promise<Record[]> {
     requireLimit(limit);
-    return this.#unpack(await this.#ask(false, (session) => session.after(origin, seq, limit)));
+    return this.#unpack(await this.#request(false, (session) => session.after(origin, seq, limit)));
   }
 
   async meta(): Promise<Map<string, string>> {
-    const facts = await this.#ask(false, (session) => session.meta());
+    const facts = await this.#request(false, (session) => session.meta());
     this.#stats.read(1, 0);
     return new Map(facts);
   }
 
   async check(): Promise<void> {
-    await this.#ask(false, (session) => session.check());
+    await this.#request(false, (session) => session.check());
   }
 
   stats(): StoreStats {
@@ -181,7 +181,7 @@ class ServerStore implements Store {
     await Promise.all(sessions.map(goodbye));
   }
 
-  #ask<T>(isWrite: boolean, run: (session: Session) => Promise<T>): Promise<T> {
+  #request<T>(isWrite: boolean, run: (session: Session) => Promise<T>): Promise<T> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
     if (this.#queue.length + this.#running.size >= MAX_WAITING) {
       return Promise.reject(new StoreError('overloaded'));

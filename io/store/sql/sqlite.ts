@@ -78,7 +78,7 @@ class SqliteStore implements Store {
   async commit(batch: Batch): Promise<void> {
     if (this.#refusal !== undefined) throw this.#refusal;
     try {
-      await this.#ask(['commit', pack(batch)]);
+      await this.#request(['commit', pack(batch)]);
     } catch (error) {
       this.#refusal ??= new StoreError('stopped', (error as Error).message);
       throw error;
@@ -87,14 +87,14 @@ class SqliteStore implements Store {
   }
 
   async load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]> {
-    const found = (await this.#ask(['load', keysOf(keys)])) as (FoundRow | undefined)[];
+    const found = (await this.#request(['load', keysOf(keys)])) as (FoundRow | undefined)[];
     return this.#unpackSome(found);
   }
 
   async read({ keys, selections, ranges }: Query): Promise<Loaded> {
     for (const { limit } of [...selections, ...ranges]) requireLimit(limit);
     const asked = selections.map((selection) => (isSatisfiable(selection) ? selection : null));
-    const found = (await this.#ask(['read', keysOf(keys), asked, ranges])) as FoundRows;
+    const found = (await this.#request(['read', keysOf(keys), asked, ranges])) as FoundRows;
     return {
       records: this.#unpackSome(found.rows),
       selections: found.selections.map((rows) => this.#unpack(rows)),
@@ -106,22 +106,22 @@ class SqliteStore implements Store {
     requireLimit(selection.limit);
     if (this.#refusal !== undefined) throw this.#refusal;
     if (!isSatisfiable(selection)) return [];
-    return this.#unpack((await this.#ask(['select', selection])) as FoundRow[]);
+    return this.#unpack((await this.#request(['select', selection])) as FoundRow[]);
   }
 
   async after(origin: string, seq: number, limit: number): Promise<Record[]> {
     requireLimit(limit);
-    return this.#unpack((await this.#ask(['after', origin, seq, limit])) as FoundRow[]);
+    return this.#unpack((await this.#request(['after', origin, seq, limit])) as FoundRow[]);
   }
 
   async meta(): Promise<Map<string, string>> {
-    const facts = (await this.#ask(['meta'])) as [string, string][];
+    const facts = (await this.#request(['meta'])) as [string, string][];
     this.#stats.read(1, 0);
     return new Map(facts);
   }
 
   async check(): Promise<void> {
-    await this.#ask(['check']);
+    await this.#request(['check']);
   }
 
   stats(): StoreStats {
@@ -140,7 +140,7 @@ class SqliteStore implements Store {
     await this.#send(['close']).finally(() => exited);
   }
 
-  async #ask(request: Request): Promise<unknown> {
+  async #request(request: Request): Promise<unknown> {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (this.#waiting.length >= MAX_WAITING) throw new StoreError('overloaded');
     return this.#send(request);
@@ -154,9 +154,9 @@ class SqliteStore implements Store {
   }
 
   #settle(answer: unknown): void {
-    const asker = this.#waiting.shift();
-    if (isFailure(answer)) asker?.reject(new StoreError(answer.fault, answer.detail));
-    else asker?.resolve(answer);
+    const caller = this.#waiting.shift();
+    if (isFailure(answer)) caller?.reject(new StoreError(answer.fault, answer.detail));
+    else caller?.resolve(answer);
   }
 
   /** The worker thread has died: rejects all pending and future requests. */

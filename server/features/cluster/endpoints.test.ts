@@ -114,8 +114,8 @@ async function withNode(
 
 /** The answer to an ask brings the caller the key for fast calls. */
 async function meet(caller: Channel, called: Channel): Promise<void> {
-  const sent = await caller.sealAsk(called.node, 1, null);
-  const body = await called.sealAnswer(await called.openAsk(caller.node, sent.body), 1);
+  const sent = await caller.sealSync(called.node, 1, null);
+  const body = await called.sealAnswer(await called.openSync(caller.node, sent.body), 1);
   await caller.openAnswer(sent, called.node, body);
 }
 

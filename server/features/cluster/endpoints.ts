@@ -15,8 +15,8 @@ import {
   BOOT_HEADER,
   type Channel,
   CLOCK_JUMP_HEADER,
-  type FastAsked,
   type FastCall,
+  type FastRequest,
   NODE_ID_HEADER,
 } from '../../../io/peer/channel/channel.ts';
 import type { Content } from '../../../io/peer/channel/content.ts';
@@ -61,7 +61,7 @@ type Endpoint = (side: PeerSide, caller: Caller, body: Uint8Array) => Promise<Ui
 
 const ENDPOINTS = {
   sync: async ({ channel, driver, calls }, { node }, body) => {
-    const asked = await channel.openAsk(node, body).catch((error: unknown) => {
+    const asked = await channel.openSync(node, body).catch((error: unknown) => {
       if (error instanceof ChannelRefusal && error.issueMs !== undefined) {
         calls.clocks.requested(node!, error.issueMs, false);
       }
@@ -99,7 +99,7 @@ const ENDPOINTS = {
 async function answerFast(
   side: PeerSide,
   caller: Caller,
-  { from, call }: FastAsked,
+  { from, call }: FastRequest,
 ): Promise<Content> {
   const { driver } = side;
   switch (call.kind) {

@@ -49,9 +49,9 @@ interface Costs {
 async function exchange(alice: Channel, bob: Channel, page: Json): Promise<Costs> {
   const before = performance.eventLoopUtilization();
   const start = performance.now();
-  const sent = await alice.sealAsk(bob.node, {}, page);
+  const sent = await alice.sealSync(bob.node, {}, page);
   const sealed = performance.now();
-  const asked = await bob.openAsk(alice.node, sent.body);
+  const asked = await bob.openSync(alice.node, sent.body);
   const opened = performance.now();
   const mainMs = performance.eventLoopUtilization(before).active;
   await alice.openAnswer(sent, bob.node, await bob.sealAnswer(asked, null));

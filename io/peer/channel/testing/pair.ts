@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as assert from 'uvu/assert';
 import type { NodeDescriptor } from '../../../../core/gossip/descriptor.ts';
 import { makeNodeKeys, type NodeKeys } from '../../identity/node-keys.ts';
-import type { Asked, Channel, ChannelLimits, FastAsked, FastCall } from '../channel.ts';
+import type { Channel, ChannelLimits, FastCall, FastRequest, OpenedSync } from '../channel.ts';
 import { openChannel } from '../open-channel.ts';
 import { ChannelRefusal, type RefusalName } from '../refusal.ts';
 
@@ -33,7 +33,7 @@ export async function end(): Promise<void> {
 
 /** Two members that have completed one sync. */
 export async function pair(): Promise<[alice: Channel, bob: Channel]> {
-  const [alice, bob] = pairOfStrangers();
+  const [alice, bob] = unacquaintedPair();
   alice.heardBoot(bob.node, bob.boot);
   await exchange(alice, bob);
   return [alice, bob];
@@ -55,7 +55,7 @@ export async function endShared(): Promise<void> {
   shared = undefined;
 }
 
-export function pairOfStrangers(): [alice: Channel, bob: Channel] {
+export function unacquaintedPair(): [alice: Channel, bob: Channel] {
   const [alice, bob, eve] = [ALICE.descriptor, BOB.descriptor, EVE.descriptor];
   return [channelOf(ALICE, [bob, eve]), channelOf(BOB, [alice, eve])];
 }
@@ -73,15 +73,15 @@ export function channelOf(
 }
 
 export async function exchange(asker: Channel, answerer: Channel): Promise<void> {
-  const sent = await asker.sealAsk(answerer.node, 'ask', null);
-  const asked: Asked = await answerer.openAsk(asker.node, sent.body);
+  const sent = await asker.sealSync(answerer.node, 'ask', null);
+  const asked: OpenedSync = await answerer.openSync(asker.node, sent.body);
   const body = await answerer.sealAnswer(asked, 'page');
   assert.is(await asker.openAnswer(sent, answerer.node, body), 'page');
 }
 
 export async function callFast(asker: Channel, answerer: Channel): Promise<void> {
   const sent = await asker.sealFast(answerer.node, CALL);
-  const asked: FastAsked = await answerer.openFast(asker.node, sent.body);
+  const asked: FastRequest = await answerer.openFast(asker.node, sent.body);
   const body = await answerer.sealFastAnswer(asked, { json: 'spent' });
   assert.equal(await asker.openFastAnswer(sent, answerer.node, body), { json: 'spent' });
 }

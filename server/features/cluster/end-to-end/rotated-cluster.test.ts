@@ -22,14 +22,14 @@ async function whilePeersWait<T>(at: Member, run: () => Promise<T>): Promise<T> 
   const view = at.engine.gossip();
   if (typeof view === 'string') throw new Error(view);
   const { channel } = view;
-  const { openAsk, openFast } = channel;
+  const { openSync, openFast } = channel;
   const outcome = run();
-  channel.openAsk = (...call) => outcome.then(() => openAsk.apply(channel, call));
+  channel.openSync = (...call) => outcome.then(() => openSync.apply(channel, call));
   channel.openFast = (...call) => outcome.then(() => openFast.apply(channel, call));
   try {
     return await outcome;
   } finally {
-    Object.assign(channel, { openAsk, openFast });
+    Object.assign(channel, { openSync, openFast });
   }
 }
 
