@@ -8,6 +8,7 @@
 // message is sealed and the receiver validates every field.
 // The length is checked before decompression, and the nesting depth before parsing.
 
+import { hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { Json } from '../../../core/lib/json.ts';
 import { isJsonObject, type JsonObject } from '../../../core/lib/json.ts';
@@ -174,4 +175,9 @@ export function membersOf(json: Json, names: readonly string[]): JsonObject {
   const isRight = isJsonObject(json) && names.every((name) => Object.hasOwn(json, name));
   if (!isRight) refuse('decoding', `expected the members ${names.join(', ')}`);
   return json as JsonObject;
+}
+
+/** The SHA-256 of a request body, base64url, which binds a response to it. */
+export function bodyHash(body: Uint8Array): string {
+  return hash('sha256', body, 'base64url');
 }

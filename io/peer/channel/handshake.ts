@@ -20,8 +20,8 @@ import {
 import type { Json } from '../../../core/lib/json.ts';
 import type { Hello } from '../../../core/runtime/admission.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
+import { bodyHash } from './content.ts';
 import { refuse } from './refusal.ts';
-import { bodyHash } from './sealed-messages.ts';
 
 /** Maximum size of a handshake body. A descriptor takes about 2,400 bytes. */
 export const MAX_HANDSHAKE_BYTES = 8_192;

@@ -27,6 +27,7 @@ import {
   type Sent,
 } from './channel.ts';
 import {
+  bodyHash,
   type Content,
   isBeside,
   membersOf,
@@ -46,7 +47,7 @@ import {
   requestHandshake,
 } from './handshake.ts';
 import { ChannelRefusal, REFUSAL_NAMES, type RefusalName, refuse } from './refusal.ts';
-import { bodyHash, type Incoming, type MessageKind } from './sealed-messages.ts';
+import type { Incoming, MessageKind } from './sealed-messages.ts';
 import { SealingThread } from './sealing-thread.ts';
 
 /**

@@ -10,10 +10,10 @@ import { makeNodeKeys, type NodeKeys, rotateKemKey, signingKeyOf } from '../iden
 import { AUTH_ENVELOPED_DATA, envelop } from './auth-enveloped-data.ts';
 import { encode } from './cbor.ts';
 import type { ChannelLimits } from './channel.ts';
-import { packPlain, packText, unpack } from './content.ts';
+import { bodyHash, packPlain, packText, unpack } from './content.ts';
 import { ChannelRefusal, REFUSAL_NAMES, REFUSALS, type RefusalName } from './refusal.ts';
 import { WINDOWS } from './replay-guard.ts';
-import { bodyHash, type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
+import { type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
 import { readSigned, signContent } from './signed-data.ts';
 
 const NOW = Date.UTC(2026, 0, 1);

@@ -6,7 +6,7 @@
 // A replay either reaches the same boot of this node, which has seen it, or a later boot, which it
 // does not name. So no state need survive a restart, and no clock is involved.
 
-import { hash, type KeyObject } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import { equalBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
@@ -176,11 +176,6 @@ export class SealedMessages {
       return refuse('decryption', (error as Error).message);
     }
   }
-}
-
-/** The SHA-256 of a request body, base64url, which binds a response to it. */
-export function bodyHash(body: Uint8Array): string {
-  return hash('sha256', body, 'base64url');
 }
 
 function signerOf(keys: NodeKeys): Signer {
