@@ -13,7 +13,7 @@ import { suite, test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { chooseDriver, connectSqlite } from '../io/store/sql/sqlite-driver.ts';
 import { freeStablePorts } from '../tools/rig/ports.ts';
-import { until } from './testing/member.ts';
+import { until } from '../tools/rig/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 

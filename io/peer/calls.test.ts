@@ -10,7 +10,7 @@ import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Relayed } from '../../core/lib/web.ts';
 import type { Unanswered } from '../../core/runtime/peer-call.ts';
-import { until } from '../../server/testing/member.ts';
+import { until } from '../../tools/rig/until.ts';
 import { createLog } from '../log.ts';
 import { createMetrics } from '../metrics.ts';
 import { type FindTimeout, withHeldTimeouts } from '../testing/timeouts.ts';

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Member, until } from '../../server/testing/member.ts';
+import { Member } from '../../server/testing/member.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
+import { until } from '../../tools/rig/until.ts';
 import { ContactErrors } from './contact-errors.ts';
 
 let directory = '';

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
-import { Member, until } from '../testing/member.ts';
+import { Member } from '../testing/member.ts';
 
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { until } from '../testing/member.ts';
+import { until } from '../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));

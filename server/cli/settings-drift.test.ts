@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../tools/rig/ports.ts';
+import { until } from '../../tools/rig/until.ts';
 import { clusterPage } from '../features/cluster/console/page.ts';
-import { until } from '../testing/member.ts';
 import { runCommand } from './testing/command.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));

@@ -6,9 +6,10 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { until as eventually } from '../../tools/rig/until.ts';
 import { newKey } from '../features/ca/authority/key-bundle.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
-import { until as eventually, Member } from '../testing/member.ts';
+import { Member } from '../testing/member.ts';
 import { PAGES } from './pages.ts';
 import { UI } from './paths.ts';
 import { type Chromium, suiteInChromium } from './testing/chromium.ts';

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../tools/rig/ports.ts';
-import { until } from '../testing/member.ts';
+import { until } from '../../tools/rig/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 const CONFIG = `listen_addr = "127.0.0.1:0"\nbase_url = "http://localhost"

@@ -22,11 +22,11 @@ import { copySqlite, readBackup, writeBackup } from '../../io/store/sql/sqlite-b
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { batchOf, sampleRecord } from '../../io/store/testing/samples.contract.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../io/store/testing/test-database.ts';
+import { until } from '../../tools/rig/until.ts';
 import { runCommand } from '../cli/testing/command.ts';
 import { loadConfig, readConfig } from '../config/index.ts';
 import type { DatabaseConfig } from '../config/setting/config.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
-import { until } from '../testing/member.ts';
 import { receives, withMembers } from '../testing/members.ts';
 import { backUp } from './backup.ts';
 import { awaitStore, openStore } from './store.ts';

@@ -12,8 +12,9 @@ import {
   suiteOn,
   type TestDatabase,
 } from '../../io/store/testing/test-database.ts';
+import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
-import { Member, type MemberOptions, until } from '../testing/member.ts';
+import { Member, type MemberOptions } from '../testing/member.ts';
 
 type Start = (name: string, options?: Partial<MemberOptions>) => Promise<Member>;
 

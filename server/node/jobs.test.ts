@@ -7,9 +7,9 @@ import { DAY_MS } from '../../core/lib/time.ts';
 import type { Command } from '../../core/modules.ts';
 import { done } from '../../core/runtime/result.ts';
 import { createLog } from '../../io/log.ts';
+import { until } from '../../tools/rig/until.ts';
 import type { OpenedCa } from '../features/ca/authority/ca.ts';
 import { endingCas, memberAlerts } from '../features/notifications/alerts.ts';
-import { until } from '../testing/member.ts';
 import type { OperatorSide } from './engine.ts';
 import { runSingletonJobs } from './jobs.ts';
 

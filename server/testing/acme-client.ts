@@ -2,13 +2,13 @@
 // Invariant: it follows the protocol and nothing else; a badNonce is answered by trying again with
 // the nonce that came with it (RFC 8555 §6.5).
 
-import { type KeyObject, randomBytes, sign } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
+import { toBase64Url } from '../../core/lib/bytes.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
-import { newKeyPair } from '../../io/crypto/key-pair.ts';
 import { generateCaKey } from '../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';
+import { SigningKey } from '../../tools/rig/signing-key.ts';
 import { BASE_URL, type Member } from './member.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: a test says what it expects of every member it reads.
@@ -27,20 +27,13 @@ const POLL_MS = 20;
 const TIMEOUT_MS = 60_000;
 
 export class AcmeClient {
-  readonly #key: KeyObject;
-  readonly #jwk: JsonBody;
+  readonly #key = new SigningKey();
   #kid: string | undefined;
   #nonce: string | undefined;
   /** How many requests were refused with badNonce. */
   badNonces = 0;
   /** Where each request gets a nonce of its own, as with acme-tiny; undefined: the last answer has one. */
   nonceFrom: (() => Member) | undefined;
-
-  constructor() {
-    const pair = newKeyPair('ec', { namedCurve: 'P-256' });
-    this.#key = pair.privateKey;
-    this.#jwk = pair.publicKey.export({ format: 'jwk' }) as JsonBody;
-  }
 
   /** The account URL. */
   get kid(): string {
@@ -119,13 +112,8 @@ export class AcmeClient {
     payload: JsonBody | undefined,
     nonce: string,
   ): Promise<Reply> {
-    const who = this.#kid === undefined ? { jwk: this.#jwk } : { kid: this.#kid };
-    const encode = (value: unknown): string => toBase64Url(toUtf8(JSON.stringify(value)));
-    const head = encode({ alg: 'ES256', nonce, url, ...who });
-    const body = payload === undefined ? '' : encode(payload);
-    const key = { key: this.#key, dsaEncoding: 'ieee-p1363' as const };
-    const signature = toBase64Url(sign('sha256', Buffer.from(`${head}.${body}`), key));
-    const jws = JSON.stringify({ protected: head, payload: body, signature });
+    const who = this.#kid === undefined ? { jwk: this.#key.jwk } : { kid: this.#kid };
+    const jws = JSON.stringify(this.#key.jws(who, url, nonce, payload));
     const response = await ask(at, 'POST', url, jws);
     this.#nonce = header(response, 'replay-nonce');
     const text = Buffer.from(response.body as string).toString();

@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import type { LogPolicy } from '../../core/features/issuance-log/contract.ts';
 import type { Fingerprints } from '../../core/gossip/contract.ts';
@@ -18,6 +17,7 @@ import { readCsr } from '../../io/pki/x509/csr.ts';
 import { readPublicKey } from '../../io/pki/x509/public-key.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
+import { until } from '../../tools/rig/until.ts';
 import { Refusals } from '../api/refusals.ts';
 import { readConfig } from '../config/index.ts';
 import type { GossipConfig } from '../config/setting/config.ts';
@@ -84,7 +84,6 @@ const ALWAYS_PROVEN: Validator = {
   close: () => {},
 } as unknown as Validator;
 /** Only what hangs takes so long, however busy the machine is. */
-const LIMIT_MS = 60_000;
 
 export class Member {
   readonly url: string;
@@ -310,19 +309,6 @@ export class Member {
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#server.closeAllConnections();
     await closed;
-  }
-}
-
-/** Polls until something holds. Rejects after a minute, or `limitMs`, in words. */
-export async function until(
-  holds: () => boolean | Promise<boolean>,
-  why: () => string,
-  limitMs: number = LIMIT_MS,
-): Promise<void> {
-  const endMs = performance.now() + limitMs;
-  while (!(await holds())) {
-    if (performance.now() > endMs) throw new Error(why());
-    await sleep(10);
   }
 }
 

@@ -4,8 +4,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '../../tools/rig/until.ts';
 import type { AcmeClient } from './acme-client.ts';
-import { Member, type MemberOptions, until } from './member.ts';
+import { Member, type MemberOptions } from './member.ts';
 
 export type Start = (name: string, options?: Partial<MemberOptions>) => Promise<Member>;
 

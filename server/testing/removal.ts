@@ -2,8 +2,9 @@
 
 import * as assert from 'uvu/assert';
 import type { Store } from '../../io/store/store.ts';
+import { until } from '../../tools/rig/until.ts';
 import type { OperatorSide } from '../node/engine.ts';
-import { type Member, until } from './member.ts';
+import type { Member } from './member.ts';
 
 /** A node that has served before waits for somebody for two of these. */
 export const INTERVAL_SECS = 1;

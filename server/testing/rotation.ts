@@ -1,7 +1,8 @@
 // Rotates the KEM key of a member as an operator would, and checks that replication goes on.
 
+import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from './acme-client.ts';
-import { type Member, until } from './member.ts';
+import type { Member } from './member.ts';
 import { receives } from './members.ts';
 
 export const ROTATE = '/admin/gossip/rotate';

@@ -1,7 +1,8 @@
 // A cluster of three members that have met, for tests of request forwarding.
 
+import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from './acme-client.ts';
-import { type Member, until } from './member.ts';
+import type { Member } from './member.ts';
 import type { Start } from './members.ts';
 
 /** An interval that is long beside an exchange, however busy the machine is. */

@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type Chromium, suiteInChromium } from '../../server/console/testing/chromium.ts';
-import { until } from '../../server/testing/member.ts';
+import { until } from '../../tools/rig/until.ts';
 import { type Arguments, readArguments } from './arguments.ts';
 import { bundle } from './bundle.ts';
 import { writePlayground } from './play.ts';

@@ -5,15 +5,15 @@
 
 import { resolve } from 'node:path';
 import { startGroup } from '../database/node-group.ts';
-import { AccountKey } from '../load/account-key.ts';
 import type { AcmeClient } from '../load/acme-client.ts';
 import { ClusterNode } from '../load/cluster-node.ts';
-import { untilEqual } from '../load/cluster-status.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type Budget, type Load, type LoadResult, openClients, runFlows } from '../load/load.ts';
+import { untilEqual } from '../rig/cluster-status.ts';
 import { Connection, originOf } from '../rig/connection.ts';
 import { cpuMsOf, machineCpuMs, ownCpuMs } from '../rig/process-usage.ts';
-import { openWorld, type World } from '../rig/world.ts';
+import { SigningKey } from '../rig/signing-key.ts';
+import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { ClusterBenchOptions } from './options.ts';
 
 export interface ClusterPart {
@@ -66,45 +66,45 @@ export async function runCluster(
   options: ClusterBenchOptions,
   say: (line: string) => void,
 ): Promise<ClusterResult> {
-  const world = await openWorld(options.directory);
+  const testbed = await openTestbed(options.directory);
   const started: ClusterNode[] = [];
   try {
-    const single = await ClusterNode.create(world, { name: 'single' });
+    const single = await ClusterNode.create(testbed, { name: 'single' });
     started.push(single);
     await single.start([]);
-    const cluster = await startGroup(world, 'node', options.nodes, started);
+    const cluster = await startGroup(testbed, 'node', options.nodes, started);
     const groups: Group[] = [
       { name: 'one node', nodes: [single] },
       { name: 'cluster', nodes: cluster },
     ];
     if (options.before !== undefined) {
       const build = resolve(options.before);
-      const nodes = await startGroup(world, 'before', options.nodes, started, { build });
+      const nodes = await startGroup(testbed, 'before', options.nodes, started, { build });
       groups.push({ name: 'cluster before', nodes });
     }
     if (options.withSticky) {
-      const nodes = await startGroup(world, 'sticky', options.nodes, started);
+      const nodes = await startGroup(testbed, 'sticky', options.nodes, started);
       groups.push({ name: 'cluster, sticky', nodes });
     }
     if (options.withLog) {
       const keeping = { hasLog: true };
       groups.push(
-        { name: 'one node, log', nodes: await startGroup(world, 'log', 1, started, keeping) },
+        { name: 'one node, log', nodes: await startGroup(testbed, 'log', 1, started, keeping) },
         {
           name: 'cluster, log',
-          nodes: await startGroup(world, 'logs', options.nodes, started, keeping),
+          nodes: await startGroup(testbed, 'logs', options.nodes, started, keeping),
         },
       );
     }
-    return await measureAll(world, options, groups, cluster, say);
+    return await measureAll(testbed, options, groups, cluster, say);
   } finally {
     for (const node of started) await node.close();
-    world.close();
+    testbed.close();
   }
 }
 
 async function measureAll(
-  world: World,
+  testbed: Testbed,
   options: ClusterBenchOptions,
   groups: readonly Group[],
   cluster: readonly ClusterNode[],
@@ -112,7 +112,7 @@ async function measureAll(
 ): Promise<ClusterResult> {
   const { clients: workers, rounds, seconds } = options;
   const pool = new CsrPool('c');
-  const known = world.responder.keyAuthorizations;
+  const known = testbed.responder.keyAuthorizations;
   const load = { name: `${workers} clients`, workers, accounts: workers };
   const origins = cluster.map(({ origin }) => origin);
   const all = await Promise.all(
@@ -149,11 +149,19 @@ async function measureAll(
     const equalMs = await untilEqual(cluster);
     const nonces = await measureNonces(cluster);
     const startMs: number[] = [];
-    for (let i = 0; i < STARTS; i++) startMs.push(await measureStart(world, `new${i}`, cluster));
+    for (let i = 0; i < STARTS; i++) startMs.push(await measureStart(testbed, `new${i}`, cluster));
     const failures = parts.flatMap(({ name, result }) => {
       return result.failures.map((failure) => `${name}: ${failure}`);
     });
-    return { options, isInMemory: world.isInMemory, parts, ...nonces, equalMs, startMs, failures };
+    return {
+      options,
+      isInMemory: testbed.isInMemory,
+      parts,
+      ...nonces,
+      equalMs,
+      startMs,
+      failures,
+    };
   } finally {
     for (const client of [...all.flatMap(({ clients }) => clients), ...shared]) client.reset();
   }
@@ -171,7 +179,7 @@ function runAfresh(
 
 /** From the start of new processes, all at once on empty databases, until the last one serves. */
 async function measureStart(
-  world: World,
+  testbed: Testbed,
   name: string,
   like: readonly ClusterNode[],
 ): Promise<number> {
@@ -180,7 +188,11 @@ async function measureStart(
   try {
     for (let i = 0; i < like.length; i++) {
       nodes.push(
-        await ClusterNode.create(world, { name: `${name}-${i}`, baseUrl: sameCa.baseUrl }, sameCa),
+        await ClusterNode.create(
+          testbed,
+          { name: `${name}-${i}`, baseUrl: sameCa.baseUrl },
+          sameCa,
+        ),
       );
     }
     const startedMs = performance.now();
@@ -214,7 +226,7 @@ async function measureNonces(
 ): Promise<Pick<ClusterResult, 'ownNonceMs' | 'foreignNonceMs'>> {
   const { baseUrl } = cluster[0]!;
   const [own, foreign] = cluster.map(({ origin }) => new Connection(originOf(origin)));
-  const key = new AccountKey();
+  const key = new SigningKey();
   const nonceOf = async (connection: Connection): Promise<string> => {
     return (await connection.get('/acme/new-nonce')).replayNonce!;
   };
@@ -224,7 +236,7 @@ async function measureNonces(
     const payload = Buffer.from('{"termsOfServiceAgreed":true}').toString('base64url');
     const post = async (issuer: Connection): Promise<number> => {
       const nonce = await nonceOf(issuer);
-      const body = key.sign(`"jwk":${key.jwk}`, url, nonce, payload);
+      const body = key.sign({ jwk: key.jwk }, url, nonce, payload);
       const sentMs = performance.now();
       const reply = await own!.post('/acme/new-account', body);
       const tookMs = performance.now() - sentMs;

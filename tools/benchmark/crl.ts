@@ -7,7 +7,7 @@ import { hashOf, issueOnce } from '../database/model-database.ts';
 import { ClusterNode } from '../load/cluster-node.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { openClients, runFlows } from '../load/load.ts';
-import { openWorld, type World } from '../rig/world.ts';
+import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import { figure, median, table } from './report.ts';
 
 export interface CrlBenchOptions {
@@ -46,16 +46,16 @@ export async function runCrl(
   options: CrlBenchOptions,
   say: (line: string) => void,
 ): Promise<CrlResult> {
-  const world = await openWorld(options.directory);
+  const testbed = await openTestbed(options.directory);
   const rows: CrlResult['rows'][number][] = [];
   const builds = options.before === undefined ? [undefined] : [options.before, undefined];
   try {
     for (const entries of options.entries) {
       for (const build of builds) {
         say(`${entries} revoked certificates, ${build ?? 'this checkout'}`);
-        const node = await ClusterNode.create(world, { name: `crl${rows.length}`, build });
+        const node = await ClusterNode.create(testbed, { name: `crl${rows.length}`, build });
         try {
-          const medians = await measure(world, node, entries, options.rounds);
+          const medians = await measure(testbed, node, entries, options.rounds);
           rows.push({ entries, build: build === undefined ? 'this' : 'before', ...medians });
         } finally {
           await node.close();
@@ -63,18 +63,18 @@ export async function runCrl(
       }
     }
   } finally {
-    world.close();
+    testbed.close();
   }
   return { options, rows };
 }
 
 async function measure(
-  world: World,
+  testbed: Testbed,
   node: ClusterNode,
   entries: number,
   rounds: number,
 ): Promise<Round> {
-  await issueOnce(world, node);
+  await issueOnce(testbed, node);
   // Three records for each certificate, and an account for every hundred.
   const count = 3 * entries + Math.ceil(entries / 100);
   fillDatabase({ file: node.databaseFile, count, seed: 1, hash: hashOf(node), isRevoked: true });
@@ -82,7 +82,7 @@ async function measure(
   for (let round = 0; round < rounds; round++) {
     // A node that has just started has no cached CRL.
     await node.start([]);
-    all.push(await measureRound(world, node, `r${round}`));
+    all.push(await measureRound(testbed, node, `r${round}`));
     await node.stop();
   }
   const of = (key: keyof Round): number => median(all.map((round) => round[key]));
@@ -94,9 +94,9 @@ async function measure(
   };
 }
 
-async function measureRound(world: World, node: ClusterNode, name: string): Promise<Round> {
+async function measureRound(testbed: Testbed, node: ClusterNode, name: string): Promise<Round> {
   const load = { name, workers: 1, accounts: 1 };
-  const clients = await openClients(load, node.directoryUrl, world.responder.keyAuthorizations);
+  const clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations);
   const pool = new CsrPool(name);
   pool.fill(WARMUP_FLOWS + MAX_FLOWS);
   await runFlows(clients, pool, { flows: WARMUP_FLOWS });

@@ -13,7 +13,7 @@ import { GossipReplica, type Traffic } from '../database/gossip-replica.ts';
 import { modelDatabase } from '../database/model-database.ts';
 import { type Models, populate } from '../database/population.ts';
 import { ownCpuMs } from '../rig/process-usage.ts';
-import { openWorld } from '../rig/world.ts';
+import { openTestbed } from '../rig/testbed.ts';
 import type { GossipBenchOptions } from './options.ts';
 import { measureVisibility, type Visibility } from './visibility.ts';
 
@@ -66,24 +66,24 @@ export async function runGossip(
   options: GossipBenchOptions,
   say: (line: string) => void,
 ): Promise<GossipResult> {
-  const world = await openWorld(options.directory);
+  const testbed = await openTestbed(options.directory);
   const scale = options.isQuick ? QUICK : FULL;
   try {
-    const model = await modelDatabase(world);
+    const model = await modelDatabase(testbed);
     const rounds: RoundCost[] = [];
     for (const held of scale.held) {
       say(`rounds between two replicas of ${held} records`);
-      rounds.push(...(await measureHeld(world.directory, model, held, scale)));
+      rounds.push(...(await measureHeld(testbed.directory, model, held, scale)));
     }
     const visibility: Visibility[] = [];
     for (const nodes of scale.clusters) {
       say(`writes on ${nodes} nodes, idle and under load`);
-      visibility.push(...(await measureVisibility(world, nodes, scale.writes)));
+      visibility.push(...(await measureVisibility(testbed, nodes, scale.writes)));
     }
     const failures = visibility.flatMap((one) => one.failures);
-    return { options, isInMemory: world.isInMemory, rounds, visibility, failures };
+    return { options, isInMemory: testbed.isInMemory, rounds, visibility, failures };
   } finally {
-    world.close();
+    testbed.close();
   }
 }
 

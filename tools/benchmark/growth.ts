@@ -11,7 +11,7 @@ import { openClients, runFlows } from '../load/load.ts';
 import { planPebble } from '../load/pebble.ts';
 import type { Target } from '../load/target.ts';
 import { cpuMsOf, residentBytesOf } from '../rig/process-usage.ts';
-import { openWorld, type World } from '../rig/world.ts';
+import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { GrowthOptions } from './options.ts';
 import { figure, mebibytes, median } from './report.ts';
 
@@ -61,11 +61,11 @@ export async function runGrowth(
   options: GrowthOptions,
   say: (line: string) => void,
 ): Promise<GrowthResult> {
-  const world = await openWorld(options.directory);
-  const plan = planOf(world, options);
+  const testbed = await openTestbed(options.directory);
+  const plan = planOf(testbed, options);
   const target = await plan.start();
   const load = { name: 'growth', workers: options.workers, accounts: options.workers };
-  const known = world.responder.keyAuthorizations;
+  const known = testbed.responder.keyAuthorizations;
   let clients: readonly AcmeClient[] = [];
   try {
     clients = await openClients(load, target.directoryUrl, known);
@@ -79,17 +79,20 @@ export async function runGrowth(
     const { stretches, badNonces, failures } = growing;
     const server = { name: target.name, version: target.version };
     const readings = { residentBytesAtFirst, residentBytesAtLast, stretches, badNonces };
-    return { options, server, isInMemory: world.isInMemory, ...readings, failures };
+    return { options, server, isInMemory: testbed.isInMemory, ...readings, failures };
   } finally {
     for (const client of clients) client.reset();
     await target.process.stop();
-    world.close();
+    testbed.close();
   }
 }
 
-function planOf(world: World, { peerOnly, isTls }: GrowthOptions): ReturnType<typeof planAkamu> {
-  if (peerOnly) return planPebble(world, { rounds: 1, isValidating: true });
-  return planAkamu(world, { rounds: 1, isTls });
+function planOf(
+  testbed: Testbed,
+  { peerOnly, isTls }: GrowthOptions,
+): ReturnType<typeof planAkamu> {
+  if (peerOnly) return planPebble(testbed, { rounds: 1, isValidating: true });
+  return planAkamu(testbed, { rounds: 1, isTls });
 }
 
 async function growTo(growing: Growing, goal: number): Promise<void> {

@@ -7,7 +7,7 @@ import { CsrPool } from '../load/csr-pool.ts';
 import { type Load, openClients, runFlows } from '../load/load.ts';
 import { planPebble } from '../load/pebble.ts';
 import type { TargetPlan } from '../load/target.ts';
-import { openWorld, type World } from '../rig/world.ts';
+import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import { type Measured, measure } from './measure.ts';
 import type { IssuanceOptions } from './options.ts';
 import { type Incident, Participant } from './participant.ts';
@@ -28,7 +28,7 @@ export interface IssuanceResult {
 
 interface Run {
   readonly options: IssuanceOptions;
-  readonly world: World;
+  readonly testbed: Testbed;
   readonly pool: CsrPool;
   readonly say: (line: string) => void;
   readonly servers: string[];
@@ -46,39 +46,39 @@ export async function runIssuance(
   options: IssuanceOptions,
   say: (line: string) => void,
 ): Promise<IssuanceResult> {
-  const world = await openWorld(options.directory);
+  const testbed = await openTestbed(options.directory);
   const pool = new CsrPool('n');
   const empty = { servers: [], parts: [], pending: [], warmupFailures: [], lateRequests: 0 };
-  const run: Run = { options, world, pool, say, ...empty };
-  const participants = plansOf(world, options).map((plan) => new Participant(plan));
+  const run: Run = { options, testbed, pool, say, ...empty };
+  const participants = plansOf(testbed, options).map((plan) => new Participant(plan));
   try {
     for (const participant of participants) await warmUp(run, participant);
     for (let round = 1; round <= options.rounds; round++) await runRound(run, participants, round);
   } finally {
     for (const participant of participants) await participant.stop();
-    world.close();
+    testbed.close();
   }
   const { servers, parts, pending, lateRequests, warmupFailures } = run;
   const figures = { servers, parts, pending, lateRequests, warmupFailures };
   const incidents = participants.flatMap((participant) => participant.incidents);
-  return { options, isInMemory: world.isInMemory, ...figures, incidents };
+  return { options, isInMemory: testbed.isInMemory, ...figures, incidents };
 }
 
-function plansOf(world: World, options: IssuanceOptions): readonly TargetPlan[] {
+function plansOf(testbed: Testbed, options: IssuanceOptions): readonly TargetPlan[] {
   const { rounds, isTls, withPeer, peerOnly } = options;
   const peers = [
-    planPebble(world, { rounds, isValidating: true }),
+    planPebble(testbed, { rounds, isValidating: true }),
     // A reference for what validation costs; one round is enough for that.
-    planPebble(world, { rounds: 1, isValidating: false }),
+    planPebble(testbed, { rounds: 1, isValidating: false }),
   ];
-  return [...(peerOnly ? [] : [planAkamu(world, { rounds, isTls })]), ...(withPeer ? peers : [])];
+  return [...(peerOnly ? [] : [planAkamu(testbed, { rounds, isTls })]), ...(withPeer ? peers : [])];
 }
 
 async function warmUp(run: Run, participant: Participant): Promise<void> {
-  const { world, pool, options, say } = run;
+  const { testbed, pool, options, say } = run;
   const { plan } = participant;
   await participant.attempt(WARMUP.name, say, async (target) => {
-    const known = world.responder.keyAuthorizations;
+    const known = testbed.responder.keyAuthorizations;
     const clients = await openClients(WARMUP, target.directoryUrl, known);
     try {
       const warm = await runFlows(clients, pool, { seconds: options.warmupSeconds });
@@ -122,11 +122,11 @@ async function runPart(
   load: Load,
   round: number,
 ): Promise<void> {
-  const { world, pool, options, say } = run;
+  const { testbed, pool, options, say } = run;
   await participant.attempt(load.name, say, async (target) => {
     pool.fill(expectedFlows(options, participant.rate) + load.workers);
     const lateBefore = pool.lateCount;
-    const part = await measure(world, target, load, pool, options.budget);
+    const part = await measure(testbed, target, load, pool, options.budget);
     run.lateRequests += pool.lateCount - lateBefore;
     run.parts.push(part);
     const failures = part.failures.length === 0 ? '' : `, ${part.failures.length} FAILURES`;
@@ -137,7 +137,7 @@ async function runPart(
 
 async function runPending(run: Run, participant: Participant): Promise<void> {
   await participant.attempt('pending orders', run.say, async (target) => {
-    run.pending.push(await measurePending(run.world, target, run.pool));
+    run.pending.push(await measurePending(run.testbed, target, run.pool));
   });
 }
 

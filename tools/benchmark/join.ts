@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fillDatabase } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { ClusterNode } from '../load/cluster-node.ts';
-import { statusOf, untilEqual } from '../load/cluster-status.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type LoadResult, openClients, runFlows } from '../load/load.ts';
+import { statusOf, untilEqual } from '../rig/cluster-status.ts';
 import {
   cpuMsOf,
   machineCpuMs,
@@ -18,7 +18,7 @@ import {
   resetPeakResident,
   residentBytesOf,
 } from '../rig/process-usage.ts';
-import { openWorld, type World } from '../rig/world.ts';
+import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { JoinOptions } from './options.ts';
 
 export interface JoinResult {
@@ -59,35 +59,35 @@ export async function runJoin(
   options: JoinOptions,
   say: (line: string) => void,
 ): Promise<JoinResult> {
-  const world = await openWorld(options.directory);
+  const testbed = await openTestbed(options.directory);
   const nodes: ClusterNode[] = [];
   try {
-    const first = await ClusterNode.create(world, { name: 'first', isLinked: true });
+    const first = await ClusterNode.create(testbed, { name: 'first', isLinked: true });
     nodes.push(first);
-    await prepare(world, first, options, say);
+    await prepare(testbed, first, options, say);
     const databaseUrl = options.databaseUrl;
     const database = databaseUrl === undefined ? {} : { databaseUrl };
     const joiner = await ClusterNode.create(
-      world,
+      testbed,
       { name: 'joiner', isLinked: true, ...database },
       first,
     );
     nodes.push(joiner);
-    return await measureJoin(world, first, joiner, options, say);
+    return await measureJoin(testbed, first, joiner, options, say);
   } finally {
     for (const node of nodes) await node.close();
-    world.close();
+    testbed.close();
   }
 }
 
 /** A first node that has issued one certificate for real and holds copies of it. */
 async function prepare(
-  world: World,
+  testbed: Testbed,
   node: ClusterNode,
   { records }: JoinOptions,
   say: (line: string) => void,
 ): Promise<void> {
-  await issueOnce(world, node);
+  await issueOnce(testbed, node);
   const startMs = performance.now();
   const file = node.databaseFile;
   fillDatabase({ file, count: records, seed: SEED, hash: hashOf(node) });
@@ -99,7 +99,7 @@ async function prepare(
 }
 
 async function measureJoin(
-  world: World,
+  testbed: Testbed,
   first: ClusterNode,
   joiner: ClusterNode,
   options: JoinOptions,
@@ -107,7 +107,7 @@ async function measureJoin(
 ): Promise<JoinResult> {
   const { clients: workers, seconds } = options;
   const pool = new CsrPool('j');
-  const known = world.responder.keyAuthorizations;
+  const known = testbed.responder.keyAuthorizations;
   const load = { name: 'join', workers, accounts: workers };
   const clients = await openClients(load, first.directoryUrl, known);
   try {
@@ -138,7 +138,7 @@ async function measureJoin(
     const equalMs = await untilEqual([first, joiner]);
     return {
       options,
-      isInMemory: world.isInMemory,
+      isInMemory: testbed.isInMemory,
       records: options.records,
       listeningMs,
       ...times,

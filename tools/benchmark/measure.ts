@@ -15,7 +15,7 @@ import {
   peakResidentBytesOf,
   resetPeakResident,
 } from '../rig/process-usage.ts';
-import type { World } from '../rig/world.ts';
+import type { Testbed } from '../rig/testbed.ts';
 import { percentile } from './report.ts';
 
 export interface Measured {
@@ -38,14 +38,14 @@ export interface Measured {
 
 /** Runs `load` against `target` and measures it; rejects with SilentServer when it hangs. */
 export async function measure(
-  world: World,
+  testbed: Testbed,
   target: Target,
   load: Load,
   pool: CsrPool,
   budget: Budget,
 ): Promise<Measured> {
   const { pid } = target.process;
-  const clients = await openClients(load, target.directoryUrl, world.responder.keyAuthorizations);
+  const clients = await openClients(load, target.directoryUrl, testbed.responder.keyAuthorizations);
   try {
     const first = await runFlows(clients, pool, { flows: load.workers }, checkCertificate);
     resetPeakResident(pid);

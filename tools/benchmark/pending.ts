@@ -8,7 +8,7 @@ import { openClients } from '../load/load.ts';
 import type { Target } from '../load/target.ts';
 import { SilentServer } from '../rig/connection.ts';
 import { cpuMsOf } from '../rig/process-usage.ts';
-import type { World } from '../rig/world.ts';
+import type { Testbed } from '../rig/testbed.ts';
 import { percentile } from './report.ts';
 
 export interface PendingCost {
@@ -34,12 +34,12 @@ const MAX_FAILURES = 20;
 
 /** Piles up 1,280 pending orders on one account; the first and the last 320 are compared. */
 export async function measurePending(
-  world: World,
+  testbed: Testbed,
   target: Target,
   pool: CsrPool,
 ): Promise<PendingCost> {
   const load = { name: 'pending', workers: WORKERS, accounts: 1 };
-  const clients = await openClients(load, target.directoryUrl, world.responder.keyAuthorizations);
+  const clients = await openClients(load, target.directoryUrl, testbed.responder.keyAuthorizations);
   try {
     const batches: Batch[] = [];
     for (let i = 0; i < BATCHES; i++) batches.push(await orderBatch(target, clients, pool));

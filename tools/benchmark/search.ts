@@ -15,7 +15,7 @@ import { hashOf, issueOnce } from '../database/model-database.ts';
 import { nameOf } from '../database/population.ts';
 import { ClusterNode } from '../load/cluster-node.ts';
 import { ownCpuMs } from '../rig/process-usage.ts';
-import { openWorld } from '../rig/world.ts';
+import { openTestbed } from '../rig/testbed.ts';
 import type { SearchBenchOptions } from './options.ts';
 import { figure, percentile, table } from './report.ts';
 
@@ -37,17 +37,17 @@ export async function runSearch(
   options: SearchBenchOptions,
   say: (line: string) => void,
 ): Promise<SearchResult> {
-  const world = await openWorld(options.directory);
-  const node = await ClusterNode.create(world, { name: 'search' });
+  const testbed = await openTestbed(options.directory);
+  const node = await ClusterNode.create(testbed, { name: 'search' });
   try {
-    await issueOnce(world, node);
+    await issueOnce(testbed, node);
     say(`filling a database with ${options.records} records`);
     const file = node.databaseFile;
     fillDatabase({ file, count: options.records, seed: SEED, hash: hashOf(node) });
     return { options, searches: await measureAll(file, options.rounds) };
   } finally {
     await node.close();
-    world.close();
+    testbed.close();
   }
 }
 

@@ -11,14 +11,14 @@ import {
   type SqliteStatement,
 } from '../../io/store/sql/sqlite-driver.ts';
 import { startGroup } from '../database/node-group.ts';
-import { AccountKey } from '../load/account-key.ts';
 import type { ClusterNode } from '../load/cluster-node.ts';
-import { untilEqual } from '../load/cluster-status.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type LoadResult, openClients, runFlows } from '../load/load.ts';
+import { untilEqual } from '../rig/cluster-status.ts';
 import { Connection, originOf } from '../rig/connection.ts';
 import { cpuMsOf, machineCpuMs, ownCpuMs } from '../rig/process-usage.ts';
-import type { World } from '../rig/world.ts';
+import { SigningKey } from '../rig/signing-key.ts';
+import type { Testbed } from '../rig/testbed.ts';
 
 export interface Visibility {
   readonly nodes: number;
@@ -38,19 +38,19 @@ const LIMIT_MS = 20_000;
 const LOAD_CLIENTS = 10;
 
 export async function measureVisibility(
-  world: World,
+  testbed: Testbed,
   count: number,
   writes: number,
 ): Promise<readonly Visibility[]> {
   const started: ClusterNode[] = [];
   try {
-    const nodes = await startGroup(world, `of${count}`, count, started);
+    const nodes = await startGroup(testbed, `of${count}`, count, started);
     const probe = new Probe(nodes);
     try {
       const idle = await measure(nodes, probe, writes, undefined);
       const origins = nodes.map(({ origin }) => origin);
       const load = { name: 'load', workers: LOAD_CLIENTS, accounts: LOAD_CLIENTS };
-      const known = world.responder.keyAuthorizations;
+      const known = testbed.responder.keyAuthorizations;
       const clients = await openClients(load, nodes[0]!.directoryUrl, known, origins);
       let isOver = false;
       const running = runFlows(clients, new CsrPool(`v${count}x`), { isOver: () => isOver });
@@ -117,11 +117,11 @@ class Probe {
   async write(): Promise<number> {
     const at = Math.floor(Math.random() * this.#nodes.length);
     const connection = this.#connections[at]!;
-    const key = new AccountKey();
+    const key = new SigningKey();
     const nonce = (await connection.get('/acme/new-nonce')).replayNonce!;
     const url = `${this.#nodes[0]!.baseUrl}/acme/new-account`;
     const payload = Buffer.from('{"termsOfServiceAgreed":true}').toString('base64url');
-    const body = key.sign(`"jwk":${key.jwk}`, url, nonce, payload);
+    const body = key.sign({ jwk: key.jwk }, url, nonce, payload);
     const reply = await connection.post('/acme/new-account', body);
     const answeredMs = performance.now();
     if (reply.status !== 201) throw new Error(`new-account: ${reply.status} ${reply.body}`);

@@ -6,6 +6,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
+import { statusOf } from '../rig/cluster-status.ts';
 import { Link } from '../rig/link.ts';
 import { freeStablePorts } from '../rig/ports.ts';
 import { getText } from '../rig/server-process.ts';
@@ -32,14 +33,6 @@ export interface ClusterOptions {
   readonly isRecorded?: boolean;
 }
 
-/** What `GET /admin/gossip/status` says of a node, as far as tests need it. */
-export interface NodeStatus {
-  readonly digest: { readonly day: number; readonly sum: string };
-  readonly members: readonly {
-    readonly lagEvents: { readonly there: number; readonly here: number } | null;
-  }[];
-}
-
 /** Long, for machines that have much else to do. */
 const READY_LIMIT_MS = 120_000;
 const POLL_MS = 50;
@@ -55,7 +48,7 @@ export class TestCluster {
   readonly #databases: readonly FreshDatabase[];
 
   private constructor(
-    parts: Omit<TestCluster, 'close' | 'settled' | 'status' | 'untilServing' | 'stopGracefully'>,
+    parts: Omit<TestCluster, 'close' | 'settled' | 'untilServing' | 'stopGracefully'>,
     databases: readonly FreshDatabase[],
   ) {
     this.baseUrl = parts.baseUrl;
@@ -131,17 +124,11 @@ export class TestCluster {
     return cluster;
   }
 
-  /** What each node says of itself. */
-  async status(node: number): Promise<NodeStatus | undefined> {
-    const text = await getText(`${this.nodes[node]!.adminUrl}/admin/gossip/status`);
-    return text === undefined ? undefined : (JSON.parse(text) as NodeStatus);
-  }
-
   /** Waits until all nodes have seen the same and have the same digest; how long that took, ms. */
   async settled(limitMs: number): Promise<number> {
     const startedMs = performance.now();
     for (;;) {
-      const all = await Promise.all(this.nodes.map((_, node) => this.status(node)));
+      const all = await Promise.all(this.nodes.map(statusOf));
       const digests = all.map((one) => JSON.stringify(one?.digest));
       const lags = all.flatMap((one) => one?.members ?? [{ lagEvents: null }]);
       const isSame = digests.every((digest) => digest !== undefined && digest === digests[0]);

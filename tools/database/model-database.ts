@@ -11,14 +11,14 @@ import { digestKey } from '../../server/features/cluster/options.ts';
 import { ClusterNode } from '../load/cluster-node.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { openClients, runFlows } from '../load/load.ts';
-import type { World } from '../rig/world.ts';
+import type { Testbed } from '../rig/testbed.ts';
 import { nameOf } from './population.ts';
 
 /** Starts the node, issues one certificate, stops it. */
-export async function issueOnce(world: World, node: ClusterNode): Promise<void> {
+export async function issueOnce(testbed: Testbed, node: ClusterNode): Promise<void> {
   await node.start([]);
   const load = { name: 'model', workers: 1, accounts: 1 };
-  const clients = await openClients(load, node.directoryUrl, world.responder.keyAuthorizations);
+  const clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations);
   const prefix = nameOf(0).replace(/0\..*$/, '');
   const run = await runFlows(clients, new CsrPool(prefix), { flows: 1 });
   for (const client of clients) client.reset();
@@ -26,15 +26,15 @@ export async function issueOnce(world: World, node: ClusterNode): Promise<void> 
   if (run.failures.length > 0) throw new Error(run.failures[0]);
 }
 
-/** The file of a node that has issued one certificate, in the world's directory. */
-export async function modelDatabase(world: World): Promise<string> {
-  const node = await ClusterNode.create(world, { name: 'model' });
+/** The file of a node that has issued one certificate, in the testbed's directory. */
+export async function modelDatabase(testbed: Testbed): Promise<string> {
+  const node = await ClusterNode.create(testbed, { name: 'model' });
   try {
-    await issueOnce(world, node);
+    await issueOnce(testbed, node);
   } finally {
     await node.close();
   }
-  const file = join(world.directory, 'model.db');
+  const file = join(testbed.directory, 'model.db');
   copyFileSync(node.databaseFile, file);
   return file;
 }

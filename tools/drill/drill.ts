@@ -11,6 +11,7 @@ import type { TestCluster } from '../chaos/cluster.ts';
 import { ENTRY_POINT } from '../rig/akamu-process.ts';
 import type { OpensslPki } from '../rig/openssl-pki.ts';
 import { getText } from '../rig/server-process.ts';
+import { until } from '../rig/until.ts';
 import type { Clients } from './clients.ts';
 
 const FLOWS_PER_STEP = 6;
@@ -43,7 +44,7 @@ export class Drill {
     await action();
     const { issued, failures } = this.clients;
     const wanted = issued.length + FLOWS_PER_STEP;
-    await until('more flows', async () => issued.length >= wanted || failures.length > 0);
+    await waitFor('more flows', async () => issued.length >= wanted || failures.length > 0);
     if (failures.length > 0) throw new Error(`${title}: ${failures.slice(0, 5).join('\n')}`);
     const fresh = issued.slice(this.#verified);
     for (const certificate of fresh) {
@@ -63,7 +64,7 @@ export class Drill {
   async changeChain<T>(action: () => Promise<T>): Promise<T> {
     const [before] = await this.#fromAll('/ca/chain');
     const result = await action();
-    await until('a new chain on every node', async () => {
+    await waitFor('a new chain on every node', async () => {
       const chains = await this.#fromAll('/ca/chain');
       return chains.every(
         (chain) => chain !== undefined && chain !== before && chain === chains[0],
@@ -83,7 +84,7 @@ export class Drill {
     const early = (await verdicts()).find((verdict) => verdict !== undefined);
     if (early !== undefined) throw new Error(`before its revocation: ${early}\n${chain}`);
     await this.run(0, `revoke ${new X509Certificate(chain).serialNumber}`);
-    await until('a revocation in every CRL', async () => {
+    await waitFor('a revocation in every CRL', async () => {
       return (await verdicts()).every((verdict) => verdict === 'certificate revoked');
     });
   }
@@ -93,10 +94,6 @@ export class Drill {
   }
 }
 
-async function until(what: string, isDone: () => Promise<boolean>): Promise<void> {
-  const endMs = performance.now() + TIMEOUT_MS;
-  while (!(await isDone())) {
-    if (performance.now() > endMs) throw new Error(`timed out waiting for ${what}`);
-    await sleep(POLL_MS);
-  }
+function waitFor(what: string, isDone: () => Promise<boolean>): Promise<void> {
+  return until(isDone, () => `timed out waiting for ${what}`, TIMEOUT_MS, POLL_MS);
 }

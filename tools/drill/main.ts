@@ -12,8 +12,8 @@ import { readCommandLine } from '../rig/command-line.ts';
 import { OpensslPki } from '../rig/openssl-pki.ts';
 import { freeStablePort } from '../rig/ports.ts';
 import { Prng } from '../rig/prng.ts';
+import { openTestbed } from '../rig/testbed.ts';
 import { conclude } from '../rig/verdict.ts';
-import { openWorld } from '../rig/world.ts';
 import { Clients, type Trust } from './clients.ts';
 import { Drill } from './drill.ts';
 
@@ -28,16 +28,16 @@ const CONSTRAINTS = [
 const { from } = readCommandLine('Usage: npm run drill -- [--from RELEASE.tgz]', (args) => {
   return parseArgs({ args: [...args], options: { from: { type: 'string' } } }).values;
 });
-const world = await openWorld(undefined);
-const pki = new OpensslPki(join(world.directory, 'pki'));
-const release = from === undefined ? undefined : unpackRelease(from, world.directory);
+const testbed = await openTestbed(undefined);
+const pki = new OpensslPki(join(testbed.directory, 'pki'));
+const release = from === undefined ? undefined : unpackRelease(from, testbed.directory);
 const picks = new Prng(1);
 const cluster = await TestCluster.start({
-  directory: world.directory,
+  directory: testbed.directory,
   databases: ['sqlite', 'sqlite', 'sqlite'],
   ...(release === undefined ? { each: { caFrom: companyCa() } } : { program: release }),
-  dnsAddress: `127.0.0.1:${world.names.port}`,
-  httpPort: world.responder.port,
+  dnsAddress: `127.0.0.1:${testbed.names.port}`,
+  httpPort: testbed.responder.port,
   tlsAlpnPort: await freeStablePort(),
   pick: (below) => picks.between(0, below - 1),
 });
@@ -48,7 +48,10 @@ const oldRoot: Trust = {
   rootPem: readFileSync(rootFile, 'utf8'),
   chain: 'chain',
 };
-const clients = new Clients(`${cluster.baseUrl}/acme/directory`, world.responder.keyAuthorizations);
+const clients = new Clients(
+  `${cluster.baseUrl}/acme/directory`,
+  testbed.responder.keyAuthorizations,
+);
 clients.trusts = [oldRoot];
 const drill = new Drill(cluster, clients, pki);
 
@@ -64,7 +67,7 @@ try {
 }
 await clients.stop();
 await cluster.close();
-world.close();
+testbed.close();
 process.stdout.write(
   `${clients.issued.length} flows completed, ${clients.failures.length} failed\n`,
 );

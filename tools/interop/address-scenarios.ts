@@ -9,9 +9,9 @@ import { makeChallengeCertificate } from '../../server/features/acme/validate/te
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { type Answer, Session, type Signer } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
+import type { Fixture } from './fixture.ts';
 import { type Issued, verifyChain } from './openssl.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const ADDRESSES = ['127.0.0.1', '::1'] as const;
 /** OpenSSL and Node write addresses without compression. */
@@ -27,19 +27,19 @@ export const ADDRESS_SCENARIOS: readonly Scenario[] = (['http-01', 'tls-alpn-01'
   (proof) => ({
     title: `an IPv4 and an IPv6 address get a certificate over ${proof}`,
     programs: ['openssl'],
-    play: (stage) => obtainForAddresses(stage, proof),
+    play: (fixture) => obtainForAddresses(fixture, proof),
   }),
 );
 
-async function obtainForAddresses(stage: Stage, proof: Proof): Promise<void> {
-  const akamu = await stage.server();
-  const respond = proof === 'http-01' ? answerOverHttp(stage) : answerOverTls(stage);
-  const issued = await obtain(stage, akamu, proof, respond);
+async function obtainForAddresses(fixture: Fixture, proof: Proof): Promise<void> {
+  const akamu = await fixture.server();
+  const respond = proof === 'http-01' ? answerOverHttp(fixture) : answerOverTls(fixture);
+  const issued = await obtain(fixture, akamu, proof, respond);
   await verifyChain(issued, AS_SHOWN);
 }
 
 async function obtain(
-  stage: Stage,
+  fixture: Fixture,
   akamu: AkamuProcess,
   proof: Proof,
   respond: Respond,
@@ -58,7 +58,7 @@ async function obtain(
   const { certificate = '' } = await until(session, signer, ordered.location);
   const chain = await session.post(signer, certificate);
   session.close();
-  const chainFile = stage.path('chain.pem');
+  const chainFile = fixture.path('chain.pem');
   writeFileSync(chainFile, chain.body);
   return { chainFile, akamu };
 }
@@ -82,28 +82,28 @@ async function prove(
 }
 
 /** RFC 8555 §8.3: one web server for each address, on the port the server asks. */
-function answerOverHttp(stage: Stage): Respond {
+function answerOverHttp(fixture: Fixture): Respond {
   return async (address, token, keyAuthorization) => {
     const server = createHttpServer((request, response) => {
       const host = address.includes(':') ? `[${address}]` : address;
       const isRight =
         request.url === `/.well-known/acme-challenge/${token}` &&
-        request.headers.host === `${host}:${stage.httpPort}`;
+        request.headers.host === `${host}:${fixture.httpPort}`;
       response.writeHead(isRight ? 200 : 404).end(isRight ? keyAuthorization : '');
     });
-    stage.own(server);
-    await new Promise<void>((resolve) => server.listen(stage.httpPort, address, resolve));
+    fixture.own(server);
+    await new Promise<void>((resolve) => server.listen(fixture.httpPort, address, resolve));
   };
 }
 
 /** RFC 8737 §3 with the address in the certificate (RFC 8738 §6). */
-function answerOverTls(stage: Stage): Respond {
+function answerOverTls(fixture: Fixture): Respond {
   return async (address, _token, keyAuthorization) => {
     const names = [{ type: 'ip' as const, value: address }];
     const { cert, key } = makeChallengeCertificate({ names, keyAuthorization });
     const server = createTlsServer({ cert, key, ALPNProtocols: ['acme-tls/1'] });
-    stage.own(server);
-    await new Promise<void>((resolve) => server.listen(stage.tlsAlpnPort, address, resolve));
+    fixture.own(server);
+    await new Promise<void>((resolve) => server.listen(fixture.tlsAlpnPort, address, resolve));
   };
 }
 

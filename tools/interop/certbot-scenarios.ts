@@ -3,9 +3,9 @@
 // Invariant: every certificate is judged by OpenSSL.
 
 import { Certbot } from './certbot.ts';
+import type { Fixture } from './fixture.ts';
 import { leafOf, revocationReason, verifyChain, verifyRevocation } from './openssl.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const programs = ['certbot', 'openssl', 'curl'] as const;
 
@@ -23,10 +23,10 @@ export const CERTBOT_SCENARIOS: readonly Scenario[] = [
   { title: 'certbot shows why a name could not be validated', programs, play: refusals },
 ];
 
-async function life(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
-  const certbot = new Certbot(stage, akamu);
-  const [name, other] = [stage.host('www'), stage.host('other')];
+async function life(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
+  const certbot = new Certbot(fixture, akamu);
+  const [name, other] = [fixture.host('www'), fixture.host('other')];
   await certbot.run(...certbot.http01([name]));
   await certbot.run(...certbot.http01([other]));
   const first = certbot.archived(name, 1);
@@ -51,13 +51,13 @@ async function life(stage: Stage): Promise<void> {
   expect('the reason on the list', await revocationReason(renewed), 'Superseded');
 }
 
-async function revokeByKey(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
-  const owner = new Certbot(stage, akamu, 'owner');
-  const [name, other] = [stage.host('www'), stage.host('other')];
+async function revokeByKey(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
+  const owner = new Certbot(fixture, akamu, 'owner');
+  const [name, other] = [fixture.host('www'), fixture.host('other')];
   await owner.run(...owner.http01([name]));
   await owner.run(...owner.http01([other], '--key-type', 'rsa'));
-  const finder = new Certbot(stage, akamu, 'finder');
+  const finder = new Certbot(fixture, akamu, 'finder');
   const revoke = (lineage: string, keyOf: string): string[] => [
     ...['revoke', '--cert-path', owner.file(lineage, 'cert.pem')],
     ...['--key-path', owner.file(keyOf, 'privkey.pem')],
@@ -72,38 +72,38 @@ async function revokeByKey(stage: Stage): Promise<void> {
   expect('the reason on the list', await revocationReason(owner.issued(name)), 'Key Compromise');
 }
 
-async function account(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
-  const certbot = new Certbot(stage, akamu);
-  const name = stage.host('www');
+async function account(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
+  const certbot = new Certbot(fixture, akamu);
+  const name = fixture.host('www');
   await certbot.run('register', '--agree-tos', '--no-eff-email', '-m', 'first@example.test');
   await certbot.run('update_account', '--no-eff-email', '-m', 'second@example.test');
   const shown = await certbot.run('show_account');
   expect('the account shows its new address', /second@example\.test/.test(shown), true);
   await certbot.run(...certbot.http01([name]));
   await certbot.run('unregister');
-  const log = stage.serverLogs();
+  const log = fixture.serverLogs();
   expect('a server deactivated the account', /account deactivated/.test(log), true);
   await certbot.refuses(/Could not find|no existing account|not find an existing/i, 'unregister');
   await certbot.run(...certbot.http01([name], '--force-renewal'));
   await verifyChain(certbot.archived(name, 2), [name]);
 }
 
-async function wildcard(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
-  const certbot = new Certbot(stage, akamu);
-  const base = stage.host('zone');
+async function wildcard(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
+  const certbot = new Certbot(fixture, akamu);
+  const base = fixture.host('zone');
   await certbot.run(...certbot.dns01([base, `*.${base}`]));
   await verifyChain(certbot.issued(base), [base, `*.${base}`]);
-  const reused = stage.host('alone');
+  const reused = fixture.host('alone');
   await certbot.refuses(/dns-01|challenge/i, ...certbot.http01([`*.${reused}`]));
   await certbot.run(...certbot.dns01([`*.${reused}`]));
   await verifyChain(certbot.issued(reused), [`*.${reused}`]);
 }
 
-async function keyTypes(stage: Stage): Promise<void> {
-  const certbot = new Certbot(stage, await stage.server());
-  const [rsa, ec] = [stage.host('rsa'), stage.host('ec')];
+async function keyTypes(fixture: Fixture): Promise<void> {
+  const certbot = new Certbot(fixture, await fixture.server());
+  const [rsa, ec] = [fixture.host('rsa'), fixture.host('ec')];
   await certbot.run(...certbot.http01([rsa], '--key-type', 'rsa', '--rsa-key-size', '3072'));
   await certbot.run(...certbot.http01([ec], '--elliptic-curve', 'secp384r1'));
   await verifyChain(certbot.issued(rsa), [rsa]);
@@ -114,16 +114,16 @@ async function keyTypes(stage: Stage): Promise<void> {
   expect('EC key', curve, 'secp384r1');
 }
 
-async function manyNames(stage: Stage): Promise<void> {
-  const certbot = new Certbot(stage, await stage.server());
-  const names = Array.from({ length: 20 }, (_, index) => stage.host(`host-${index}`));
+async function manyNames(fixture: Fixture): Promise<void> {
+  const certbot = new Certbot(fixture, await fixture.server());
+  const names = Array.from({ length: 20 }, (_, index) => fixture.host(`host-${index}`));
   await certbot.run(...certbot.http01(names));
   await verifyChain(certbot.issued(names[0]!), names);
 }
 
-async function refusals(stage: Stage): Promise<void> {
-  const certbot = new Certbot(stage, await stage.server({ validationRetrySecs: 1 }));
-  const deaf = stage.host('deaf');
+async function refusals(fixture: Fixture): Promise<void> {
+  const certbot = new Certbot(fixture, await fixture.server({ validationRetrySecs: 1 }));
+  const deaf = fixture.host('deaf');
   const elsewhere = ['--http-01-port', '0'];
   await certbot.refuses(/connect|refused/i, ...certbot.http01([deaf]), ...elsewhere);
   await certbot.refuses(/NXDOMAIN|does not exist/i, ...certbot.http01(['no.such.name.test']));

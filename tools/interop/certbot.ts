@@ -3,20 +3,20 @@
 
 import { join } from 'node:path';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
+import type { Fixture } from './fixture.ts';
 import type { Issued } from './openssl.ts';
 import { fail, succeed } from './program.ts';
-import type { Stage } from './stage.ts';
 
 export class Certbot {
-  readonly #stage: Stage;
+  readonly #fixture: Fixture;
   readonly #akamu: AkamuProcess;
   readonly #home: string;
 
-  /** `name` tells installations on one stage apart. */
-  constructor(stage: Stage, akamu: AkamuProcess, name = 'certbot') {
-    this.#stage = stage;
+  /** `name` tells installations on one fixture apart. */
+  constructor(fixture: Fixture, akamu: AkamuProcess, name = 'certbot') {
+    this.#fixture = fixture;
     this.#akamu = akamu;
-    this.#home = stage.path(name);
+    this.#home = fixture.path(name);
   }
 
   /** Runs a certbot command that has to succeed; what it printed. */
@@ -31,14 +31,14 @@ export class Certbot {
 
   /** Arguments that order a certificate over http-01 with certbot's own web server. */
   http01(names: readonly string[], ...more: readonly string[]): string[] {
-    const port = String(this.#stage.httpPort);
+    const port = String(this.#fixture.httpPort);
     return ['certonly', '--standalone', '--http-01-port', port, ...order(names), ...more];
   }
 
-  /** Arguments that order a certificate over dns-01 with hooks that speak to the DNS desk. */
+  /** Arguments that order a certificate over dns-01 with hooks that speak to the DNS API. */
   dns01(names: readonly string[], ...more: readonly string[]): string[] {
     const hook = (path: string): string =>
-      `curl -fsS ${this.#stage.desk.url}/${path} -d ` +
+      `curl -fsS ${this.#fixture.dnsApi.url}/${path} -d ` +
       `'{"fqdn":"_acme-challenge.'"$CERTBOT_DOMAIN"'.","value":"'"$CERTBOT_VALIDATION"'"}'`;
     return [
       ...['certonly', '--manual', '--preferred-challenges', 'dns'],

@@ -5,13 +5,13 @@
 import { mkdirSync } from 'node:fs';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { ANSIBLE } from './ansible.ts';
+import type { Fixture } from './fixture.ts';
 import { LIBRARY_CLIENTS } from './library-clients.ts';
 import { verifyChain } from './openssl.ts';
 import { isInstalled } from './program.ts';
 import type { Scenario } from './scenario.ts';
 import { SCRIPT_CLIENTS } from './script-clients.ts';
 import { SERVER_CLIENTS, TRAEFIK } from './server-clients.ts';
-import type { Stage } from './stage.ts';
 import type { Client } from './visit.ts';
 
 /** These take part only where they are installed: Ansible is 290 MB, and Debian has no Traefik. */
@@ -36,31 +36,35 @@ export const CLIENT_SCENARIOS: readonly Scenario[] = [
   ...CLIENTS.map((client) => ({
     title: `${client.title} obtains a certificate`,
     programs: [...client.programs, 'openssl'],
-    play: (stage: Stage) => alone(stage, client),
+    play: (fixture: Fixture) => alone(fixture, client),
   })),
 ];
 
-async function alone(stage: Stage, client: Client): Promise<void> {
-  await visit(stage, client, await stage.server());
+async function alone(fixture: Fixture, client: Client): Promise<void> {
+  await visit(fixture, client, await fixture.server());
 }
 
-async function throughThree(stage: Stage): Promise<void> {
-  const { nodes } = await stage.cluster({ databases: ['sqlite', 'sqlite', 'sqlite'] });
+async function throughThree(fixture: Fixture): Promise<void> {
+  const { nodes } = await fixture.cluster({ databases: ['sqlite', 'sqlite', 'sqlite'] });
   const failures: string[] = [];
   for (const client of CLIENTS) {
-    await visit(stage, client, nodes[0]!).catch(({ message }: Error) => {
+    await visit(fixture, client, nodes[0]!).catch(({ message }: Error) => {
       failures.push(`${client.title}: ${message}`);
     });
   }
   if (failures.length > 0) throw new Error(failures.join('\n'));
 }
 
-async function visit(stage: Stage, { title, obtain }: Client, akamu: AkamuProcess): Promise<void> {
+async function visit(
+  fixture: Fixture,
+  { title, obtain }: Client,
+  akamu: AkamuProcess,
+): Promise<void> {
   const label = title.toLowerCase().replace(/[^a-z]+/g, '-');
-  const [name, home] = [stage.host(label), stage.path(label)];
+  const [name, home] = [fixture.host(label), fixture.path(label)];
   mkdirSync(home);
   const { directoryUrl, trustFile } = akamu;
-  const { httpPort, tlsAlpnPort } = stage;
+  const { httpPort, tlsAlpnPort } = fixture;
   const chainFile = await obtain({ directoryUrl, trustFile, name, home, httpPort, tlsAlpnPort });
   await verifyChain({ chainFile, akamu }, [name]);
 }

@@ -9,12 +9,12 @@ import type { TestCluster } from '../chaos/cluster.ts';
 import { DATABASE_KINDS, missingFor } from '../chaos/databases.ts';
 import { replays } from './capsule.ts';
 import { Certbot } from './certbot.ts';
+import type { Fixture } from './fixture.ts';
 import { Lego } from './lego.ts';
 import { ocspAnswer } from './ocsp-scenarios.ts';
 import { leafOf, verifyChain } from './openssl.ts';
 import { succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const programs = ['certbot', 'lego', 'openssl', 'curl'] as const;
 
@@ -22,12 +22,12 @@ export const CLUSTER_SCENARIOS: readonly Scenario[] = [
   {
     title: 'certbot obtains, renews and revokes through three nodes and notices nothing',
     programs,
-    play: (stage) => onCluster(stage, certbotVisits),
+    play: (fixture) => onCluster(fixture, certbotVisits),
   },
   {
     title: 'lego obtains by every challenge and revokes through three nodes and notices nothing',
     programs,
-    play: (stage) => onCluster(stage, legoVisits),
+    play: (fixture) => onCluster(fixture, legoVisits),
   },
 ];
 
@@ -35,24 +35,24 @@ const SETTLE_MS = 20_000;
 const POLL_MS = 100;
 
 async function onCluster(
-  stage: Stage,
-  visit: (stage: Stage, cluster: TestCluster) => Promise<string>,
+  fixture: Fixture,
+  visit: (fixture: Fixture, cluster: TestCluster) => Promise<string>,
 ): Promise<void> {
   const databases = DATABASE_KINDS.map((kind) => {
     return missingFor(kind) === undefined ? kind : 'sqlite';
   });
-  const cluster = await stage.cluster({ databases, isRecorded: true });
-  const revoked = await visit(stage, cluster);
+  const cluster = await fixture.cluster({ databases, isRecorded: true });
+  const revoked = await visit(fixture, cluster);
   await cluster.settled(SETTLE_MS);
   const answers = cluster.origins.map((origin) => {
-    return ocspAnswer(stage, `${origin}/ca/ocsp`, cluster.nodes[0]!.issuerFile, revoked);
+    return ocspAnswer(fixture, `${origin}/ca/ocsp`, cluster.nodes[0]!.issuerFile, revoked);
   });
   expect('different answers by OCSP', new Set(await Promise.all(answers)).size, 1);
-  for (const origin of cluster.origins) await untilListed(stage, `${origin}/ca/crl`, revoked);
+  for (const origin of cluster.origins) await untilListed(fixture, `${origin}/ca/crl`, revoked);
   const idle = cluster.balancer.counts.filter((count) => count === 0);
   expect('nodes that clients never met', idle.length, 0);
   // Then what they have recorded is whole.
-  await stage.close();
+  await fixture.close();
   for (const { directory } of cluster.nodes) {
     const records = join(directory, 'records');
     for (const file of readdirSync(records)) await replays(join(records, file));
@@ -60,9 +60,9 @@ async function onCluster(
 }
 
 /** Returns the serial number of what was revoked. */
-async function certbotVisits(stage: Stage, cluster: TestCluster): Promise<string> {
-  const certbot = new Certbot(stage, cluster.nodes[0]!);
-  const [name, other] = [stage.host('www'), stage.host('other')];
+async function certbotVisits(fixture: Fixture, cluster: TestCluster): Promise<string> {
+  const certbot = new Certbot(fixture, cluster.nodes[0]!);
+  const [name, other] = [fixture.host('www'), fixture.host('other')];
   await certbot.run(...certbot.http01([name]));
   await certbot.run(...certbot.http01([other]));
   await certbot.run('renew', '--force-renewal', '--no-random-sleep-on-renew');
@@ -74,9 +74,9 @@ async function certbotVisits(stage: Stage, cluster: TestCluster): Promise<string
   return leafOf(renewed).serialNumber;
 }
 
-async function legoVisits(stage: Stage, cluster: TestCluster): Promise<string> {
-  const lego = new Lego(stage, cluster.nodes[0]!);
-  const [www, alpn, zone] = [stage.host('www'), stage.host('alpn'), stage.host('zone')];
+async function legoVisits(fixture: Fixture, cluster: TestCluster): Promise<string> {
+  const lego = new Lego(fixture, cluster.nodes[0]!);
+  const [www, alpn, zone] = [fixture.host('www'), fixture.host('alpn'), fixture.host('zone')];
   await lego.run([www], 'http-01', [], 'run');
   await lego.run([alpn], 'tls-alpn-01', [], 'run');
   await lego.run([`*.${zone}`, zone], 'dns-01', [], 'run');
@@ -87,8 +87,8 @@ async function legoVisits(stage: Stage, cluster: TestCluster): Promise<string> {
 }
 
 /** Every node's own list has the certificate, as OpenSSL reads the list. */
-async function untilListed(stage: Stage, url: string, serial: string): Promise<void> {
-  const file = stage.path('list.crl');
+async function untilListed(fixture: Fixture, url: string, serial: string): Promise<void> {
+  const file = fixture.path('list.crl');
   const endMs = performance.now() + SETTLE_MS;
   for (;;) {
     await succeed('curl', ['-fsS', '-o', file, url]);

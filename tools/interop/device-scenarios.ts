@@ -7,9 +7,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Holder, root } from '../../server/features/acme/validate/testing/device.ts';
+import type { Fixture } from './fixture.ts';
 import { fail, succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const PROGRAM = fileURLToPath(new URL('./device-program.js', import.meta.url));
 
@@ -21,13 +21,13 @@ export const DEVICE_SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-async function attest(stage: Stage): Promise<void> {
-  const home = stage.path('devices');
+async function attest(fixture: Fixture): Promise<void> {
+  const home = fixture.path('devices');
   mkdirSync(home);
   const [known, stranger] = [keep(home, 'known'), keep(home, 'stranger')];
   const roots = JSON.stringify([known.certificateFile]);
   const more = `[attestation]\nstep_roots = ${roots}\napple_roots = ${roots}\ntpm_roots = ${roots}\n`;
-  const { directoryUrl, trustFile, rootFile } = await stage.server({ more });
+  const { directoryUrl, trustFile, rootFile } = await fixture.server({ more });
   const trust = { NODE_EXTRA_CA_CERTS: trustFile };
   for (const [format, serial] of [
     ['step', '9112233'],

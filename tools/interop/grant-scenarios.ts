@@ -4,12 +4,12 @@
 import { mkdirSync } from 'node:fs';
 import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
 import { Certbot } from './certbot.ts';
+import type { Fixture } from './fixture.ts';
 import { Lego } from './lego.ts';
 import { type Issued, leafOf, verifyChain } from './openssl.ts';
 import { succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
 import { caddy } from './server-clients.ts';
-import type { Stage } from './stage.ts';
 
 const DOMAIN = 'unreachable.example.test';
 const [NAME, WILDCARD] = [`host.${DOMAIN}`, `*.sub.${DOMAIN}`];
@@ -39,10 +39,10 @@ export const GRANT_SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-async function withCertbot(stage: Stage): Promise<void> {
-  const akamu = await stage.server({});
+async function withCertbot(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server({});
   const { kid, secret } = await createKey(akamu);
-  const certbot = new Certbot(stage, akamu);
+  const certbot = new Certbot(fixture, akamu);
   await certbot.run(
     ...certbot.http01([NAME, WILDCARD], '--eab-kid', kid, '--eab-hmac-key', secret),
   );
@@ -51,19 +51,19 @@ async function withCertbot(stage: Stage): Promise<void> {
   await certbot.refuses(/does not support any combination/, ...certbot.http01([`*.${DOMAIN}`]));
 }
 
-async function withLego(stage: Stage): Promise<void> {
-  const akamu = await stage.server({ more: PROFILE });
+async function withLego(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server({ more: PROFILE });
   const { kid, secret } = await createKey(akamu, '--profile', 'week');
-  const lego = new Lego(stage, akamu);
+  const lego = new Lego(fixture, akamu);
   await lego.run([NAME, WILDCARD], 'http-01', ['--eab', '--kid', kid, '--hmac', secret], 'run');
   await verifyChain(lego.issued(NAME), [NAME, WILDCARD]);
   expect('days of validity', daysOf(lego.issued(NAME)), 7);
 }
 
-async function withCaddy(stage: Stage): Promise<void> {
-  const akamu = await stage.server({ more: PROFILE });
+async function withCaddy(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server({ more: PROFILE });
   const { kid, secret } = await createKey(akamu);
-  const [{ httpPort, tlsAlpnPort }, home] = [stage, stage.path('caddy')];
+  const [{ httpPort, tlsAlpnPort }, home] = [fixture, fixture.path('caddy')];
   mkdirSync(home);
   const directoryUrl = `${akamu.baseUrl}/acme/profile/week/directory`;
   const visit = {

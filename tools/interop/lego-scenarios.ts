@@ -2,11 +2,11 @@
 // every key type it knows, renewal and revocation.
 // Invariant: every certificate is judged by OpenSSL.
 
+import type { Fixture } from './fixture.ts';
 import { Lego } from './lego.ts';
 import { leafOf, revocationReason, verifyChain, verifyRevocation } from './openssl.ts';
 import { succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const programs = ['lego', 'openssl', 'curl'] as const;
 
@@ -19,11 +19,11 @@ export const LEGO_SCENARIOS: readonly Scenario[] = [
   { title: 'lego shows why a name could not be validated', programs, play: refusals },
 ];
 
-async function life(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
-  const lego = new Lego(stage, akamu);
-  const names = [stage.host('www'), stage.host('alias')];
-  const other = [stage.host('other')];
+async function life(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
+  const lego = new Lego(fixture, akamu);
+  const names = [fixture.host('www'), fixture.host('alias')];
+  const other = [fixture.host('other')];
   await lego.run(names, 'http-01', [], 'run');
   await lego.run(other, 'http-01', [], 'run');
   const issued = lego.issued(names[0]!);
@@ -38,29 +38,29 @@ async function life(stage: Stage): Promise<void> {
   await lego.refuses(/acme:error:alreadyRevoked/, names, 'http-01', [], 'revoke', '--keep');
 }
 
-async function tlsAlpn(stage: Stage): Promise<void> {
-  const lego = new Lego(stage, await stage.server());
-  const names = [stage.host('www'), stage.host('mail')];
+async function tlsAlpn(fixture: Fixture): Promise<void> {
+  const lego = new Lego(fixture, await fixture.server());
+  const names = [fixture.host('www'), fixture.host('mail')];
   await lego.run(names, 'tls-alpn-01', [], 'run');
   await verifyChain(lego.issued(names[0]!), names);
 }
 
-async function wildcard(stage: Stage): Promise<void> {
-  const lego = new Lego(stage, await stage.server());
-  const base = stage.host('zone');
+async function wildcard(fixture: Fixture): Promise<void> {
+  const lego = new Lego(fixture, await fixture.server());
+  const base = fixture.host('zone');
   await lego.run([`*.${base}`, base], 'dns-01', [], 'run');
   await verifyChain(lego.issued(`*.${base}`), [`*.${base}`, base]);
 }
 
 /** The CSR has a common name, names in upper case, and extensions nobody asked for. */
-async function ownCsr(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
-  const lego = new Lego(stage, akamu);
-  const names = [stage.host('first'), stage.host('second')];
-  const csrFile = stage.path('request.csr');
+async function ownCsr(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
+  const lego = new Lego(fixture, akamu);
+  const names = [fixture.host('first'), fixture.host('second')];
+  const csrFile = fixture.path('request.csr');
   const upper = names.map((name) => name.toUpperCase());
   await succeed('openssl', [
-    ...['req', '-new', '-newkey', 'rsa:2048', '-nodes', '-keyout', stage.path('key.pem')],
+    ...['req', '-new', '-newkey', 'rsa:2048', '-nodes', '-keyout', fixture.path('key.pem')],
     ...['-subj', `/O=Example/CN=${upper[0]}`, '-out', csrFile],
     ...['-addext', `subjectAltName=${upper.map((name) => `DNS:${name}`).join(',')}`],
     ...['-addext', 'keyUsage=digitalSignature,keyEncipherment'],
@@ -69,11 +69,11 @@ async function ownCsr(stage: Stage): Promise<void> {
   await verifyChain(lego.issued(upper[0]!), names);
 }
 
-async function keyTypes(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
+async function keyTypes(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
   for (const type of ['rsa2048', 'rsa4096', 'ec256', 'ec384']) {
-    const lego = new Lego(stage, akamu, `lego-${type}`);
-    const name = stage.host(type);
+    const lego = new Lego(fixture, akamu, `lego-${type}`);
+    const name = fixture.host(type);
     await lego.run([name], 'http-01', ['--key-type', type], 'run');
     await verifyChain(lego.issued(name), [name]);
     const { modulusLength, namedCurve } =
@@ -84,10 +84,10 @@ async function keyTypes(stage: Stage): Promise<void> {
   }
 }
 
-async function refusals(stage: Stage): Promise<void> {
-  const lego = new Lego(stage, await stage.server({ validationRetrySecs: 1 }));
-  const nobody = stage.host('nobody');
-  const elsewhere = ['--http.port', `:${stage.tlsAlpnPort}`];
+async function refusals(fixture: Fixture): Promise<void> {
+  const lego = new Lego(fixture, await fixture.server({ validationRetrySecs: 1 }));
+  const nobody = fixture.host('nobody');
+  const elsewhere = ['--http.port', `:${fixture.tlsAlpnPort}`];
   await lego.refuses(/acme:error:connection/, [nobody], 'http-01', elsewhere, 'run');
   await lego.refuses(/acme:error:dns/, ['no.such.name.test'], 'http-01', [], 'run');
 }

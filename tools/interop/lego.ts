@@ -3,23 +3,23 @@
 
 import { join } from 'node:path';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
+import type { Fixture } from './fixture.ts';
 import type { Issued } from './openssl.ts';
 import { fail, succeed } from './program.ts';
-import type { Stage } from './stage.ts';
 
 /** Global options that say how control is proven. */
 export type Proof = 'http-01' | 'tls-alpn-01' | 'dns-01';
 
 export class Lego {
-  readonly #stage: Stage;
+  readonly #fixture: Fixture;
   readonly #akamu: AkamuProcess;
   readonly #home: string;
 
-  /** `name` tells installations on one stage apart. */
-  constructor(stage: Stage, akamu: AkamuProcess, name = 'lego') {
-    this.#stage = stage;
+  /** `name` tells installations on one fixture apart. */
+  constructor(fixture: Fixture, akamu: AkamuProcess, name = 'lego') {
+    this.#fixture = fixture;
     this.#akamu = akamu;
-    this.#home = stage.path(name);
+    this.#home = fixture.path(name);
   }
 
   /** Runs a lego command (its own options last) that has to succeed; what it printed. */
@@ -66,11 +66,11 @@ export class Lego {
   #proof(proof: Proof): string[] {
     switch (proof) {
       case 'http-01':
-        return ['--http', '--http.port', `:${this.#stage.httpPort}`];
+        return ['--http', '--http.port', `:${this.#fixture.httpPort}`];
       case 'tls-alpn-01':
-        return ['--tls', '--tls.port', `:${this.#stage.tlsAlpnPort}`];
+        return ['--tls', '--tls.port', `:${this.#fixture.tlsAlpnPort}`];
       case 'dns-01': {
-        const resolvers = ['--dns.resolvers', this.#stage.desk.dnsAddress, '--dns.disable-cp'];
+        const resolvers = ['--dns.resolvers', this.#fixture.dnsApi.dnsAddress, '--dns.disable-cp'];
         return ['--dns', 'httpreq', ...resolvers];
       }
     }
@@ -80,7 +80,7 @@ export class Lego {
     return {
       HOME: this.#home,
       LEGO_CA_CERTIFICATES: this.#akamu.trustFile,
-      HTTPREQ_ENDPOINT: this.#stage.desk.url,
+      HTTPREQ_ENDPOINT: this.#fixture.dnsApi.url,
       HTTPREQ_POLLING_INTERVAL: '1',
       HTTPREQ_PROPAGATION_TIMEOUT: '5',
     };

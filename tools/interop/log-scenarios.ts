@@ -7,11 +7,11 @@ import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
+import type { Fixture } from './fixture.ts';
 import { orderByNpm } from './library-clients.ts';
 import { originOf, readAuthority, verifyCertificate } from './mtc-certificate.ts';
 import { succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 import { isPartOf, type Read, readLog, readOver, sha256, type TiledLog } from './tiled-log.ts';
 import { overWebroot } from './visit.ts';
 import { only, parts } from './x509-reader.ts';
@@ -35,11 +35,12 @@ export const LOG_SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-async function audited(stage: Stage): Promise<void> {
-  const akamu = await stage.server({ more: LOG });
+async function audited(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server({ more: LOG });
   const ordinary: Buffer[] = [];
-  for (const label of ['one', 'two', 'three']) ordinary.push(await obtain(stage, akamu, label, {}));
-  const merkle = await obtain(stage, akamu, 'merkle', { profile: 'mtc' });
+  for (const label of ['one', 'two', 'three'])
+    ordinary.push(await obtain(fixture, akamu, label, {}));
+  const merkle = await obtain(fixture, akamu, 'merkle', { profile: 'mtc' });
 
   const authority = readAuthority(await anchorOf(akamu));
   const read = readOver(`${authority.prefix}/1`, readFileSync(akamu.trustFile));
@@ -61,8 +62,8 @@ async function audited(stage: Stage): Promise<void> {
     await refused(/^(?:tlog-|RFC 4648)/, () => audit(forged));
   }
 
-  ordinary.push(await obtain(stage, akamu, 'four', {}));
-  const next = await obtain(stage, akamu, 'next', { profile: 'mtc' });
+  ordinary.push(await obtain(fixture, akamu, 'four', {}));
+  const next = await obtain(fixture, akamu, 'next', { profile: 'mtc' });
   const after = await untilLogged(() => audit(read), ordinary);
   expect('the log has grown', after.head.end > before.head.end, true);
   for (const tree of [before.head, proven, verifyCertificate(next, authority)]) {
@@ -74,14 +75,14 @@ async function audited(stage: Stage): Promise<void> {
 
 /** The leaf that the client gets. */
 async function obtain(
-  stage: Stage,
+  fixture: Fixture,
   { directoryUrl, trustFile }: AkamuProcess,
   label: string,
   members: object,
 ): Promise<Buffer> {
-  const [name, home] = [stage.host(label), stage.path(label)];
+  const [name, home] = [fixture.host(label), fixture.path(label)];
   mkdirSync(home);
-  const { httpPort, tlsAlpnPort } = stage;
+  const { httpPort, tlsAlpnPort } = fixture;
   const visit = { directoryUrl, trustFile, name, home, httpPort, tlsAlpnPort };
   const chainFile = await overWebroot(orderByNpm(members))(visit);
   return new X509Certificate(readFileSync(chainFile)).raw;

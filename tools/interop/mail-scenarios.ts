@@ -10,10 +10,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { MailServer } from '../../server/features/acme/validate/testing/mail-server.ts';
 import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
+import type { Fixture } from './fixture.ts';
 import { leafOf } from './openssl.ts';
 import { succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const PROGRAM = fileURLToPath(new URL('./mail-program.js', import.meta.url));
 const POLL_MS = 50;
@@ -29,21 +29,21 @@ export const MAIL_SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-async function proveByMail(stage: Stage): Promise<void> {
-  const domain = stage.host('mail');
+async function proveByMail(fixture: Fixture): Promise<void> {
+  const domain = fixture.host('mail');
   const [address, ca] = [`Alice@${domain}`, 'acme@ca.example.test'];
   const post = new MailServer();
   const smtpUrl = await post.listen();
-  stage.onEnd(() => post.close());
+  fixture.onEnd(() => post.close());
   const settings = { domains: [domain], from_address: ca, smtp_url: smtpUrl };
   const lines = Object.entries(settings).map(
     ([name, value]) => `${name} = ${JSON.stringify(value)}`,
   );
-  const akamu = await stage.server({ more: `[email_challenge]\n${lines.join('\n')}\n` });
-  const home = stage.path('person');
+  const akamu = await fixture.server({ more: `[email_challenge]\n${lines.join('\n')}\n` });
+  const home = fixture.path('person');
   mkdirSync(home);
   const file = (name: string): string => join(home, name);
-  publishKey(stage, domain, file('dkim.pem'));
+  publishKey(fixture, domain, file('dkim.pem'));
   const rounds = { isOver: false };
   const delivered = deliver(post, ca, akamu, home, rounds);
   const chainFile = file('chain.pem');
@@ -59,7 +59,7 @@ async function proveByMail(stage: Stage): Promise<void> {
 }
 
 /** The key with which the mail server of the domain signs (RFC 6376 §3.6.1). */
-function publishKey({ desk }: Stage, domain: string, keyFile: string): void {
+function publishKey({ dnsApi }: Fixture, domain: string, keyFile: string): void {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', {
     modulusLength: 2048,
     publicKeyEncoding: { type: 'spki', format: 'der' },
@@ -67,7 +67,7 @@ function publishKey({ desk }: Stage, domain: string, keyFile: string): void {
   });
   writeFileSync(keyFile, privateKey);
   const record = `v=DKIM1; k=rsa; p=${publicKey.toString('base64')}`;
-  desk.dns.set(`k._domainkey.${domain}`, 'TXT', [record]);
+  dnsApi.dns.set(`k._domainkey.${domain}`, 'TXT', [record]);
 }
 
 /** Mail for the CA goes to `akamu mail-reply`, all other into the mailbox; what the first has said. */

@@ -12,7 +12,7 @@ import { CERTBOT_SCENARIOS } from './certbot-scenarios.ts';
 import { ABSENT_CLIENTS, CLIENT_SCENARIOS } from './client-scenarios.ts';
 import { CLUSTER_SCENARIOS } from './cluster-scenarios.ts';
 import { DEVICE_SCENARIOS } from './device-scenarios.ts';
-import { DnsDesk } from './dns-desk.ts';
+import { DnsApi } from './dns-api.ts';
 import { GRANT_SCENARIOS } from './grant-scenarios.ts';
 import { LEGO_SCENARIOS } from './lego-scenarios.ts';
 import { LOG_SCENARIOS } from './log-scenarios.ts';
@@ -54,19 +54,19 @@ for (const { title } of ABSENT_CLIENTS) console.log(`${title} is optional and no
 
 const parent = mkdtempSync(join(tmpdir(), 'akamu-interop-'));
 const remove = atExit(() => rmSync(parent, { recursive: true, force: true }));
-const desk = new DnsDesk();
-await desk.open();
+const dnsApi = new DnsApi();
+await dnsApi.open();
 
 const verdicts: Verdict[] = [];
 let next = 0;
 async function performInTurn(): Promise<void> {
   while (next < scenarios.length) {
     const index = next++;
-    verdicts.push(await perform(scenarios[index]!, `scenario-${index}`, parent, desk, how));
+    verdicts.push(await perform(scenarios[index]!, `scenario-${index}`, parent, dnsApi, how));
   }
 }
 await Promise.all(Array.from({ length: AT_A_TIME }, performInTurn));
-await desk.close();
+await dnsApi.close();
 remove();
 
 const count = (verdict: Verdict): number => verdicts.filter((one) => one === verdict).length;

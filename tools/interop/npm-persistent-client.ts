@@ -1,5 +1,5 @@
 // The library acme-client, which knows nothing of dns-persist-01, and what it lacks for it. The record
-// is published once, at the desk; then the account gets another key, and the order comes.
+// is published once, at the DNS API; then the account gets another key, and the order comes.
 // DIRECTORY-URL NAME DESK-URL CHAIN-FILE.
 
 import { createHash } from 'node:crypto';

@@ -3,10 +3,10 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { freeStablePorts } from '../rig/ports.ts';
+import type { Fixture } from './fixture.ts';
 import { Lego } from './lego.ts';
 import { succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const PLAIN = 'the listener of one server is asked, without a balancer';
 
@@ -15,13 +15,13 @@ export const OCSP_SCENARIOS: readonly Scenario[] = [
     title: 'OpenSSL and Java ask by OCSP what is revoked',
     programs: ['lego', 'openssl', 'java'],
     oneServer: PLAIN,
-    play: (stage) => asked(stage, 'ec:P-256'),
+    play: (fixture) => asked(fixture, 'ec:P-256'),
   },
   {
     title: 'the same of a CA with an RSA key',
     programs: ['lego', 'openssl', 'java'],
     oneServer: PLAIN,
-    play: (stage) => asked(stage, 'rsa:2048'),
+    play: (fixture) => asked(fixture, 'rsa:2048'),
   },
 ];
 
@@ -57,12 +57,12 @@ public class Ocsp {
   }
 }`;
 
-async function asked(stage: Stage, caKeyType: string): Promise<void> {
+async function asked(fixture: Fixture, caKeyType: string): Promise<void> {
   const [plainPort = 0] = await freeStablePorts(1);
   const url = `http://127.0.0.1:${plainPort}/ca/ocsp`;
-  const akamu = await stage.server({ plainPort, ocspUrl: url, caKeyType });
-  const lego = new Lego(stage, akamu);
-  const [good, revoked] = [stage.host('good'), stage.host('revoked')];
+  const akamu = await fixture.server({ plainPort, ocspUrl: url, caKeyType });
+  const lego = new Lego(fixture, akamu);
+  const [good, revoked] = [fixture.host('good'), fixture.host('revoked')];
   for (const name of [good, revoked]) await lego.run([name], 'http-01', [], 'run');
   const files = [good, revoked].map((name) => lego.issued(name).chainFile);
   const { issuerFile, rootFile } = akamu;
@@ -79,7 +79,7 @@ async function asked(stage: Stage, caKeyType: string): Promise<void> {
   const status = await ocspStatus({ url, issuerFile, rootFile, file: files[1]! });
   expect('of the revoked one', status, 'revoked');
 
-  const source = stage.path('Ocsp.java');
+  const source = fixture.path('Ocsp.java');
   writeFileSync(source, CHECKER);
   const said = (await succeed('java', [source, rootFile, ...files])).trim().split('\n');
   expect(
@@ -107,12 +107,12 @@ export async function ocspStatus({ url, issuerFile, rootFile, file }: Question):
 
 /** The answer of a node about a serial number, byte for byte. */
 export async function ocspAnswer(
-  stage: Stage,
+  fixture: Fixture,
   url: string,
   issuerFile: string,
   serial: string,
 ): Promise<string> {
-  const file = stage.path(`ocsp-${new URL(url).port}.der`);
+  const file = fixture.path(`ocsp-${new URL(url).port}.der`);
   const what = ['-issuer', issuerFile, '-serial', `0x${serial}`, '-no_nonce', '-noverify'];
   const output = await succeed('openssl', ['ocsp', ...what, '-url', url, '-respout', file]);
   expect('the status', /: (good|revoked|unknown)$/m.exec(output)?.[1], 'revoked');

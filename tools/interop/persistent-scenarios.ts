@@ -5,10 +5,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { Fixture } from './fixture.ts';
 import { verifyChain } from './openssl.ts';
 import { isInstalled, succeed } from './program.ts';
 import type { Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const PROGRAM = fileURLToPath(new URL('./npm-persistent-client.js', import.meta.url));
 const SETTINGS = `challenge_types = ["dns-persist-01"]
@@ -33,19 +33,19 @@ export const PERSISTENT_SCENARIOS: readonly Scenario[] = [
     : []),
 ];
 
-async function byLibrary(stage: Stage): Promise<void> {
-  const akamu = await stage.server({ serverMore: SETTINGS });
-  const [name, home] = [stage.host('persistent'), stage.path('client')];
+async function byLibrary(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server({ serverMore: SETTINGS });
+  const [name, home] = [fixture.host('persistent'), fixture.path('client')];
   mkdirSync(home);
   const chainFile = join(home, 'chain.pem');
-  const args = [PROGRAM, akamu.directoryUrl, name, stage.desk.url, chainFile];
+  const args = [PROGRAM, akamu.directoryUrl, name, fixture.dnsApi.url, chainFile];
   await succeed(process.execPath, args, { NODE_EXTRA_CA_CERTS: akamu.trustFile });
   await verifyChain({ chainFile, akamu }, [name, `*.${name}`, `a.b.${name}`]);
 }
 
-async function byScript(stage: Stage): Promise<void> {
-  const akamu = await stage.server({ serverMore: SETTINGS });
-  const [name, home] = [stage.host('persistent'), stage.path('client')];
+async function byScript(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server({ serverMore: SETTINGS });
+  const [name, home] = [fixture.host('persistent'), fixture.path('client')];
   mkdirSync(home);
   const common = ['--home', home, '--server', akamu.directoryUrl, '--ca-bundle', akamu.trustFile];
   const run = (...args: readonly string[]): Promise<string> => {
@@ -55,7 +55,7 @@ async function byScript(stage: Stage): Promise<void> {
   const said = await run(...wanted, '-d', name);
   const [, owner = '', value = ''] =
     /persist domain:(\S+)[\s\S]*?persist value :"([^"]+)"/.exec(said) ?? [];
-  stage.desk.dns.set(owner, 'TXT', [value]);
+  fixture.dnsApi.dns.set(owner, 'TXT', [value]);
   await run('--issue', '--dns-persist', '-d', name, '-d', `*.${name}`);
   const chainFile = join(home, `${name}_ecc`, 'fullchain.cer');
   await verifyChain({ chainFile, akamu }, [name, `*.${name}`]);

@@ -5,11 +5,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { freeStablePorts } from '../rig/ports.ts';
+import type { Fixture } from './fixture.ts';
 import { orderByNpm } from './library-clients.ts';
 import { leafOf, verifyChain } from './openssl.ts';
 import { succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 import { overWebroot, type Visit } from './visit.ts';
 
 const HOUR_MS = 3_600_000;
@@ -30,7 +30,7 @@ export const PROFILE_SCENARIOS: readonly Scenario[] = [
   {
     title: 'npm acme-client chooses a profile of six days',
     programs: ['openssl'],
-    play: (stage) => choose(stage, orderByNpm({ profile: 'shortlived' })),
+    play: (fixture) => choose(fixture, orderByNpm({ profile: 'shortlived' })),
   },
   {
     title: 'npm acme-client orders a certificate that is renewed without being asked',
@@ -43,18 +43,18 @@ export const PROFILE_SCENARIOS: readonly Scenario[] = [
         {
           title: 'dehydrated chooses a profile of six days',
           programs: ['dehydrated', 'openssl', 'curl'],
-          play: (stage: Stage) => choose(stage, byDehydrated),
+          play: (fixture: Fixture) => choose(fixture, byDehydrated),
         },
       ]
     : []),
 ];
 
-async function choose(stage: Stage, obtain: Obtain): Promise<void> {
+async function choose(fixture: Fixture, obtain: Obtain): Promise<void> {
   const [plainPort = 0] = await freeStablePorts(1);
-  const akamu = await stage.server({ more: PROFILES, plainPort });
-  const [name, home] = [stage.host('short'), stage.path('client')];
+  const akamu = await fixture.server({ more: PROFILES, plainPort });
+  const [name, home] = [fixture.host('short'), fixture.path('client')];
   mkdirSync(home);
-  const { httpPort, tlsAlpnPort } = stage;
+  const { httpPort, tlsAlpnPort } = fixture;
   const { directoryUrl, trustFile } = akamu;
   const visit = { directoryUrl, trustFile, name, home, httpPort, tlsAlpnPort };
   const issued = { chainFile: await overWebroot(obtain)(visit), akamu };
@@ -70,11 +70,11 @@ async function choose(stage: Stage, obtain: Obtain): Promise<void> {
 }
 
 /** RFC 8739: it is fetched by GET, as whoever terminates TLS for the client would. */
-async function orderRenewed(stage: Stage): Promise<void> {
-  const akamu = await stage.server({ serverMore: 'star_max_duration_secs = 31536000' });
-  const [name, home] = [stage.host('star'), stage.path('client')];
+async function orderRenewed(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server({ serverMore: 'star_max_duration_secs = 31536000' });
+  const [name, home] = [fixture.host('star'), fixture.path('client')];
   mkdirSync(home);
-  const { httpPort, tlsAlpnPort } = stage;
+  const { httpPort, tlsAlpnPort } = fixture;
   const { directoryUrl, trustFile } = akamu;
   const visit = { directoryUrl, trustFile, name, home, httpPort, tlsAlpnPort };
   const wish = {

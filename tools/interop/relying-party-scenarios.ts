@@ -10,11 +10,11 @@ import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
 import { freeStablePorts } from '../rig/ports.ts';
 import { atExit } from '../rig/scope.ts';
 import { Certbot } from './certbot.ts';
+import type { Fixture } from './fixture.ts';
 import { Lego } from './lego.ts';
 import { leafOf, verifyChain } from './openssl.ts';
 import { fail, succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const PLAIN = 'lists are fetched from the listener of one server, without a balancer';
 
@@ -55,33 +55,33 @@ interface Held {
 }
 
 /** Two certificates, one of them revoked, and the lists that the certificates point to. */
-async function held(stage: Stage): Promise<Held> {
+async function held(fixture: Fixture): Promise<Held> {
   const [plainPort = 0] = await freeStablePorts(1);
-  const akamu = await stage.server({ plainPort });
-  const lego = new Lego(stage, akamu);
-  const [good, revoked] = [stage.host('good'), stage.host('revoked')];
+  const akamu = await fixture.server({ plainPort });
+  const lego = new Lego(fixture, akamu);
+  const [good, revoked] = [fixture.host('good'), fixture.host('revoked')];
   for (const name of [good, revoked]) await lego.run([name], 'http-01', [], 'run');
   await lego.run([revoked], 'http-01', [], 'revoke', '--keep');
   const file: Held['file'] = (name, what) => {
     return lego.issued(name).chainFile.replace(/crt$/, what);
   };
-  const lists = stage.path('lists.pem');
-  const ofLeaf = await listOf(stage, file(good, 'crt'));
-  writeFileSync(lists, ofLeaf + (await listOf(stage, akamu.issuerFile)));
+  const lists = fixture.path('lists.pem');
+  const ofLeaf = await listOf(fixture, file(good, 'crt'));
+  writeFileSync(lists, ofLeaf + (await listOf(fixture, akamu.issuerFile)));
   return { akamu, good, revoked, file, lists };
 }
 
 /** The list that a certificate names, in PEM. */
-async function listOf(stage: Stage, certificate: string): Promise<string> {
+async function listOf(fixture: Fixture, certificate: string): Promise<string> {
   const args = ['x509', '-in', certificate, '-noout', '-ext', 'crlDistributionPoints'];
   const [url = ''] = /http:\S+/.exec(await succeed('openssl', args)) ?? [];
-  const file = stage.path('one.crl');
+  const file = fixture.path('one.crl');
   await succeed('curl', ['-fsS', '-o', file, url]);
   return succeed('openssl', ['crl', '-inform', 'DER', '-in', file]);
 }
 
-async function wholeChain(stage: Stage): Promise<void> {
-  const { akamu, good, revoked, file, lists } = await held(stage);
+async function wholeChain(fixture: Fixture): Promise<void> {
+  const { akamu, good, revoked, file, lists } = await held(fixture);
   const strict = ['verify', '-x509_strict', '-crl_check_all', '-CRLfile', lists];
   const trust = ['-CAfile', akamu.rootFile, '-untrusted'];
   const [chain, other] = [file(good, 'crt'), file(revoked, 'crt')];
@@ -105,8 +105,8 @@ public class Pkix {
   }
 }`;
 
-async function otherPrograms(stage: Stage): Promise<void> {
-  const all = await held(stage);
+async function otherPrograms(fixture: Fixture): Promise<void> {
+  const all = await held(fixture);
   const { akamu, good, revoked, file, lists } = all;
   await succeed('curl', [
     '-fsS',
@@ -116,13 +116,13 @@ async function otherPrograms(stage: Stage): Promise<void> {
     lists,
     `${akamu.baseUrl}/ca/crl.pem`,
   ]);
-  const source = stage.path('Pkix.java');
+  const source = fixture.path('Pkix.java');
   writeFileSync(source, PKIX);
   const java = ['-Dcom.sun.security.enableCRLDP=true', source, akamu.rootFile];
   await succeed('java', [...java, file(good, 'crt')]);
   await fail(/CertificateRevoked/, 'java', [...java, file(revoked, 'crt')]);
 
-  const url = await nginx(stage, all);
+  const url = await nginx(fixture, all);
   const curl = ['-sS', '--cacert', akamu.rootFile, '--crlfile', lists, '-o', '/dev/null'];
   const seen = (name: string): Promise<string> => {
     const own = ['--cert', file(name, 'crt')];
@@ -135,9 +135,9 @@ async function otherPrograms(stage: Stage): Promise<void> {
 }
 
 /** A server that wants client certificates and has our lists; its URL. */
-async function nginx(stage: Stage, { akamu, good, file, lists }: Held): Promise<string> {
+async function nginx(fixture: Fixture, { akamu, good, file, lists }: Held): Promise<string> {
   const [port = 0] = await freeStablePorts(1);
-  const folder = stage.path('nginx');
+  const folder = fixture.path('nginx');
   mkdirSync(folder);
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
   const settings = [
@@ -160,7 +160,7 @@ async function nginx(stage: Stage, { akamu, good, file, lists }: Held): Promise<
   const child = spawn('nginx', args, { stdio: 'ignore' });
   const forget = atExit(() => child.kill());
   child.once('exit', forget);
-  stage.onEnd(() => child.kill());
+  fixture.onEnd(() => child.kill());
   const url = `https://${good}:${port}/`;
   await succeed('curl', [
     ...['-s', '-o', '/dev/null', '--retry', '20', '--retry-connrefused', '--retry-delay', '1'],
@@ -169,10 +169,10 @@ async function nginx(stage: Stage, { akamu, good, file, lists }: Held): Promise<
   return url;
 }
 
-async function renewal(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
-  const certbot = new Certbot(stage, akamu);
-  const name = stage.host('www');
+async function renewal(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
+  const certbot = new Certbot(fixture, akamu);
+  const name = fixture.host('www');
   await certbot.run(...certbot.http01([name]));
   const issuer = async (): Promise<string> => {
     const url = `${akamu.baseUrl}/ca/chain`;
@@ -191,12 +191,12 @@ async function renewal(stage: Stage): Promise<void> {
   expect('different certificates', new Set(serials).size, 2);
 }
 
-async function constrained(stage: Stage): Promise<void> {
-  const [inside, outside] = [stage.host('www.corp'), stage.host('elsewhere')];
-  const folder = stage.path('import');
+async function constrained(fixture: Fixture): Promise<void> {
+  const [inside, outside] = [fixture.host('www.corp'), fixture.host('elsewhere')];
+  const folder = fixture.path('import');
   await importedCa(folder, `permitted;DNS:localhost,permitted;DNS:${inside.slice('www.'.length)}`);
-  const akamu = await stage.server({ caFrom: folder });
-  const lego = new Lego(stage, akamu);
+  const akamu = await fixture.server({ caFrom: folder });
+  const lego = new Lego(fixture, akamu);
   await lego.run([inside], 'http-01', [], 'run');
   await verifyChain(lego.issued(inside), [inside]);
   // certbot 2.1 fails on its own way to show the reason.

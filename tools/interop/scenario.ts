@@ -2,10 +2,10 @@
 // Invariant: a scenario whose programs are missing is skipped and counted, never passed; a nonce that
 // was refused is a failure, even where a client tried again by itself.
 
-import type { DnsDesk } from './dns-desk.ts';
+import type { DnsApi } from './dns-api.ts';
+import { Fixture } from './fixture.ts';
 import type { Options } from './options.ts';
 import { isInstalled } from './program.ts';
-import { Stage } from './stage.ts';
 
 export interface Scenario {
   /** A sentence. */
@@ -13,7 +13,7 @@ export interface Scenario {
   readonly programs: readonly string[];
   /** Why it is about one server, and is played with one whatever `--nodes` says. */
   readonly oneServer?: string;
-  readonly play: (stage: Stage) => Promise<void>;
+  readonly play: (fixture: Fixture) => Promise<void>;
 }
 
 export type Verdict = 'passed' | 'failed' | 'skipped';
@@ -28,7 +28,7 @@ export async function perform(
   scenario: Scenario,
   name: string,
   parent: string,
-  desk: DnsDesk,
+  dnsApi: DnsApi,
   { nodes, times }: Pick<Options, 'nodes' | 'times'>,
 ): Promise<Verdict> {
   const { oneServer, programs, play } = scenario;
@@ -38,14 +38,14 @@ export async function perform(
     return 'skipped';
   }
   const startedMs = performance.now();
-  const house = await Stage.open(name, parent, desk, oneServer === undefined ? nodes : 1);
+  const house = await Fixture.open(name, parent, dnsApi, oneServer === undefined ? nodes : 1);
   const failures: string[] = [];
   for (let time = 1; time <= times; time++) {
-    const stage = house.again(time);
+    const fixture = house.again(time);
     try {
-      await play(stage).finally(() => stage.close());
+      await play(fixture).finally(() => fixture.close());
     } catch (error) {
-      failures.push(`${(error as Error).stack ?? String(error)}\n${stage.serverLogs()}`);
+      failures.push(`${(error as Error).stack ?? String(error)}\n${fixture.serverLogs()}`);
     }
     if (time % PROGRESS_TIMES === 0 && time < times) {
       process.stdout.write(`  ${scenario.title}: ${time - failures.length} of ${time} times\n`);

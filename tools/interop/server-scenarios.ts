@@ -9,11 +9,11 @@ import { freeStablePorts } from '../rig/ports.ts';
 import { makeTlsIdentity } from '../rig/tls-identity.ts';
 import { differs, replays } from './capsule.ts';
 import { Certbot } from './certbot.ts';
+import type { Fixture } from './fixture.ts';
 import { Lego } from './lego.ts';
 import { verifyChain, verifyRevocation } from './openssl.ts';
 import { fail, succeed } from './program.ts';
 import { expect, type Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 import { startTlsProxy } from './tls-proxy.ts';
 
 const programs = ['certbot', 'lego', 'openssl', 'curl'] as const;
@@ -48,16 +48,16 @@ export const SERVER_SCENARIOS: readonly Scenario[] = [
   ...CA_KEY_TYPES.map((type) => ({
     title: `a CA with an ${type} key issues and revokes for certbot`,
     programs,
-    play: (stage: Stage) => caKeyType(stage, type),
+    play: (fixture: Fixture) => caKeyType(fixture, type),
   })),
 ];
 
-async function eab(stage: Stage): Promise<void> {
+async function eab(fixture: Fixture): Promise<void> {
   const key = (seed: number): string => Buffer.alloc(32, seed).toString('base64url');
   const eabKeys = { 'for-certbot': key(1), 'for-lego': key(2) };
-  const akamu = await stage.server({ eabKeys });
-  const [name, other] = [stage.host('certbot'), stage.host('lego')];
-  const certbot = new Certbot(stage, akamu);
+  const akamu = await fixture.server({ eabKeys });
+  const [name, other] = [fixture.host('certbot'), fixture.host('lego')];
+  const certbot = new Certbot(fixture, akamu);
   const bound = (kid: string, hmac: string): string[] => ['--eab-kid', kid, '--eab-hmac-key', hmac];
 
   await certbot.refuses(/external.?account|EAB/i, ...certbot.http01([name]));
@@ -68,29 +68,29 @@ async function eab(stage: Stage): Promise<void> {
   await certbot.refuses(/key is unknown/, ...certbot.http01([name], ...bound('no', key(1))));
   await certbot.run(...certbot.http01([name], ...bound('for-certbot', key(1))));
   await verifyChain(certbot.issued(name), [name]);
-  const second = new Certbot(stage, akamu, 'second');
+  const second = new Certbot(fixture, akamu, 'second');
   await second.refuses(
     /already been used/,
     ...second.http01([name], ...bound('for-certbot', key(1))),
   );
 
-  const lego = new Lego(stage, akamu);
+  const lego = new Lego(fixture, akamu);
   await lego.refuses(/external/i, [other], 'http-01', [], 'run');
   const legoBound = ['--eab', '--kid', 'for-lego', '--hmac', key(2)];
   await lego.run([other], 'http-01', legoBound, 'run');
   await verifyChain(lego.issued(other), [other]);
 }
 
-async function proxy(stage: Stage): Promise<void> {
+async function proxy(fixture: Fixture): Promise<void> {
   const [publicPort = 0, port = 0] = await freeStablePorts(2);
-  const identity = makeTlsIdentity(stage.directory, Date.now());
-  stage.own(await startTlsProxy(publicPort, { port }, identity));
+  const identity = makeTlsIdentity(fixture.directory, Date.now());
+  fixture.own(await startTlsProxy(publicPort, { port }, identity));
   const baseUrl = `https://localhost:${publicPort}`;
-  const akamu = await stage.server({
+  const akamu = await fixture.server({
     behindProxy: { baseUrl, trustFile: identity.certificateFile, listen: `127.0.0.1:${port}` },
   });
-  const certbot = new Certbot(stage, akamu);
-  const name = stage.host('www');
+  const certbot = new Certbot(fixture, akamu);
+  const name = fixture.host('www');
   await certbot.run(...certbot.http01([name]));
   await verifyChain(certbot.issued(name), [name]);
   const revoke = ['revoke', '--cert-path', certbot.file(name, 'cert.pem')];
@@ -98,17 +98,17 @@ async function proxy(stage: Stage): Promise<void> {
   await seesOnlyPublicName(akamu);
 }
 
-async function socket(stage: Stage): Promise<void> {
+async function socket(fixture: Fixture): Promise<void> {
   const [publicPort = 0] = await freeStablePorts(1);
-  const socketPath = stage.path('akamu.sock');
-  const identity = makeTlsIdentity(stage.directory, Date.now());
-  stage.own(await startTlsProxy(publicPort, { socketPath }, identity));
+  const socketPath = fixture.path('akamu.sock');
+  const identity = makeTlsIdentity(fixture.directory, Date.now());
+  fixture.own(await startTlsProxy(publicPort, { socketPath }, identity));
   const baseUrl = `https://localhost:${publicPort}`;
-  const akamu = await stage.server({
+  const akamu = await fixture.server({
     behindProxy: { baseUrl, trustFile: identity.certificateFile, listen: `unix:${socketPath}` },
   });
-  const lego = new Lego(stage, akamu);
-  const name = stage.host('www');
+  const lego = new Lego(fixture, akamu);
+  const name = fixture.host('www');
   await lego.run([name], 'http-01', [], 'run');
   await verifyChain(lego.issued(name), [name]);
   await seesOnlyPublicName(akamu);
@@ -124,8 +124,8 @@ async function seesOnlyPublicName(akamu: AkamuProcess): Promise<void> {
   expect('URLs that are not public', foreign, []);
 }
 
-async function ownCertificate(stage: Stage): Promise<void> {
-  const akamu = await stage.server();
+async function ownCertificate(fixture: Fixture): Promise<void> {
+  const akamu = await fixture.server();
   const { rootFile, directoryUrl, baseUrl } = akamu;
   for (const version of ['--tlsv1.2', '--tlsv1.3']) {
     const limits = version === '--tlsv1.2' ? ['--tls-max', '1.2'] : [];
@@ -149,13 +149,13 @@ async function ownCertificate(stage: Stage): Promise<void> {
   expect('openssl verifies the chain', /Verification: OK/.test(said), true);
 }
 
-async function recording(stage: Stage): Promise<void> {
+async function recording(fixture: Fixture): Promise<void> {
   const secret = Buffer.alloc(32, 77);
-  const recordDir = stage.path('records');
+  const recordDir = fixture.path('records');
   const eabKeys = { visitor: secret.toString('base64url') };
-  const akamu = await stage.server({ recordDir, eabKeys });
-  const certbot = new Certbot(stage, akamu);
-  const name = stage.host('www');
+  const akamu = await fixture.server({ recordDir, eabKeys });
+  const certbot = new Certbot(fixture, akamu);
+  const name = fixture.host('www');
   const bound = ['--eab-kid', 'visitor', '--eab-hmac-key', eabKeys.visitor];
   await certbot.run(...certbot.http01([name], ...bound));
   await certbot.run(
@@ -184,10 +184,10 @@ async function recording(stage: Stage): Promise<void> {
   await differs(changed);
 }
 
-async function caKeyType(stage: Stage, caKeyType: string): Promise<void> {
-  const akamu = await stage.server({ caKeyType });
-  const certbot = new Certbot(stage, akamu);
-  const [name, other] = [stage.host('www'), stage.host('other')];
+async function caKeyType(fixture: Fixture, caKeyType: string): Promise<void> {
+  const akamu = await fixture.server({ caKeyType });
+  const certbot = new Certbot(fixture, akamu);
+  const [name, other] = [fixture.host('www'), fixture.host('other')];
   await certbot.run(...certbot.http01([name]));
   await certbot.run(...certbot.http01([other]));
   await verifyChain(certbot.issued(name), [name]);

@@ -5,7 +5,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { AccountKey } from './account-key.ts';
+import { SigningKey } from '../rig/signing-key.ts';
 import { AcmeClient } from './acme-client.ts';
 import { CsrPool } from './csr-pool.ts';
 
@@ -123,7 +123,7 @@ test('RFC 8555 §6.2: requests are signed, name their URL, and use every nonce o
 
 interface Scene {
   readonly client: AcmeClient;
-  readonly key: AccountKey;
+  readonly key: SigningKey;
   readonly base: string;
   readonly answers: Script;
   readonly seen: Seen[];
@@ -147,7 +147,7 @@ async function withServer(use: (scene: Scene) => Promise<void>): Promise<void> {
   const { port } = server.address() as { port: number };
   const base = `http://127.0.0.1:${port}`;
   Object.assign(answers, script(base));
-  const key = new AccountKey();
+  const key = new SigningKey();
   const settings = { directoryUrl: `${base}/directory`, key, firstPollMs: 1 };
   const client = new AcmeClient({ ...settings, keyAuthorizations: new Map() });
   try {
@@ -175,9 +175,9 @@ function send(response: ServerResponse, { status = 200, body, location }: Answer
   response.end(typeof body === 'string' ? body : JSON.stringify(body ?? {}));
 }
 
-function isSignedBy(key: AccountKey, text: string): boolean {
+function isSignedBy(key: SigningKey, text: string): boolean {
   const { protected: header, payload, signature } = JSON.parse(text);
-  const publicKey = createPublicKey({ key: JSON.parse(key.jwk), format: 'jwk' });
+  const publicKey = createPublicKey({ key: key.jwk, format: 'jwk' });
   const input = Buffer.from(`${header}.${payload}`);
   const options = { key: publicKey, dsaEncoding: 'ieee-p1363' } as const;
   return verify('sha256', input, options, Buffer.from(signature, 'base64url'));

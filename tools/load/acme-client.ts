@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection, originOf } from '../rig/connection.ts';
 import type { Reply } from '../rig/http-message.ts';
-import type { AccountKey } from './account-key.ts';
+import type { SigningKey, Voice } from '../rig/signing-key.ts';
 import type { Ingredients } from './csr-pool.ts';
 
 /** What the workers of one measured part count together. */
@@ -20,7 +20,7 @@ export interface Tally {
 
 export interface ClientSettings {
   readonly directoryUrl: string;
-  readonly key: AccountKey;
+  readonly key: SigningKey;
   readonly keyAuthorizations: Map<string, string>;
   /** Pause before a first poll; doubled for every further one. */
   readonly firstPollMs: number;
@@ -47,11 +47,11 @@ export class AcmeClient {
   readonly #connections: readonly Connection[];
   readonly #origin: string;
   readonly #directoryPath: string;
-  readonly #key: AccountKey;
+  readonly #key: SigningKey;
   readonly #keyAuthorizations: Map<string, string>;
   readonly #firstPollMs: number;
   #urls: Readonly<Record<string, string>> = {};
-  #signer: string;
+  #signer: Voice;
   #nonce: string | undefined;
   tally: Tally = { requests: 0, badNonces: 0 };
 
@@ -63,7 +63,7 @@ export class AcmeClient {
     this.#origin = origin.text;
     this.#directoryPath = directoryUrl.slice(origin.text.length);
     this.#key = key;
-    this.#signer = `"jwk":${key.jwk}`;
+    this.#signer = { jwk: key.jwk };
     this.#keyAuthorizations = keyAuthorizations;
   }
 
@@ -75,7 +75,7 @@ export class AcmeClient {
     await this.#freshNonce();
     const payload = Buffer.from('{"termsOfServiceAgreed":true}').toString('base64url');
     const reply = await this.#post('new-account', this.#urls['newAccount'], payload);
-    this.#signer = `"kid":"${reply.location}"`;
+    this.#signer = { kid: reply.location ?? '' };
   }
 
   /** One full issuance, from new-order to the downloaded chain (PEM), which is the answer. */

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freeStablePorts } from '../rig/ports.ts';
 import { getText, type Launch, ServerProcess } from '../rig/server-process.ts';
-import type { World } from '../rig/world.ts';
+import type { Testbed } from '../rig/testbed.ts';
 import type { Target, TargetPlan } from './target.ts';
 
 export interface AkamuOptions {
@@ -21,20 +21,20 @@ const STORE_READS = 'akamu_store_reads_total';
 const manifest = fileURLToPath(new URL('../../../package.json', import.meta.url));
 
 /** A plan for `akamu`, over HTTPS or plain HTTP. */
-export function planAkamu(world: World, { rounds, isTls }: AkamuOptions): TargetPlan {
+export function planAkamu(testbed: Testbed, { rounds, isTls }: AkamuOptions): TargetPlan {
   const name = isTls ? 'akamu' : 'akamu, plain http';
-  return { name, rounds, isPeer: false, start: () => startAkamu(world, name, isTls) };
+  return { name, rounds, isPeer: false, start: () => startAkamu(testbed, name, isTls) };
 }
 
-async function startAkamu(world: World, name: string, isTls: boolean): Promise<Target> {
+async function startAkamu(testbed: Testbed, name: string, isTls: boolean): Promise<Target> {
   if (!existsSync(entryPoint)) throw new Error(`${entryPoint} is missing: build first`);
   const [port = 0, adminPort = 0] = await freeStablePorts(2);
   const baseUrl = `${isTls ? 'https' : 'http'}://127.0.0.1:${port}`;
   const admin = `http://127.0.0.1:${adminPort}`;
   // A directory for each start: a restarted server must not find what the one before has left.
-  const directory = mkdtempSync(join(world.directory, 'akamu-'));
+  const directory = mkdtempSync(join(testbed.directory, 'akamu-'));
   const configFile = join(directory, 'akamu.toml');
-  writeFileSync(configFile, configuration(world, { directory, port, adminPort, baseUrl, isTls }));
+  writeFileSync(configFile, configuration(testbed, { directory, port, adminPort, baseUrl, isTls }));
   const launch: Launch = {
     name,
     command: process.execPath,
@@ -64,11 +64,11 @@ interface Site {
   readonly isTls: boolean;
 }
 
-function configuration(world: World, site: Site): string {
+function configuration(testbed: Testbed, site: Site): string {
   const file = (name: string) => JSON.stringify(join(site.directory, name));
   const identity = [
-    `cert_file = ${JSON.stringify(world.tls.certificateFile)}`,
-    `key_file = ${JSON.stringify(world.tls.keyFile)}`,
+    `cert_file = ${JSON.stringify(testbed.tls.certificateFile)}`,
+    `key_file = ${JSON.stringify(testbed.tls.keyFile)}`,
   ];
   return `${[
     `listen_addr = "127.0.0.1:${site.port}"`,
@@ -80,8 +80,8 @@ function configuration(world: World, site: Site): string {
     `cert_file = ${file('ca-cert.pem')}`,
     'key_type = "ec:P-256"',
     '[server]',
-    `dns_resolver_addr = "127.0.0.1:${world.names.port}"`,
-    `http_validation_port = ${world.responder.port}`,
+    `dns_resolver_addr = "127.0.0.1:${testbed.names.port}"`,
+    `http_validation_port = ${testbed.responder.port}`,
     'http_validation_allow_private_ips = true',
     '[admin]',
     `listen_addr = "127.0.0.1:${site.adminPort}"`,

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { Link } from '../rig/link.ts';
 import { freeStablePorts } from '../rig/ports.ts';
 import { getText, ServerProcess } from '../rig/server-process.ts';
-import type { World } from '../rig/world.ts';
+import type { Testbed } from '../rig/testbed.ts';
 
 export interface NodeOptions {
   readonly name: string;
@@ -49,37 +49,37 @@ export class ClusterNode {
   /** What others call, and what it says of itself: the near end of its link, if it has one. */
   readonly peerUrl: string;
   readonly #link: Link | undefined;
-  readonly #world: World;
+  readonly #testbed: Testbed;
   readonly #options: NodeOptions;
   #process: ServerProcess | undefined;
 
   private constructor(
-    world: World,
+    testbed: Testbed,
     options: NodeOptions,
     ports: readonly number[],
     link: Link | undefined,
   ) {
     const [port = 0, adminPort = 0, linkPort = 0] = ports;
     this.name = options.name;
-    this.directory = join(world.directory, options.name);
+    this.directory = join(testbed.directory, options.name);
     this.origin = `http://127.0.0.1:${port}`;
     this.baseUrl = options.baseUrl ?? this.origin;
     this.adminUrl = `http://127.0.0.1:${adminPort}`;
     this.#link = link;
     this.peerUrl = link === undefined ? this.adminUrl : `http://127.0.0.1:${linkPort}`;
-    this.#world = world;
+    this.#testbed = testbed;
     this.#options = options;
   }
 
   /** Chooses addresses; starts nothing. `sameCa`: whose CA files it gets. */
   static async create(
-    world: World,
+    testbed: Testbed,
     options: NodeOptions,
     sameCa?: ClusterNode,
   ): Promise<ClusterNode> {
     const ports = await freeStablePorts(3);
     const link = options.isLinked ? await Link.open(ports[2]!, ports[1]!) : undefined;
-    const node = new ClusterNode(world, options, ports, link);
+    const node = new ClusterNode(testbed, options, ports, link);
     mkdirSync(node.directory, { recursive: true });
     if (sameCa !== undefined) {
       // Votes are each node's own.
@@ -161,7 +161,7 @@ export class ClusterNode {
   }
 
   #configuration(peers: readonly ClusterNode[]): string {
-    const { names, responder } = this.#world;
+    const { names, responder } = this.#testbed;
     const text = (value: string): string => JSON.stringify(value);
     const file = (name: string): string => text(join(this.caDirectory, name));
     return `${[

@@ -4,6 +4,7 @@
 // has.
 
 import { makeCsr } from '../rig/csr.ts';
+import { encodeJson } from '../rig/signing-key.ts';
 
 export interface Ingredients {
   readonly name: string;
@@ -43,7 +44,7 @@ export class CsrPool {
   #make(): Ingredients {
     const name = this.#nextName();
     const csr = Buffer.from(makeCsr(name)).toString('base64url');
-    return { name, newOrderPayload: newOrderPayload(name), finalizePayload: encode({ csr }) };
+    return { name, newOrderPayload: newOrderPayload(name), finalizePayload: encodeJson({ csr }) };
   }
 
   #nextName(): string {
@@ -52,9 +53,5 @@ export class CsrPool {
 }
 
 function newOrderPayload(name: string): string {
-  return encode({ identifiers: [{ type: 'dns', value: name }] });
-}
-
-function encode(value: unknown): string {
-  return Buffer.from(JSON.stringify(value)).toString('base64url');
+  return encodeJson({ identifiers: [{ type: 'dns', value: name }] });
 }

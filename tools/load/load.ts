@@ -4,7 +4,7 @@
 // Never here: what the server used meanwhile (see tools/benchmark/measure.ts).
 
 import { SilentServer } from '../rig/connection.ts';
-import { AccountKey } from './account-key.ts';
+import { SigningKey } from '../rig/signing-key.ts';
 import { AcmeClient } from './acme-client.ts';
 import type { CsrPool, Ingredients } from './csr-pool.ts';
 
@@ -53,7 +53,7 @@ export async function openClients(
   keyAuthorizations: Map<string, string>,
   nodes?: readonly string[],
 ): Promise<readonly AcmeClient[]> {
-  const keys = Array.from({ length: load.accounts }, () => new AccountKey());
+  const keys = Array.from({ length: load.accounts }, () => new SigningKey());
   const clients: AcmeClient[] = [];
   for (let i = 0; i < load.workers; i++) {
     const key = keys[i % keys.length]!;

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeStablePorts } from '../rig/ports.ts';
 import { type Launch, ServerProcess } from '../rig/server-process.ts';
-import type { World } from '../rig/world.ts';
+import type { Testbed } from '../rig/testbed.ts';
 import type { Target, TargetPlan } from './target.ts';
 
 export interface PebbleOptions {
@@ -16,27 +16,27 @@ export interface PebbleOptions {
 }
 
 /** A plan for `pebble`, with validation or, as a reference, with every challenge held valid. */
-export function planPebble(world: World, { rounds, isValidating }: PebbleOptions): TargetPlan {
+export function planPebble(testbed: Testbed, { rounds, isValidating }: PebbleOptions): TargetPlan {
   const name = isValidating ? 'pebble' : 'pebble, no validation';
-  return { name, rounds, isPeer: true, start: () => startPebble(world, name, isValidating) };
+  return { name, rounds, isPeer: true, start: () => startPebble(testbed, name, isValidating) };
 }
 
-async function startPebble(world: World, name: string, isValidating: boolean): Promise<Target> {
+async function startPebble(testbed: Testbed, name: string, isValidating: boolean): Promise<Target> {
   const [port = 0, managementPort = 0] = await freeStablePorts(2);
   const directoryUrl = `https://127.0.0.1:${port}/dir`;
-  const configFile = join(world.directory, `pebble-${port}.json`);
-  writeFileSync(configFile, JSON.stringify(configuration(world, port, managementPort)));
+  const configFile = join(testbed.directory, `pebble-${port}.json`);
+  writeFileSync(configFile, JSON.stringify(configuration(testbed, port, managementPort)));
   const launch: Launch = {
     name,
     command: 'pebble',
-    args: ['-config', configFile, '-dnsserver', `127.0.0.1:${world.names.port}`],
+    args: ['-config', configFile, '-dnsserver', `127.0.0.1:${testbed.names.port}`],
     env: {
       PEBBLE_VA_NOSLEEP: '1',
       PEBBLE_VA_ALWAYS_VALID: isValidating ? '0' : '1',
       PEBBLE_WFE_NONCEREJECT: '0',
       PEBBLE_AUTHZREUSE: '0',
     },
-    logFile: join(world.directory, `pebble-${port}.log`),
+    logFile: join(testbed.directory, `pebble-${port}.log`),
     readyUrl: directoryUrl,
   };
   const process = await ServerProcess.start(launch);
@@ -44,15 +44,15 @@ async function startPebble(world: World, name: string, isValidating: boolean): P
   return { name, version: packageVersion(), process, directoryUrl, storeReads };
 }
 
-function configuration(world: World, port: number, managementPort: number): unknown {
+function configuration(testbed: Testbed, port: number, managementPort: number): unknown {
   return {
     pebble: {
       listenAddress: `127.0.0.1:${port}`,
       managementListenAddress: `127.0.0.1:${managementPort}`,
-      certificate: world.tls.certificateFile,
-      privateKey: world.tls.keyFile,
-      httpPort: world.responder.port,
-      tlsPort: world.responder.port,
+      certificate: testbed.tls.certificateFile,
+      privateKey: testbed.tls.keyFile,
+      httpPort: testbed.responder.port,
+      tlsPort: testbed.responder.port,
       ocspResponderURL: '',
       externalAccountBindingRequired: false,
     },

@@ -30,18 +30,19 @@ export class SigningKey {
 
   /** A flattened JWS. `payload` undefined is a POST-as-GET (RFC 8555 §6.3). */
   jws(voice: Voice, url: string, nonce: string | undefined, payload: object | undefined): object {
-    const header = { alg: 'ES256', ...voice, ...(nonce !== undefined && { nonce }), url };
-    const text = (value: unknown): string =>
-      Buffer.from(JSON.stringify(value)).toString('base64url');
-    const protectedPart = text(header);
-    const payloadPart = payload === undefined ? '' : text(payload);
-    const input = Buffer.from(`${protectedPart}.${payloadPart}`, 'latin1');
+    return this.#sign(voice, url, nonce, payload === undefined ? '' : encodeJson(payload));
+  }
+
+  /** The same as text, for a payload that is already in base64url. */
+  sign(voice: Voice, url: string, nonce: string, payload: string): string {
+    return JSON.stringify(this.#sign(voice, url, nonce, payload));
+  }
+
+  #sign(voice: Voice, url: string, nonce: string | undefined, payload: string): object {
+    const header = encodeJson({ alg: 'ES256', ...voice, nonce, url });
+    const input = Buffer.from(`${header}.${payload}`, 'latin1');
     const signature = sign('sha256', input, { key: this.#private, dsaEncoding: 'ieee-p1363' });
-    return {
-      protected: protectedPart,
-      payload: payloadPart,
-      signature: signature.toString('base64url'),
-    };
+    return { protected: header, payload, signature: signature.toString('base64url') };
   }
 
   /** A certificate request for these names, as finalize takes it. */
@@ -55,4 +56,8 @@ export class SigningKey {
     };
     return Buffer.from(makeCsr({ key, names })).toString('base64url');
   }
+}
+
+export function encodeJson(value: unknown): string {
+  return Buffer.from(JSON.stringify(value)).toString('base64url');
 }

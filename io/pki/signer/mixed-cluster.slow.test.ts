@@ -8,13 +8,13 @@ import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
-import { until } from '../../../server/testing/member.ts';
-import { AccountKey } from '../../../tools/load/account-key.ts';
 import { AcmeClient } from '../../../tools/load/acme-client.ts';
 import { CsrPool } from '../../../tools/load/csr-pool.ts';
 import { AkamuProcess, ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
-import { openWorld, type World } from '../../../tools/rig/world.ts';
+import { SigningKey } from '../../../tools/rig/signing-key.ts';
+import { openTestbed, type Testbed } from '../../../tools/rig/testbed.ts';
+import { until } from '../../../tools/rig/until.ts';
 import { HAS_SOFTHSM, NO_SOFTHSM, SoftToken } from './testing/softhsm.ts';
 
 interface Node {
@@ -37,12 +37,12 @@ function akamu({ server }: Node, ...words: readonly string[]): Promise<string> {
   return run(process.execPath, ENTRY_POINT, ...words, '--config', server.configFile);
 }
 
-async function createNode(world: World, name: string, first?: Node): Promise<Node> {
+async function createNode(testbed: Testbed, name: string, first?: Node): Promise<Node> {
   const [plainPort = 0] = await freeStablePorts(1);
   const server = await AkamuProcess.create({
-    directory: join(world.directory, name),
-    dnsAddress: `127.0.0.1:${world.names.port}`,
-    httpPort: world.responder.port,
+    directory: join(testbed.directory, name),
+    dnsAddress: `127.0.0.1:${testbed.names.port}`,
+    httpPort: testbed.responder.port,
     tlsAlpnPort: 1,
     plainPort,
     gossip: { peers: first ? [first.server.adminUrl] : [], interval_secs: 1 },
@@ -58,20 +58,20 @@ function configure({ configFile }: AkamuProcess, pattern: RegExp, text: string):
   writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(pattern, text));
 }
 
-async function scenario(world: World): Promise<void> {
-  const file = (name: string): string => join(world.directory, name);
+async function scenario(testbed: Testbed): Promise<void> {
+  const file = (name: string): string => join(testbed.directory, name);
   const token = new SoftToken(file('softhsm'));
-  const plain = await createNode(world, 'plain');
+  const plain = await createNode(testbed, 'plain');
   await plain.server.start();
-  const encrypted = await createNode(world, 'encrypted', plain);
-  const hsm = await createNode(world, 'hsm', plain);
+  const encrypted = await createNode(testbed, 'encrypted', plain);
+  const hsm = await createNode(testbed, 'hsm', plain);
   const nodes = [hsm, encrypted, plain];
   const { rootFile, issuerFile, directoryUrl } = plain.server;
 
   /** Issues through one node, which also signs, and returns the certificate's file. */
   const issue = async ({ origin }: Node): Promise<string> => {
-    const { keyAuthorizations } = world.responder;
-    const key = new AccountKey();
+    const { keyAuthorizations } = testbed.responder;
+    const key = new SigningKey();
     const client = new AcmeClient({
       directoryUrl,
       key,
@@ -162,8 +162,8 @@ async function scenario(world: World): Promise<void> {
 
 if (HAS_SOFTHSM) {
   test(`${NAME} issues, revokes, and serves CRL and OCSP, also while the token is unplugged`, async () => {
-    const world = await openWorld(undefined);
-    await scenario(world).finally(world.close);
+    const testbed = await openTestbed(undefined);
+    await scenario(testbed).finally(testbed.close);
   });
 } else skip(test, NAME, NO_SOFTHSM);
 

@@ -7,9 +7,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { acmeEvent } from '../../../core/features/acme/events.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
-import { Member, until } from '../../testing/member.ts';
+import { Member } from '../../testing/member.ts';
 
 let directory = '';
 let a: Member;

@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { recallEvent } from '../../../core/features/revocation/events.ts';
+import { until } from '../../../tools/rig/until.ts';
 import { openReader, openStore } from '../../node/store.ts';
-import { Member, until } from '../../testing/member.ts';
+import { Member } from '../../testing/member.ts';
 import { type AuditLine, findAudit, headsOf } from './queries.ts';
 
 let directory = '';

@@ -19,8 +19,8 @@ import { Intake } from '../../../io/peer/intake.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
 import { Notices } from '../../../io/peer/peer-log.ts';
 import { withHeldTimeouts } from '../../../io/testing/timeouts.ts';
+import { until } from '../../../tools/rig/until.ts';
 import { createServer, send } from '../../http/server.ts';
-import { until } from '../../testing/member.ts';
 import { Endpoints, type PeerSide } from './endpoints.ts';
 
 const ANSWER: WebResponse = { status: 201, headers: [], body: 'made', route: 'new-order' };

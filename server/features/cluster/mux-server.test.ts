@@ -12,8 +12,8 @@ import { MuxClient } from '../../../io/peer/mux-client.ts';
 import { encodeFrame, FrameReader, MUX_PATH, MUX_PROTOCOL } from '../../../io/peer/mux-frames.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
 import { withHeldTimeouts } from '../../../io/testing/timeouts.ts';
+import { until } from '../../../tools/rig/until.ts';
 import { createServer } from '../../http/server.ts';
-import { until } from '../../testing/member.ts';
 import type { MuxEndpoint } from './endpoints.ts';
 import { acceptMux, MuxMessage } from './mux-server.ts';
 

@@ -8,8 +8,8 @@ import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
 import { sealShare } from '../../../io/peer/identity/secret-share.ts';
+import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { until } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
 
 test('a node finds a new share behind a page of others, and the largest share is valid', () => {

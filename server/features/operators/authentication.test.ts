@@ -13,13 +13,14 @@ import { mayAct, ROLES, type Role } from '../../../core/features/operators/role.
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
+import { until } from '../../../tools/rig/until.ts';
 import { rendered } from '../../api/answer.ts';
 import { OperatorRoutes } from '../../api/handler.ts';
 import { Refusals } from '../../api/refusals.ts';
 import type { ServerSide } from '../../api/route.ts';
 import { ROUTES } from '../../api/routes.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
-import { Member, until } from '../../testing/member.ts';
+import { Member } from '../../testing/member.ts';
 import { Authentication } from './authentication.ts';
 import { newToken } from './token.ts';
 

@@ -10,9 +10,10 @@ import { knownDer } from '../../../../io/pki/der-kind.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { ApiClient, Coverage, type Loose } from '../../../api/testing/api-client.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
-import { type Member, until } from '../../../testing/member.ts';
+import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 
 /** Creates the first administrator, and returns a way to get a token for another role. */

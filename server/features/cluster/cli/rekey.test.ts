@@ -15,26 +15,26 @@ import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { ClusterNode } from '../../../../tools/load/cluster-node.ts';
 import { CsrPool } from '../../../../tools/load/csr-pool.ts';
 import { openClients } from '../../../../tools/load/load.ts';
-import { openWorld } from '../../../../tools/rig/world.ts';
+import { openTestbed } from '../../../../tools/rig/testbed.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openStore } from '../../../node/store.ts';
-import { until } from '../../../testing/member.ts';
 import { certificatesIn } from '../../ca/authority/checks.ts';
 import { readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
 import { unsealKey } from '../../ca/authority/sealed-key.ts';
 
-const world = await openWorld(undefined);
+const testbed = await openTestbed(undefined);
 const nodes: ClusterNode[] = [];
 const pool = new CsrPool('runbook');
-const rootKey = ['--root-key', join(world.directory, 'safe', 'root-key.pem')];
+const rootKey = ['--root-key', join(testbed.directory, 'safe', 'root-key.pem')];
 
 test.after(async () => {
   await Promise.all(nodes.map((node) => node.close()));
-  world.close();
+  testbed.close();
 });
 
 async function create(name: string, sameCa?: ClusterNode): Promise<ClusterNode> {
-  const node = await ClusterNode.create(world, { name, intervalSecs: 1 }, sameCa);
+  const node = await ClusterNode.create(testbed, { name, intervalSecs: 1 }, sameCa);
   nodes.push(node);
   return node;
 }
@@ -56,7 +56,7 @@ function secretOf({ caDirectory }: ClusterNode): ClusterSecret {
 /** The issuer of a new certificate, or the reason why there is none. */
 async function issuerAt(node: ClusterNode): Promise<string> {
   const load = { name: 'runbook', workers: 1, accounts: 1 };
-  const [client] = await openClients(load, node.directoryUrl, world.responder.keyAuthorizations);
+  const [client] = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations);
   try {
     return new X509Certificate(await client!.issue(pool.take())).issuer;
   } catch (error) {

@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { painter } from '../../../cli/layout.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
-import { Member, until } from '../../../testing/member.ts';
+import { Member } from '../../../testing/member.ts';
 import { type ClusterStatus, isHealthy, statusPage } from './status.ts';
 
 let directory = '';

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '../../../../tools/rig/prng.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient, type Reply } from '../../../testing/acme-client.ts';
-import { type Member, until } from '../../../testing/member.ts';
+import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { INTERVAL, relays, three } from '../../../testing/three-members.ts';
 

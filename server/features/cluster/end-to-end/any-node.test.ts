@@ -3,9 +3,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { refuse } from '../../../../io/peer/channel/refusal.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import type { OperatorView } from '../../../node/engine.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
-import { type Member, until } from '../../../testing/member.ts';
+import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { relays, three } from '../../../testing/three-members.ts';
 

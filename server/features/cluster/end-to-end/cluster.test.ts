@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort, freeStablePorts } from '../../../../tools/rig/ports.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
-import { type Member, until } from '../../../testing/member.ts';
+import type { Member } from '../../../testing/member.ts';
 import { receives, serves, withMembers } from '../../../testing/members.ts';
 import { startTap } from '../../../testing/tap.ts';
 

@@ -7,9 +7,10 @@ import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
 import { REFUSALS } from '../../../../io/peer/channel/refusal.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../../io/peer/paths.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
-import { type Member, until } from '../../../testing/member.ts';
+import type { Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
 import { startTap } from '../../../testing/tap.ts';
 

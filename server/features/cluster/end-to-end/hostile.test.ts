@@ -8,8 +8,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NODE_ID_HEADER, SEALED_TYPE } from '../../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../../io/peer/paths.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
-import { Member, until } from '../../../testing/member.ts';
+import { Member } from '../../../testing/member.ts';
 import { startTap, type Tap } from '../../../testing/tap.ts';
 
 interface Reply {

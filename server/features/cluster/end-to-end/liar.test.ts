@@ -8,9 +8,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../../../core/lib/json.ts';
 import { EMPTY_ASK, EMPTY_PAGE } from '../../../../core/testing/empty-page.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Liar } from '../../../testing/byzantine.ts';
-import { Member, until } from '../../../testing/member.ts';
+import { Member } from '../../../testing/member.ts';
 
 const LATE = 'ffffffffffff-ffff-liar';
 const EARLY = '000000000000-0000-liar';

@@ -3,7 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Member, until } from '../../../testing/member.ts';
+import { until } from '../../../../tools/rig/until.ts';
+import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { INTERVAL_SECS, remove, served } from '../../../testing/removal.ts';
 

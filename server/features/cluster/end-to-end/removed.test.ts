@@ -1,7 +1,7 @@
 // What becomes of a node that was not there when it was removed, and is started again.
 
 import { test } from 'uvu';
-import { until } from '../../../testing/member.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { INTERVAL_SECS, remove, served } from '../../../testing/removal.ts';
 

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
-import { type Member, until } from '../../../testing/member.ts';
+import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { descriptorOf, exchange, rotate } from '../../../testing/rotation.ts';
 

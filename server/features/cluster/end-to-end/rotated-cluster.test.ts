@@ -3,9 +3,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { EMPTY_ASK } from '../../../../core/testing/empty-page.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Liar } from '../../../testing/byzantine.ts';
-import { type Member, until } from '../../../testing/member.ts';
+import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import {
   descriptorOf,

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
-import { until } from '../../../testing/member.ts';
+import { until } from '../../../../tools/rig/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
 const TITLE = 'on separate hosts, the admin port accepts gossip and nothing else';

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
-import { until } from '../../../testing/member.ts';
+import { until } from '../../../../tools/rig/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
 /** Sets the process's clock six minutes ahead, until SIGUSR2 corrects it. */

@@ -1,4 +1,4 @@
-// The small world a run takes place in: a temporary directory, a name server, a web server for
+// The small testbed a run takes place in: a temporary directory, a name server, a web server for
 // challenges, one TLS identity for all servers under test.
 // Invariant: everything here lives in the load client's process and is accounted to the client.
 
@@ -10,7 +10,7 @@ import { type Responder, startResponder } from './responder.ts';
 import { atExit } from './scope.ts';
 import { makeTlsIdentity, type TlsIdentity } from './tls-identity.ts';
 
-export interface World {
+export interface Testbed {
   readonly directory: string;
   /** Whether the directory is on tmpfs, where making data durable costs nothing. */
   readonly isInMemory: boolean;
@@ -23,8 +23,8 @@ export interface World {
 // statfs(2).
 const TMPFS_MAGIC = 0x01021994;
 
-/** Makes a world below `parent` (default: the system's temporary directory). */
-export async function openWorld(parent: string | undefined): Promise<World> {
+/** Makes a testbed below `parent` (default: the system's temporary directory). */
+export async function openTestbed(parent: string | undefined): Promise<Testbed> {
   const base = resolve(parent ?? tmpdir());
   mkdirSync(base, { recursive: true });
   const directory = mkdtempSync(join(base, 'akamu-bench-'));

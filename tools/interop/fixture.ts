@@ -1,4 +1,4 @@
-// What one scenario plays on: a directory and a server of its own (or nodes behind a balancer), ports
+// The fixture of one scenario: a directory and a server of its own (or nodes behind a balancer), ports
 // its clients answer challenges on, and the DNS all scenarios share.
 // Invariant: two scenarios share nothing but DNS, where each has a domain of its own.
 
@@ -9,7 +9,7 @@ import { type ClusterOptions, TestCluster } from '../chaos/cluster.ts';
 import { type AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { freeStablePorts } from '../rig/ports.ts';
 import { Prng } from '../rig/prng.ts';
-import type { DnsDesk } from './dns-desk.ts';
+import type { DnsApi } from './dns-api.ts';
 
 export type ServerOptions = Pick<
   AkamuOptions,
@@ -25,54 +25,54 @@ export type ServerOptions = Pick<
   | 'validationRetrySecs'
 >;
 
-export class Stage {
+export class Fixture {
   readonly directory: string;
-  readonly desk: DnsDesk;
+  readonly dnsApi: DnsApi;
   readonly httpPort: number;
   readonly tlsAlpnPort: number;
   readonly #domain: string;
   readonly #nodes: number;
   /** Where the server without options belongs, which all repetitions share. */
-  readonly #house: Stage;
+  readonly #parent: Fixture;
   readonly #closers: (() => unknown)[] = [];
   readonly #servers: AkamuProcess[] = [];
   #plain: Promise<AkamuProcess> | undefined;
-  /** Nonces that servers of this stage and its repetitions had refused when they were closed. */
+  /** Nonces that servers of this fixture and its repetitions had refused when they were closed. */
   badNonces = 0;
 
   private constructor(
-    parts: Pick<Stage, 'directory' | 'desk' | 'httpPort' | 'tlsAlpnPort'>,
+    parts: Pick<Fixture, 'directory' | 'dnsApi' | 'httpPort' | 'tlsAlpnPort'>,
     domain: string,
     nodes: number,
-    house?: Stage,
+    parent?: Fixture,
   ) {
     this.directory = parts.directory;
-    this.desk = parts.desk;
+    this.dnsApi = parts.dnsApi;
     this.httpPort = parts.httpPort;
     this.tlsAlpnPort = parts.tlsAlpnPort;
     this.#domain = domain;
     this.#nodes = nodes;
-    this.#house = house ?? this;
+    this.#parent = parent ?? this;
     mkdirSync(this.directory, { recursive: true });
   }
 
   /** `name` becomes a directory below `parent` and a domain. */
-  static async open(name: string, parent: string, desk: DnsDesk, nodes: number): Promise<Stage> {
+  static async open(name: string, parent: string, dnsApi: DnsApi, nodes: number): Promise<Fixture> {
     const [httpPort = 0, tlsAlpnPort = 0] = await freeStablePorts(2);
-    const parts = { directory: join(parent, name), desk, httpPort, tlsAlpnPort };
-    return new Stage(parts, `${name}.example.test`, nodes);
+    const parts = { directory: join(parent, name), dnsApi, httpPort, tlsAlpnPort };
+    return new Fixture(parts, `${name}.example.test`, nodes);
   }
 
   /** The same for one repetition, with names and files of its own. */
-  again(time: number): Stage {
+  again(time: number): Fixture {
     const parts = { ...this, directory: this.path(`time-${time}`) };
-    return new Stage(parts, `time-${time}.${this.#domain}`, this.#nodes, this);
+    return new Fixture(parts, `time-${time}.${this.#domain}`, this.#nodes, this);
   }
 
   /** A name of this scenario's domain that resolves to this machine. */
   host(label: string): string {
     const name = `${label}.${this.#domain}`;
-    this.desk.addHost(name);
+    this.dnsApi.addHost(name);
     return name;
   }
 
@@ -83,8 +83,8 @@ export class Stage {
    */
   server(options?: ServerOptions): Promise<AkamuProcess> {
     if (options !== undefined) return this.#start(options);
-    this.#house.#plain ??= this.#house.#start({});
-    return this.#house.#plain;
+    this.#parent.#plain ??= this.#parent.#start({});
+    return this.#parent.#plain;
   }
 
   /** Nodes behind a balancer that gives each request to any of them; they end with the scenario. */
@@ -119,8 +119,8 @@ export class Stage {
   }
 
   #surroundings(): Pick<AkamuOptions, 'dnsAddress' | 'httpPort' | 'tlsAlpnPort'> {
-    const { desk, httpPort, tlsAlpnPort } = this;
-    return { dnsAddress: desk.dnsAddress, httpPort, tlsAlpnPort };
+    const { dnsApi, httpPort, tlsAlpnPort } = this;
+    return { dnsAddress: dnsApi.dnsAddress, httpPort, tlsAlpnPort };
   }
 
   /** Closes a listener when the scenario ends. */
@@ -138,7 +138,7 @@ export class Stage {
 
   /** The end of what the servers of this scenario have printed. */
   serverLogs(): string {
-    const all = new Set([...this.#house.#servers, ...this.#servers]);
+    const all = new Set([...this.#parent.#servers, ...this.#servers]);
     return [...all].map((akamu) => akamu.logTail()).join('\n');
   }
 
@@ -148,7 +148,7 @@ export class Stage {
 
   /** Ends all that was started here, then throws if something did not end well; its files stay. */
   async close(): Promise<void> {
-    for (const akamu of this.#servers) this.#house.badNonces += await akamu.badNonces();
+    for (const akamu of this.#servers) this.#parent.badNonces += await akamu.badNonces();
     const failures: unknown[] = [];
     for (const close of this.#closers.splice(0).reverse()) {
       try {

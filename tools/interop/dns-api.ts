@@ -8,7 +8,7 @@ import { DnsServer } from '../../io/dns/testing/dns-server.ts';
 
 const MAX_BODY_CHARACTERS = 4_096;
 
-export class DnsDesk {
+export class DnsApi {
   readonly dns: DnsServer = new DnsServer();
   readonly #texts = new Map<string, readonly string[]>();
   readonly #server: Server;

@@ -2,8 +2,7 @@
 // Invariant: read through the front door only.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { getText } from '../rig/server-process.ts';
-import type { ClusterNode } from './cluster-node.ts';
+import { getText } from './server-process.ts';
 
 /** What `GET /admin/gossip/status` says, as far as it is needed here. */
 export interface Status {
@@ -13,16 +12,20 @@ export interface Status {
   }[];
 }
 
+interface Node {
+  readonly adminUrl: string;
+}
+
 const POLL_MS = 50;
 const EQUAL_LIMIT_MS = 60_000;
 
-export async function statusOf({ adminUrl }: ClusterNode): Promise<Status | undefined> {
+export async function statusOf({ adminUrl }: Node): Promise<Status | undefined> {
   const text = await getText(`${adminUrl}/admin/gossip/status`);
   return text === undefined ? undefined : (JSON.parse(text) as Status);
 }
 
 /** How long until all nodes know each other and have the same digest, ms. */
-export async function untilEqual(nodes: readonly ClusterNode[]): Promise<number> {
+export async function untilEqual(nodes: readonly Node[]): Promise<number> {
   const startMs = performance.now();
   let digests: readonly (string | undefined)[] = [];
   while (performance.now() < startMs + EQUAL_LIMIT_MS) {
