@@ -4,9 +4,11 @@ import { acmeFeature } from './features/acme/feature.ts';
 import { auditFeature } from './features/audit/feature.ts';
 import { caFeature } from './features/ca/feature.ts';
 import { clusterFeature } from './features/cluster/feature.ts';
+import { installationFeature } from './features/installation/feature.ts';
 import { issuanceLogFeature } from './features/issuance-log/feature.ts';
 import { notificationsFeature } from './features/notifications/feature.ts';
 import { operatorsFeature } from './features/operators/feature.ts';
+import { overviewFeature } from './features/overview/feature.ts';
 import { revocationFeature } from './features/revocation/feature.ts';
 import type { Feature } from './node/feature.ts';
 
@@ -18,5 +20,7 @@ export const FEATURES: readonly Feature[] = [
   acmeFeature,
   revocationFeature,
   clusterFeature,
+  installationFeature,
+  overviewFeature,
   notificationsFeature,
 ];

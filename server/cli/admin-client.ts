@@ -10,6 +10,7 @@ import { printableData } from '../../io/printable.ts';
 import { TRIAL } from '../api/dry-run.ts';
 import type { Method } from '../api/route.ts';
 import type { Config } from '../config/setting/config.ts';
+import type { Context, SignedRequest } from './command.ts';
 import type { Remote } from './remote.ts';
 
 type Headers = Readonly<Record<string, string>>;
@@ -40,11 +41,11 @@ export class AdminFailure extends OperatorError {
 }
 
 /** A server's configuration, optionally with a remote URL and credentials. */
-export type AskedServer = Config & { readonly remote?: Remote };
+export type AdminServer = Config & { readonly remote?: Remote } & Pick<Context, 'hostProof'>;
 
 /** Calls the admin API and returns its JSON response. Rejects with an AdminFailure. */
-export async function askAdmin(
-  server: AskedServer,
+export async function requestAdmin(
+  server: AdminServer,
   method: Method,
   path: string,
   body?: object,
@@ -60,12 +61,12 @@ export async function askAdmin(
 
 /** Checks authorization without acting. Rejects with the server's reason if it is denied. */
 export async function requireAllowed(
-  server: AskedServer,
+  server: AdminServer,
   method: Method,
   path: string,
 ): Promise<void> {
   try {
-    await askAdmin(server, method, `${path}?${TRIAL}`);
+    await requestAdmin(server, method, `${path}?${TRIAL}`);
   } catch (error) {
     // Older servers check the role first, and then reject the request as unknown.
     const isOlder = error instanceof AdminFailure && [400, 404].includes(error.status ?? 0);
@@ -73,9 +74,9 @@ export async function requireAllowed(
   }
 }
 
-/** Like `askAdmin`, but returns the response as text, whatever its status. */
+/** Like `requestAdmin`, but returns the response as text, whatever its status. */
 export function callAdmin(
-  server: AskedServer,
+  server: AdminServer,
   method: Method,
   path: string,
   body = '',
@@ -119,19 +120,14 @@ export function callAdmin(
 }
 
 /** Authenticates with an operator's token, or by proving access to this host's cluster secret. */
-async function credentials(
-  server: AskedServer,
-  said: { readonly method: string; readonly target: string; readonly body: string },
-): Promise<Headers> {
+async function credentials(server: AdminServer, request: SignedRequest): Promise<Headers> {
   const { token } = server.remote ?? {};
   if (token !== undefined) return { Authorization: `Bearer ${token}` };
-  // Imported lazily: the key code takes longer to load than simple commands take to run.
-  const { proofFor } = await import('./host-key.ts');
-  const proof = proofFor(server, said);
+  const proof = await server.hostProof(server, request);
   return proof === undefined ? {} : { Authorization: proof };
 }
 
-function nameOf({ remote, admin }: AskedServer): string {
+function nameOf({ remote, admin }: AdminServer): string {
   return remote?.url?.origin ?? admin.listenAddr;
 }
 

@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { COMMANDS } from '../commands.ts';
 import type { Command } from './command.ts';
 import { type CommandLine, parseCommandLine } from './command-line.ts';
-import { COMMANDS } from './commands.ts';
 
 const parse = (...args: string[]): CommandLine => parseCommandLine(args, COMMANDS);
 

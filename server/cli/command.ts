@@ -1,11 +1,12 @@
-// The type of an `akamu` command. The parser, the help and the dispatcher are all driven by the
-// table in commands.ts.
-// Invariant: a handler does I/O only through its `Context`, and returns an exit code.
+// The type of an `akamu` command. The parser, the help and the dispatcher are all driven by a
+// table of these.
+// Invariant: a handler does I/O only through its `Context`, and never exits the process.
 
 import type { Log } from '../../io/log.ts';
+import { OperatorError } from '../../io/operator-error.ts';
 import type { LoadResult } from '../config/index.ts';
 import type { Config } from '../config/setting/config.ts';
-import type { Ask } from './terminal.ts';
+import type { Prompt } from './terminal.ts';
 
 /** Exit codes that scripts can rely on. The simulator has its own. */
 export const EXIT = { ok: 0, failure: 1, usage: 2 } as const;
@@ -47,13 +48,19 @@ export interface Command {
   readonly options: readonly Option[];
   /** The command parses its own arguments, including `--help`. */
   readonly readsItself?: true;
-  /** `rest`: the arguments that the command parses itself. */
+  /** `rest`: the arguments that the command parses itself. No exit code means success. */
   readonly run: (
     values: OptionValues,
     context: Context,
     rest: readonly string[],
-  ) => Promise<ExitCode>;
+  ) => Promise<ExitCode> | Promise<void>;
 }
+
+/** An invalid option or argument. The command exits with `EXIT.usage`. */
+export class UsageError extends OperatorError {}
+
+/** The message lists the errors in the config file, and is printed as it is. */
+export class InvalidConfig extends Error {}
 
 /** The simulator, which is loaded on demand. */
 export interface Simulator {
@@ -67,16 +74,16 @@ export interface Context {
   /** Data, for programs to read. */
   readonly print: (text: string) => void;
   /** Progress and errors, for people. */
-  readonly tell: (text: string) => void;
+  readonly stderr: (text: string) => void;
   /** Absent if the session is not interactive. */
-  readonly ask?: Ask | undefined;
-  /** Whether `print` and `tell` write to a terminal with colours enabled. */
-  readonly hasColors: { readonly print: boolean; readonly tell: boolean };
+  readonly prompt?: Prompt | undefined;
+  /** Whether `print` and `stderr` write to a terminal with colours enabled. */
+  readonly hasColors: { readonly print: boolean; readonly stderr: boolean };
   /** Whether stdout is a terminal. Tools such as `grep` need one unwrapped line per item. */
   readonly isTerminal: boolean;
   /** False once the reader has closed stdout, as `head` does. */
   readonly isRead: () => boolean;
-  /** Whether `tell` writes to the systemd journal. */
+  /** Whether `stderr` writes to the systemd journal. */
   readonly isJournal: boolean;
   readonly version: string;
   /** The environment of the process. */
@@ -86,6 +93,15 @@ export interface Context {
   /** Runs the server until it is told to stop. `reload` reads the configuration again. */
   readonly serve: (config: Config, log: Log, reload: () => LoadResult) => Promise<void>;
   readonly simulator: () => Promise<Simulator>;
+  /** An Authorization header for the local server; undefined if this user cannot read its secret. */
+  readonly hostProof: (config: Config, request: SignedRequest) => Promise<string | undefined>;
+}
+
+/** The parts of an admin request that a host proof covers. */
+export interface SignedRequest {
+  readonly method: string;
+  readonly target: string;
+  readonly body: string;
 }
 
 /** The value of an option that takes one, or of the argument. */
@@ -100,6 +116,6 @@ export function listOption(values: OptionValues, name: string): readonly string[
 }
 
 /** Loads a handler lazily, since its imports take longer than most commands take to run. */
-export function later(load: () => Promise<Command['run']>): Command['run'] {
-  return async (values, context, rest) => (await load())(values, context, rest);
+export function lazy(load: () => Promise<Command['run']>): Command['run'] {
+  return async (values, context, rest) => (await (await load())(values, context, rest)) ?? EXIT.ok;
 }

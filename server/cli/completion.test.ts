@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
-import { COMMANDS } from './commands.ts';
+import { COMMANDS } from '../commands.ts';
 import { SHELLS, type Shell } from './shells.ts';
 import { runCommand } from './testing/command.ts';
 

@@ -16,7 +16,7 @@ export function printCompletion(commands: () => readonly Command[]): Command['ru
       const close = nearest(name, Object.keys(SHELLS));
       const suggestion = close === undefined ? '.' : `; did you mean ${close}?`;
       const known = Object.keys(SHELLS).join(', ');
-      context.tell(
+      context.stderr(
         `akamu completion: unknown shell ${quote(name)}${suggestion} Supported shells: ${known}\n`,
       );
       return EXIT.usage;

@@ -51,3 +51,20 @@ export const SERVER_OPTIONS: readonly Option[] = [
 ];
 
 export const JSON_OPTION: Option = { name: 'json', doc: 'Print the result as JSON.' };
+
+export const YES: Option = { name: 'yes', short: 'y', doc: 'Skip the confirmation prompt.' };
+
+export const LIMIT: Option = {
+  name: 'limit',
+  value: 'COUNT',
+  doc: 'Maximum number of results. Default: 50.',
+};
+
+export const FORCE: Option = { name: 'force', doc: 'Overwrite the file if it exists.' };
+
+export const NEW_CONFIG: Option = {
+  name: 'config',
+  short: 'c',
+  value: 'FILE',
+  doc: 'Config file to create. Default: ./akamu.toml.',
+};

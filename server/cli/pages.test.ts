@@ -4,9 +4,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { COMMANDS } from '../commands.ts';
 import { readConfig } from '../config/index.ts';
 import { parseCommandLine } from './command-line.ts';
-import { COMMANDS } from './commands.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const DOCS = readdirSync(new URL('docs', ROOT)).filter((name) => name.endsWith('.md'));

@@ -3,18 +3,17 @@
 
 import { printable } from '../../io/printable.ts';
 import { AdminFailure, callAdmin } from './admin-client.ts';
-import type { Context, ExitCode, OptionValues } from './command.ts';
-import { withConfig } from './server-command.ts';
+import type { Context, OptionValues } from './command.ts';
+import { findServer } from './server-command.ts';
 
-export function showReadiness(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withConfig('akamu ready', values, context, async (config) => {
-    const { status, text } = await callAdmin(config, 'GET', '/readyz');
-    const said = text
-      .trim()
-      .split('\n')
-      .map((line) => printable(line))
-      .join('\n  ');
-    if (status !== 200) throw new AdminFailure(said);
-    context.print(`${said}\n`);
-  });
+export async function showReadiness(values: OptionValues, context: Context): Promise<void> {
+  const config = findServer(values, context);
+  const { status, text } = await callAdmin(config, 'GET', '/readyz');
+  const said = text
+    .trim()
+    .split('\n')
+    .map((line) => printable(line))
+    .join('\n  ');
+  if (status !== 200) throw new AdminFailure(said);
+  context.print(`${said}\n`);
 }

@@ -3,9 +3,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { COMMANDS } from '../commands.ts';
 import { EXIT } from './command.ts';
 import { parseCommandLine } from './command-line.ts';
-import { COMMANDS } from './commands.ts';
 
 const NODE = 'ghCYXYUc7vAaPQZgQWFYAczJ2rY';
 /** Words and argument, and the options besides --config; those with a value have it. */

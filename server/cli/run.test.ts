@@ -5,9 +5,9 @@ import { stripVTControlCharacters } from 'node:util';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { OperatorError } from '../../io/operator-error.ts';
+import { COMMANDS } from '../commands.ts';
 import { exampleConfig } from '../config/index.ts';
 import type { Context as CommandContext } from './command.ts';
-import { COMMANDS } from './commands.ts';
 import { messageText } from './layout.ts';
 import { programVersion, runCommandLine } from './run.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
@@ -79,7 +79,7 @@ test('whoever is lost sees what there is, and below that what was wrong', async 
 
 test('colours are for a terminal that wants them, and change no word', async () => {
   for (const args of [['--help'], ['sevre'], []]) {
-    const colored = await runCommand(args, { hasColors: { print: true, tell: true } });
+    const colored = await runCommand(args, { hasColors: { print: true, stderr: true } });
     const text = colored.out + colored.err;
     assert.match(text, '\u001b[');
     const plain = await runCommand(args);
@@ -126,7 +126,7 @@ test('a command that throws exits with 1 and does not take the process along', a
   };
   const command = { words: ['x'], summary: '', details: [], options: [], run };
   let told = '';
-  const context = { tell: (text: string) => void (told += text) } as unknown as CommandContext;
+  const context = { stderr: (text: string) => void (told += text) } as unknown as CommandContext;
   assert.is(await runCommandLine(['x'], context, [command]), 1);
   assert.match(told, /^akamu x: Error: broken\n/);
 });

@@ -4,9 +4,15 @@
 
 import { readFileSync } from 'node:fs';
 import { accountOf } from '../../io/operator-error.ts';
-import { type Command, type Context, EXIT, type ExitCode } from './command.ts';
+import {
+  type Command,
+  type Context,
+  EXIT,
+  type ExitCode,
+  InvalidConfig,
+  UsageError,
+} from './command.ts';
 import { type CommandLine, commandOf, parseCommandLine } from './command-line.ts';
-import { COMMANDS } from './commands.ts';
 import { helpText, usageOf } from './help.ts';
 import { messageText, painter } from './layout.ts';
 import { withServiceConfig } from './service-config.ts';
@@ -15,7 +21,7 @@ import { withServiceConfig } from './service-config.ts';
 export async function runCommandLine(
   args: readonly string[],
   context: Context,
-  commands: readonly Command[] = COMMANDS,
+  commands: readonly Command[],
 ): Promise<ExitCode> {
   const parsed = parseCommandLine(args, commands);
   switch (parsed.kind) {
@@ -26,7 +32,7 @@ export async function runCommandLine(
       context.print(`akamu ${context.version}\n`);
       return EXIT.ok;
     case 'mistake':
-      context.tell(mistakeText(parsed, commands, context));
+      context.stderr(mistakeText(parsed, commands, context));
       return EXIT.usage;
     case 'run':
       return runCommand(parsed, context);
@@ -39,7 +45,7 @@ function mistakeText(
   commands: readonly Command[],
   { hasColors, isTerminal }: Context,
 ): string {
-  const paint = painter(hasColors.tell);
+  const paint = painter(hasColors.stderr);
   const isLost = !isGuessed && commandOf(words, commands) === undefined;
   const above = isLost
     ? helpText(words, commands, paint)
@@ -52,12 +58,17 @@ async function runCommand(
   context: Context,
 ): Promise<ExitCode> {
   try {
-    return await command.run(withServiceConfig(command, values, context), context, rest);
+    const code = await command.run(withServiceConfig(command, values, context), context, rest);
+    return code ?? EXIT.ok;
   } catch (error) {
-    const message = `akamu ${command.words.join(' ')}: ${accountOf(error)}`;
-    context.tell(messageText(message, context.isTerminal));
-    return EXIT.failure;
+    reportFailure(command.words, error, context);
+    return error instanceof UsageError ? EXIT.usage : EXIT.failure;
   }
+}
+
+export function reportFailure(words: readonly string[], error: unknown, context: Context): void {
+  const message = messageText(`akamu ${words.join(' ')}: ${accountOf(error)}`, context.isTerminal);
+  context.stderr(error instanceof InvalidConfig ? error.message : message);
 }
 
 /** Read from package.json at run time, so a build cannot carry an old one. */

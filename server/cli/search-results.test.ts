@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { listedSerial } from '../features/acme/cli/serial.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import type { Context } from './command.ts';
-import { listedSerial } from './search-results.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
@@ -35,8 +35,8 @@ test.after(async () => {
 });
 
 const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
-const akamuAsked = (ask: Context['ask'], ...args: string[]): Promise<CommandRun> => {
-  return runCommand([...args, '--config', config], { ask });
+const akamuAsked = (prompt: Context['prompt'], ...args: string[]): Promise<CommandRun> => {
+  return runCommand([...args, '--config', config], { prompt });
 };
 
 test('what makes no sense is a wrong command line, and says what would', async () => {

@@ -1,9 +1,9 @@
 // Fetches search results page by page, and prints them as a table 80 characters wide.
 // Invariant: it fetches no more than it shows.
 
-import { AdminFailure, type AskedServer, askAdmin } from './admin-client.ts';
-import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { columns, definitions, messageText, WIDTH } from './layout.ts';
+import { AdminFailure, type AdminServer, requestAdmin } from './admin-client.ts';
+import { type Context, type OptionValues, textOption, UsageError } from './command.ts';
+import { columns, definitions, WIDTH } from './layout.ts';
 import { show } from './server-command.ts';
 
 export interface Found<T> {
@@ -15,23 +15,14 @@ export interface Found<T> {
 /** The server's maximum page size. */
 const PAGE = 200;
 const LIMIT = 50;
-const MOST = 10_000;
-/** A prefix of this length identifies a certificate, and is accepted in place of its serial. */
-export const SERIAL_DIGITS = 12;
-/** Certificates from the issuance log have short serials, which differ only at the end. */
-const MAX_SHOWN = 16;
-
-/** A serial number as shown in lists. */
-export function listedSerial(serial: string): string {
-  return serial.length <= MAX_SHOWN ? serial : serial.slice(0, SERIAL_DIGITS);
-}
+const MAX_LIMIT = 10_000;
 
 /** Search parameters from the command line, under the server's names for them. */
 export type Query = { readonly [name: string]: string | undefined };
 
 /** Fetches at most `limit` results. */
 export async function fetchFound<T>(
-  server: AskedServer,
+  server: AdminServer,
   path: string,
   query: Query,
   limit: number,
@@ -44,7 +35,7 @@ export async function fetchFound<T>(
       limit: String(Math.min(PAGE, limit - items.length)),
       after: next ?? undefined,
     };
-    const page = (await askAdmin(server, 'GET', `${path}?${queryText(asked)}`)) as Found<T>;
+    const page = (await requestAdmin(server, 'GET', `${path}?${queryText(asked)}`)) as Found<T>;
     if (!Array.isArray(page.items)) {
       throw new AdminFailure(
         'unexpected response from the server; it may be running another version',
@@ -54,19 +45,6 @@ export async function fetchFound<T>(
     next = page.next;
   } while (next !== null && items.length < limit);
   return { items, next };
-}
-
-/** The full serial number with this prefix; undefined if there is none. */
-export async function serialFrom(
-  server: AskedServer,
-  beginning: string,
-): Promise<string | undefined> {
-  const query = { serial: beginning };
-  const { items } = await fetchFound<{ readonly serial: string }>(server, '/admin/certs', query, 2);
-  if (items.length > 1) {
-    throw new AdminFailure('more than one serial number has this prefix; give more digits');
-  }
-  return items[0]?.serial;
 }
 
 /** Prints the results, truncating the last column at the end of the line. `moreOf` adds lines to it. */
@@ -84,9 +62,9 @@ export function showFound<T>(
     return items.length === 0 ? '' : `${table([titles, ...items.flatMap(rowsOf)]).join('\n')}\n`;
   });
   if (values.has('json')) return;
-  if (found.items.length === 0) context.tell('no results\n');
+  if (found.items.length === 0) context.stderr('no results\n');
   else if (found.next !== null) {
-    context.tell(`showing the first ${found.items.length} results; use --limit to see more\n`);
+    context.stderr(`showing the first ${found.items.length} results; use --limit to see more\n`);
   }
 }
 
@@ -98,35 +76,23 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
   });
 }
 
-/** The value of `--limit`. If it is invalid, prints an error and returns undefined. */
-export function limitIn(
-  command: string,
-  values: OptionValues,
-  context: Context,
-): number | undefined {
+export function limitOption(values: OptionValues): number {
   const text = textOption(values, 'limit') ?? String(LIMIT);
   const limit = /^\d{1,5}$/.test(text) ? Number(text) : 0;
-  if (limit >= 1 && limit <= MOST) return limit;
-  context.tell(`${command}: --limit must be a number from 1 to ${MOST}\n`);
-  return undefined;
+  if (limit >= 1 && limit <= MAX_LIMIT) return limit;
+  throw new UsageError(`--limit must be a number from 1 to ${MAX_LIMIT}`);
 }
 
-/** The error message for an invalid `--state`, if any. */
-export function stateFault(values: OptionValues, states: readonly string[]): string | undefined {
+export function stateOption(values: OptionValues, states: readonly string[]): string | undefined {
   const state = textOption(values, 'state');
-  if (state === undefined || states.includes(state)) return undefined;
-  return `--state must be one of ${states.join(', ')}`;
+  if (state === undefined || states.includes(state)) return state;
+  throw new UsageError(`--state must be one of ${states.join(', ')}`);
 }
 
 /** Formats the details of one item as names and values. */
 export function facts(rows: readonly (readonly [name: string, value: string | null])[]): string {
   const shown = rows.filter((row): row is [string, string] => row[1] !== null && row[1] !== '');
   return `${definitions(shown, 0).join('\n')}\n`;
-}
-
-export function misused(context: Context, message: string): ExitCode {
-  context.tell(messageText(message, context.isTerminal));
-  return EXIT.usage;
 }
 
 export function momentOf(ms: number): string {

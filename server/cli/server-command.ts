@@ -1,38 +1,24 @@
-// Shared code for commands that call the running server: finds it from its configuration, reports
-// errors, and prints the response.
+// Shared code for commands that call the running server: finds it from its configuration, and
+// prints the response.
 // Invariant: a response is printed as plain text, whatever control characters it contains.
 // Never here: individual commands, or HTTP (admin-client.ts).
 
-import { plainJson, printableData } from '../../io/printable.ts';
+import { plainJson, printableData, wrap } from '../../io/printable.ts';
 import { loadConfig, renderErrors, type WantedSecrets } from '../config/index.ts';
-import type { Config } from '../config/setting/config.ts';
-import { AdminFailure, type AskedServer } from './admin-client.ts';
-import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { messageText } from './layout.ts';
+import { AdminFailure, type AdminServer } from './admin-client.ts';
+import { type Context, InvalidConfig, type OptionValues, textOption } from './command.ts';
+import { messageText, WIDTH } from './layout.ts';
 import { remoteOf } from './remote.ts';
 
-/** Runs with the configuration. Failures that name their fix are printed, not thrown. */
-export async function withConfig(
-  command: string,
+/** The server that a command calls, from the config file, the options and the environment. */
+export function findServer(
   values: OptionValues,
-  context: Context,
-  run: (config: Config) => Promise<void>,
+  { env, hostProof }: Context,
   secrets: WantedSecrets = 'none',
-): Promise<ExitCode> {
+): AdminServer {
   const loaded = loadConfig(textOption(values, 'config'), secrets);
-  if (!loaded.ok) {
-    context.tell(renderErrors(loaded.errors));
-    return EXIT.failure;
-  }
-  try {
-    const asked: AskedServer = { ...loaded.config, remote: remoteOf(values, context.env) };
-    await run(asked);
-    return EXIT.ok;
-  } catch (error) {
-    if (!(error instanceof AdminFailure)) throw error;
-    context.tell(messageText(`${command}: ${error.message}`, context.isTerminal));
-    return EXIT.failure;
-  }
+  if (!loaded.ok) throw new InvalidConfig(renderErrors(loaded.errors));
+  return { ...loaded.config, remote: remoteOf(values, env), hostProof };
 }
 
 /** Prints a response: as JSON with --json, otherwise formatted by `textOf`. */
@@ -51,4 +37,36 @@ export function show<T>(
 export function read<T>(answer: unknown, member: string): T {
   if (typeof answer === 'object' && answer !== null && member in answer) return answer as T;
   throw new AdminFailure('unexpected response from the server; it may be running another version');
+}
+
+/** Writes a result message to stderr, wrapped if that is a terminal. */
+export function wrapping({ stderr, isTerminal }: Context): Context['stderr'] {
+  return (text) => stderr(messageText(text.trimEnd(), isTerminal));
+}
+
+/** The suffix of the result message. */
+export function already(changed: boolean): string {
+  return changed ? '\n' : ' (no change)\n';
+}
+
+/** Asks for confirmation, and prints `otherwise` if it is not given. */
+export async function isAgreed(
+  values: OptionValues,
+  context: Context,
+  question: string,
+  otherwise: string,
+): Promise<boolean> {
+  if (values.has('yes')) return true;
+  if (context.prompt === undefined) {
+    context.stderr(`${otherwise}: no terminal to confirm on; pass --yes\n`);
+    return false;
+  }
+  const answer = await context.prompt(wrap(question, WIDTH).join('\n'));
+  const word = answer?.trim().toLowerCase() ?? '';
+  if (word === 'yes') return true;
+  // Explain why nothing happened, in case the user meant to confirm.
+  context.stderr(
+    word === 'y' ? `${otherwise}: type the full word "yes" to confirm\n` : `${otherwise}\n`,
+  );
+  return false;
 }

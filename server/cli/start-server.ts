@@ -24,11 +24,11 @@ export async function startServer(values: OptionValues, context: Context): Promi
   const loaded = load();
   if (!loaded.ok) {
     const text = renderErrors(loaded.errors);
-    context.tell(context.isJournal ? withPriority('error', text) : text);
+    context.stderr(context.isJournal ? withPriority('error', text) : text);
     return EXIT.failure;
   }
   const { config, file } = loaded;
-  const log = createProcessLog(config.log, context.isJournal, context.tell);
+  const log = createProcessLog(config.log, context.isJournal, context.stderr);
   log.info('node', 'starting', { version: context.version, config: file ?? 'built-in defaults' });
   tellWarnings(loaded, log);
   try {

@@ -6,7 +6,7 @@ import { isatty, ReadStream } from 'node:tty';
 import { printable } from '../../io/printable.ts';
 
 /** The answer without its newline; undefined if the user cancels (Ctrl-C, Ctrl-D). */
-export type Ask = (
+export type Prompt = (
   question: string,
   how?: { readonly isSecret: boolean },
 ) => Promise<string | undefined>;
@@ -20,7 +20,7 @@ const CTRL_U = 21;
 const ENDS: readonly number[] = [LINE_FEED, CARRIAGE_RETURN];
 
 /** Undefined unless both input and output are terminals. */
-export function terminal(): Ask | undefined {
+export function terminal(): Prompt | undefined {
   if (!isatty(STDIN) || !isatty(STDERR)) return undefined;
   return async (question, { isSecret } = { isSecret: false }) => {
     const { answer, isEarly } = await readLine(question, isSecret);

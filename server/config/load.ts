@@ -1,6 +1,6 @@
 // Finds the configuration file, reads it and passes it to the parser.
 // Invariant: one read of a bounded, regular file. Every failure is returned as an error that names
-// the file and the fix. Never here: what a key means, writing a file (server/cli/init.ts).
+// the file and the fix. Never here: what a key means, writing a file (server/features/installation/init.ts).
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
 import type { ConfigError, Fault } from './error.ts';

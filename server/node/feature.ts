@@ -2,6 +2,7 @@
 // Invariant: every command loads every feature's `feature.ts`, so that file imports only types and
 // small tables. Everything else is loaded on demand, through a function that calls `import()`.
 
+import type { Command } from '../cli/command.ts';
 import type { JobContext, Task } from './jobs.ts';
 
 export interface Feature {
@@ -9,4 +10,6 @@ export interface Feature {
   readonly name: string;
   /** Its background jobs. */
   readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
+  /** Its `akamu` commands. Wrap each handler in `lazy`. */
+  readonly commands?: readonly Command[];
 }

@@ -1,5 +1,6 @@
 // Runs a command line in this process and captures its output.
 
+import { COMMANDS, hostProof } from '../../commands.ts';
 import type { Context } from '../command.ts';
 import { runCommandLine } from '../run.ts';
 
@@ -15,11 +16,11 @@ export async function runCommand(
   { print = () => {}, ...context }: Partial<Context> = {},
 ): Promise<CommandRun> {
   let [out, err] = ['', ''];
-  const code = await runCommandLine(args, {
-    tell: (text) => {
+  const whole: Context = {
+    stderr: (text) => {
       err += text;
     },
-    hasColors: { print: false, tell: false },
+    hasColors: { print: false, stderr: false },
     isTerminal: false,
     isRead: () => true,
     isJournal: false,
@@ -27,11 +28,13 @@ export async function runCommand(
     env: {},
     serve: async () => {},
     simulator: async () => (await import('../../../sim/cli/simulator.ts')).simulator('akamu sim'),
+    hostProof,
     ...context,
     print: (text) => {
       out += text;
       print(text);
     },
-  });
+  };
+  const code = await runCommandLine(args, whole, COMMANDS);
   return { code, out, err };
 }

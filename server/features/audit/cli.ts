@@ -5,16 +5,17 @@
 import { withReasonName } from '../../../core/features/acme/records/revocation-reason.ts';
 import { type AuditPage, endOf } from '../../../core/features/audit/page.ts';
 import { firstOf, plainJson, printable } from '../../../io/printable.ts';
-import { AdminFailure, type AskedServer, askAdmin } from '../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, requestAdmin } from '../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
   type ExitCode,
   type OptionValues,
   textOption,
+  UsageError,
 } from '../../cli/command.ts';
 import { folded } from '../../cli/layout.ts';
-import { read, withConfig } from '../../cli/server-command.ts';
+import { findServer, read } from '../../cli/server-command.ts';
 import type { AuditLine } from './queries.ts';
 import { readLog, SHA256, type Verdict, verifyCopy } from './verify-copy.ts';
 
@@ -27,38 +28,36 @@ interface Stored {
   readonly next: number | null;
 }
 
-export function showAudit(values: OptionValues, context: Context): Promise<ExitCode> {
+export async function showAudit(values: OptionValues, context: Context): Promise<void> {
   const limit = Number(textOption(values, 'limit') ?? LINES);
   if (!Number.isInteger(limit) || limit < 1) {
-    context.tell('akamu audit list: --limit must be a positive integer\n');
-    return Promise.resolve(EXIT.usage);
+    throw new UsageError('--limit must be a positive integer');
   }
-  return withConfig('akamu audit list', values, context, async (config) => {
-    const query = new URLSearchParams({ limit: String(Math.min(limit, PAGE)) });
-    for (const word of textOption(values, 'text')?.split(' ') ?? []) query.append('text', word);
-    const since = textOption(values, 'since');
-    if (since !== undefined) query.set('since', since);
-    const node = textOption(values, 'node');
-    if (node !== undefined) query.set('node', await wholeId(config, node));
-    let left = limit;
-    let isMore = false;
-    for (let next: string | null = ''; next !== null && left > 0 && context.isRead(); ) {
-      if (next !== '') query.set('after', next);
-      const answer = await askAdmin(config, 'GET', `/admin/audit?${query}`);
-      const page = read<{ items: readonly AuditLine[]; next: string | null }>(answer, 'items');
-      const items = page.items.slice(0, left);
-      for (const item of items)
-        context.print(
-          `${values.has('json') ? plainJson(item) : folded(textOf(item), context.isTerminal)}\n`,
-        );
-      left -= items.length;
-      next = page.next;
-      isMore = next !== null || items.length < page.items.length;
-    }
-    if (left === limit && !values.has('json')) context.tell('no results\n');
-    if (left === 0 && isMore)
-      context.tell(`showing the first ${limit} entries; use --limit to see more\n`);
-  });
+  const config = findServer(values, context);
+  const query = new URLSearchParams({ limit: String(Math.min(limit, PAGE)) });
+  for (const word of textOption(values, 'text')?.split(' ') ?? []) query.append('text', word);
+  const since = textOption(values, 'since');
+  if (since !== undefined) query.set('since', since);
+  const node = textOption(values, 'node');
+  if (node !== undefined) query.set('node', await wholeId(config, node));
+  let left = limit;
+  let isMore = false;
+  for (let next: string | null = ''; next !== null && left > 0 && context.isRead(); ) {
+    if (next !== '') query.set('after', next);
+    const answer = await requestAdmin(config, 'GET', `/admin/audit?${query}`);
+    const page = read<{ items: readonly AuditLine[]; next: string | null }>(answer, 'items');
+    const items = page.items.slice(0, left);
+    for (const item of items)
+      context.print(
+        `${values.has('json') ? plainJson(item) : folded(textOf(item), context.isTerminal)}\n`,
+      );
+    left -= items.length;
+    next = page.next;
+    isMore = next !== null || items.length < page.items.length;
+  }
+  if (left === limit && !values.has('json')) context.stderr('no results\n');
+  if (left === 0 && isMore)
+    context.stderr(`showing the first ${limit} entries; use --limit to see more\n`);
 }
 
 /** Exits with 1 if a chain is broken. Verifying a file needs no server. */
@@ -66,17 +65,14 @@ export async function verifyAudit(values: OptionValues, context: Context): Promi
   const file = textOption(values, 'file');
   if (file !== undefined) {
     const { verdicts, skipped } = verifyCopy(readLog(file));
-    if (skipped > 0) context.tell(`other syslog messages skipped: ${skipped}\n`);
-    return tell(verdicts, values, context, `${printable(file)} is empty`);
+    if (skipped > 0) context.stderr(`other syslog messages skipped: ${skipped}\n`);
+    return showVerdicts(verdicts, values, context, `${printable(file)} is empty`);
   }
-  let isSound: ExitCode = EXIT.ok;
-  const code = await withConfig('akamu audit verify', values, context, async (config) => {
-    isSound = tell(await ofNodes(config), values, context, 'there is no audit log yet');
-  });
-  return code === EXIT.ok ? isSound : code;
+  const config = findServer(values, context);
+  return showVerdicts(await ofNodes(config), values, context, 'there is no audit log yet');
 }
 
-function tell(
+function showVerdicts(
   verdicts: readonly Verdict[],
   values: OptionValues,
   context: Context,
@@ -88,24 +84,24 @@ function tell(
       context.print(`${folded(verdictText(verdict), context.isTerminal)}\n`);
     }
   }
-  if (verdicts.length === 0) context.tell(`${nothing}\n`);
+  if (verdicts.length === 0) context.stderr(`${nothing}\n`);
   return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
 }
 
-async function ofNodes(config: AskedServer): Promise<readonly Verdict[]> {
+async function ofNodes(config: AdminServer): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
   for (const node of await chainsOf(config)) verdicts.push(await ofNode(config, node));
   return verdicts;
 }
 
-async function chainsOf(config: AskedServer): Promise<readonly string[]> {
-  const answer = await askAdmin(config, 'GET', '/admin/audit/chains');
+async function chainsOf(config: AdminServer): Promise<readonly string[]> {
+  const answer = await requestAdmin(config, 'GET', '/admin/audit/chains');
   const { chains } = read<{ chains: readonly { node: string }[] }>(answer, 'chains');
   return chains.map(({ node }) => node);
 }
 
 /** Expands an id prefix, since the listing shows only prefixes. */
-async function wholeId(config: AskedServer, beginning: string): Promise<string> {
+async function wholeId(config: AdminServer, beginning: string): Promise<string> {
   const chains = await chainsOf(config);
   const begun = chains.filter((node) => node.startsWith(beginning));
   const [first = beginning] = begun;
@@ -114,12 +110,12 @@ async function wholeId(config: AskedServer, beginning: string): Promise<string> 
   throw new AdminFailure(`more than one node ID starts with "${beginning}"; give more of the ID`);
 }
 
-async function ofNode(config: AskedServer, node: string): Promise<Verdict> {
+async function ofNode(config: AdminServer, node: string): Promise<Verdict> {
   const faults: string[] = [];
   let [first, last, hash]: [number | undefined, number, string] = [undefined, 0, ''];
   for (let next: number | null = 0; next !== null; ) {
     const path: string = `/admin/audit/chains/${encodeURIComponent(node)}?page=${next}`;
-    const answer: Stored = read<Stored>(await askAdmin(config, 'GET', path), 'pages');
+    const answer: Stored = read<Stored>(await requestAdmin(config, 'GET', path), 'pages');
     for (const page of answer.pages) {
       // The oldest remaining line follows one that no node still has.
       if (first !== undefined && page.first !== last + 1) {

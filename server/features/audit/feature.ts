@@ -1,7 +1,9 @@
 // Adds the audit log, its queries and its sinks to the server.
 
 import type { Feature } from '../../node/feature.ts';
+import { AUDIT_COMMANDS } from './commands.ts';
 
 export const auditFeature: Feature = {
   name: 'audit',
+  commands: AUDIT_COMMANDS,
 };

@@ -1,7 +1,9 @@
 // Adds the CAs, their keys and their chains to the server.
 
 import type { Feature } from '../../node/feature.ts';
+import { CA_COMMANDS } from './commands.ts';
 
 export const caFeature: Feature = {
   name: 'ca',
+  commands: CA_COMMANDS,
 };

@@ -1,7 +1,9 @@
 // Adds cluster membership and health to the server.
 
 import type { Feature } from '../../node/feature.ts';
+import { CLUSTER_COMMANDS } from './commands.ts';
 
 export const clusterFeature: Feature = {
   name: 'cluster',
+  commands: CLUSTER_COMMANDS,
 };

@@ -1,7 +1,9 @@
 // Adds the issuance log, its cosigners and its auditor to the server.
 
 import type { Feature } from '../../node/feature.ts';
+import { LOG_COMMANDS } from './commands.ts';
 
 export const issuanceLogFeature: Feature = {
   name: 'issuance-log',
+  commands: LOG_COMMANDS,
 };

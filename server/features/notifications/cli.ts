@@ -1,10 +1,10 @@
 // `akamu notify test`: has the running server send a test notification, and reports the outcome
 // for each channel. Never here: sending (server/features/notifications/channels.ts).
 
-import { AdminFailure, askAdmin } from '../../cli/admin-client.ts';
+import { AdminFailure, requestAdmin } from '../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/command.ts';
 import { definitions } from '../../cli/layout.ts';
-import { read, show, withConfig } from '../../cli/server-command.ts';
+import { findServer, read, show } from '../../cli/server-command.ts';
 import type { ChannelTest } from './channels.ts';
 
 interface Tested {
@@ -15,15 +15,12 @@ const NO_CHANNELS =
   'no channels are configured; set webhook_url or mail_to in [notices], then run: akamu reload';
 
 export async function testNotifications(values: OptionValues, context: Context): Promise<ExitCode> {
-  let isDelivered = false;
-  const code = await withConfig('akamu notify test', values, context, async (config) => {
-    const answer = await askAdmin(config, 'POST', '/admin/notifications/test');
-    const tested = read<Tested>(answer, 'channels');
-    if (tested.channels.length === 0) throw new AdminFailure(NO_CHANNELS);
-    show(values, context, tested, pageOf);
-    isDelivered = tested.channels.every(({ ok }) => ok);
-  });
-  return isDelivered ? code : EXIT.failure;
+  const config = findServer(values, context);
+  const answer = await requestAdmin(config, 'POST', '/admin/notifications/test');
+  const tested = read<Tested>(answer, 'channels');
+  if (tested.channels.length === 0) throw new AdminFailure(NO_CHANNELS);
+  show(values, context, tested, pageOf);
+  return tested.channels.every(({ ok }) => ok) ? EXIT.ok : EXIT.failure;
 }
 
 function pageOf({ channels }: Tested): string {

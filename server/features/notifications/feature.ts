@@ -1,8 +1,10 @@
 // Adds alerts, by webhook and by mail to the server.
 
 import type { Feature } from '../../node/feature.ts';
+import { NOTIFICATION_COMMANDS } from './commands.ts';
 
 export const notificationsFeature: Feature = {
   name: 'notifications',
   jobs: async (context) => (await import('./job.ts')).notificationJobs(context),
+  commands: NOTIFICATION_COMMANDS,
 };

@@ -150,13 +150,13 @@ test('no generated EAB key or key ID begins with a dash, as one in 64 random one
 test('whoever may not do it learns so before he is asked whether he is sure', async () => {
   const { out } = await akamu('operator', 'create', 'eve', '--role', 'auditor');
   const env = { AKAMU_SERVER: member.url, AKAMU_TOKEN: out };
-  const ask = (question: string): Promise<string> => Promise.reject(new Error(question));
+  const prompt = (question: string): Promise<string> => Promise.reject(new Error(question));
   for (const [least, ...args] of [
     ['ca_ra', 'cert', 'revoke', '--name', 'a.example'],
     ['ca_operations', 'recall', 'start', '--ca', 'default'],
   ]) {
     for (const more of [[], ['--yes']]) {
-      const { code, err } = await runCommand([...args, ...more], { env, ask });
+      const { code, err } = await runCommand([...args, ...more], { env, prompt });
       assert.equal([code, err.split('\n').length], [1, 2]);
       assert.match(err, `this requires the ${least} role, but eve has the auditor role`);
     }

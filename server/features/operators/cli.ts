@@ -7,16 +7,10 @@ import { FileError } from '../../../io/files/operator-file.ts';
 import { readX509Certificates } from '../../../io/pki/credentials.ts';
 import { dayOf } from '../../../io/printable.ts';
 import type { Method } from '../../api/route.ts';
-import { askAdmin } from '../../cli/admin-client.ts';
-import {
-  type Context,
-  EXIT,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../cli/command.ts';
+import { requestAdmin } from '../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../cli/command.ts';
 import { table } from '../../cli/search-results.ts';
-import { read, show, withConfig } from '../../cli/server-command.ts';
+import { findServer, read, show } from '../../cli/server-command.ts';
 
 interface Operator {
   readonly id: string;
@@ -30,81 +24,77 @@ interface Operator {
   readonly hasCertificate: boolean;
 }
 
-export async function createOperator(values: OptionValues, context: Context): Promise<ExitCode> {
+const INVALID_ROLE = `--role must be one of ${ROLES.join(', ')}`;
+
+export async function createOperator(values: OptionValues, context: Context): Promise<void> {
   const name = textOption(values, 'NAME')!;
   const role = textOption(values, 'role') ?? 'auditor';
-  if (!isRole(role)) return misused(context, 'create');
-  return withConfig('akamu operator create', values, context, async (config) => {
-    const file = textOption(values, 'certificate');
-    const certificate = file === undefined ? {} : { certificate: fingerprintOf(file) };
-    const answer = await askAdmin(config, 'POST', '/admin/operators', {
-      ...{ name, role, ...casIn(values) },
-      ...certificate,
-    });
-    showToken(values, context, answer);
+  if (!isRole(role)) throw new UsageError(INVALID_ROLE);
+  const config = findServer(values, context);
+  const file = textOption(values, 'certificate');
+  const certificate = file === undefined ? {} : { certificate: fingerprintOf(file) };
+  const answer = await requestAdmin(config, 'POST', '/admin/operators', {
+    ...{ name, role, ...casIn(values) },
+    ...certificate,
   });
+  showToken(values, context, answer);
 }
 
 /** Replaces an operator's token, or else replaces or removes their client certificate. */
-export async function replaceCredential(values: OptionValues, context: Context): Promise<ExitCode> {
+export async function replaceCredential(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'certificate');
   const isRemoval = values.has('remove-certificate');
   if (file !== undefined && isRemoval) {
-    context.tell('akamu operator token: use either --certificate or --remove-certificate\n');
-    return EXIT.usage;
+    throw new UsageError('use either --certificate or --remove-certificate');
   }
-  return withConfig('akamu operator token', values, context, async (config) => {
-    if (file === undefined && !isRemoval) {
-      showToken(values, context, await askAdmin(config, 'POST', pathOf(values, '/token')));
-      return;
-    }
-    const certificate = file === undefined ? '' : fingerprintOf(file);
-    const answer = await askAdmin(config, 'PUT', pathOf(values, ''), { certificate });
-    const text = ({ name }: Operator): string => {
-      const done = isRemoval ? 'Removed' : 'Replaced';
-      return `${done} the client certificate of ${name}. The token is unchanged.\n`;
-    };
-    show(values, context, read<Operator>(answer, 'role'), text, context.tell);
-  });
+  const config = findServer(values, context);
+  if (file === undefined && !isRemoval) {
+    showToken(values, context, await requestAdmin(config, 'POST', pathOf(values, '/token')));
+    return;
+  }
+  const certificate = file === undefined ? '' : fingerprintOf(file);
+  const answer = await requestAdmin(config, 'PUT', pathOf(values, ''), { certificate });
+  const text = ({ name }: Operator): string => {
+    const done = isRemoval ? 'Removed' : 'Replaced';
+    return `${done} the client certificate of ${name}. The token is unchanged.\n`;
+  };
+  show(values, context, read<Operator>(answer, 'role'), text, context.stderr);
 }
 
-export function listOperators(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withConfig('akamu operator list', values, context, async (config) => {
-    const answer = await askAdmin(config, 'GET', '/admin/operators');
-    const { operators } = read<{ operators: readonly Operator[] }>(answer, 'operators');
-    show(values, context, operators, listOf);
-  });
+export async function listOperators(values: OptionValues, context: Context): Promise<void> {
+  const config = findServer(values, context);
+  const answer = await requestAdmin(config, 'GET', '/admin/operators');
+  const { operators } = read<{ operators: readonly Operator[] }>(answer, 'operators');
+  show(values, context, operators, listOf);
 }
 
-export async function changeRole(values: OptionValues, context: Context): Promise<ExitCode> {
+export async function changeRole(values: OptionValues, context: Context): Promise<void> {
   const role = textOption(values, 'role');
   const limits = casIn(values);
   if (role === undefined ? limits.cas === undefined : !isRole(role))
-    return misused(context, 'role');
-  return act(values, context, 'role', 'PUT', '', { ...(role && { role }), ...limits });
+    throw new UsageError(INVALID_ROLE);
+  return act(values, context, 'PUT', '', { ...(role && { role }), ...limits });
 }
 
-export function disableOperator(values: OptionValues, context: Context): Promise<ExitCode> {
-  return act(values, context, 'disable', 'POST', '/disable');
+export function disableOperator(values: OptionValues, context: Context): Promise<void> {
+  return act(values, context, 'POST', '/disable');
 }
 
-export function deleteOperator(values: OptionValues, context: Context): Promise<ExitCode> {
-  return act(values, context, 'delete', 'DELETE', '');
+export function deleteOperator(values: OptionValues, context: Context): Promise<void> {
+  return act(values, context, 'DELETE', '');
 }
 
 /** Applies an action to an operator and prints the resulting state. */
-function act(
+async function act(
   values: OptionValues,
   context: Context,
-  word: string,
   method: Method,
   path: string,
   body: object = {},
-): Promise<ExitCode> {
-  return withConfig(`akamu operator ${word}`, values, context, async (config) => {
-    const answer = await askAdmin(config, method, pathOf(values, path), body);
-    show(values, context, read<Operator>(answer, 'role'), standing, context.tell);
-  });
+): Promise<void> {
+  const config = findServer(values, context);
+  const answer = await requestAdmin(config, method, pathOf(values, path), body);
+  show(values, context, read<Operator>(answer, 'role'), standing, context.stderr);
 }
 
 function standing(operator: Operator): string {
@@ -130,7 +120,7 @@ function showToken(values: OptionValues, context: Context, answer: unknown): voi
     (operator) => {
       return `Token for ${operator.name} (${roleOf(operator)}). Save it now: it will not be shown again.\n`;
     },
-    context.tell,
+    context.stderr,
   );
   if (!values.has('json')) context.print(`${made.token}\n`);
 }
@@ -158,9 +148,4 @@ function fingerprintOf(file: string): string {
   if (Date.now() < Date.parse(validTo)) return fingerprint256;
   const complaint = `has a certificate that expired on ${dayOf(Date.parse(validTo))}`;
   throw new FileError(file, complaint, 'use the renewed certificate');
-}
-
-function misused(context: Context, word: string): ExitCode {
-  context.tell(`akamu operator ${word}: --role must be one of ${ROLES.join(', ')}\n`);
-  return EXIT.usage;
 }

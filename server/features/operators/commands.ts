@@ -1,20 +1,11 @@
-// The commands for operators and their actions: `akamu operator …`. Part of the table in
-// commands.ts, whose invariants apply.
+// The commands that manage operators.
 
 import { ROLES } from '../../../core/features/operators/role.ts';
-import type { Argument, Command, Option } from '../../cli/command.ts';
+import { type Argument, type Command, lazy, type Option } from '../../cli/command.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from '../../cli/options.ts';
-import { showAudit, verifyAudit } from '../audit/cli.ts';
-import {
-  changeRole,
-  createOperator,
-  deleteOperator,
-  disableOperator,
-  listOperators,
-  replaceCredential,
-} from './cli.ts';
 
 const NAME: Argument = { name: 'NAME', doc: 'Operator name or ID.' };
+
 const ROLE: Option = {
   name: 'role',
   value: 'ROLE',
@@ -53,14 +44,14 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
       },
       JSON_OPTION,
     ],
-    run: createOperator,
+    run: lazy(async () => (await import('./cli.ts')).createOperator),
   },
   {
     words: ['operator', 'list'],
     summary: 'List operators and their roles.',
     details: ['Disabled operators are listed until you delete them.'],
     options: [...SERVER_OPTIONS, JSON_OPTION],
-    run: listOperators,
+    run: lazy(async () => (await import('./cli.ts')).listOperators),
   },
   {
     words: ['operator', 'role'],
@@ -70,7 +61,7 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
     ],
     argument: NAME,
     options: [...SERVER_OPTIONS, ROLE, CA, JSON_OPTION],
-    run: changeRole,
+    run: lazy(async () => (await import('./cli.ts')).changeRole),
   },
   {
     words: ['operator', 'token'],
@@ -90,7 +81,7 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
       { name: 'remove-certificate', doc: 'Remove the client certificate, and keep the token.' },
       JSON_OPTION,
     ],
-    run: replaceCredential,
+    run: lazy(async () => (await import('./cli.ts')).replaceCredential),
   },
   {
     words: ['operator', 'disable'],
@@ -100,7 +91,7 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
     ],
     argument: NAME,
     options: [...SERVER_OPTIONS, JSON_OPTION],
-    run: disableOperator,
+    run: lazy(async () => (await import('./cli.ts')).disableOperator),
   },
   {
     words: ['operator', 'delete'],
@@ -108,55 +99,6 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
     details: ['The operator loses all access. Their past actions stay in the audit log.'],
     argument: NAME,
     options: [...SERVER_OPTIONS, JSON_OPTION],
-    run: deleteOperator,
-  },
-  {
-    words: ['audit', 'list'],
-    summary: 'Show the audit log of all nodes, newest first.',
-    details: [
-      'It records changes to certificates, accounts, keys, operators, the config and cluster',
-      'membership, as well as logins and failed logins. Every node has the audit logs of the',
-      'whole cluster.',
-    ],
-    options: [
-      ...SERVER_OPTIONS,
-      {
-        name: 'text',
-        value: 'WORDS',
-        doc: 'Only entries containing all of these words, such as a name, a serial number or "revoked".',
-      },
-      {
-        name: 'since',
-        value: 'DATE',
-        doc: 'Only entries since this date or time (UTC), such as 2027-01-31.',
-      },
-      {
-        name: 'node',
-        value: 'ID',
-        doc: 'Only entries written by this node (ID or ID prefix).',
-      },
-      { name: 'limit', value: 'COUNT', doc: 'Maximum number of entries. Default: 50.' },
-      { name: 'json', doc: 'Print each entry as a line of JSON.' },
-    ],
-    run: showAudit,
-  },
-  {
-    words: ['audit', 'verify'],
-    summary: 'Check the audit log for changed or deleted entries.',
-    details: [
-      "Downloads each node's hash chain and verifies it locally. Exits with 1 if a chain is",
-      'broken. Anyone with write access to a database can rebuild a chain, so store the final',
-      'hash somewhere else and compare it later.',
-    ],
-    options: [
-      ...SERVER_OPTIONS,
-      {
-        name: 'file',
-        value: 'FILE',
-        doc: 'Verify an audit_log_file, or a file written by a syslog daemon, instead.',
-      },
-      JSON_OPTION,
-    ],
-    run: verifyAudit,
+    run: lazy(async () => (await import('./cli.ts')).deleteOperator),
   },
 ];

@@ -1,7 +1,9 @@
 // Adds operators, their roles and their credentials to the server.
 
 import type { Feature } from '../../node/feature.ts';
+import { OPERATOR_COMMANDS } from './commands.ts';
 
 export const operatorsFeature: Feature = {
   name: 'operators',
+  commands: OPERATOR_COMMANDS,
 };

@@ -1,8 +1,10 @@
 // Adds revocation, CRLs and OCSP to the server.
 
 import type { Feature } from '../../node/feature.ts';
+import { REVOCATION_COMMANDS } from './commands.ts';
 
 export const revocationFeature: Feature = {
   name: 'revocation',
   jobs: async ({ reader }) => [(await import('./recall-job.ts')).recallTask(reader)],
+  commands: REVOCATION_COMMANDS,
 };

@@ -36,7 +36,7 @@ import { isLike, readPlace } from '../../../server/api/find.ts';
 import { routesAt } from '../../../server/api/routes.ts';
 import { readQuery } from '../../../server/api/shape.ts';
 import { parseCommandLine } from '../../../server/cli/command-line.ts';
-import { COMMANDS } from '../../../server/cli/commands.ts';
+import { COMMANDS } from '../../../server/commands.ts';
 import { indexToml } from '../../../server/config/locate.ts';
 import { readConfig } from '../../../server/config/read.ts';
 import { ResponseReader } from '../../../server/features/acme/validate/http-response.ts';

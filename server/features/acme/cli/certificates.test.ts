@@ -6,9 +6,9 @@ import { preview } from './certificates.ts';
 
 test('names that a node answers steer no terminal before somebody agrees', () => {
   let told = '';
-  const tell = (text: string): void => void (told += text);
+  const stderr = (text: string): void => void (told += text);
   const item = { serial: '0a1b', notAfterMs: 0, state: 'valid', names: ['a\x1b[2Jb\n'] };
-  preview({ tell } as unknown as Context, [item as unknown as CertificateItem]);
+  preview({ stderr } as unknown as Context, [item as unknown as CertificateItem]);
   assert.match(told, 'a\uFFFD[2Jb\uFFFD');
   assert.not.match(told, '\x1b');
 });

@@ -3,15 +3,17 @@
 // bounced, because the bounce would go to a sender address that may be forged.
 
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
-import { askAdmin } from '../../../cli/admin-client.ts';
+import { AdminFailure, requestAdmin } from '../../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
   type ExitCode,
+  InvalidConfig,
   type OptionValues,
   textOption,
 } from '../../../cli/command.ts';
-import { read, show, withConfig } from '../../../cli/server-command.ts';
+import { reportFailure } from '../../../cli/run.ts';
+import { findServer, read, show } from '../../../cli/server-command.ts';
 
 /** EX_TEMPFAIL of sysexits.h: Postfix, Exim and others keep the mail, and run this again. */
 const LATER = 75;
@@ -24,14 +26,19 @@ interface Judgement {
 export async function handOverReply(values: OptionValues, context: Context): Promise<ExitCode> {
   const bytes = mailIn(textOption(values, 'FILE')!, context);
   if (typeof bytes === 'number') return bytes;
-  const code = await withConfig('akamu mail-reply', values, context, async (server) => {
+  try {
+    const server = findServer(values, context);
     const mail = Buffer.from(bytes).toString('base64');
-    const answer = await askAdmin(server, 'POST', '/admin/mail-replies', { mail });
+    const answer = await requestAdmin(server, 'POST', '/admin/mail-replies', { mail });
     show(values, context, read<Judgement>(answer, 'proven'), ({ proven, detail }) => {
       return `${proven ? 'accepted' : 'rejected'}: ${detail}\n`;
     });
-  });
-  return code === EXIT.ok ? code : LATER;
+    return EXIT.ok;
+  } catch (error) {
+    if (!(error instanceof AdminFailure || error instanceof InvalidConfig)) throw error;
+    reportFailure(['mail-reply'], error, context);
+    return LATER;
+  }
 }
 
 /** The message, or an exit code. Retrying does not help if it is too large to be a reply. */
@@ -40,7 +47,7 @@ function mailIn(file: string, context: Context): Uint8Array | ExitCode {
     return readFileBytes(file);
   } catch (error) {
     if (file !== '-' || !(error instanceof FileError)) throw error;
-    context.tell(`akamu mail-reply: the email ${error.complaint}\n`);
+    context.stderr(`akamu mail-reply: the email ${error.complaint}\n`);
     return error.code === undefined ? EXIT.ok : LATER;
   }
 }

@@ -20,16 +20,16 @@ import { toPem } from '../../../../io/pki/pem.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
 import { plainJson, printableData } from '../../../../io/printable.ts';
-import { type AskedServer, askAdmin } from '../../../cli/admin-client.ts';
+import { type AdminServer, requestAdmin } from '../../../cli/admin-client.ts';
 import {
   type Context,
-  type ExitCode,
   listOption,
   type OptionValues,
   textOption,
+  UsageError,
 } from '../../../cli/command.ts';
-import { facts, misused, momentOf } from '../../../cli/search-results.ts';
-import { read, show, withConfig } from '../../../cli/server-command.ts';
+import { facts, momentOf } from '../../../cli/search-results.ts';
+import { findServer, read, show } from '../../../cli/server-command.ts';
 import { newKey, passwordFault, toPkcs12 } from '../../ca/authority/key-bundle.ts';
 import { KEY_FORMATS } from '../../ca/authority/key-formats.ts';
 import type { Previewed, Signed } from '../api/manual.ts';
@@ -38,10 +38,8 @@ const PUBLIC = 0o644;
 const PRIVATE = 0o600;
 const PKCS12_NAME = /\.(?:p12|pfx)$/i;
 
-export async function signCsr(values: OptionValues, context: Context): Promise<ExitCode> {
-  const command = 'akamu cert sign';
+export async function signCsr(values: OptionValues, context: Context): Promise<void> {
   const terms = termsOf(values);
-  if (typeof terms === 'string') return misused(context, `${command}: ${terms}`);
   const file = textOption(values, 'CSR')!;
   const der = findCsr(readFileBytes(file));
   if (!der.ok) throw new FileError(file, der.reason, 'use the CSR exactly as the device wrote it');
@@ -53,32 +51,28 @@ export async function signCsr(values: OptionValues, context: Context): Promise<E
     requireFittingName(out, 'pem');
     requireWritable(out, values);
   }
-  return withConfig(command, values, context, async (server) => {
-    if (values.has('dry-run')) {
-      const answer = await askAdmin(server, 'POST', '/admin/certs/preview', body);
-      show(values, context, read<Previewed>(answer, 'names'), summaryOf);
-      return;
-    }
-    const signed = await sign(server, body);
-    if (out !== undefined) save(signed, [{ path: out, content: signed.chainPem, mode: PUBLIC }]);
-    show(
-      values,
-      context,
-      signed,
-      (shown) => summaryOf(shown, [['certificate', out]]),
-      context.tell,
-    );
-    if (out === undefined && !values.has('json')) context.print(signed.chainPem);
-  });
+  const server = findServer(values, context);
+  if (values.has('dry-run')) {
+    const answer = await requestAdmin(server, 'POST', '/admin/certs/preview', body);
+    show(values, context, read<Previewed>(answer, 'names'), summaryOf);
+    return;
+  }
+  const signed = await sign(server, body);
+  if (out !== undefined) save(signed, [{ path: out, content: signed.chainPem, mode: PUBLIC }]);
+  show(
+    values,
+    context,
+    signed,
+    (shown) => summaryOf(shown, [['certificate', out]]),
+    context.stderr,
+  );
+  if (out === undefined && !values.has('json')) context.print(signed.chainPem);
 }
 
-export async function createCertificate(values: OptionValues, context: Context): Promise<ExitCode> {
-  const command = 'akamu cert create';
+export async function createCertificate(values: OptionValues, context: Context): Promise<void> {
   const names = listOption(values, 'NAME');
   const terms = termsOf(values);
   const output = outputOf(values, names[0] ?? '');
-  if (typeof terms === 'string') return misused(context, `${command}: ${terms}`);
-  if (typeof output === 'string') return misused(context, `${command}: ${output}`);
   const { format, keyType, out, keyOut, passwordFile } = output;
   const password = passwordFile === undefined ? newPassphrase() : readPassphrase(passwordFile);
   const fault = passwordFault(password);
@@ -87,62 +81,65 @@ export async function createCertificate(values: OptionValues, context: Context):
     requireFittingName(path, format);
     requireWritable(path, values);
   }
-  return withConfig(command, values, context, async (server) => {
-    const key = await newKey(keyType);
-    const signed = await sign(server, { csr: key.csrPem, names, ...terms });
-    if (format !== 'pem') {
-      const content = Buffer.from(toPkcs12(key, signed, format, password)).toString('latin1');
-      save(signed, [{ path: out, content, mode: PRIVATE }]);
-    } else if (resolve(keyOut!) === resolve(out)) {
-      save(signed, [{ path: out, content: signed.chainPem + key.keyPem, mode: PRIVATE }]);
-    } else {
-      save(signed, [
-        { path: keyOut!, content: key.keyPem, mode: PRIVATE },
-        { path: out, content: signed.chainPem, mode: PUBLIC },
-      ]);
-    }
-    const isNew = format !== 'pem' && passwordFile === undefined;
-    if (values.has('json')) {
-      const files = { file: out, keyFile: keyOut ?? out };
-      context.print(`${plainJson({ ...signed, ...files, ...(isNew && { password }) })}\n`);
-      return;
-    }
-    const written: Files = [
-      ['certificate', out],
-      ['key', keyOut ?? out],
-    ];
-    context.tell(summaryOf(printableData(signed), written));
-    if (!isNew) return;
-    context.tell('\nThe password of the PKCS#12 file is shown only once:\n');
-    context.print(`${password}\n`);
-  });
+  const server = findServer(values, context);
+  const key = await newKey(keyType);
+  const signed = await sign(server, { csr: key.csrPem, names, ...terms });
+  if (format !== 'pem') {
+    const content = Buffer.from(toPkcs12(key, signed, format, password)).toString('latin1');
+    save(signed, [{ path: out, content, mode: PRIVATE }]);
+  } else if (resolve(keyOut!) === resolve(out)) {
+    save(signed, [{ path: out, content: signed.chainPem + key.keyPem, mode: PRIVATE }]);
+  } else {
+    save(signed, [
+      { path: keyOut!, content: key.keyPem, mode: PRIVATE },
+      { path: out, content: signed.chainPem, mode: PUBLIC },
+    ]);
+  }
+  const isNew = format !== 'pem' && passwordFile === undefined;
+  if (values.has('json')) {
+    const files = { file: out, keyFile: keyOut ?? out };
+    context.print(`${plainJson({ ...signed, ...files, ...(isNew && { password }) })}\n`);
+    return;
+  }
+  const written: Files = [
+    ['certificate', out],
+    ['key', keyOut ?? out],
+  ];
+  context.stderr(summaryOf(printableData(signed), written));
+  if (!isNew) return;
+  context.stderr('\nThe password of the PKCS#12 file is shown only once:\n');
+  context.print(`${password}\n`);
 }
 
-async function sign(server: AskedServer, body: object): Promise<Signed> {
-  return read<Signed>(await askAdmin(server, 'POST', '/admin/certs/sign', body), 'chainPem');
+async function sign(server: AdminServer, body: object): Promise<Signed> {
+  return read<Signed>(await requestAdmin(server, 'POST', '/admin/certs/sign', body), 'chainPem');
 }
 
-/** The options that both commands send, or an error message. */
-function termsOf(values: OptionValues): object | string {
+/** The options that both commands send. */
+function termsOf(values: OptionValues): object {
   const days = textOption(values, 'days');
-  if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days)) return '--days must be a number of days';
+  if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
+    throw new UsageError('--days must be a number of days');
   const [profile, ca] = [textOption(values, 'profile'), textOption(values, 'ca')];
   return { profile, ca, days: days === undefined ? undefined : Number(days) };
 }
 
-/** What `cert create` generates and where it goes, or an error message. */
+/** What `cert create` generates and where it goes. */
 function outputOf(values: OptionValues, name: string) {
   const [given, keyGiven] = [textOption(values, 'out'), textOption(values, 'key-out')];
   const implied = PKCS12_NAME.test(given ?? '') ? 'pkcs12' : 'pem';
   const format = KEY_FORMATS.find((each) => each === (textOption(values, 'format') ?? implied));
-  if (format === undefined) return `--format must be one of ${KEY_FORMATS.join(', ')}`;
+  if (format === undefined)
+    throw new UsageError(`--format must be one of ${KEY_FORMATS.join(', ')}`);
   const keyType = KEY_TYPES.find((each) => each === textOption(values, 'key-type'));
   if (values.has('key-type') && !keyType)
-    return `--key-type must be one of ${KEY_TYPES.join(', ')}`;
+    throw new UsageError(`--key-type must be one of ${KEY_TYPES.join(', ')}`);
   const passwordFile = textOption(values, 'password-file');
   const isPem = format === 'pem';
-  if (isPem && passwordFile !== undefined) return '--password-file requires --format pkcs12';
-  if (!isPem && keyGiven !== undefined) return '--key-out does not apply to PKCS#12; use --out';
+  if (isPem && passwordFile !== undefined)
+    throw new UsageError('--password-file requires --format pkcs12');
+  if (!isPem && keyGiven !== undefined)
+    throw new UsageError('--key-out does not apply to PKCS#12; use --out');
   const out = given ?? `${name.replace(/[^\p{L}\d.@-]/gu, '_')}.${isPem ? 'crt' : 'p12'}`;
   const keyOut = isPem ? (keyGiven ?? `${out.replace(/\.(?:crt|cer|pem)$/i, '')}.key`) : undefined;
   return { format, keyType, out, keyOut, passwordFile };

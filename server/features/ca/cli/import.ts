@@ -6,12 +6,7 @@ import { existsSync } from 'node:fs';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
-import {
-  type Context,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { show } from '../../../cli/server-command.ts';
 import { type CertFile, openKey, readCertFile } from '../authority/checks.ts';
@@ -41,21 +36,21 @@ import {
 } from './session.ts';
 
 /** Prints a request for the current key, a new one, or the first. */
-export function writeRequest(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withCa('akamu ca csr', values, context, async (command) => {
+export function writeRequest(values: OptionValues, context: Context): Promise<void> {
+  return withCa(values, context, async (command) => {
     const { ca } = command;
     const csr = existsSync(ca.certFile)
       ? await request(await openSession(command))
       : firstRequest(ca, keyAt(command, 'key_file', ca.keyFile));
     if (values.has('json')) show(values, context, { ca: ca.id, csr }, () => '');
     else context.print(csr);
-    context.tell('next: have the parent CA sign this request, then run: akamu ca import FILE\n');
+    context.stderr('next: have the parent CA sign this request, then run: akamu ca import FILE\n');
   });
 }
 
 /** Installs a certificate that the parent CA has signed. */
-export function importCa(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withCa('akamu ca import', values, context, async (command) => {
+export function importCa(values: OptionValues, context: Context): Promise<void> {
+  return withCa(values, context, async (command) => {
     const file = givenFiles(values);
     if (!existsSync(command.ca.certFile)) {
       return show(values, context, importFirst(command, file), installedText);
@@ -120,7 +115,7 @@ function warnOfName({ whole, context }: CaSession, { certificates: [own] }: Prop
     return equalBytes(certificate.subject, own.subject) && !equalBytes(certificate.spki, own.spki);
   });
   if (!isTaken) return;
-  context.tell(
+  context.stderr(
     paragraphs(
       'warning: an earlier key has the same name, so some clients will confuse their CRLs',
     ),

@@ -19,13 +19,7 @@ import { importTokenKey, openTokenKey } from '../../../../io/pki/signer/token-ke
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../../io/printable.ts';
-import {
-  type Context,
-  EXIT,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { clusterSecretFile } from '../../../config/secret-file.ts';
 import { peekCaFiles } from '../authorities.ts';
 import { chainRecordsIn } from '../authority/chain-record.ts';
@@ -38,8 +32,8 @@ import { readSecretFile, writeSecretFile } from '../authority/cluster-secret-fil
 import { caPaths } from '../authority/config.ts';
 import { type CaCommand, laterFiles, withCa } from './session.ts';
 
-export function encryptKeys(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withCa('akamu ca encrypt', values, context, async ({ config, ca }) => {
+export function encryptKeys(values: OptionValues, context: Context): Promise<void> {
+  return withCa(values, context, async ({ config, ca }) => {
     if (passwordFileOf(ca) === undefined) {
       throw new OperatorError(`CA ${ca.id} has no password; ${SET_PASSWORD}`);
     }
@@ -68,17 +62,16 @@ export function encryptKeys(values: OptionValues, context: Context): Promise<Exi
       write(secretFile, () => writeSecretFile(secretFile, secret, config.ca));
       context.print(`encrypted ${secretFile}\n`);
     }
-    context.tell('next: restart this node, and delete older copies of these files\n');
+    context.stderr('next: restart this node, and delete older copies of these files\n');
   });
 }
 
-export async function prepareToken(values: OptionValues, context: Context): Promise<ExitCode> {
+export async function prepareToken(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'import');
   if ((file === undefined) !== values.has('adopt')) {
-    context.tell('akamu ca token: use either --import FILE or --adopt\n');
-    return EXIT.usage;
+    throw new UsageError('use either --import FILE or --adopt');
   }
-  return withCa('akamu ca token', values, context, async (command) => {
+  return withCa(values, context, async (command) => {
     const { ca } = command;
     const paths = caPaths(ca);
     const isRoot = values.has('root');
@@ -98,7 +91,7 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     if (certificates !== undefined && !isRoot) await refuseReplaced(command, key, file);
     withKeyName(uri, () => copyInto(uri, key));
     context.print(`copied ${file} to ${keyName(uri)}\n`);
-    context.tell(
+    context.stderr(
       `next: ${isRoot ? '' : 'restart this node, then '}move ${shellWord(file)} off this host\n`,
     );
   });

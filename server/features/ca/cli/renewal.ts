@@ -7,21 +7,16 @@ import { toPem } from '../../../../io/pki/pem.ts';
 import { type Certificate, isSelfIssued, subjectOf } from '../../../../io/pki/x509/certificate.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { dayOf } from '../../../../io/printable.ts';
-import {
-  type Context,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { messageText, paragraphs } from '../../../cli/layout.ts';
-import { misused, SERIAL_DIGITS } from '../../../cli/search-results.ts';
 import { show } from '../../../cli/server-command.ts';
-import { reasonOf, serialOf } from '../../acme/cli/revoke.ts';
+import { SERIAL_DIGITS } from '../../acme/cli/serial.ts';
 import {
   exposedKeysText,
   fetchCas,
   refuseExposedSuccessor,
 } from '../../cluster/cli/exposed-keys.ts';
+import { serialOf } from '../../revocation/cli/revoke.ts';
 import { fingerprint } from '../authorities.ts';
 import { saveCertificates } from '../authority/cert-file.ts';
 import { isSignedBy } from '../authority/chain.ts';
@@ -35,6 +30,7 @@ import { newRoot, requireSwitched, switchRoot } from '../authority/new-root.ts';
 import { beginCeremony, type Ceremony, renew, signList } from '../authority/renewal.ts';
 import { serialsToRevoke } from '../authority/revoked-key.ts';
 import { CRL_LABEL } from '../authority/root-list.ts';
+import { reasonOf } from './reason.ts';
 import {
   type CaSession,
   canReplicate,
@@ -54,8 +50,8 @@ interface Renewed extends Installed {
 }
 
 /** Signs the next intermediate certificate, and renews the root too if that is due. */
-export function renewCa(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withCa('akamu ca renew', values, context, async (command) => {
+export function renewCa(values: OptionValues, context: Context): Promise<void> {
+  return withCa(values, context, async (command) => {
     const session = await openSession(command);
     const newKey = values.has('new-key') ? newIntermediateKey(session) : undefined;
     const ceremony = ceremonyOf(session);
@@ -68,7 +64,7 @@ export function renewCa(values: OptionValues, context: Context): Promise<ExitCod
     });
     const installed = await install(session, { ...proposal, lists });
     if (lists.length < proposal.lists.length) {
-      context.tell(
+      context.stderr(
         paragraphs('warning: the root CRL is too large to replicate, and was not renewed'),
       );
     }
@@ -87,13 +83,15 @@ export function renewCa(values: OptionValues, context: Context): Promise<ExitCod
     if (root !== undefined && !values.has('output')) updateRootFile(session, root);
     if (installed.notAfterMs !== old.notAfterMs) return;
     const fix = isSelfIssued(old) ? '; --renew-root would extend both' : '';
-    context.tell(paragraphs(`note: it expires together with its issuer, ${subjectOf(old)}${fix}`));
+    context.stderr(
+      paragraphs(`note: it expires together with its issuer, ${subjectOf(old)}${fix}`),
+    );
   });
 }
 
 /** Signs the root's next CRL. */
-export function renewRootList(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withCa('akamu ca root-list', values, context, async (command) => {
+export function renewRootList(values: OptionValues, context: Context): Promise<void> {
+  return withCa(values, context, async (command) => {
     const session = await openSession(command);
     const { ca, whole, door } = session;
     if (session.later === undefined) {
@@ -120,25 +118,22 @@ export function renewRootList(values: OptionValues, context: Context): Promise<E
       const message = `published a new root CRL for CA ${answer.ca}; revoked: ${what}`;
       return messageText(message, context.isTerminal);
     });
-    if (details !== undefined) context.tell(exposedKeysText(details, door.nowMs, serials));
+    if (details !== undefined) context.stderr(exposedKeysText(details, door.nowMs, serials));
     if (serial === undefined || issuers.includes(serial)) return;
     // The serial may belong to another CA under the same root that this node does not know.
     const own = issuers.join(', ');
     const warning = `${serial} is not an intermediate certificate of CA ${ca.id}, which has: ${own}`;
-    context.tell(messageText(`warning: ${warning}`, context.isTerminal));
+    context.stderr(messageText(`warning: ${warning}`, context.isTerminal));
   });
 }
 
 /** Creates a root that the current one cross-signs, and an intermediate under it. */
-export async function createRoot(values: OptionValues, context: Context): Promise<ExitCode> {
+export async function createRoot(values: OptionValues, context: Context): Promise<void> {
   const location = textOption(values, 'new-root-key');
   if (location === undefined) {
-    return misused(
-      context,
-      'akamu ca new-root: say where to keep the new key with --new-root-key FILE',
-    );
+    throw new UsageError('say where to keep the new key with --new-root-key FILE');
   }
-  return withCa('akamu ca new-root', values, context, async (command) => {
+  return withCa(values, context, async (command) => {
     const session = await openSession(command);
     requireSwitched(latestOf(session.whole));
     const key = newIntermediateKey(session);
@@ -155,13 +150,13 @@ export async function createRoot(values: OptionValues, context: Context): Promis
     if (values.has('json')) return show(values, context, answer, () => '');
     context.print(rootPem);
     const about = `the new root is ${subjectOf(root)}; all roots are served at /ca/roots`;
-    context.tell(installedText(installed) + paragraphs(about, next));
+    context.stderr(installedText(installed) + paragraphs(about, next));
   });
 }
 
 /** Swaps the default and the alternate chain. */
-export function changeRoot(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withCa('akamu ca switch-root', values, context, async (command) => {
+export function changeRoot(values: OptionValues, context: Context): Promise<void> {
+  return withCa(values, context, async (command) => {
     const session = await openSession(command);
     if (session.later === undefined)
       throw new CaError('this needs a running server; start it first');
@@ -216,7 +211,7 @@ function updateRootFile({ ca, context }: CaSession, root: Certificate): void {
     saveCertificates(rootCert, pem, 'download the renewed root from /ca/root instead');
   } catch (error) {
     if (!(error instanceof CaError)) throw error;
-    context.tell(messageText(`warning: ${error.message}`, context.isTerminal));
+    context.stderr(messageText(`warning: ${error.message}`, context.isTerminal));
   }
 }
 

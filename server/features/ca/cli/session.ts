@@ -14,17 +14,10 @@ import { type CaKey, generateCaKey, isInMemory } from '../../../../io/pki/x509/k
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { dayOf } from '../../../../io/printable.ts';
 import { StoreError } from '../../../../io/store/store.ts';
-import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
-import {
-  type Context,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
-import { hostSecret } from '../../../cli/host-key.ts';
+import { AdminFailure, type AdminServer, requestAdmin } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { messageText, paragraphs } from '../../../cli/layout.ts';
-import { read, withConfig } from '../../../cli/server-command.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import { findServer, read } from '../../../cli/server-command.ts';
 import { implausible } from '../../../host/build-date.ts';
 import { requireCurrentSecret } from '../../cluster/cli/rekey.ts';
 import { hostOf } from '../addresses.ts';
@@ -49,10 +42,11 @@ import {
 import { withRevocations } from '../authority/revoked-key.ts';
 import { CRL_LABEL } from '../authority/root-list.ts';
 import { tryLeaves } from '../authority/trial-leaves.ts';
+import { hostSecret } from '../host-key.ts';
 
 /** One command's view of a CA's settings. */
 export interface CaCommand {
-  readonly config: Config;
+  readonly config: AdminServer;
   readonly ca: CaConfig;
   readonly door: CaDoor;
   readonly values: OptionValues;
@@ -75,26 +69,24 @@ export interface Installed {
 
 const MAX_DELAY_SECS = 30 * 86_400;
 
-export function withCa(
-  name: string,
+export async function withCa(
   values: OptionValues,
   context: Context,
   run: (command: CaCommand) => Promise<void>,
-): Promise<ExitCode> {
-  return withConfig(name, values, context, async (config) => {
-    const id = textOption(values, 'ca');
-    const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
-    if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);
-    const door = { nowMs: Date.now(), random: randomBytes };
-    const clock = implausible(door.nowMs);
-    if (clock !== undefined) throw new AdminFailure(`${clock}; correct the clock and try again`);
-    try {
-      await run({ config, ca: plainConfig(config, ca), door, values, context });
-    } catch (error) {
-      if (error instanceof CaError) throw new AdminFailure(error.message);
-      throw error;
-    }
-  });
+): Promise<void> {
+  const config = findServer(values, context);
+  const id = textOption(values, 'ca');
+  const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
+  if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);
+  const door = { nowMs: Date.now(), random: randomBytes };
+  const clock = implausible(door.nowMs);
+  if (clock !== undefined) throw new AdminFailure(`${clock}; correct the clock and try again`);
+  try {
+    await run({ config, ca: plainConfig(config, ca), door, values, context });
+  } catch (error) {
+    if (error instanceof CaError) throw new AdminFailure(error.message);
+    throw error;
+  }
 }
 
 /** Opens an existing CA, even an expired one. */
@@ -122,7 +114,7 @@ export function keyAt({ ca, door, context }: CaCommand, label: string, location:
   const { key, content } = createSigner(location, ca.keyType, ca, door.random);
   if (content !== undefined)
     saveKey(location, content, `set ${label} to a path that you can write`);
-  context.tell(`wrote a new key to ${keyName(location)}\n`);
+  context.stderr(`wrote a new key to ${keyName(location)}\n`);
   return key;
 }
 
@@ -145,7 +137,7 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   await tryLeaves({ current: latestOf(whole), next, changesRoot, ownName }, ca, door);
   const { certificate } = next.issuer;
   for (const { message, fix } of chainWarnings([certificate, ...next.above], door.nowMs)) {
-    context.tell(messageText(`warning: ${message}; ${fix}`, context.isTerminal));
+    context.stderr(messageText(`warning: ${message}; ${fix}`, context.isTerminal));
   }
   const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
   const output = textOption(values, 'output');
@@ -186,7 +178,7 @@ export async function publish({ config, ca }: CaCommand, files: readonly NewFile
         "leave the root's CRL out of an import, or start a new one with akamu ca new-root",
     );
   }
-  for (const file of files) read(await askAdmin(config, 'POST', filesPath(ca), file), 'file');
+  for (const file of files) read(await requestAdmin(config, 'POST', filesPath(ca), file), 'file');
 }
 
 export function canReplicate({ pem, key = '' }: NewFile): boolean {
@@ -235,7 +227,7 @@ export async function laterFiles({
   const files: LaterFile[] = [];
   try {
     for (let query = ''; ; ) {
-      const response = await askAdmin(config, 'GET', filesPath(ca) + query);
+      const response = await requestAdmin(config, 'GET', filesPath(ca) + query);
       const page = read<{ files: LaterFile[]; next?: string | null }>(response, 'files');
       files.push(...page.files);
       if (!page.next) return files;
@@ -253,7 +245,9 @@ async function storedFiles({ config, ca, context }: CaCommand): Promise<readonly
     return (await peekCaFiles(config.database)).filter((file) => file.ca === ca.id);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    context.tell(paragraphs(`warning: cannot check whether the key was revoked: ${error.message}`));
+    context.stderr(
+      paragraphs(`warning: cannot check whether the key was revoked: ${error.message}`),
+    );
     return [];
   }
 }

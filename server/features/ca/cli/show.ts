@@ -3,34 +3,28 @@
 
 import { counted, DAY_MS } from '../../../../core/lib/time.ts';
 import { dayOf } from '../../../../io/printable.ts';
-import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
-import {
-  type Context,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
+import { AdminFailure, requestAdmin } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { facts } from '../../../cli/search-results.ts';
-import { read, show, withConfig } from '../../../cli/server-command.ts';
+import { findServer, read, show } from '../../../cli/server-command.ts';
 import { exposedKeysText } from '../../cluster/cli/exposed-keys.ts';
 import type { CaList } from '../api/authorities.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from '../queries.ts';
 
-export function showCa(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withConfig('akamu ca show', values, context, async (server) => {
-    const { items } = read<CaList>(await askAdmin(server, 'GET', '/admin/ca'), 'items');
-    const wanted = textOption(values, 'ca');
-    const ca = items.find(({ id }) => wanted === undefined || id === wanted);
-    if (ca === undefined) {
-      const ids = items.map(({ id }) => id).join(', ');
-      const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
-      throw new AdminFailure(`no such CA; ${fix}`);
-    }
-    const others = wanted === undefined ? items.slice(1).map(({ id }) => id) : [];
-    const hint =
-      others.length > 0 ? `\nOther CAs: ${others.join(', ')}. Show one with --ca ID.\n` : '';
-    show(values, context, ca, (shown) => caText(shown, Date.now()) + hint);
-  });
+export async function showCa(values: OptionValues, context: Context): Promise<void> {
+  const server = findServer(values, context);
+  const { items } = read<CaList>(await requestAdmin(server, 'GET', '/admin/ca'), 'items');
+  const wanted = textOption(values, 'ca');
+  const ca = items.find(({ id }) => wanted === undefined || id === wanted);
+  if (ca === undefined) {
+    const ids = items.map(({ id }) => id).join(', ');
+    const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
+    throw new AdminFailure(`no such CA; ${fix}`);
+  }
+  const others = wanted === undefined ? items.slice(1).map(({ id }) => id) : [];
+  const hint =
+    others.length > 0 ? `\nOther CAs: ${others.join(', ')}. Show one with --ca ID.\n` : '';
+  show(values, context, ca, (shown) => caText(shown, Date.now()) + hint);
 }
 
 function stateText(ca: CaDetails): string | null {

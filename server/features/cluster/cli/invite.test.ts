@@ -63,7 +63,7 @@ function newHost(files: Readonly<Record<string, string>> = {}): void {
 }
 
 function joinWith(answer: string | undefined, ...options: readonly string[]): Promise<CommandRun> {
-  return runCommand(['cluster', 'join', 'invite', ...options], { ask: async () => answer });
+  return runCommand(['cluster', 'join', 'invite', ...options], { prompt: async () => answer });
 }
 
 /** Asserts that a command fails with this message and changes no file. */

@@ -21,7 +21,6 @@ import {
   textOption,
 } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
-import { addressQuestion, requireAnswer } from '../../../cli/questions.ts';
 import { callsPeers } from '../../../config/derived.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
 import { type LoadedConfig, loadConfig, readConfig, renderErrors } from '../../../config/index.ts';
@@ -32,6 +31,7 @@ import { advertisedUrl } from '../options.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { sealBundle, timeOf } from '../setup/invitation-file.ts';
 import { nodeUrls } from './node-urls.ts';
+import { addressQuestion, requireAnswer } from './questions.ts';
 
 const UNIT_MS = new Map([
   ['m', 60_000],
@@ -48,7 +48,7 @@ export async function invite(values: OptionValues, context: Context): Promise<Ex
   if (obstacle) throw new OperatorError(obstacle);
   const before = loadConfig(textOption(values, 'config'), 'none');
   if (!before.ok) {
-    context.tell(renderErrors(before.errors));
+    context.stderr(renderErrors(before.errors));
     return EXIT.failure;
   }
   if (before.file === undefined) {
@@ -62,26 +62,26 @@ export async function invite(values: OptionValues, context: Context): Promise<Ex
   const passphraseFile = textOption(values, 'passphrase-file');
   const passphrase = passphraseFile ? readPassphrase(passphraseFile) : newPassphrase();
   requireLength(passphrase);
-  const urls = await urlsOf(loaded.config);
+  const urls = await urlsOf(loaded.config, context);
   const bundle = sealBundle({ expiresMs, urls, ...content }, passphrase);
   if (bundle.length > MAX_FILE_BYTES) {
     throw new OperatorError('the files that the config refers to are too large for an invitation');
   }
   if (loaded !== before) {
     replaceFile(realpathSync(before.file), Buffer.from(loaded.text).toString('latin1'));
-    context.tell(
+    context.stderr(
       `updated [gossip] in ${before.file}: other nodes will connect to ${urls[0]}\n` +
         'restart this node before they join, for example with: systemctl restart akamu\n',
     );
   }
   const failure = output.write(bundle);
   if (failure) throw new OperatorError(failure);
-  context.tell(`wrote ${output.path}, valid until ${timeOf(expiresMs)}\n`);
+  context.stderr(`wrote ${output.path}, valid until ${timeOf(expiresMs)}\n`);
   if (!passphraseFile) {
-    context.tell('its passphrase is shown only once:\n');
+    context.stderr('its passphrase is shown only once:\n');
     context.print(`${passphrase}\n`);
   }
-  context.tell(
+  context.stderr(
     `${hostnameNote(loaded.config)}next: copy the file to each new host, and run there: ` +
       `akamu cluster join ${shellWord(output.path)}\n`,
   );
@@ -109,8 +109,8 @@ function clustered(loaded: LoadedConfig, values: OptionValues): LoadedConfig {
 }
 
 /** This node's URL, then the others: from the server if it runs, otherwise from the file. */
-async function urlsOf(config: Config): Promise<readonly string[]> {
-  const known = await nodeUrls(config).catch((error) => {
+async function urlsOf(config: Config, { hostProof }: Context): Promise<readonly string[]> {
+  const known = await nodeUrls({ ...config, hostProof }).catch((error) => {
     if (error instanceof AdminFailure) return config.gossip!.peers;
     throw error;
   });

@@ -16,7 +16,6 @@ import {
   textOption,
 } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
-import { addressQuestion, requireAnswer } from '../../../cli/questions.ts';
 import { parseDatabaseUrl } from '../../../config/index.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { thisMachine } from '../../../host/machine.ts';
@@ -24,6 +23,7 @@ import { type Invitation, openBundle, readBundle } from '../setup/invitation-fil
 import { missingFiles, newConfig, writeFiles } from '../setup/new-node.ts';
 import { routeTo } from '../setup/route.ts';
 import { joinCluster } from './join.ts';
+import { addressQuestion, requireAnswer } from './questions.ts';
 
 /** A URL, or an attempt at one such as `node1:8081`. */
 const URL_LIKE = /:\/\/|^[^/]+:\d+$/;
@@ -57,36 +57,38 @@ export async function join(values: OptionValues, context: Context): Promise<Exit
   writeFiles(files);
   const failure = file.write(text);
   if (failure) throw new OperatorError(failure);
-  for (const { path } of [...files, file]) context.tell(`wrote ${path}\n`);
-  context.tell(`this node will serve ${config.baseUrl}\nother nodes will connect to ${address}\n`);
+  for (const { path } of [...files, file]) context.stderr(`wrote ${path}\n`);
+  context.stderr(
+    `this node will serve ${config.baseUrl}\nother nodes will connect to ${address}\n`,
+  );
   for (const { path, source: from } of config.externalSecrets) {
     if (!('env' in from)) continue;
     const setting = printable(path.join('.'));
-    context.tell(`${setting} comes from ${describeSource(from)}: set it on this host too\n`);
+    context.stderr(`${setting} comes from ${describeSource(from)}: set it on this host too\n`);
   }
   for (const password of new Set(config.ca.flatMap((ca) => ca.keyPasswordFile ?? []))) {
-    context.tell(
+    context.stderr(
       `warning: ${password} is the password of the keys;\n` +
         'move it out of data/, and update key_password_file\n',
     );
   }
-  context.tell(
+  context.stderr(
     `next: delete the invitation, and run: ${program} serve${file.option}\n` +
       `or, as root: ${program} service install${file.option}\n`,
   );
   return EXIT.ok;
 }
 
-async function passphraseOf(values: OptionValues, { ask }: Context): Promise<string> {
+async function passphraseOf(values: OptionValues, { prompt }: Context): Promise<string> {
   const file = textOption(values, 'passphrase-file');
   if (file !== undefined) return readPassphrase(file);
-  if (ask === undefined) {
+  if (prompt === undefined) {
     throw new OperatorError(
       'there is no terminal to ask for the passphrase; use --passphrase-file FILE, or - for ' +
         'standard input',
     );
   }
-  const answer = await ask('Passphrase of the invitation: ', { isSecret: true });
+  const answer = await prompt('Passphrase of the invitation: ', { isSecret: true });
   if (answer === undefined) throw new OperatorError('cancelled; no file was written');
   return answer;
 }

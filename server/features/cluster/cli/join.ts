@@ -63,7 +63,7 @@ export async function joinCluster(
   }
   const failure = file.write(text);
   if (failure) throw new OperatorError(failure);
-  context.tell(`wrote ${file.path}\n`);
+  context.stderr(`wrote ${file.path}\n`);
   if (!read.ok) {
     throw new OperatorError(
       `${url} runs an older version that cannot share its settings; copy listen_addr, ` +
@@ -72,17 +72,19 @@ export async function joinCluster(
     );
   }
   if (told?.hasOwnTls) {
-    context.tell(
+    context.stderr(
       'that node uses its own TLS certificate: set [tls] cert_file and key_file here too\n',
     );
   }
   for (const { path, source } of read.config.externalSecrets) {
     const setting = printable(path.join('.'));
-    context.tell(`${setting} comes from ${describeSource(source)}: provide it on this host too\n`);
+    context.stderr(
+      `${setting} comes from ${describeSource(source)}: provide it on this host too\n`,
+    );
   }
-  context.tell(`next: ${thisMachine().program} serve${file.option}\n`);
+  context.stderr(`next: ${thisMachine().program} serve${file.option}\n`);
   if (read.config.gossip?.discovery) return EXIT.ok;
-  context.tell(
+  context.stderr(
     `then: add "${advertisedUrl(read.config, hostname())}" to [gossip] peers on the other nodes, and run ` +
       'akamu reload there\n',
   );

@@ -7,70 +7,61 @@ import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
 import { printable } from '../../../../io/printable.ts';
-import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
-import {
-  type Context,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
-import { show, withConfig } from '../../../cli/server-command.ts';
+import { AdminFailure, requestAdmin } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { findServer, show } from '../../../cli/server-command.ts';
 import { loadConfig, renderErrors } from '../../../config/index.ts';
 import type { Config } from '../../../config/setting/config.ts';
 
 const DESCRIPTOR_FACT = 'node-key/descriptor';
 
 /** Prints the node's descriptor: from the running server, else from its database. */
-export function showIdentity(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withConfig('akamu node identity', values, context, async (config) => {
-    const descriptor = await askAdmin(config, 'GET', '/admin/gossip/identity').catch((error) => {
-      if (!(error instanceof AdminFailure && error.isDown)) throw error;
-      return storedDescriptor(withDatabaseSecrets(config, values));
-    });
-    show(values, context, descriptor, pageOf);
+export async function showIdentity(values: OptionValues, context: Context): Promise<void> {
+  const config = findServer(values, context);
+  const descriptor = await requestAdmin(config, 'GET', '/admin/gossip/identity').catch((error) => {
+    if (!(error instanceof AdminFailure && error.isDown)) throw error;
+    return storedDescriptor(withDatabaseSecrets(config, values));
   });
+  show(values, context, descriptor, pageOf);
 }
 
 /** Gives the running node a new encapsulation key. */
-export function rotateKey(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withConfig('akamu node rotate', values, context, async (config) => {
-    const descriptor = await askAdmin(config, 'POST', '/admin/gossip/rotate');
-    show(values, context, descriptor, pageOf);
-  });
+export async function rotateKey(values: OptionValues, context: Context): Promise<void> {
+  const config = findServer(values, context);
+  const descriptor = await requestAdmin(config, 'POST', '/admin/gossip/rotate');
+  show(values, context, descriptor, pageOf);
 }
 
 /** Removes a node from the cluster permanently. */
-export function removeNode(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withConfig('akamu node remove', values, context, async (config) => {
-    const node = textOption(values, 'ID')!;
-    if (!NODE_ID.test(node)) {
-      throw new AdminFailure('invalid node ID; list the nodes with: akamu cluster status');
-    }
-    const force = values.has('force');
-    const removal = await askAdmin(config, 'POST', '/admin/gossip/remove', { node, force });
-    const { successor } = removal as { readonly successor?: string };
-    context.tell(`${node} was removed permanently; all nodes will reject it\n`);
-    if (successor !== undefined) {
-      context.tell(
-        `node ${printable(successor)} now uses its URL, so there is nothing more to do\n`,
-      );
-      return;
-    }
-    const peers = config.gossip?.discovery
-      ? ''
-      : 'delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on them, and ';
-    context.tell(`next: ${peers}delete the CA files from the removed host\n`);
-    context.tell('if you cannot, that host can join again until you run: akamu cluster rekey\n');
-  });
+export async function removeNode(values: OptionValues, context: Context): Promise<void> {
+  const config = findServer(values, context);
+  const node = textOption(values, 'ID')!;
+  if (!NODE_ID.test(node)) {
+    throw new AdminFailure('invalid node ID; list the nodes with: akamu cluster status');
+  }
+  const force = values.has('force');
+  const removal = await requestAdmin(config, 'POST', '/admin/gossip/remove', { node, force });
+  const { successor } = removal as { readonly successor?: string };
+  context.stderr(`${node} was removed permanently; all nodes will reject it\n`);
+  if (successor !== undefined) {
+    context.stderr(
+      `node ${printable(successor)} now uses its URL, so there is nothing more to do\n`,
+    );
+    return;
+  }
+  const peers = config.gossip?.discovery
+    ? ''
+    : 'delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on them, and ';
+  context.stderr(`next: ${peers}delete the CA files from the removed host\n`);
+  context.stderr('if you cannot, that host can join again until you run: akamu cluster rekey\n');
 }
 
 /** Pins a node whose descriptor was obtained out of band. */
-export function registerNode(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withConfig('akamu node register', values, context, async (config) => {
-    const descriptor = readDescriptorFile(textOption(values, 'FILE')!);
-    await askAdmin(config, 'POST', '/admin/gossip/register', descriptor);
-    context.tell(`${descriptor.node} at ${descriptor.url} is registered\n`);
-  });
+export async function registerNode(values: OptionValues, context: Context): Promise<void> {
+  const config = findServer(values, context);
+  const descriptor = readDescriptorFile(textOption(values, 'FILE')!);
+  await requestAdmin(config, 'POST', '/admin/gossip/register', descriptor);
+  context.stderr(`${descriptor.node} at ${descriptor.url} is registered\n`);
 }
 
 /** Read only when the server is down, so that asking a running server needs no secrets. */

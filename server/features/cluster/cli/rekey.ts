@@ -6,14 +6,13 @@ import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.
 import { printable } from '../../../../io/printable.ts';
 import {
   AdminFailure,
-  type AskedServer,
-  askAdmin,
+  type AdminServer,
+  requestAdmin,
   requireAllowed,
 } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
-import { read, show, withConfig } from '../../../cli/server-command.ts';
+import { findServer, isAgreed, read, show } from '../../../cli/server-command.ts';
 import { clusterSecretFile } from '../../../config/secret-file.ts';
-import { isAgreed } from '../../acme/cli/certificates.ts';
 import type { SecretStatus } from '../secret-rotation.ts';
 import { exposedKeysText, fetchCas } from './exposed-keys.ts';
 
@@ -30,29 +29,30 @@ const NEXT =
 type Members = SecretStatus['members'];
 
 export async function rekeyCluster(values: OptionValues, context: Context): Promise<ExitCode> {
-  let isDeclined = false;
-  const code = await withConfig('akamu cluster rekey', values, context, async (server) => {
-    await requireAllowed(server, 'POST', PATH);
-    const { members } = await statusOf(server);
-    if (members.length > 0) {
-      context.tell(`these nodes will get the new secret:\n${listOf(members)}`);
-    }
-    isDeclined = !(await isAgreed(values, context, QUESTION, 'the secret was not rotated'));
-    if (isDeclined) return;
-    const nodes = members.map(({ node }) => node);
-    const started = read<SecretStatus>(await askAdmin(server, 'POST', PATH, { nodes }), 'members');
-    show(values, context, await confirmed(server, started), ({ generation, fingerprint }) => {
-      return `rotated the cluster secret (generation ${generation}, ${fingerprint})\n`;
-    });
-    context.tell(NEXT);
-    for (const ca of await fetchCas(server)) context.tell(exposedKeysText(ca, Date.now()));
+  const server = findServer(values, context);
+  await requireAllowed(server, 'POST', PATH);
+  const { members } = await statusOf(server);
+  if (members.length > 0) {
+    context.stderr(`these nodes will get the new secret:\n${listOf(members)}`);
+  }
+  if (!(await isAgreed(values, context, QUESTION, 'the secret was not rotated')))
+    return EXIT.failure;
+  const nodes = members.map(({ node }) => node);
+  const started = read<SecretStatus>(
+    await requestAdmin(server, 'POST', PATH, { nodes }),
+    'members',
+  );
+  show(values, context, await confirmed(server, started), ({ generation, fingerprint }) => {
+    return `rotated the cluster secret (generation ${generation}, ${fingerprint})\n`;
   });
-  return isDeclined ? EXIT.failure : code;
+  context.stderr(NEXT);
+  for (const ca of await fetchCas(server)) context.stderr(exposedKeysText(ca, Date.now()));
+  return EXIT.ok;
 }
 
 /** A key that is sealed under an earlier secret could be opened with a stolen node's files. */
 export async function requireCurrentSecret(
-  server: AskedServer,
+  server: AdminServer,
   secret: ClusterSecret,
 ): Promise<void> {
   const status = await statusOf(server).catch((error: unknown) => {
@@ -67,7 +67,7 @@ export async function requireCurrentSecret(
   );
 }
 
-async function confirmed(server: AskedServer, started: SecretStatus): Promise<SecretStatus> {
+async function confirmed(server: AdminServer, started: SecretStatus): Promise<SecretStatus> {
   const having = (share: Members[number]['share']): Members => {
     return status.members.filter((member) => member.share === share);
   };
@@ -89,8 +89,8 @@ async function confirmed(server: AskedServer, started: SecretStatus): Promise<Se
   );
 }
 
-async function statusOf(server: AskedServer): Promise<SecretStatus> {
-  return read<SecretStatus>(await askAdmin(server, 'GET', PATH), 'members');
+async function statusOf(server: AdminServer): Promise<SecretStatus> {
+  return read<SecretStatus>(await requestAdmin(server, 'GET', PATH), 'members');
 }
 
 function listOf(members: Members): string {

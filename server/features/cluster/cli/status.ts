@@ -7,11 +7,10 @@ import type { Gate } from '../../../../core/gossip/gates.ts';
 import type { Blocked } from '../../../../core/gossip/peers.ts';
 import type { Drift } from '../../../../core/gossip/settings-drift.ts';
 import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
-import { AdminFailure, askAdmin } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, requestAdmin } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { columns, definitions, type Paint, painter } from '../../../cli/layout.ts';
-import { read, show, withConfig } from '../../../cli/server-command.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import { findServer, read, show } from '../../../cli/server-command.ts';
 import { DRIFT_FIX } from '../console/health.ts';
 
 /** The displayed part of the response to `GET /admin/gossip/status`. */
@@ -65,32 +64,31 @@ const REACHABLE = new Map<boolean | null, string>([
 ]);
 
 export async function showStatus(values: OptionValues, context: Context): Promise<ExitCode> {
-  let isWell = true;
-  const code = await withConfig('akamu cluster status', values, context, async (config) => {
-    for (let isFirst = true; ; isFirst = false) {
-      isWell = await showOnce(config, values, context, isFirst);
-      if (!values.has('watch')) return;
-      await sleep(WATCH_MS);
-      if (!context.isRead()) return;
-    }
-  });
-  return code === EXIT.ok && !isWell ? EXIT.failure : code;
+  const config = findServer(values, context);
+  for (let isFirst = true; ; isFirst = false) {
+    const isWell = await showOnce(config, values, context, isFirst);
+    if (values.has('watch')) await sleep(WATCH_MS);
+    if (!values.has('watch') || !context.isRead()) return isWell ? EXIT.ok : EXIT.failure;
+  }
 }
 
 /** Prints the status once and returns whether the cluster is healthy. */
 async function showOnce(
-  config: Config,
+  config: AdminServer,
   values: OptionValues,
   context: Context,
   isFirst: boolean,
 ): Promise<boolean> {
   let status: ClusterStatus;
   try {
-    status = read<ClusterStatus>(await askAdmin(config, 'GET', '/admin/gossip/status'), 'members');
+    status = read<ClusterStatus>(
+      await requestAdmin(config, 'GET', '/admin/gossip/status'),
+      'members',
+    );
   } catch (error) {
     // Keep watching: a node's restart is a typical reason to watch.
     if (isFirst || !(error instanceof AdminFailure)) throw error;
-    context.tell(`akamu cluster status: ${error.message}\n`);
+    context.stderr(`akamu cluster status: ${error.message}\n`);
     return false;
   }
   const paint = painter(context.hasColors.print);

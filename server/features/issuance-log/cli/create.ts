@@ -8,42 +8,41 @@ import { dirname } from 'node:path';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { shellWord } from '../../../../io/printable.ts';
-import { askAdmin } from '../../../cli/admin-client.ts';
-import type { Context, ExitCode, OptionValues } from '../../../cli/command.ts';
+import { requestAdmin } from '../../../cli/admin-client.ts';
+import type { Context, OptionValues } from '../../../cli/command.ts';
 import { requireThisHost } from '../../../cli/remote.ts';
-import { read, show, withConfig } from '../../../cli/server-command.ts';
+import { findServer, read, show } from '../../../cli/server-command.ts';
 import { logKeyFile } from '../../../config/log-settings.ts';
 import { makeLogKey } from '../key-file.ts';
 import { votesFile } from '../vote-file.ts';
 
-export async function createLog(values: OptionValues, context: Context): Promise<ExitCode> {
+export async function createLog(values: OptionValues, context: Context): Promise<void> {
   requireThisHost(values, context.env);
-  return withConfig('akamu log create', values, context, async (config) => {
-    if (config.gossip === undefined) {
-      throw new OperatorError(
-        'in single-node mode the server creates the key automatically:\nset [mtc] enabled = ' +
-          'true and trust_anchor_id, then restart it',
-      );
-    }
-    const answer = await askAdmin(config, 'GET', '/admin/gossip/identity');
-    const { node } = read<{ readonly node: string }>(answer, 'node');
-    const file = logKeyFile(config);
-    makeLogKey(file, node, (length) => new Uint8Array(randomBytes(length)));
-    if (process.getuid?.() === 0) {
-      // Root may be running this on behalf of the server's user.
-      const { keyFile, certFile } = config.ca.find(({ isDefault }) => isDefault)!;
-      const { uid, gid } = statSync(isTokenUri(keyFile) ? certFile : keyFile);
-      for (const each of [file, votesFile(dirname(file))]) chownSync(each, uid, gid);
-    }
-    show(values, context, { file, founder: node }, () => {
-      const word = shellWord(file);
-      return (
-        `created the issuance log key ${file}\n` +
-        'next: copy it to every other node, for example:\n' +
-        `  scp -p ${word} node2:${word}\n` +
-        'then: set [mtc] enabled = true and trust_anchor_id on all nodes,\n' +
-        '  and restart them one at a time\n'
-      );
-    });
+  const config = findServer(values, context);
+  if (config.gossip === undefined) {
+    throw new OperatorError(
+      'in single-node mode the server creates the key automatically:\nset [mtc] enabled = ' +
+        'true and trust_anchor_id, then restart it',
+    );
+  }
+  const answer = await requestAdmin(config, 'GET', '/admin/gossip/identity');
+  const { node } = read<{ readonly node: string }>(answer, 'node');
+  const file = logKeyFile(config);
+  makeLogKey(file, node, (length) => new Uint8Array(randomBytes(length)));
+  if (process.getuid?.() === 0) {
+    // Root may be running this on behalf of the server's user.
+    const { keyFile, certFile } = config.ca.find(({ isDefault }) => isDefault)!;
+    const { uid, gid } = statSync(isTokenUri(keyFile) ? certFile : keyFile);
+    for (const each of [file, votesFile(dirname(file))]) chownSync(each, uid, gid);
+  }
+  show(values, context, { file, founder: node }, () => {
+    const word = shellWord(file);
+    return (
+      `created the issuance log key ${file}\n` +
+      'next: copy it to every other node, for example:\n' +
+      `  scp -p ${word} node2:${word}\n` +
+      'then: set [mtc] enabled = true and trust_anchor_id on all nodes,\n' +
+      '  and restart them one at a time\n'
+    );
   });
 }

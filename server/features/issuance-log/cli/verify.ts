@@ -13,16 +13,10 @@ import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readBasicConstraints } from '../../../../io/pki/x509/extension-reader.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import { shellWord, wrap } from '../../../../io/printable.ts';
-import { askAdmin } from '../../../cli/admin-client.ts';
-import {
-  type Context,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
+import { AdminFailure, type AdminServer, requestAdmin } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { WIDTH } from '../../../cli/layout.ts';
-import { read, show, withConfig } from '../../../cli/server-command.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import { findServer, read, show } from '../../../cli/server-command.ts';
 import { readCertFile } from '../../ca/authority/checks.ts';
 import { auditLog, type Look, type Passage, signedCheckpoint } from '../auditor/audit.ts';
 import { WantedEntries } from '../auditor/entry-search.ts';
@@ -63,15 +57,12 @@ const GRACE_INTERVALS = 2;
 /** Certificates are backdated by an hour. */
 const GRACE_MS = 3_600_000 + 300_000;
 
-export async function verifyLog(values: OptionValues, context: Context): Promise<ExitCode> {
-  const compared = textOption(values, 'config');
+export async function verifyLog(values: OptionValues, context: Context): Promise<void> {
+  const server = values.has('config') ? findServer(values, context) : undefined;
   try {
-    if (compared !== undefined) {
-      return await withConfig(NAME, values, context, (config) => verify(values, context, config));
-    }
-    await verify(values, context, undefined);
-    return 0;
+    await verify(values, context, server);
   } catch (error) {
+    if (error instanceof AdminFailure) throw error;
     if (!(error instanceof OperatorError) || error.message.includes('\n')) throw error;
     // Leave room for the command name in front.
     throw new OperatorError(wrap(error.message, WIDTH - `${NAME}: `.length).join('\n'));
@@ -81,7 +72,7 @@ export async function verifyLog(values: OptionValues, context: Context): Promise
 async function verify(
   values: OptionValues,
   context: Context,
-  config: Config | undefined,
+  config: AdminServer | undefined,
 ): Promise<void> {
   const anchor = anchorFile(values);
   const authority = readAnchor(anchor);
@@ -163,7 +154,7 @@ function isOfCa({ extensions }: Certificate): boolean {
 }
 
 /** Reads the log once for each million certificates that the node has. */
-async function compare(config: Config, look: Look): Promise<Compared> {
+async function compare(config: AdminServer, look: Look): Promise<Compared> {
   const graceMs = GRACE_INTERVALS * config.mtc.checkpointIntervalSecs * 1000 + GRACE_MS;
   const compared = { found: 0, tooNew: 0, missing: [] as string[] };
   for (let after: string | undefined = ''; after !== undefined; ) {
@@ -198,13 +189,13 @@ async function compare(config: Config, look: Look): Promise<Compared> {
 
 /** Visits the running node's certificates after a serial number, until `visit` stops. */
 async function eachCertificate(
-  config: Config,
+  config: AdminServer,
   beyond: string,
   visit: (certificate: KnownCertificate) => boolean,
 ): Promise<void> {
   for (let after: string | null = beyond; after !== null; ) {
     const query: string = after === '' ? '' : `?after=${encodeURIComponent(after)}`;
-    const answer = await askAdmin(config, 'GET', `/admin/log/certificates${query}`);
+    const answer = await requestAdmin(config, 'GET', `/admin/log/certificates${query}`);
     const page = read<CertificatePage>(answer, 'certificates');
     for (const each of page.certificates) if (!visit(each)) return;
     after = page.last;
@@ -234,13 +225,13 @@ function entriesText(count: number): string {
 }
 
 async function requireAll(
-  config: Config | undefined,
+  config: AdminServer | undefined,
   certificates: Compared | undefined,
 ): Promise<void> {
   const { missing = [] } = certificates ?? {};
   if (config === undefined || missing.length === 0) return;
   const rest = missing.length > MAX_TOLD ? [`and ${missing.length - MAX_TOLD} more`] : [];
-  const answer = await askAdmin(config, 'GET', '/admin/log');
+  const answer = await requestAdmin(config, 'GET', '/admin/log');
   const { stopped } = read<Pick<LogStatus, 'stopped'>>(answer, 'stopped');
   const why =
     stopped === null

@@ -13,16 +13,9 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readAltNames } from '../../../../io/pki/x509/extension-reader.ts';
 import { dayOf, plainJson, printable } from '../../../../io/printable.ts';
-import { askAdmin } from '../../../cli/admin-client.ts';
-import {
-  type Context,
-  type ExitCode,
-  type OptionValues,
-  textOption,
-} from '../../../cli/command.ts';
-import { misused } from '../../../cli/search-results.ts';
-import { read, withConfig } from '../../../cli/server-command.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import { type AdminServer, requestAdmin } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
+import { findServer, read } from '../../../cli/server-command.ts';
 import { entriesFor } from '../certificate-proof.ts';
 import { readLogEntry } from '../entry.ts';
 import type { KnownEntry } from '../schemas.ts';
@@ -38,36 +31,32 @@ interface TilePage {
   readonly entries: readonly KnownEntry[];
 }
 
-export async function watchLog(values: OptionValues, context: Context): Promise<ExitCode> {
+export async function watchLog(values: OptionValues, context: Context): Promise<void> {
   const pattern = patternIn(textOption(values, 'PATTERN')!);
   if (pattern === undefined) {
     const fix = 'use a hostname such as www.example.com, with * as a wildcard';
-    return misused(
-      context,
-      `akamu log watch: PATTERN must be a single name, not a URL or a list; ${fix}`,
-    );
+    throw new UsageError(`PATTERN must be a single name, not a URL or a list; ${fix}`);
   }
   const file = textOption(values, 'seen') ?? USUAL;
-  return withConfig('akamu log watch', values, context, async (config) => {
-    const from = values.has('whole') ? 0 : readPlaces(file).get(pattern);
-    const { size } = await tileOf(config, Math.floor((from ?? 0) / TILE));
-    if (from === undefined) {
-      context.tell(`now watching for ${pattern}; run this again to see new certificates\n`);
-    } else if (size < from) {
-      throw new OperatorError(
-        `this node's log shrank from ${from} to ${size} entries; check it with: akamu log verify`,
-      );
-    }
-    let place = from ?? size;
-    while (place < size) {
-      const { entries } = await tileOf(config, Math.floor(place / TILE));
-      const rest = entries.slice(place % TILE);
-      if (rest.length === 0) throw new OperatorError(`entry ${place} of the log is missing`);
-      for (const entry of rest) tell(values, context, pattern, place++, entry);
-      writePlace(file, pattern, place);
-    }
+  const config = findServer(values, context);
+  const from = values.has('whole') ? 0 : readPlaces(file).get(pattern);
+  const { size } = await tileOf(config, Math.floor((from ?? 0) / TILE));
+  if (from === undefined) {
+    context.stderr(`now watching for ${pattern}; run this again to see new certificates\n`);
+  } else if (size < from) {
+    throw new OperatorError(
+      `this node's log shrank from ${from} to ${size} entries; check it with: akamu log verify`,
+    );
+  }
+  let place = from ?? size;
+  while (place < size) {
+    const { entries } = await tileOf(config, Math.floor(place / TILE));
+    const rest = entries.slice(place % TILE);
+    if (rest.length === 0) throw new OperatorError(`entry ${place} of the log is missing`);
+    for (const entry of rest) showEntry(values, context, pattern, place++, entry);
     writePlace(file, pattern, place);
-  });
+  }
+  writePlace(file, pattern, place);
 }
 
 /** Normalizes a pattern like a certificate's names; undefined if it could never match. */
@@ -77,11 +66,14 @@ function patternIn(text: string): string | undefined {
   return /[^\0-\x7f]/.test(name) ? domainToASCII(name) || undefined : name;
 }
 
-async function tileOf(config: Config, index: number): Promise<TilePage> {
-  return read<TilePage>(await askAdmin(config, 'GET', `/admin/log/entries/${index}`), 'entries');
+async function tileOf(config: AdminServer, index: number): Promise<TilePage> {
+  return read<TilePage>(
+    await requestAdmin(config, 'GET', `/admin/log/entries/${index}`),
+    'entries',
+  );
 }
 
-function tell(
+function showEntry(
   values: OptionValues,
   context: Context,
   pattern: string,
@@ -92,7 +84,7 @@ function tell(
   if (serial === '') return;
   const certificate = certificateBehind(entry);
   if (typeof certificate === 'string') {
-    context.tell(`entry ${place}: ${certificate}\n`);
+    context.stderr(`entry ${place}: ${certificate}\n`);
     return;
   }
   const { extensions, notBeforeMs, notAfterMs } = certificate;

@@ -1,0 +1,36 @@
+// Serial numbers as the CLI shows and accepts them: in any common notation, and shortened.
+
+import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
+import { fetchFound } from '../../../cli/search-results.ts';
+
+/** A prefix of this length identifies a certificate, and is accepted in place of its serial. */
+export const SERIAL_DIGITS = 12;
+
+/** Certificates from the issuance log have short serials, which differ only at the end. */
+const MAX_SHOWN = 16;
+
+/** A serial number as shown in lists. */
+export function listedSerial(serial: string): string {
+  return serial.length <= MAX_SHOWN ? serial : serial.slice(0, SERIAL_DIGITS);
+}
+
+/** The full serial number with this prefix; undefined if there is none. */
+export async function serialFrom(
+  server: AdminServer,
+  beginning: string,
+): Promise<string | undefined> {
+  const query = { serial: beginning };
+  const { items } = await fetchFound<{ readonly serial: string }>(server, '/admin/certs', query, 2);
+  if (items.length > 1) {
+    throw new AdminFailure('more than one serial number has this prefix; give more digits');
+  }
+  return items[0]?.serial;
+}
+
+/** Strips the prefixes and separators that tools add to serial numbers. */
+export function digitsOf(text: string): string {
+  return text
+    .replace(/^(?:serial=|0x)/i, '')
+    .replace(/[\s:]/g, '')
+    .toLowerCase();
+}

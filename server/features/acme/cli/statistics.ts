@@ -1,0 +1,41 @@
+// `akamu stats`: the running server's statistics. Never here: counting (../queries/statistics.ts).
+
+import { counted } from '../../../../core/lib/time.ts';
+import { dayOf } from '../../../../io/printable.ts';
+import { requestAdmin } from '../../../cli/admin-client.ts';
+import type { Context, OptionValues } from '../../../cli/command.ts';
+import { columns } from '../../../cli/layout.ts';
+import { findServer, read, show } from '../../../cli/server-command.ts';
+import type { Statistics } from '../queries/statistics.ts';
+
+const BAR = 30;
+
+export async function showStatistics(values: OptionValues, context: Context): Promise<void> {
+  const server = findServer(values, context);
+  const answer = await requestAdmin(server, 'GET', '/admin/stats');
+  show(values, context, read<Statistics>(answer, 'weeks'), statisticsPage);
+}
+
+export function statisticsPage(statistics: Statistics): string {
+  const { valid, accounts, weeks, days, reasons } = statistics;
+  const most = Math.max(1, ...weeks.map(({ ending }) => ending));
+  const ends = weeks.map(({ fromMs, ending, notRenewed }) => {
+    const bar = '#'.repeat(Math.ceil((BAR * ending) / most));
+    return [dayOf(fromMs), String(ending), String(notRenewed), bar];
+  });
+  const sum = (of: 'issued' | 'failed', last: number): string => {
+    return String(days.slice(-last).reduce((total, day) => total + day[of], 0));
+  };
+  const flow = [1, 7, 30].map((last) => {
+    return [last === 1 ? 'today' : `${last} days`, sum('issued', last), sum('failed', last)];
+  });
+  const why = reasons.map(({ count, words }) => [String(count), words]);
+  return `${[
+    `${counted(valid, 'valid certificate')}, ${counted(accounts, 'account')}`,
+    '',
+    ...columns([['WEEK OF', 'EXPIRING', 'NOT RENEWED', ''], ...ends]),
+    '',
+    ...columns([['PERIOD', 'ISSUED', 'FAILED'], ...flow]),
+    ...(why.length === 0 ? [] : ['', ...columns([['FAILED', 'REASON (LAST 30 DAYS)'], ...why])]),
+  ].join('\n')}\n`;
+}

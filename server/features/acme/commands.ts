@@ -1,0 +1,259 @@
+// The commands for certificates, accounts, orders, EAB keys and statistics.
+
+import { KEY_TYPES } from '../../../io/pki/x509/key-type.ts';
+import { type Command, lazy, type Option } from '../../cli/command.ts';
+import { JSON_OPTION, LIMIT, SERVER_OPTIONS } from '../../cli/options.ts';
+import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../ca/authority/key-formats.ts';
+import { ACCOUNT_STATES, CERTIFICATE_STATES, ORDER_STATES } from './queries/states.ts';
+
+const NAME: Option = {
+  name: 'name',
+  value: 'NAME',
+  doc: "Filter by name: a substring, or a pattern such as '*.example.com'.",
+};
+
+const ACCOUNT: Option = { name: 'account', value: 'ID', doc: 'Filter by account ID.' };
+
+const KEY: Option = {
+  name: 'key',
+  value: 'HASH',
+  doc: 'Filter by public key hash, as shown by `akamu cert show`.',
+};
+
+export const CERTIFICATE_FILTERS: readonly Option[] = [
+  NAME,
+  { name: 'serial', value: 'SERIAL', doc: 'Filter by serial number prefix.' },
+  ACCOUNT,
+  KEY,
+  { name: 'within', value: 'DAYS', doc: 'Only certificates expiring within DAYS, soonest first.' },
+  { name: 'not-renewed', doc: 'Only certificates that their account has not renewed.' },
+  { name: 'ca', value: 'ID', doc: 'Filter by CA, including its earlier keys.' },
+  {
+    name: 'issued-after',
+    value: 'TIME',
+    doc: 'Only certificates issued after TIME, such as 2027-01-31 or 2027-01-31T12:00Z.',
+  },
+  { name: 'issued-before', value: 'TIME', doc: 'Only certificates issued before TIME.' },
+];
+
+function stateFilter(states: readonly string[]): Option {
+  return {
+    name: 'state',
+    value: 'STATE',
+    choices: states,
+    doc: `Filter by state: ${states.join(', ')}.`,
+  };
+}
+
+const MANUAL_OPTIONS: readonly Option[] = [
+  { name: 'profile', value: 'PROFILE', doc: "Certificate profile. Default: the CA's settings." },
+  { name: 'ca', value: 'ID', doc: "Issuing CA. Default: the profile's CA, or the default CA." },
+  {
+    name: 'days',
+    value: 'DAYS',
+    doc: 'Validity. Default and maximum: that of the profile or the CA.',
+  },
+  { name: 'force', doc: 'Overwrite existing files.' },
+  ...SERVER_OPTIONS,
+  JSON_OPTION,
+];
+
+export const ACME_COMMANDS: readonly Command[] = [
+  {
+    words: ['cert', 'list'],
+    summary: 'List and search certificates.',
+    details: [
+      'Results are sorted by expiry, latest first. A certificate is shown as `renewed` if the',
+      'same account has newer certificates for all of its names.',
+    ],
+    options: [
+      ...CERTIFICATE_FILTERS,
+      stateFilter(CERTIFICATE_STATES),
+      LIMIT,
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/certificates.ts')).listCertificates),
+  },
+  {
+    words: ['cert', 'show'],
+    summary: "Show a certificate's details and PEM.",
+    details: [],
+    argument: { name: 'SERIAL', doc: 'Serial number in hex, or a unique prefix of it.' },
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/certificates.ts')).showCertificate),
+  },
+  {
+    words: ['cert', 'sign'],
+    summary: 'Issue a certificate for a CSR, without ACME.',
+    details: [
+      "The certificate gets the host names and IP addresses in the CSR's common name and SANs, and",
+      'those that you add. There is no challenge, so check the names with --dry-run first. Prints',
+      'the certificate and its intermediates as PEM.',
+    ],
+    argument: { name: 'CSR', doc: 'File with the CSR in PEM or DER, or - for standard input.' },
+    options: [
+      { name: 'name', value: 'NAME', isList: true, doc: 'Add a name or IP address. Repeatable.' },
+      { name: 'replace-names', doc: 'Certify only the names given with --name.' },
+      { name: 'dry-run', doc: 'Show what would be issued, and issue nothing.' },
+      { name: 'out', short: 'o', value: 'FILE', doc: 'Write the certificate chain to FILE.' },
+      ...MANUAL_OPTIONS,
+    ],
+    run: lazy(async () => (await import('./cli/manual.ts')).signCsr),
+  },
+  {
+    words: ['cert', 'create'],
+    summary: 'Generate a key and issue a certificate for it, without ACME.',
+    details: [
+      'The key is generated on this machine and never sent to the server. Writes NAME.crt and',
+      'NAME.key, or NAME.p12 with --format pkcs12.',
+    ],
+    argument: { name: 'NAME', isList: true, doc: 'DNS names or IP addresses to certify.' },
+    options: [
+      {
+        name: 'format',
+        value: 'FORMAT',
+        choices: KEY_FORMATS,
+        doc:
+          'pem, pkcs12, or pkcs12-legacy (3DES and SHA-1, for old devices). Default: pkcs12 if ' +
+          '--out ends in .p12 or .pfx, otherwise pem.',
+      },
+      {
+        name: 'key-type',
+        value: 'TYPE',
+        choices: KEY_TYPES,
+        doc: `One of ${KEY_TYPES.join(', ')}. Default: ${DEFAULT_KEY_TYPE}.`,
+      },
+      { name: 'out', short: 'o', value: 'FILE', doc: 'File for the certificate chain or PKCS#12.' },
+      { name: 'key-out', value: 'FILE', doc: 'File for the PEM key. May be the same as --out.' },
+      {
+        name: 'password-file',
+        value: 'FILE',
+        doc: 'Read the PKCS#12 password from FILE, or - for standard input. Default: generate one.',
+      },
+      ...MANUAL_OPTIONS,
+    ],
+    run: lazy(async () => (await import('./cli/manual.ts')).createCertificate),
+  },
+  {
+    words: ['account', 'list'],
+    summary: 'List and search ACME accounts.',
+    details: ['Sorted newest first.'],
+    options: [
+      {
+        name: 'contact',
+        value: 'TEXT',
+        doc: 'Filter by contact: a substring, or a pattern with *.',
+      },
+      { ...KEY, doc: 'Filter by account key thumbprint (RFC 7638).' },
+      stateFilter(ACCOUNT_STATES),
+      LIMIT,
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/accounts.ts')).listAccounts),
+  },
+  {
+    words: ['account', 'show'],
+    summary: 'Show an ACME account.',
+    details: [],
+    argument: { name: 'ID', doc: 'Account ID (the last part of the account URL).' },
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/accounts.ts')).showAccount),
+  },
+  {
+    words: ['account', 'deactivate'],
+    summary: 'Permanently deactivate an ACME account.',
+    details: [
+      'The account can no longer make requests (RFC 8555 section 7.3.6), but its certificates',
+      'stay valid. You can run this on any node of a cluster.',
+    ],
+    argument: { name: 'ID', doc: 'Account ID (the last part of the account URL).' },
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/accounts.ts')).deactivateAccount),
+  },
+  {
+    words: ['order', 'list'],
+    summary: 'List recent orders, with the reason for each failure.',
+    details: ['Sorted newest first. Orders are deleted one day after they expire.'],
+    options: [NAME, ACCOUNT, stateFilter(ORDER_STATES), LIMIT, ...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/accounts.ts')).listOrders),
+  },
+  {
+    words: ['order', 'show'],
+    summary: 'Show an order and its validation results.',
+    details: [],
+    argument: { name: 'ID', doc: 'Order ID (the last part of the order URL).' },
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/accounts.ts')).showOrder),
+  },
+  {
+    words: ['eab', 'create'],
+    summary: 'Create an EAB (external account binding) key.',
+    details: [
+      'Prints the key ID and the HMAC key, which is shown only once. The key works on every node',
+      'immediately and registers one account, unless you pass --shared. A host that loses its',
+      'account key needs a new or shared EAB key to register again.',
+      '',
+      'With --grant, anyone who has the key gets certificates for those names without proving',
+      'control of them, until you revoke it.',
+    ],
+    options: [
+      { name: 'kid', value: 'KID', doc: 'Key ID. Default: random.' },
+      {
+        name: 'shared',
+        doc: 'Allow any number of accounts to use the key, such as a fleet of hosts.',
+      },
+      {
+        name: 'grant',
+        value: 'NAMES',
+        isList: true,
+        doc:
+          "Issue these names without a challenge: a name, '*.domain' for everything below a " +
+          'domain, or an IP address or network. Repeat the option, or separate them with commas.',
+      },
+      { name: 'profile', value: 'NAME', doc: 'Impose this profile on all orders of its accounts.' },
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/accounts.ts')).createKey),
+  },
+  {
+    words: ['eab', 'list'],
+    summary: 'List EAB keys and the accounts that used them.',
+    details: ['HMAC keys are never shown.'],
+    options: [LIMIT, ...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/accounts.ts')).listKeys),
+  },
+  {
+    words: ['eab', 'revoke'],
+    summary: 'Permanently revoke an EAB key.',
+    details: [
+      'The key can no longer register accounts. Accounts already registered with it stay active,',
+      'but lose its granted names. You can run this on any node of a cluster. If the key is in',
+      '[server.eab_keys], remove it there too.',
+    ],
+    argument: { name: 'KID', doc: 'Key ID, as shown by `akamu eab list`.' },
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/accounts.ts')).revokeKey),
+  },
+  {
+    words: ['stats'],
+    summary: 'Show expiry, issuance and failure statistics.',
+    details: ['Times are in UTC. Revoked certificates are not counted as expiring.'],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/statistics.ts')).showStatistics),
+  },
+  {
+    words: ['mail-reply'],
+    summary: 'Submit the reply to an email challenge.',
+    details: [
+      'Your mail server runs this for each reply to an S/MIME challenge; see [email_challenge].',
+      'It can use any node of a cluster. Exits with 0 once the reply is processed, whether or not',
+      'it was accepted, and with 75 if the mail server should retry later.',
+    ],
+    argument: { name: 'FILE', doc: 'The email including its headers, or - for standard input.' },
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/mail-reply.ts')).handOverReply),
+  },
+];

@@ -1,0 +1,56 @@
+// The commands that read and verify the audit log.
+
+import { type Command, lazy } from '../../cli/command.ts';
+import { JSON_OPTION, SERVER_OPTIONS } from '../../cli/options.ts';
+
+export const AUDIT_COMMANDS: readonly Command[] = [
+  {
+    words: ['audit', 'list'],
+    summary: 'Show the audit log of all nodes, newest first.',
+    details: [
+      'It records changes to certificates, accounts, keys, operators, the config and cluster',
+      'membership, as well as logins and failed logins. Every node has the audit logs of the',
+      'whole cluster.',
+    ],
+    options: [
+      ...SERVER_OPTIONS,
+      {
+        name: 'text',
+        value: 'WORDS',
+        doc: 'Only entries containing all of these words, such as a name, a serial number or "revoked".',
+      },
+      {
+        name: 'since',
+        value: 'DATE',
+        doc: 'Only entries since this date or time (UTC), such as 2027-01-31.',
+      },
+      {
+        name: 'node',
+        value: 'ID',
+        doc: 'Only entries written by this node (ID or ID prefix).',
+      },
+      { name: 'limit', value: 'COUNT', doc: 'Maximum number of entries. Default: 50.' },
+      { name: 'json', doc: 'Print each entry as a line of JSON.' },
+    ],
+    run: lazy(async () => (await import('./cli.ts')).showAudit),
+  },
+  {
+    words: ['audit', 'verify'],
+    summary: 'Check the audit log for changed or deleted entries.',
+    details: [
+      "Downloads each node's hash chain and verifies it locally. Exits with 1 if a chain is",
+      'broken. Anyone with write access to a database can rebuild a chain, so store the final',
+      'hash somewhere else and compare it later.',
+    ],
+    options: [
+      ...SERVER_OPTIONS,
+      {
+        name: 'file',
+        value: 'FILE',
+        doc: 'Verify an audit_log_file, or a file written by a syslog daemon, instead.',
+      },
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli.ts')).verifyAudit),
+  },
+];

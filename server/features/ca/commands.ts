@@ -1,0 +1,213 @@
+// The commands that show and renew a CA, and that replace and protect its keys.
+
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
+import { type Command, lazy, type Option } from '../../cli/command.ts';
+import { JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS } from '../../cli/options.ts';
+
+export const CA_OPTION: Option = {
+  name: 'ca',
+  value: 'ID',
+  doc: 'ID of the [[ca]] to use. Default: the default CA.',
+};
+const ROOT_KEY: Option = {
+  name: 'root-key',
+  value: 'FILE',
+  doc: 'Root CA private key, or its pkcs11: URI. Default: the root_key_file setting.',
+};
+const ROOT_PASSWORD: Option = {
+  name: 'root-password-file',
+  value: 'FILE',
+  doc: 'File with the password of the root key. Default: the key_password_file setting.',
+};
+const DELAY: Option = {
+  name: 'delay',
+  value: 'SECONDS',
+  doc: 'Time for a new key to reach every node before it issues. Default: 120.',
+};
+const OUTPUT: Option = {
+  name: 'output',
+  value: 'FILE',
+  doc: 'Only write the new chain to FILE, for use as cert_file.',
+};
+
+export const CA_COMMANDS: readonly Command[] = [
+  {
+    words: ['ca', 'show'],
+    summary: "Show a CA's chain, fingerprints, expiry and URLs.",
+    details: ['The output of --json also has each certificate of the chain as PEM.'],
+    options: [
+      { name: 'ca', value: 'ID', doc: 'The CA to show (default: the default CA).' },
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/show.ts')).showCa),
+  },
+  {
+    words: ['ca', 'renew'],
+    summary: 'Renew the intermediate CA certificate without downtime.',
+    details: [
+      'Signs a new intermediate certificate with the root key and uploads it to the running',
+      'server, which replicates it to the other nodes. The root key never leaves this process.',
+      'Existing certificates stay valid. If the server is not running, the local certificate file',
+      'is updated instead.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      ROOT_KEY,
+      ROOT_PASSWORD,
+      {
+        name: 'new-key',
+        doc: 'Also generate a new intermediate key. The CRL for the old key is still published.',
+      },
+      DELAY,
+      {
+        name: 'renew-root',
+        doc: 'Also extend the root certificate, even if another tool created it.',
+      },
+      OUTPUT,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/renewal.ts')).renewCa),
+  },
+  {
+    words: ['ca', 'csr'],
+    summary: 'Print a CSR for a parent CA to sign.',
+    details: [
+      'The request is for the current intermediate key and name. Before the first start, this',
+      'generates key_file. Install the signed certificate with `akamu ca import`.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      {
+        name: 'new-key',
+        doc: 'Request a certificate for a new key, which the cluster stores encrypted.',
+      },
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/import.ts')).writeRequest),
+  },
+  {
+    words: ['ca', 'import'],
+    summary: 'Install an intermediate signed by a parent CA.',
+    details: [
+      'Verifies the chain against the root that clients already trust, then installs it on all',
+      'nodes while they run. If the server is not running, cert_file is updated instead.',
+    ],
+    argument: { name: 'FILE', doc: 'The signed certificate, with or without its chain.' },
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      { name: 'chain', value: 'FILE', doc: 'Parent certificates that the CA does not have yet.' },
+      { name: 'key', value: 'FILE', doc: 'The private key, if it is not from `akamu ca csr`.' },
+      { name: 'new-root', doc: 'Accept a chain to another root, which all clients must trust.' },
+      DELAY,
+      OUTPUT,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/import.ts')).importCa),
+  },
+  {
+    words: ['ca', 'new-root'],
+    summary: 'Create a new root CA, cross-signed by the old one.',
+    details: [
+      'Also creates an intermediate under the new root, and prints the root certificate. Clients',
+      'that trust either root accept the new certificates. Once all trust the new root, run',
+      '`akamu ca switch-root`.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      ROOT_KEY,
+      ROOT_PASSWORD,
+      {
+        name: 'new-root-key',
+        value: 'FILE',
+        doc: 'Required. File or pkcs11: URI of the new root key, which is generated if missing.',
+      },
+      DELAY,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/renewal.ts')).createRoot),
+  },
+  {
+    words: ['ca', 'switch-root'],
+    summary: 'Make the chain to the new root the default.',
+    details: [
+      'The cross-signed chain remains as an alternate until the old root expires. Clients that',
+      'trust only the old root reject the default chain, including that of this server.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      { name: 'back', doc: 'Make the cross-signed chain the default again.' },
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/renewal.ts')).changeRoot),
+  },
+  {
+    words: ['ca', 'root-list'],
+    summary: 'Sign a new CRL for the root CA.',
+    details: [
+      'The root CRL lists revoked intermediate certificates only; to revoke a leaf certificate,',
+      'use `akamu revoke`. The root key never leaves this process. All nodes serve the new CRL.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      ROOT_KEY,
+      ROOT_PASSWORD,
+      {
+        name: 'revoke',
+        value: 'SERIAL',
+        doc: 'Revoke the intermediate with this serial number (hex), and its key.',
+      },
+      {
+        name: 'reason',
+        value: 'REASON',
+        choices: Object.keys(REVOCATION_REASONS),
+        doc: 'Revocation reason, as for `akamu revoke`. Default: cACompromise.',
+      },
+      { name: 'json', doc: 'Print the revoked serial numbers as JSON.' },
+    ],
+    run: lazy(async () => (await import('./cli/renewal.ts')).renewRootList),
+  },
+  {
+    words: ['ca', 'encrypt'],
+    summary: "Encrypt this node's CA key files.",
+    details: [
+      'Encrypts the intermediate key, the root key if it is here, and the cluster secret with the',
+      'password in key_password_file. Set that first, and restart the node afterwards.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      {
+        name: 'old-password-file',
+        value: 'FILE',
+        doc: 'To change the password: the file with the previous one.',
+      },
+    ],
+    run: lazy(async () => (await import('./cli/keys.ts')).encryptKeys),
+  },
+  {
+    words: ['ca', 'token'],
+    summary: 'Set up an existing CA key in a PKCS#11 token.',
+    details: [
+      'Set key_file to a pkcs11: URI first. A new CA needs no such step: the first start, or',
+      '`akamu ca csr`, generates its key in the token.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      { name: 'import', value: 'FILE', doc: 'Copy the key in FILE into the token.' },
+      {
+        name: 'adopt',
+        doc: 'Use a key that is already in the token, and that Akamu has never used as a file.',
+      },
+      { name: 'root', doc: 'Set up the key of root_key_file instead of key_file.' },
+    ],
+    run: lazy(async () => (await import('./cli/keys.ts')).prepareToken),
+  },
+];

@@ -1,0 +1,44 @@
+// The cluster secret as a command on a node's host finds it, and the proof of it that authenticates
+// the command to the local server. Invariant: the secret is read but never sent.
+
+import { OperatorError } from '../../../io/operator-error.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import type { SignedRequest } from '../../cli/command.ts';
+import { clusterSecretFile } from '../../config/secret-file.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { hostProof } from '../operators/host-proof.ts';
+import { openKey } from './authority/checks.ts';
+import { firstSecret, readSecretFile } from './authority/cluster-secret-file.ts';
+import { caPaths } from './authority/config.ts';
+
+/** An Authorization header for a request; undefined where this user cannot read the secret. */
+export function proofFor(config: Config, request: SignedRequest): string | undefined {
+  // A user who may read only the CA key has the secret too, as long as it comes from that key.
+  const secret = ifReadable(() => savedSecret(config)) ?? ifReadable(() => derivedSecret(config));
+  return secret && hostProof(secret.key('host'), request, Date.now());
+}
+
+/** Throws an OperatorError if the secret is there but cannot be read. */
+export function hostSecret(config: Config): ClusterSecret | undefined {
+  return savedSecret(config) ?? derivedSecret(config);
+}
+
+function savedSecret(config: Config): ClusterSecret | undefined {
+  return readSecretFile(clusterSecretFile(config), config.ca)?.secret;
+}
+
+function derivedSecret({ ca }: Config): ClusterSecret | undefined {
+  const own = ca.find(({ isDefault }) => isDefault)!;
+  const key = openKey('key_file', own.keyFile, caPaths(own));
+  return key && firstSecret(key);
+}
+
+/** If the server requires authentication, its response says what to do. */
+function ifReadable(read: () => ClusterSecret | undefined): ClusterSecret | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof OperatorError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,151 @@
+// The commands that set up, configure and back up a node.
+
+import { type Command, lazy } from '../../cli/command.ts';
+import {
+  FORCE,
+  HERE_OPTIONS,
+  JSON_OPTION,
+  NEW_CONFIG,
+  SERVER_CONFIG,
+  SERVER_OPTIONS,
+} from '../../cli/options.ts';
+import { addressOption } from '../cluster/commands.ts';
+
+export const INSTALLATION_COMMANDS: readonly Command[] = [
+  {
+    words: ['init'],
+    summary: 'Create a config file.',
+    details: [
+      'Asks whether this is the first node of a cluster, and for the hostname that clients use, the',
+      'CA name, name constraints, the private networks to validate in, and whether to encrypt the CA',
+      'keys. Then writes a config file.',
+      'Options answer these questions in advance. Without a terminal or any such option, it behaves',
+      'like --full. An existing file is only overwritten with --force.',
+    ],
+    options: [
+      NEW_CONFIG,
+      { name: 'cluster', doc: 'Make this the first node of a cluster behind a load balancer.' },
+      {
+        name: 'host',
+        value: 'NAME',
+        doc: "Hostname that clients use. In a cluster, this is the load balancer's name.",
+      },
+      { name: 'ca-name', value: 'NAME', doc: 'Name of the CA. It cannot be changed later.' },
+      {
+        name: 'name-constraints',
+        value: 'LIST',
+        doc: 'The only domains and networks that the CA can ever certify, or "none" for no limit.',
+      },
+      {
+        name: 'networks',
+        value: 'LIST',
+        doc: 'Private networks that validation may connect to, separated by commas, or "none".',
+      },
+      {
+        name: 'key-password-file',
+        value: 'FILE',
+        doc: 'Encrypt the CA keys with the password in FILE, which is created if it is missing.',
+      },
+      addressOption("this host's first address"),
+      { name: 'yes', short: 'y', doc: 'Accept the suggested answers without prompting.' },
+      {
+        name: 'full',
+        doc: 'Write every setting with its default and an explanation, without prompting.',
+      },
+      FORCE,
+    ],
+    run: lazy(async () => (await import('./init.ts')).initialize),
+  },
+  {
+    words: ['service', 'install'],
+    summary: 'Install this node as a systemd service.',
+    details: [
+      "Run this as root in the node's directory, while the node is stopped. It creates the user",
+      'akamu and the unit, and moves the config file to /etc/akamu and the data to /var/lib/akamu.',
+      'If the service could not read Akamu or Node.js, they are copied to /usr/local/lib/akamu. Run',
+      'it again after an upgrade, or to repair permissions. It does not start the service.',
+    ],
+    options: [
+      {
+        name: 'config',
+        short: 'c',
+        value: 'FILE',
+        doc: 'Config file. Default: ./akamu.toml if it exists, otherwise /etc/akamu/akamu.toml.',
+      },
+      { name: 'force', doc: 'Replace a unit file that this command did not write.' },
+    ],
+    run: lazy(async () => (await import('./service.ts')).installAsService),
+  },
+  {
+    words: ['config', 'check'],
+    summary: 'Validate a config file and report all errors.',
+    details: [
+      'Exits with 0 if the config is valid and 1 if it is not. Warnings do not affect the exit',
+      'code. The certificate and key files that the config refers to are checked too, if you can',
+      'read them. With --json, prints the effective config or the errors to standard output.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      { name: 'json', doc: 'Print the result as JSON, with secrets redacted.' },
+    ],
+    run: lazy(async () => (await import('./config-check.ts')).checkConfig),
+  },
+  {
+    words: ['config', 'show'],
+    summary: "Show the running server's config, with secrets redacted.",
+    details: ['Edits to the config file appear only after `akamu reload` or a restart.'],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./config-show.ts')).showConfig),
+  },
+  {
+    words: ['reload'],
+    summary: 'Reload the config file without a restart.',
+    details: [
+      'Shows which changes were applied and which need a restart. If the file is invalid or',
+      'missing, the server keeps its current config and the command exits with 1. Sending SIGHUP',
+      'also reloads the config, and logs the result.',
+    ],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./reload.ts')).reloadServer),
+  },
+  {
+    words: ['backup'],
+    summary: "Back up a node's database, even while it is running.",
+    details: [
+      'The backup is a consistent snapshot in an SQLite file, whichever database the node uses.',
+      "Run this on the node's host, as the user that runs the server.",
+    ],
+    argument: { name: 'FILE', doc: 'Backup file to create.' },
+    options: [
+      ...HERE_OPTIONS,
+      {
+        name: 'ca-files',
+        value: 'FILE',
+        doc: 'Include the CA keys and certificates, encrypted with the passphrase in FILE.',
+      },
+      FORCE,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./backup.ts')).saveBackup),
+  },
+  {
+    words: ['restore'],
+    summary: "Restore a stopped node's database from a backup.",
+    details: [
+      'The database must be empty. In a cluster, the node catches up from its peers when it',
+      'starts. In single-node mode, changes made after the backup are lost.',
+    ],
+    argument: { name: 'FILE', doc: 'Backup file created by `akamu backup`.' },
+    options: [
+      ...HERE_OPTIONS,
+      {
+        name: 'ca-files',
+        value: 'FILE',
+        doc: 'Also restore missing CA keys and certificates, using the passphrase in FILE.',
+      },
+      { name: 'force', doc: 'Rename an existing SQLite database and restore in its place.' },
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./backup.ts')).restoreBackup),
+  },
+];

@@ -1,0 +1,18 @@
+// `akamu config show`: the running server's configuration. Invariant: no secret is printed.
+
+import { requestAdmin } from '../../cli/admin-client.ts';
+import type { Context, OptionValues } from '../../cli/command.ts';
+import { findServer, read, show } from '../../cli/server-command.ts';
+
+export async function showConfig(values: OptionValues, context: Context): Promise<void> {
+  const server = findServer(values, context);
+  const answer = await requestAdmin(server, 'GET', '/admin/config');
+  const { config } = read<{ config: object }>(answer, 'config');
+  const { stringify } = await import('smol-toml');
+  show(values, context, config, (settings) => `${stringify(withoutNulls(settings))}`);
+}
+
+/** TOML has no null. */
+function withoutNulls(value: object): object {
+  return JSON.parse(JSON.stringify(value), (_, each) => (each === null ? undefined : each));
+}

@@ -1,0 +1,9 @@
+// Adds the setup, configuration and backup of a node to the server.
+
+import type { Feature } from '../../node/feature.ts';
+import { INSTALLATION_COMMANDS } from './commands.ts';
+
+export const installationFeature: Feature = {
+  name: 'installation',
+  commands: INSTALLATION_COMMANDS,
+};

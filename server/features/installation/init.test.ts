@@ -1,0 +1,169 @@
+// `akamu init` with somebody at the terminal, and with nobody.
+
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { runCommand } from '../../cli/testing/command.ts';
+import { exampleConfig, loadConfig, warningsOf } from '../../config/index.ts';
+import type { Config } from '../../config/setting/config.ts';
+import { HOUSE_CA } from '../../config/testing/house-ca.ts';
+
+const test = suite<{ directory: string; before: string }>('init');
+
+test.before.each((context) => {
+  context.before = process.cwd();
+  context.directory = mkdtempSync(join(tmpdir(), 'akamu-init-'));
+  process.chdir(context.directory);
+});
+test.after.each((context) => {
+  process.chdir(context.before);
+  rmSync(context.directory, { recursive: true });
+});
+
+/** Runs it with these answers; then the reader gives up. */
+async function initWith(answers: readonly string[], ...options: readonly string[]) {
+  const asked: string[] = [];
+  const prompt = async (question: string): Promise<string | undefined> => {
+    asked.push(question);
+    return answers[asked.length - 1];
+  };
+  const outcome = await runCommand(['init', ...options], { prompt });
+  return { ...outcome, asked };
+}
+
+function written(): Config {
+  const loaded = loadConfig('akamu.toml');
+  assert.ok(loaded.ok, JSON.stringify(loaded));
+  return loaded.config;
+}
+
+test('an answer that cannot work is asked again, with the reason', async () => {
+  const hosts = ['https://a.test', 'a.test:443', '*.a.test', 'a b', 'CA.corp.test'];
+  const names = ['x'.repeat(65), 'House CA'];
+  const limits = ['a..b', 'other.test', 'Corp.test, 10.0.0.0/8'];
+  const networks = ['10.0.0.1/8', '10.0.0.0/8, 9.9.9.9', 'all', '10.0.0.0/8 fd00::/8'];
+  const { code, err, asked } = await initWith([
+    'maybe',
+    'no',
+    ...hosts,
+    ...names,
+    ...limits,
+    ...networks,
+    'yes',
+    'none',
+  ]);
+  assert.is(code, 0, err);
+  assert.is(asked.length, 18);
+  assert.is(err.match(/^fix: /gm)?.length, 12);
+  assert.match(err, "clients would reject the CA's own certificate for ca.corp.test");
+  assert.equal(written().ca[0]!.nameConstraints, ['corp.test', '10.0.0.0/8']);
+  const { baseUrl, ca, server } = written();
+  assert.equal(
+    [baseUrl, ca[0]!.commonName, ca[0]!.organization, server.validationNetworks],
+    ['https://ca.corp.test:8443', 'House CA', 'corp.test', ['10.0.0.0/8', 'fd00::/8']],
+  );
+});
+
+test('who gives up, or has a file already, is not asked on, and nothing is written', async () => {
+  for (const answers of [[], [''], ['', ''], ['', '', '']]) {
+    const { code, err } = await initWith(answers);
+    assert.is(code, 1);
+    assert.match(err, 'no file was written');
+    assert.is(existsSync('akamu.toml'), false);
+  }
+  writeFileSync('akamu.toml', 'mine');
+  const { code, asked } = await initWith(['', '', '']);
+  assert.equal([code, asked, readFileSync('akamu.toml', 'utf8')], [1, [], 'mine']);
+  const nowhere = await initWith(['', '', ''], '--config', 'no/where.toml');
+  assert.equal([nowhere.code, nowhere.asked], [1, []]);
+  assert.match(nowhere.err, /cannot write the file \(ENOENT\)/);
+});
+
+test('--yes takes what is proposed, with a terminal and without', async () => {
+  const { code, asked } = await initWith([], '--yes');
+  assert.equal([code, asked], [0, []]);
+  const first = readFileSync('akamu.toml', 'utf8');
+  assert.ok(written().ca[0]!.commonName.endsWith(' CA'));
+  assert.is((await runCommand(['init', '--yes', '--force'])).code, 0);
+  assert.is(readFileSync('akamu.toml', 'utf8'), first);
+  assert.is((await initWith(['', '', '', '', '', ''], '--force')).code, 0);
+  assert.is(readFileSync('akamu.toml', 'utf8'), first, 'Enter every time is the same');
+});
+
+test('--full writes every setting and asks nothing', async () => {
+  const { code, asked } = await initWith([], '--full');
+  assert.equal([code, asked], [0, []]);
+  assert.is(readFileSync('akamu.toml', 'utf8'), exampleConfig());
+});
+
+test('a trial for localhost proposes loopback', async () => {
+  assert.is((await initWith(['', 'localhost', '', '', '', ''])).code, 0);
+  assert.equal(written().server.validationNetworks, ['127.0.0.0/8', '::1']);
+  assert.is(written().listenAddr, '127.0.0.1:8443');
+});
+
+test('a CA that is there keeps its name, and is not asked for another', async () => {
+  mkdirSync('data/ca', { recursive: true });
+  writeFileSync('data/ca/cert.pem', HOUSE_CA);
+  const { err, asked } = await initWith(['', 'ca.test', '']);
+  assert.is(asked.length, 3);
+  assert.match(err, 'This directory already contains a CA: "House CA"');
+  assert.equal([written().ca[0]!.commonName, written().ca[0]!.organization], ['House CA', 'House']);
+});
+
+test("a cluster needs the load balancer's name, and its first node starts without warnings", async () => {
+  const { code, err, asked } = await initWith([
+    'yes',
+    '',
+    'ca.corp.test',
+    '',
+    '',
+    'none',
+    '',
+    '0.0.0.0',
+    '10.1.2.3',
+  ]);
+  assert.is(code, 0, err);
+  assert.match(asked[1]!, /load balancer's name, not this machine's\.\n> $/);
+  const { baseUrl, ca, gossip } = written();
+  assert.equal(
+    [baseUrl, ca[0]!.crlUrl, gossip?.listenAddr, gossip?.discovery],
+    ['https://ca.corp.test', 'http://ca.corp.test/ca/default/crl', '10.1.2.3:8082', true],
+  );
+  const loaded = loadConfig('akamu.toml');
+  assert.equal(loaded.ok && warningsOf(loaded), []);
+});
+
+test('options answer the questions, with a terminal and without', async () => {
+  const options =
+    '--cluster --host ca.corp.test --ca-name Corp --name-constraints none --networks 10.0.0.0/8 --key-password-file none --address fd00::1';
+  const { code, asked } = await initWith([], ...options.split(' '));
+  assert.equal([code, asked], [0, []]);
+  const first = readFileSync('akamu.toml', 'utf8');
+  assert.equal(
+    [written().ca[0]!.commonName, written().gossip?.listenAddr],
+    ['Corp', '[fd00::1]:8082'],
+  );
+  assert.is((await runCommand(['init', '--force', ...options.split(' ')])).code, 0);
+  assert.is(readFileSync('akamu.toml', 'utf8'), first);
+});
+
+test('an option that cannot work is named, and nothing is written', async () => {
+  for (const [options, message] of [
+    ['--cluster', '--host: a cluster needs the hostname'],
+    ['--host https://a.test', '--host: that is not a plain hostname'],
+    ['--host a.test --networks all', '--networks: "all"'],
+    ['--host a.test --address 10.0.0.1:80', '--address: '],
+    ['--host a.test --address 127.0.0.1', 'do not go together'],
+    ['--host a.test --full', 'cannot be used with --host'],
+  ] as const) {
+    const { code, err } = await runCommand(['init', ...options.split(' ')]);
+    assert.is.not(code, 0);
+    assert.match(err, message);
+    assert.not(existsSync('akamu.toml'));
+  }
+});
+
+test.run();

@@ -1,0 +1,207 @@
+// `akamu init`: writes a configuration file, either a short one from a few answers or a full one.
+// Invariant: it asks no questions unless the session is interactive.
+
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import { settle, writePending } from '../../../io/files/durable-files.ts';
+import { readPassphrase, requireLength } from '../../../io/files/passphrase.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { isLoopbackHost } from '../../../io/own-addresses.ts';
+import { wrap } from '../../../io/printable.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/command.ts';
+import { ConfigFile } from '../../cli/config-file.ts';
+import { WIDTH } from '../../cli/layout.ts';
+import type { Prompt } from '../../cli/terminal.ts';
+import { subjectOf } from '../../config/ca-names.ts';
+import { exampleConfig, readConfig } from '../../config/index.ts';
+import { type Answers, starterConfig } from '../../config/starter.ts';
+import { machineName, thisMachine } from '../../host/machine.ts';
+import {
+  addressQuestion,
+  CLUSTER_QUESTION,
+  constraintsQuestion,
+  hostQuestion,
+  houseOf,
+  nameQuestion,
+  networksQuestion,
+  PASSWORD_QUESTION,
+  type Question,
+  requireAnswer,
+} from '../cluster/cli/questions.ts';
+
+type CaName = Pick<Answers, 'caName' | 'organization'>;
+
+/** The options that answer a question. */
+const ANSWERS = [
+  'cluster',
+  'host',
+  'ca-name',
+  'name-constraints',
+  'networks',
+  'key-password-file',
+  'address',
+];
+
+export async function initialize(values: OptionValues, context: Context): Promise<ExitCode> {
+  const file = new ConfigFile(values);
+  const obstacle = file.obstacle();
+  if (obstacle) return refuse(obstacle, context);
+  const given = ANSWERS.find((name) => values.has(name));
+  if (given && values.has('full')) {
+    context.stderr(
+      `akamu init: --full writes the defaults, so it cannot be used with --${given}\n`,
+    );
+    return EXIT.usage;
+  }
+  // Scripts that pass no further options rely on getting the full file.
+  if (values.has('full') || !(values.has('yes') || given || context.prompt)) {
+    return write(
+      file,
+      exampleConfig(),
+      context,
+      `edit it, then run: akamu config check${file.option}`,
+    );
+  }
+  const made = dirname(resolve(file.path)) === process.cwd() ? earlierCa() : undefined;
+  const answers = await interview(
+    values,
+    values.has('yes') ? undefined : context.prompt,
+    made,
+    context,
+  );
+  if (answers === undefined) {
+    context.stderr('\nakamu init: cancelled; no file was written\n');
+    return EXIT.failure;
+  }
+  if (answers.keyPasswordFile) providePassword(answers.keyPasswordFile, context);
+  const { program } = thisMachine();
+  const next = [
+    'review it; the CA name cannot be changed after the first start',
+    `then: ${program} serve${file.option}`,
+    `or, as root: ${program} service install${file.option}`,
+    ...(answers.nodeAddress ? [`to add nodes once it runs: ${program} cluster invite`] : []),
+  ];
+  return write(file, starterConfig(answers), context, next.join('\n'));
+}
+
+/** Options answer questions, and so do defaults if there is no `ask`. Undefined if cancelled. */
+async function interview(
+  values: OptionValues,
+  prompt: Prompt | undefined,
+  made: CaName | undefined,
+  context: Context,
+): Promise<Answers | undefined> {
+  const machine = thisMachine();
+  const answer = async <T>(question: Question<T>, option: string): Promise<T | undefined> => {
+    if (prompt === undefined || values.has(option)) return requireAnswer(question, option, values);
+    return answerTo(question, prompt, context);
+  };
+  if (prompt) context.stderr('Press Enter to accept the default in brackets.\n');
+  const isCluster =
+    values.has('cluster') || values.has('address') || (await answer(CLUSTER_QUESTION, 'cluster'));
+  if (isCluster === undefined) return undefined;
+  const host = await answer(hostQuestion(machineName(), isCluster), 'host');
+  if (host === undefined) return undefined;
+  if (made) tellOfCa(made.caName, context);
+  const caName = made?.caName ?? (await answer(nameQuestion(host), 'ca-name'));
+  if (caName === undefined) return undefined;
+  if (made && values.has('name-constraints')) {
+    throw new OperatorError('--name-constraints only applies to a new CA; use another directory');
+  }
+  const nameConstraints = made ? [] : await answer(constraintsQuestion(host), 'name-constraints');
+  if (nameConstraints === undefined) return undefined;
+  const networks = await answer(networksQuestion(host, machine), 'networks');
+  if (networks === undefined) return undefined;
+  if (made && values.has('key-password-file')) {
+    throw new OperatorError('--key-password-file only applies to a new CA; use akamu ca encrypt');
+  }
+  const keyPasswordFile = made ? '' : await answer(PASSWORD_QUESTION, 'key-password-file');
+  if (keyPasswordFile === undefined) return undefined;
+  const organization = made?.organization ?? houseOf(host);
+  const everywhere = machine.addresses.some((each) => each.includes(':')) ? '::' : '0.0.0.0';
+  const answers = {
+    host,
+    caName,
+    organization,
+    nameConstraints,
+    networks,
+    keyPasswordFile,
+    everywhere,
+  };
+  if (!isCluster) return answers;
+  // In a trial, 127.0.0.1 stays free for the load balancer.
+  const own = isLoopbackHost(host) ? ['127.0.0.11'] : machine.addresses;
+  const nodeAddress = await answer(addressQuestion(own), 'address');
+  if (nodeAddress === undefined) return undefined;
+  if (isLoopbackHost(host) === isLoopbackHost(nodeAddress)) return { ...answers, nodeAddress };
+  throw new OperatorError(
+    `${host} and ${nodeAddress} do not go together: for a trial on one machine, both must be ` +
+      'loopback, and otherwise neither',
+  );
+}
+
+/** Checks the password in a file, or generates one. systemd provides its credentials itself. */
+function providePassword(file: string, context: Context): void {
+  if (existsSync(file)) {
+    requireLength(readPassphrase(file));
+    return;
+  }
+  if (file.startsWith('/run/credentials/')) return;
+  try {
+    writePending({
+      path: file,
+      content: `${randomBytes(24).toString('base64url')}\n`,
+      mode: 0o600,
+    });
+    settle(file);
+  } catch (error) {
+    throw new OperatorError(`cannot create ${file} (${errorMessage(error)}); choose another path`);
+  }
+  context.stderr(`wrote a new password to ${file}\nkeep a copy: the CA keys are lost without it\n`);
+}
+
+/** Asks until the answer is valid. */
+async function answerTo<T>(
+  { text, proposal, read }: Question<T>,
+  prompt: Prompt,
+  context: Context,
+): Promise<T | undefined> {
+  for (;;) {
+    const answer = await prompt(`\n${text}\n${proposal === '' ? '>' : `[${proposal}]`} `);
+    if (answer === undefined) return undefined;
+    const result = read(answer.trim() || proposal);
+    if ('value' in result) return result.value;
+    const lines = [result.message, `fix: ${result.fix}`].flatMap((text) => wrap(text, WIDTH));
+    context.stderr(`${lines.join('\n')}\n`);
+  }
+}
+
+/** The name of an existing CA that a server started in this folder would load. */
+function earlierCa(): CaName | undefined {
+  const defaults = readConfig('', 'defaults');
+  const subject = defaults.ok ? subjectOf(defaults.config.ca[0]!.certFile) : undefined;
+  const [caName, organization] = [subject?.['CN'], subject?.['O']];
+  const isOurs = typeof caName === 'string' && typeof organization === 'string';
+  return isOurs ? { caName, organization } : undefined;
+}
+
+function tellOfCa(name: string, context: Context): void {
+  context.stderr(
+    `\nThis directory already contains a CA: "${name}".\nIt will be kept, with its name. ` +
+      'To create a new CA, use another directory.\n',
+  );
+}
+
+function write(file: ConfigFile, text: string, context: Context, next: string): ExitCode {
+  const obstacle = file.write(text);
+  if (obstacle) return refuse(obstacle, context);
+  context.stderr(`wrote ${file.path}\nnext: ${next}\n`);
+  return EXIT.ok;
+}
+
+function refuse(obstacle: string, context: Context): ExitCode {
+  context.stderr(`akamu init: ${obstacle}\n`);
+  return EXIT.failure;
+}

@@ -1,0 +1,123 @@
+// What `akamu config check` says of the files that a configuration names.
+
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readConfig } from '../../config/index.ts';
+import { openCa } from '../ca/authority/ca.ts';
+import { fileFaults } from './named-files.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-named-'));
+const at = (name: string): string => join(directory, name);
+const NOW_MS = Date.now();
+const YEAR_MS = 365.25 * 86_400_000;
+const files = { keyFile: at('key.pem'), certFile: at('cert.pem') };
+openCa(
+  {
+    id: 'default',
+    keyType: 'ec:P-256',
+    commonName: 'CA',
+    validityDays: 90,
+    caValidityYears: 10,
+    ...files,
+  },
+  { nowMs: NOW_MS, random: (length) => new Uint8Array(randomBytes(length)) },
+);
+writeFileSync(at('other.pem'), readFileSync(at('root-key.pem')));
+writeFileSync(at('garbage.pem'), 'what was here before?');
+mkdirSync(at('folder'));
+
+/** Errors and warnings, one line each, with what is under the caret. */
+function said(text: string, nowMs: number = NOW_MS): readonly string[] {
+  const config = text.replaceAll('@', `${directory}/`);
+  const read = readConfig(config, 'test');
+  assert.ok(read.ok, JSON.stringify(read));
+  const { errors, warnings } = fileFaults({ ...read, file: 'test', text: config }, nowMs);
+  const lines = { error: errors, warning: warnings };
+  return Object.entries(lines).flatMap(([kind, found]) => {
+    return found.map(({ line, message, fix }) => `${kind} ${line} ${message}; ${fix}`);
+  });
+}
+
+test('good files, and those that a start would make, give no reason to speak', () => {
+  const before = readdirSync(directory);
+  assert.equal(said('[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n'), []);
+  assert.equal(said('[ca]\nkey_file = "@new/key.pem"\ncert_file = "@new/cert.pem"\n'), []);
+  assert.equal(said('[ca]\nkey_file = "@elsewhere.pem"\ncert_file = "@cert.pem"\n'), []);
+  assert.equal(readdirSync(directory), before, 'and nothing is made');
+});
+
+const LOG =
+  '[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n' +
+  '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\n';
+const COSIGNER = `${LOG}[[mtc.cosigners]]\nurl = "https://witness.example.org"\ncosigner_id_cert_pem = `;
+
+test('a node that works alone makes the key of its log itself', () => {
+  assert.equal(said(LOG), []);
+});
+
+const WRONG: readonly (readonly [text: string, said: RegExp])[] = [
+  [
+    `${LOG}[gossip]\npeers = ["http://127.0.0.2:8081"]\n`,
+    /^warning 5 the issuance log key is missing: .*log-key.pem; copy it .* akamu log create$/,
+  ],
+  [`${LOG}[mtc.signing_key]\nkey_file = "@other.pem"\n`, /^error 8 .*must be ml-dsa-44; move/],
+  [`${COSIGNER}"@none.txt"\n`, /^warning 9 .*none.txt/],
+  [`${COSIGNER}"@garbage.pem"\n`, /^error 9 .*garbage.pem: it has no ML-DSA-44 key; ask for/],
+  [
+    '[attestation]\nstep_roots = ["@cert.pem", "@garbage.pem"]\n',
+    /^error 2 .*garbage.pem.*no certificate/,
+  ],
+  [
+    '[ca]\nkey_file = "@garbage.pem"\ncert_file = "@cert.pem"\n',
+    /^error 2 key_file .*contains no private key; use PEM/,
+  ],
+  [
+    '[ca]\nkey_file = "@key.pem"\ncert_file = "@folder"\n',
+    /^error 3 cert_file .*is a directory; specify a file/,
+  ],
+  [
+    '[ca]\nkey_file = "@other.pem"\ncert_file = "@cert.pem"\n',
+    /^error 3 .* the key in key_file belongs to "CN=CA Root", not to "CN=CA"; set key_file/,
+  ],
+  [
+    '[tls]\nkey_file = "@garbage.pem"\ncert_file = "@cert.pem"\n',
+    /^error 2 .*contains no private key/,
+  ],
+  ['[tls]\nkey_file = "@none.pem"\ncert_file = "@cert.pem"\n', /^warning 2 .*no such file; check/],
+  [
+    '[tls]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n',
+    /^warning 3 .*does not match the host in base_url/,
+  ],
+  [
+    '[database]\nurl = "postgres://h/d?sslrootcert=@garbage.pem"\n',
+    /^error 2 .*contains no certificate/,
+  ],
+];
+
+for (const [text, pattern] of WRONG) {
+  test(`${text.replaceAll('\n', ' ')}is told at its line`, () => {
+    assert.match(said(text).join('\n'), pattern);
+  });
+}
+
+test('a CA that is over is a warning: its next certificate may be in the database', () => {
+  const text = '[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n';
+  const lines = said(text, NOW_MS + 11 * YEAR_MS);
+  assert.match(lines.join('\n'), /^warning 3 the certificate of "CN=CA" expired at 20/);
+});
+
+test('what an interrupted start left is not finished by looking at it', () => {
+  const cert = readFileSync(files.certFile);
+  rmSync(files.certFile);
+  writeFileSync(`${files.certFile}.new`, cert);
+  assert.equal(said('[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n'), []);
+  assert.ok(readdirSync(directory).includes('cert.pem.new'));
+});
+
+test.after(() => rmSync(directory, { recursive: true }));
+
+test.run();

@@ -1,0 +1,190 @@
+// Checks the files that a configuration names before startup, reading each as the server would.
+// Invariant: nothing is created, renamed or connected to. A missing or unreadable file is not an
+// error here, because the server may run on another host or as another user.
+
+import { existsSync } from 'node:fs';
+import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
+import { FileError } from '../../../io/files/operator-file.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { readCertificates, readPrivateKey } from '../../../io/pki/credentials.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import { readTrustAnchors } from '../../../io/pki/trust-anchors.ts';
+import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
+import { callsPeers } from '../../config/derived.ts';
+import type { ConfigError, LoadedConfig } from '../../config/index.ts';
+import type { Path } from '../../config/locate.ts';
+import { logKeyFile } from '../../config/log-settings.ts';
+import { Places } from '../../config/places.ts';
+import type { CaConfig } from '../../config/setting/config.ts';
+import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
+import { rootFiles } from '../acme/attestation.ts';
+import type { Doubt } from '../ca/authority/chain-warnings.ts';
+import { checkIssuing, openKey, readCertFile } from '../ca/authority/checks.ts';
+import { caPaths } from '../ca/authority/config.ts';
+import { loadIfPresent } from '../ca/authority/files.ts';
+import { cosignerIn } from '../issuance-log/cosigners.ts';
+import { readLogKey } from '../issuance-log/key-file.ts';
+
+export interface FileFaults {
+  /** Errors that would prevent the server from starting. */
+  readonly errors: readonly ConfigError[];
+  readonly warnings: readonly ConfigError[];
+}
+
+interface Check {
+  /** The settings, and the files they name. */
+  readonly settings: readonly (readonly [path: Path, file: string])[];
+  /** Throws if a file is unusable. */
+  readonly run: () => readonly Doubt[];
+}
+
+export function fileFaults(loaded: LoadedConfig, nowMs: number): FileFaults {
+  const { config, text, file = 'the built-in defaults' } = loaded;
+  const places = new Places(text, file);
+  const checks = [
+    ...config.ca.map((ca, index) => caCheck(ca, ['ca', index], nowMs)),
+    ...listenerCheck(loaded, nowMs),
+    ...outboundCheck(loaded, nowMs),
+    ...clientChecks(loaded),
+    ...databaseCheck(loaded),
+    ...attestationChecks(loaded),
+    ...logChecks(loaded),
+  ];
+  const found = checks.map(({ settings, run }) => {
+    const errorsOf = (doubts: readonly Doubt[]): readonly ConfigError[] => {
+      const faults = doubts.map((doubt) => {
+        const meant = settings.filter(([, name]) => doubt.message.includes(name));
+        return places.faultOf({ ...doubt, paths: [...meant, ...settings].map(([path]) => path) });
+      });
+      return places.errorsOf(faults);
+    };
+    try {
+      return { errors: [], warnings: errorsOf(run()) };
+    } catch (error) {
+      if (!(error instanceof OperatorError)) throw error;
+      const reason = error.cause instanceof FileError ? error.cause : error;
+      const [message = '', ...fix] = error.message.split('; ');
+      const told = errorsOf([{ message, fix: fix.join('; ') }]);
+      const isElsewhere = reason instanceof FileError && reason.code !== undefined;
+      return isElsewhere ? { errors: [], warnings: told } : { errors: told, warnings: [] };
+    }
+  });
+  return {
+    errors: found.flatMap(({ errors }) => errors),
+    warnings: found.flatMap(({ warnings }) => warnings),
+  };
+}
+
+function caCheck(ca: CaConfig, path: Path, nowMs: number): Check {
+  const { certFile, keyFile, rootCertFile } = ca;
+  const settings: Check['settings'] = [
+    [[...path, 'cert_file'], certFile],
+    [[...path, 'key_file'], keyFile],
+    [[...path, 'root_cert_file'], rootCertFile],
+    [path, certFile],
+  ];
+  const run = (): readonly Doubt[] => {
+    // This machine may have only one of the files, if the CA's key is kept elsewhere.
+    if (!existsSync(keyFile) || !existsSync(certFile)) {
+      if (!isTokenUri(keyFile)) openKey('key_file', keyFile, ca);
+      readCertFile('cert_file', certFile);
+      return [];
+    }
+    const files = loadIfPresent(caPaths(ca));
+    if (files === undefined) return [];
+    // Expiry is only a warning here: the database may have a renewed certificate.
+    checkIssuing(files.issuer.certificate, certFile, Number.NEGATIVE_INFINITY);
+    return files.warnings?.(nowMs) ?? [];
+  };
+  return { settings, run };
+}
+
+function listenerCheck({ config: { tls, baseUrl } }: LoadedConfig, nowMs: number): Check[] {
+  const { certFile, keyFile } = tls;
+  if (!tls.enabled || certFile === undefined || keyFile === undefined) return [];
+  const settings: Check['settings'] = [
+    [['tls', 'cert_file'], certFile],
+    [['tls', 'key_file'], keyFile],
+  ];
+  return [{ settings, run: () => certificateFileWarnings(certFile, keyFile, baseUrl, nowMs) }];
+}
+
+function outboundCheck({ config: { outbound } }: LoadedConfig, nowMs: number): Check[] {
+  const { certFile, keyFile } = outbound;
+  if (certFile === undefined || keyFile === undefined) return [];
+  const settings: Check['settings'] = [
+    [['outbound', 'cert_file'], certFile],
+    [['outbound', 'key_file'], keyFile],
+  ];
+  const run = (): readonly Doubt[] => {
+    fromFiles(certFile, keyFile, 'outbound')(nowMs);
+    return [];
+  };
+  return [{ settings, run }];
+}
+
+function clientChecks({ config: { tls } }: LoadedConfig): Check[] {
+  return (tls.clientAuth?.caFiles ?? []).map((file, index): Check => {
+    return certificatesCheck(['tls', 'client_auth', 'ca_files', index], file);
+  });
+}
+
+function attestationChecks({ config: { attestation } }: LoadedConfig): Check[] {
+  return ATTESTATION_FORMATS.flatMap((format) => {
+    return rootFiles(attestation, format).map((file, index): Check => {
+      return certificatesCheck(['attestation', `${format}_roots`, index], file);
+    });
+  });
+}
+
+function logChecks({ config }: LoadedConfig): Check[] {
+  const { mtc, gossip, ca } = config;
+  if (!mtc.enabled) return [];
+  const file = logKeyFile(config);
+  const settings: Check['settings'] = [
+    [['mtc', 'signing_key', 'key_file'], file],
+    [['mtc', 'enabled'], file],
+  ];
+  const run = (): readonly Doubt[] => {
+    const isFirst = ca.every(
+      ({ keyFile, certFile }) => !existsSync(isTokenUri(keyFile) ? certFile : keyFile),
+    );
+    const isAlone = !callsPeers(gossip);
+    if (readLogKey(file) !== undefined || isFirst || isAlone) return [];
+    const fix = 'copy it from another node, or create it on a running node with: akamu log create';
+    return [{ message: `the issuance log key is missing: ${file}`, fix }];
+  };
+  const cosigners = mtc.cosigners.flatMap((each, index): Check[] => {
+    const { cosignerIdCertPem: named, trustAnchorId } = each;
+    if (named === undefined) return [];
+    const path = ['mtc', 'cosigners', index, 'cosigner_id_cert_pem'];
+    const read = (): readonly Doubt[] => {
+      cosignerIn(named, trustAnchorId);
+      return [];
+    };
+    return [{ settings: [[path, named]], run: read }];
+  });
+  return [{ settings, run }, ...cosigners];
+}
+
+function certificatesCheck(path: Path, file: string): Check {
+  const run = (): readonly Doubt[] => {
+    readTrustAnchors(file);
+    return [];
+  };
+  return { settings: [[path, file]], run };
+}
+
+function databaseCheck({ config }: LoadedConfig): Check[] {
+  const target = parseDatabaseUrl(config.database.url);
+  if (target === undefined || !('caFile' in target || 'certFile' in target)) return [];
+  const { caFile, certFile, keyFile } = target;
+  const run = (): readonly Doubt[] => {
+    if (caFile !== undefined && caFile !== SYSTEM_ROOTS) readTrustAnchors(caFile);
+    if (certFile !== undefined) readCertificates(certFile);
+    if (keyFile !== undefined) readPrivateKey(keyFile);
+    return [];
+  };
+  return [{ settings: [[['database', 'url'], '']], run }];
+}

@@ -1,0 +1,84 @@
+// `akamu reload`: makes the running server reread its configuration, and reports the result.
+// Invariant: it reports only what the server returned.
+// Never here: which settings can change at run time (server/node/reload.ts).
+
+import { plainJson, printableData } from '../../../io/printable.ts';
+import { AdminFailure, requestAdmin } from '../../cli/admin-client.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../cli/command.ts';
+import { definitions } from '../../cli/layout.ts';
+import { findServer, read, show } from '../../cli/server-command.ts';
+import {
+  type ConfigError,
+  loadConfig,
+  renderErrors,
+  warningsOf,
+  withoutSettings,
+} from '../../config/index.ts';
+import type { Reloaded } from '../../node/live-config.ts';
+import { driftRows } from '../cluster/cli/status.ts';
+
+type Success = Extract<Reloaded, { ok: true }>;
+
+/** For a longer value, only the setting's name is shown. */
+const MAX_VALUE_CHARACTERS = 48;
+
+export async function reloadServer(values: OptionValues, context: Context): Promise<ExitCode> {
+  const own = loadConfig(textOption(values, 'config'), 'none');
+  // The server would find the same errors. Only it can check its external secrets.
+  if (!own.ok) return refuse(own.errors, values, context);
+  // An empty file has lost the server's address, so we might call a different server.
+  const emptied = own.text.trim() === '' ? withoutSettings(own) : undefined;
+  if (emptied !== undefined) return refuse([emptied], values, context);
+  const config = findServer(values, context);
+  try {
+    const answer = await requestAdmin(config, 'POST', '/admin/reload');
+    if (!values.has('json')) context.stderr(renderErrors(warningsOf(own), 'warning'));
+    show(values, context, read<Success>(answer, 'needRestart'), pageOf);
+    return EXIT.ok;
+  } catch (error) {
+    const mistakes = error instanceof AdminFailure ? mistakesIn(error.answer) : undefined;
+    if (mistakes === undefined) throw error;
+    return refuse(mistakes, values, context);
+  }
+}
+
+function refuse(
+  mistakes: readonly ConfigError[],
+  values: OptionValues,
+  context: Context,
+): ExitCode {
+  if (values.has('json')) {
+    // The source excerpt is left out of JSON output.
+    const data = mistakes.map(({ excerpt: _, ...mistake }) => mistake);
+    context.print(`${plainJson({ ok: false, mistakes: data })}\n`);
+  } else {
+    context.stderr(renderErrors(printableData(mistakes)));
+    context.stderr('akamu reload: reload failed; the server keeps its current config\n');
+  }
+  return EXIT.failure;
+}
+
+function pageOf({ file, changed, needRestart, settingsDrift }: Success): string {
+  const now = Object.entries(changed).map(([key, value]) => ['applied', setting(key, value)]);
+  const later = needRestart.map((key) => ['needs a restart', key]);
+  const nothing = now.length + later.length === 0 ? [['applied', 'no changes']] : [];
+  const rows = [['loaded', file ?? 'the built-in defaults'], ...now, ...later, ...nothing];
+  return `${definitions([...(rows as [string, string][]), ...driftRows(settingsDrift)], 0).join('\n')}\n`;
+}
+
+function setting(key: string, value: unknown): string {
+  const text = JSON.stringify(value);
+  if (value === null) return `${key}: reset to default`;
+  return text.length > MAX_VALUE_CHARACTERS ? key : `${key} = ${text}`;
+}
+
+function mistakesIn(answer: unknown): readonly ConfigError[] | undefined {
+  const isRefusal = typeof answer === 'object' && answer !== null && 'mistakes' in answer;
+  return isRefusal ? (answer.mistakes as readonly ConfigError[]) : undefined;
+}

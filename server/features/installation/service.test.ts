@@ -1,0 +1,218 @@
+// `akamu service install` in a scratch root, with a recorder in place of useradd and the like.
+// .ci/setup runs the real programs, in mount namespaces.
+
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { accountOf } from '../../../io/operator-error.ts';
+import { freeStablePorts } from '../../../tools/rig/ports.ts';
+import { withServiceConfig } from '../../cli/service-config.ts';
+import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
+import { COMMANDS } from '../../commands.ts';
+import type { System } from '../../setup/system.ts';
+import { installOn } from './service.ts';
+
+const TEMPLATE = readFileSync(new URL('../../../../deploy/akamu.service', import.meta.url), 'utf8');
+const DATA = {
+  'data/akamu.db': 'records',
+  'data/akamu.db-wal': 'latest records',
+  'data/ca/key.pem': 'key',
+  'data/ca/log-votes': 'votes',
+  'data/ca/root-key.pem': 'root key',
+};
+const before = process.cwd();
+let [root, listeners, port] = ['', '', 0];
+let calls: string[] = [];
+
+test.before.each(async () => {
+  root = realpathSync(mkdtempSync(join(tmpdir(), 'akamu-service-')));
+  const [acme, admin] = await freeStablePorts(2);
+  port = admin!;
+  listeners = `# Our CA.\nlisten_addr = "127.0.0.1:${acme}"\n[admin]\nlisten_addr = "127.0.0.1:${admin}"\n`;
+  calls = [];
+  enter(root, { ...packageAt('usr/lib/akamu'), 'usr/bin/node': 'node' });
+  enter(join(root, 'home/me'), { 'akamu.toml': listeners, ...DATA });
+});
+test.after.each(() => {
+  process.chdir(before);
+  rmSync(root, { recursive: true });
+});
+
+function packageAt(directory: string, dependencies: object = {}): Record<string, string> {
+  return {
+    [`${directory}/package.json`]: JSON.stringify({ dependencies }),
+    [`${directory}/dist/server/main.js`]: 'main',
+    [`${directory}/deploy/akamu.service`]: TEMPLATE,
+  };
+}
+
+/** Returns the output or the error. Programs whose command line matches `failing` fail. */
+async function install(
+  how: Partial<System> & { failing?: RegExp; force?: true } = {},
+): Promise<string> {
+  const run: System['run'] = (...words) => {
+    const line = words.join(' ').replaceAll(root, '');
+    calls.push(line);
+    return (how.failing ?? /^getent/).test(line) ? 'it failed' : undefined;
+  };
+  const system = {
+    root,
+    node: `${root}/usr/bin/node`,
+    package: `${root}/usr/lib/akamu`,
+    run,
+    ...how,
+  };
+  let output = '';
+  const stderr = (text: string): void => {
+    output += text;
+  };
+  await installOn(system, new Map(how.force && [['force', true]]), { stderr }).catch((error) =>
+    stderr(accountOf(error)),
+  );
+  return output.replaceAll(root, '');
+}
+
+function unit(): string {
+  return readFileSync(`${root}/etc/systemd/system/akamu.service`, 'utf8').replaceAll(root, '');
+}
+
+test('the node moves to the service, with its write-ahead log and its votes', async () => {
+  put({
+    'akamu.toml': `${listeners}[attestation]\ntpm_roots = ["../tpm.pem"]\n`,
+    '../tpm.pem': 'tpm',
+  });
+  assert.match(await install(), /next: systemctl enable --now akamu\n$/);
+  const state = `${root}/var/lib/akamu`;
+  const imported = `imported${root}/home/tpm.pem`;
+  assert.equal(filesIn(state), { ...DATA, [imported]: 'tpm' });
+  assert.equal(Object.keys(filesIn('..')), ['me/akamu.toml.installed', 'tpm.pem']);
+  const file = `${root}/etc/akamu/akamu.toml`;
+  const { database, ca, attestation } = configAt(file);
+  assert.equal(
+    [database.url, ca[0]!.rootKeyFile, attestation.tpmRoots],
+    [`sqlite://${state}/data/akamu.db`, `${state}/data/ca/root-key.pem`, [`${state}/${imported}`]],
+  );
+  assert.ok(readFileSync(file, 'utf8').startsWith(listeners));
+  const modes = [file, state, `${state}/data/ca/key.pem`].map(
+    (path) => statSync(path).mode & 0o777,
+  );
+  assert.equal(modes, [0o640, 0o700, 0o600]);
+  assert.match(
+    calls.join('\n'),
+    /^useradd --system .* akamu$[\s\S]*^chown -R -h akamu:akamu \/var\/lib\/akamu$/m,
+  );
+  assert.match(
+    unit(),
+    'ExecStart=/usr/bin/node --enable-source-maps /usr/lib/akamu/dist/server/main.js serve',
+  );
+});
+
+test('a second run changes no file, and reloads systemd if it is running', async () => {
+  await install();
+  const enabled = `${root}/etc/systemd/system/multi-user.target.wants/akamu.service`;
+  put({ [`${root}/run/systemd/system/x`]: '', [enabled]: '' });
+  const files = filesIn(root);
+  calls = [];
+  assert.match(await install({ failing: /^useradd/ }), /next: systemctl restart akamu\n$/);
+  assert.equal(filesIn(root), files);
+  assert.is(calls.at(-1), 'systemctl daemon-reload');
+});
+
+test('a program in a home directory is copied with the versions of its dependencies', async () => {
+  const manifest = (dependencies: object) => JSON.stringify({ dependencies });
+  put({
+    ...packageAt('node_modules/akamu', { a: '1', b: '2', absent: '1' }),
+    'node_modules/akamu/dist/server/main.test.js': '',
+    'node_modules/akamu/node_modules/b/package.json': '{"version":2}',
+    'node_modules/a/package.json': manifest({ b: '1' }),
+    'node_modules/b/package.json': manifest({ a: '1' }),
+    'node_modules/unrelated/package.json': '{}',
+    'nvm/node': 'nvm',
+  });
+  const own = { node: `${root}/home/me/nvm/node`, package: `${root}/home/me/node_modules/akamu` };
+  assert.match(await install({ ...own, failing: /--version/ }), 'install Node.js for all users');
+  assert.equal(filesIn(`${root}/usr/local`), {});
+  await install(own);
+  assert.equal(filesIn(`${root}/usr/local/lib`), {
+    ...packageAt('akamu', { a: '1', b: '2', absent: '1' }),
+    'akamu/bin/node': 'nvm',
+    'akamu/node_modules/a/package.json': manifest({ b: '1' }),
+    'akamu/node_modules/a/node_modules/b/package.json': manifest({ a: '1' }),
+    'akamu/node_modules/b/package.json': '{"version":2}',
+  });
+  assert.match(unit(), 'ExecReload=/usr/local/lib/akamu/bin/node /usr/local/lib/akamu/dist/');
+  assert.not.match(unit(), '/opt/akamu');
+});
+
+test('a path with special characters stays one word in the unit', async () => {
+  put(packageAt(`${root}/opt/a $b 5%`));
+  await install({ package: `${root}/opt/a $b 5%` });
+  assert.match(unit(), ' "/opt/a $$b 5%%/dist/server/main.js" serve');
+});
+
+test('files with absolute paths stay, if the service can use them', async () => {
+  const key = `${root}/srv/ca/key.pem`;
+  const settings = `[[ca]]\nkey_file = "${key}"\n[server]\naudit_log_file = "${root}/var/log/akamu/audit"\n`;
+  put({ 'akamu.toml': listeners + settings, [key]: 'key' });
+  assert.match(
+    await install({ failing: /test -r \/srv/ }),
+    'akamu cannot:\n  read /srv/ca/key.pem\n',
+  );
+  await install();
+  assert.is(configAt(`${root}/etc/akamu/akamu.toml`).ca[0]!.keyFile, key);
+  assert.equal(unit().match(/^ReadWritePaths=.*/gm), ['ReadWritePaths=/var/log/akamu']);
+  assert.ok(calls.includes('chown akamu:akamu /var/log/akamu'));
+});
+
+test('another installation is never overwritten', async () => {
+  for (const [path, message, force] of [
+    ['etc/akamu/akamu.toml', 'already exists, and akamu.toml would replace it', true],
+    ['var/lib/akamu/data/ca/key.pem', 'belongs to another installation', true],
+    ['var/lib/akamu/data/ca/cert.pem', 'belongs to another installation', true],
+    ['etc/systemd/system/akamu.service', 'use --force to replace it', undefined],
+  ] as const) {
+    put({ [join(root, path)]: 'theirs' });
+    const files = filesIn(root);
+    assert.match(await install(force && { force }), message);
+    assert.equal([filesIn(root), calls], [files, []]);
+    if (force) rmSync(join(root, path));
+  }
+  await install({ force: true });
+  assert.match(unit(), 'User=akamu');
+});
+
+test('an SQLite database that only a secret names is not left behind', async () => {
+  put({ 'akamu.toml': `${listeners}[database]\nurl = { file = "url" }\n`, url: 'sqlite://my.db' });
+  assert.match(await install(), 'write it directly in akamu.toml');
+});
+
+test('a running node is not moved', async () => {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
+  assert.match(await install().finally(() => server.close()), 'stop it first');
+  assert.equal(calls, []);
+});
+
+test('if the service would not start, the node stays where it is', async () => {
+  const files = filesIn(root);
+  assert.match(await install({ failing: /config check/ }), 'would not start:\nit failed');
+  assert.equal(filesIn(root), files);
+  assert.ok(existsSync('data/akamu.db'));
+});
+
+test('commands find the service, except for serve and next to another node', async () => {
+  const serviceConfig = `${root}/etc/akamu/akamu.toml`;
+  const configOf = (word: string) => {
+    const command = COMMANDS.find(({ words }) => words[0] === word)!;
+    return withServiceConfig(command, new Map(), { serviceConfig }).get('config');
+  };
+  await install();
+  assert.equal(['reload', 'serve', 'init'].map(configOf), [serviceConfig, undefined, undefined]);
+  put({ 'data/akamu.db': 'a trial' });
+  assert.is(configOf('reload'), undefined);
+});
+
+test.run();

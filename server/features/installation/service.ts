@@ -1,0 +1,70 @@
+// `akamu service install`: finds the node's config file and installs it as a systemd service.
+// Never here: the steps of the installation (server/setup/service.ts).
+
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { OperatorError } from '../../../io/operator-error.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../cli/command.ts';
+import {
+  DEFAULT_CONFIG_FILE,
+  type LoadedConfig,
+  loadConfig,
+  parseDatabaseUrl,
+  renderErrors,
+} from '../../config/index.ts';
+import { thisMachine } from '../../host/machine.ts';
+import { installService } from '../../setup/service.ts';
+import { type System, servicePaths, thisSystem } from '../../setup/system.ts';
+
+export async function installAsService(values: OptionValues, context: Context): Promise<ExitCode> {
+  if (process.platform !== 'linux') throw new OperatorError('this needs Linux with systemd');
+  if (!thisMachine().isRoot) throw new OperatorError('this needs root; run it with sudo');
+  return installOn(thisSystem(), values, context);
+}
+
+export async function installOn(
+  system: System,
+  values: OptionValues,
+  context: Pick<Context, 'stderr'>,
+): Promise<ExitCode> {
+  const paths = servicePaths(system);
+  const usual = [DEFAULT_CONFIG_FILE, paths.config].find((path) => existsSync(path));
+  const file = textOption(values, 'config') ?? usual;
+  if (file === undefined) {
+    throw new OperatorError(
+      'there is no akamu.toml here; create one with akamu init or akamu cluster join first',
+    );
+  }
+  const loaded = loadConfig(file, 'none');
+  if (!loaded.ok) {
+    context.stderr(renderErrors(loaded.errors));
+    return EXIT.failure;
+  }
+  requireVisibleDatabase(loaded);
+  const isEnabled = existsSync(join(dirname(paths.unit), 'multi-user.target.wants/akamu.service'));
+  const report = (line: string): void => context.stderr(`${line}\n`);
+  await installService(system, {
+    loaded: { ...loaded, file },
+    isForced: values.has('force'),
+    tell: report,
+  });
+  for (const { source } of loaded.config.externalSecrets) {
+    if ('env' in source) report(`set ${source.env} for the service with: systemctl edit akamu`);
+  }
+  report(`next: systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`);
+  return EXIT.ok;
+}
+
+/** An SQLite path in a secret cannot be rewritten, so the service would start a new database. */
+function requireVisibleDatabase({ config, file }: LoadedConfig): void {
+  if (!config.externalSecrets.some(({ path }) => path.join('.') === 'database.url')) return;
+  const read = loadConfig(file, 'database');
+  if (!read.ok || parseDatabaseUrl(read.config.database.url)?.kind !== 'sqlite') return;
+  throw new OperatorError(`an SQLite [database] url is no secret; write it directly in ${file}`);
+}

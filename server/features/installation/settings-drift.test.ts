@@ -1,0 +1,110 @@
+// Two real servers whose shared settings differ, as an operator sees them.
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { freeStablePort } from '../../../tools/rig/ports.ts';
+import { until } from '../../../tools/rig/until.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { clusterPage } from '../cluster/console/page.ts';
+
+const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
+const SECRETS = ['A'.repeat(43), `${'B'.repeat(42)}A`] as const;
+const METRIC =
+  /^akamu_gossip_peer_setting_differs\{.*setting="server.external_account_required"\} 1$/m;
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-drift-'));
+const ports = [await freeStablePort(), await freeStablePort()];
+const urls = ports.map((port) => `http://127.0.0.1:${port}`);
+const children: ChildProcess[] = [];
+const logs = ['', ''];
+
+const fileOf = (node: number): string => join(directory, `${node}.toml`);
+const akamu = (node: number, ...args: string[]) => runCommand([...args, '--config', fileOf(node)]);
+const unwrapped = (text: string): string => text.replace(/\s+/g, ' ');
+const metricsOf = async (node: number) => (await fetch(`${urls[node]}/metrics`)).text();
+
+function write(node: number, isRequired: boolean, secret: string): void {
+  const text = `listen_addr = "127.0.0.1:0"\nbase_url = "http://localhost"\n[tls]\nenabled = false
+[database]\nurl = "sqlite://${directory}/${node}.db"\n[admin]\nlisten_addr = "127.0.0.1:${ports[node]}"
+[[ca]]\nkey_file = "${directory}/ca/key.pem"\ncert_file = "${directory}/ca/cert.pem"
+[gossip]\ninterval_secs = 1\npeers = ["${urls[1 - node]}"]
+[server]\nexternal_account_required = ${isRequired}\n[server.eab_keys]\nfleet = "${secret}"\n`;
+  writeFileSync(fileOf(node), text);
+}
+
+function untilLogged(node: number, text: string): Promise<unknown> {
+  return until(
+    () => logs[node]!.includes(text),
+    () => logs[node]!,
+  );
+}
+
+test.before(async () => {
+  for (const node of [0, 1]) {
+    write(node, false, SECRETS[0]);
+    const args = [PROGRAM, 'serve', '-c', fileOf(node)];
+    const child = spawn(process.execPath, args, {
+      cwd: directory,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    children.push(child);
+    child.stderr.on('data', (chunk: Buffer) => {
+      logs[node] += chunk.toString();
+    });
+    await untilLogged(node, 'node: listening');
+  }
+  for (const node of [0, 1]) await untilLogged(node, 'first-contact merge complete');
+});
+test.after(async () => {
+  await Promise.all(children.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
+  rmSync(directory, { recursive: true });
+});
+
+test('reload, status, console and metrics name the setting and the node until both agree', async () => {
+  write(0, true, SECRETS[1]);
+  const reloaded = await akamu(0, 'reload');
+  assert.is(reloaded.code, 0);
+  assert.match(
+    unwrapped(reloaded.out),
+    `server.external_account_required is not the same on ${urls[1]}`,
+  );
+  await untilLogged(1, 'shared settings differ between nodes');
+
+  const [text, json] = [
+    await akamu(1, 'cluster', 'status'),
+    await akamu(1, 'cluster', 'status', '--json'),
+  ];
+  assert.equal([text.code, json.code], [1, 1]);
+  assert.match(unwrapped(text.out), `server.eab_keys."fleet" is not the same on ${urls[0]}`);
+  const status = JSON.parse(json.out);
+  const nodes = [{ node: status.members[0].node, url: urls[0] }];
+  assert.equal(status.settingsDrift, [
+    { setting: 'server.eab_keys."fleet"', nodes },
+    { setting: 'server.external_account_required', nodes },
+  ]);
+  const page = JSON.stringify(clusterPage(status));
+  assert.match(page, `server.external_account_required differs between this node and ${urls[0]}`);
+  const metrics = await metricsOf(1);
+  assert.match(metrics, METRIC);
+  const shown = [reloaded.out, text.out, json.out, page, metrics, ...logs].join();
+  for (const secret of SECRETS) assert.not.match(shown, secret);
+
+  write(1, true, SECRETS[1]);
+  assert.not.match((await akamu(1, 'reload')).out, 'differs');
+  await untilLogged(0, 'shared settings no longer differ');
+  for (const node of [0, 1]) {
+    assert.not.match(await metricsOf(node), METRIC);
+    assert.equal(
+      JSON.parse((await akamu(node, 'cluster', 'status', '--json')).out).settingsDrift,
+      [],
+    );
+  }
+});
+
+test.run();

@@ -1,0 +1,17 @@
+// The command that summarizes the health of the server.
+
+import { type Command, lazy } from '../../cli/command.ts';
+import { JSON_OPTION, SERVER_OPTIONS } from '../../cli/options.ts';
+
+export const OVERVIEW_COMMANDS: readonly Command[] = [
+  {
+    words: ['status'],
+    summary: 'Show the health of the server, its CAs and the cluster.',
+    details: [
+      'Exits with 1 if the node is not ready, a CA certificate has expired, or the cluster is not healthy.',
+      'Leaves out what you are not allowed to see.',
+    ],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./status.ts')).showServerStatus),
+  },
+];

@@ -1,0 +1,9 @@
+// Adds the summaries of all features, in the CLI and the console, to the server.
+
+import type { Feature } from '../../node/feature.ts';
+import { OVERVIEW_COMMANDS } from './commands.ts';
+
+export const overviewFeature: Feature = {
+  name: 'overview',
+  commands: OVERVIEW_COMMANDS,
+};

@@ -1,0 +1,136 @@
+// `akamu status`, `akamu ca show` and `akamu order list --state` against running servers.
+
+import { X509Certificate } from 'node:crypto';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Role } from '../../../core/features/operators/role.ts';
+import { until } from '../../../tools/rig/until.ts';
+import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { BASE_URL, type Member } from '../../testing/member.ts';
+import { withMembers } from '../../testing/members.ts';
+import { newToken } from '../operators/token.ts';
+import { clusterHealthOf, statusText } from './status.ts';
+
+type Akamu = (...args: string[]) => Promise<CommandRun>;
+
+async function operatorOf(member: Member, role: Role, cas?: readonly string[]): Promise<Akamu> {
+  await member.ready();
+  const { text, operator, credential } = newToken();
+  const command = { kind: 'create-operator', operator, name: role, role, credential } as const;
+  await (member.engine.operator() as OperatorSide).command({ ...command, ...(cas && { cas }) });
+  return async (...args) => {
+    const run = await runCommand(args, { env: { AKAMU_SERVER: member.url, AKAMU_TOKEN: text } });
+    if (!args.includes('--json')) assert.not.match(run.out, /.{81}/);
+    return run;
+  };
+}
+
+test('a single node shows its status and its CA, and a limited operator sees only theirs', () =>
+  withMembers(async (start) => {
+    const member = await start('a');
+    const akamu = await operatorOf(member, 'auditor');
+    const client = new AcmeClient();
+    await client.register(member);
+    await client.certificate([member], 'a.example.com');
+    const status = await akamu('status');
+    assert.is(status.code, 0, status.err);
+    assert.match(status.out, /^node +ready\nversion +akamu 1\.2\.3\n/);
+    assert.match(status.out, /^certificates +1 valid$/m);
+    assert.match(status.out, /^cluster +single-node mode$/m);
+
+    const { fingerprint256 } = new X509Certificate(member.authority.rootPem!);
+    const shown = await akamu('ca', 'show');
+    assert.match(shown.out, /^directory +https:\/\/acme\.test\/acme\/directory$/m);
+    assert.match(shown.out.replace(/\s/g, ''), fingerprint256);
+    const { chain } = JSON.parse((await akamu('ca', 'show', '--ca', 'default', '--json')).out);
+    assert.is(chain[1].pem, member.authority.rootPem);
+    const unknown = await akamu('ca', 'show', '--ca', 'lab');
+    assert.equal([unknown.code, /choose one of: default/.test(unknown.err)], [1, true]);
+
+    const limited = await operatorOf(member, 'ca_ra', ['lab']);
+    const { cas, certificates, cluster } = JSON.parse((await limited('status', '--json')).out);
+    assert.equal([cas, certificates, cluster], [[], null, null]);
+    assert.not.match((await limited('ca', 'show')).err, 'default');
+  }));
+
+test('an unreachable node makes the status fail, and is named', () =>
+  withMembers(async (start) => {
+    const a = await start('a', { gossip: {} });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    const akamu = await operatorOf(b, 'auditor');
+    let seen: CommandRun | undefined;
+    const shows = (text: string) => async (): Promise<boolean> => {
+      seen = await akamu('status');
+      return seen.out.includes(text);
+    };
+    await until(shows('healthy, 2 of 2'), () => JSON.stringify(seen));
+    assert.is(seen?.code, 0);
+    await a.kill();
+    await until(shows('degraded, 1 of 2'), () => JSON.stringify(seen));
+    assert.is(seen?.code, 1);
+    assert.match(seen!.out, `unreachable   ${a.url}\n`);
+  }));
+
+test('an overdue sync or a skewed clock is not healthy, as in the console', () => {
+  const self = {
+    node: 'A',
+    url: 'http://a',
+    ready: true,
+    reason: null,
+    strangers: [],
+    removed: [],
+  };
+  const peer = { node: 'B', url: 'http://b', reachable: true, lastExchangeMs: 1, lagEvents: null };
+  const clusterWith = (syncOverdue: boolean, clockSkewSecs: number) => {
+    const members = [{ ...peer, digest: 'equal' as const, syncOverdue, clockSkewSecs }];
+    return clusterHealthOf({ ...self, members });
+  };
+  const all = [clusterWith(false, 0), clusterWith(true, 0), clusterWith(false, 60)];
+  assert.equal(
+    all.map(({ healthy }) => healthy),
+    [true, false, false],
+  );
+  const rest = { healthy: false, ready: true, reason: null, version: null, directoryUrl: null };
+  const text = statusText({ ...rest, cas: [], certificates: null, cluster: all[1]! }, 0);
+  assert.match(text, /^cluster +unconfirmed, 1 of 2 nodes reachable\nunconfirmed +http:\/\/b /m);
+  assert.match(text, '[gossip] peers');
+  const oneWay = { ...peer, digest: 'equal', clockSkewSecs: 0, blocked: 'incoming' } as const;
+  const cluster = clusterHealthOf({ ...self, members: [oneWay] });
+  const degraded = statusText({ ...rest, cas: [], certificates: null, cluster }, 0);
+  assert.match(degraded, /^one-way link +http:\/\/b cannot call this node/m);
+  assert.not.match(text, /.{81}/);
+});
+
+test('the default CA is marked, and a retired one needs no renewal', () => {
+  const ca = { name: '', isDefault: false, expiresMs: 0, isRevoked: true, isRetired: false };
+  const cas = [
+    { ...ca, id: 'lab', isDefault: true },
+    { ...ca, id: 'old', isRetired: true },
+  ];
+  const rest = { healthy: false, ready: true, reason: null, version: null, directoryUrl: null };
+  const text = statusText({ ...rest, cas, certificates: null, cluster: null }, 0);
+  assert.match(text, /^CA +lab \(default\), revoked; run: .*\nCA +old, retired$/m);
+});
+
+test('orders are listed by state, and failed ones with the reason before the names', () =>
+  withMembers(async (start) => {
+    const member = await start('a');
+    const akamu = await operatorOf(member, 'auditor');
+    const client = new AcmeClient();
+    await client.register(member);
+    await client.certificate([member], 'a.example.com');
+    const identifiers = [{ type: 'dns', value: 'b.example.com' }];
+    const { body } = await client.post(member, `${BASE_URL}/acme/new-order`, { identifiers });
+    const list = async (state: string): Promise<string> => {
+      return (await akamu('order', 'list', '--state', state)).out;
+    };
+    assert.match(await list('pending'), /^.*\n.* pending +b\.example\.com\n$/);
+    assert.match(await list('valid'), /^.*\n.* valid +a\.example\.com\n$/);
+    await client.post(member, body['authorizations'][0], { status: 'deactivated' });
+    assert.match(await list('invalid'), /^ID +REASON +NAMES\n\S+ +expired or deactivated +b\./);
+    assert.is((await akamu('order', 'list', '--state', 'good')).code, 2);
+  }));
+
+test.run();

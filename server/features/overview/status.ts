@@ -1,0 +1,173 @@
+// `akamu status`: readiness, CAs, certificates and cluster of the running server on one screen.
+// Invariant: a part that the server withholds is null, and is never shown as healthy or empty.
+
+import { oneWayText } from '../../../io/peer/one-way-links.ts';
+import { AdminFailure, type AdminServer, callAdmin, requestAdmin } from '../../cli/admin-client.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/command.ts';
+import { facts } from '../../cli/search-results.ts';
+import { findServer, read, show } from '../../cli/server-command.ts';
+import type { Statistics } from '../acme/queries/statistics.ts';
+import type { CaList } from '../ca/api/authorities.ts';
+import { expiryText } from '../ca/cli/show.ts';
+import type { CaDetails } from '../ca/queries.ts';
+import {
+  type ClusterStatus,
+  type Health,
+  healthOf,
+  UNCONFIRMED_FIX,
+} from '../cluster/console/health.ts';
+
+/** What --json prints. */
+export interface ServerStatus {
+  readonly healthy: boolean;
+  readonly ready: boolean;
+  /** Why the node is not ready. */
+  readonly reason: string | null;
+  /** Both are null if the server shows no CA to the caller. */
+  readonly version: string | null;
+  readonly directoryUrl: string | null;
+  readonly cas: readonly CaStatus[];
+  readonly certificates: CertificateCounts | null;
+  readonly cluster: ClusterHealth | null;
+}
+
+type CaStatus = Pick<
+  CaDetails,
+  'id' | 'name' | 'isDefault' | 'expiresMs' | 'isRevoked' | 'isRetired'
+>;
+
+interface CertificateCounts {
+  readonly valid: number;
+  /** Those that expire within 7 days and have not been renewed. */
+  readonly expiring: number;
+  /** Since midnight UTC. */
+  readonly issuedToday: number;
+  readonly failedToday: number;
+}
+
+interface ClusterHealth {
+  readonly mode: 'single-node' | 'cluster';
+  readonly healthy: boolean;
+  readonly nodes: number;
+  /** URLs. */
+  readonly unreachable: readonly string[];
+  /** URLs of nodes that may be down, because this node has not checked them lately. */
+  readonly unconfirmed: readonly string[];
+  /** A description of each link that works in only one direction. */
+  readonly oneWayLinks: readonly string[];
+  readonly verdict: Health['verdict'];
+}
+
+const SINGLE_NODE: ClusterHealth = {
+  mode: 'single-node',
+  healthy: true,
+  nodes: 1,
+  unreachable: [],
+  unconfirmed: [],
+  oneWayLinks: [],
+  verdict: 'healthy',
+};
+
+export async function showServerStatus(values: OptionValues, context: Context): Promise<ExitCode> {
+  const server = findServer(values, context);
+  const status = await fetchStatus(server);
+  show(values, context, status, (shown) => statusText(shown, Date.now()));
+  return status.healthy ? EXIT.ok : EXIT.failure;
+}
+
+async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
+  const readiness = await callAdmin(server, 'GET', '/readyz');
+  const ready = readiness.status === 200;
+  const reason = readiness.text.replace(/^not ready: /, '').trim();
+  const withheld = (error: unknown): null => {
+    const status = error instanceof AdminFailure ? error.status : undefined;
+    if (status === 403 || (status === 503 && !ready)) return null;
+    throw error;
+  };
+  const list = await requestAdmin(server, 'GET', '/admin/ca').catch(withheld);
+  const items = list === null ? [] : read<CaList>(list, 'items').items;
+  const certificates = await fetchCounts(server).catch(withheld);
+  const cluster = await fetchCluster(server).catch(withheld);
+  const cas = items.map(({ id, name, isDefault, expiresMs, isRevoked, isRetired }) => {
+    return { id, name, isDefault, expiresMs, isRevoked, isRetired };
+  });
+  const cannotIssue = cas.some(
+    (ca) => !ca.isRetired && (ca.isRevoked || ca.expiresMs <= Date.now()),
+  );
+  return {
+    healthy: ready && !cannotIssue && cluster?.healthy !== false,
+    ready,
+    reason: ready ? null : reason.replaceAll('\n', '; '),
+    version: items[0]?.version ?? null,
+    directoryUrl: items[0]?.directoryUrl ?? null,
+    cas,
+    certificates,
+    cluster,
+  };
+}
+
+async function fetchCounts(server: AdminServer): Promise<CertificateCounts> {
+  const answer = await requestAdmin(server, 'GET', '/admin/stats');
+  const { valid, weeks, days } = read<Statistics>(answer, 'weeks');
+  const { issued = 0, failed = 0 } = days.at(-1) ?? {};
+  return { valid, expiring: weeks[0]?.notRenewed ?? 0, issuedToday: issued, failedToday: failed };
+}
+
+async function fetchCluster(server: AdminServer): Promise<ClusterHealth> {
+  try {
+    const answer = await requestAdmin(server, 'GET', '/admin/gossip/status');
+    return clusterHealthOf(read<ClusterStatus>(answer, 'members'));
+  } catch (error) {
+    if (error instanceof AdminFailure && error.status === 409) return SINGLE_NODE;
+    throw error;
+  }
+}
+
+export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
+  const { verdict, nodes, unconfirmed } = healthOf(status);
+  const down = status.members.filter(({ reachable }) => reachable !== true).map(({ url }) => url);
+  return {
+    mode: 'cluster',
+    healthy: verdict === 'healthy',
+    nodes: nodes.length,
+    unreachable: [...down, ...status.strangers],
+    unconfirmed,
+    oneWayLinks: status.members.flatMap(({ url, blocked }) => {
+      return blocked ? [oneWayText(url, blocked, status.reasons?.[url])] : [];
+    }),
+    verdict,
+  };
+}
+
+export function statusText(status: ServerStatus, nowMs: number): string {
+  const { ready, reason, version, directoryUrl, cas, certificates: counts, cluster } = status;
+  return facts([
+    ['node', ready ? 'ready' : `not ready: ${reason}`],
+    ['version', version && `akamu ${version}`],
+    ['directory', directoryUrl],
+    ...cas.map((ca) => ['CA', caText(ca, nowMs)] as const),
+    ['certificates', counts && `${counts.valid} valid`],
+    ['expiring', counts && `${counts.expiring} within 7 days and not renewed`],
+    ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
+    ['cluster', cluster && clusterText(cluster)],
+    ...(cluster?.unreachable ?? []).map((url) => ['unreachable', url] as const),
+    ...(cluster?.oneWayLinks ?? []).map((text) => ['one-way link', text] as const),
+    ...(cluster?.unconfirmed ?? []).map((url) => {
+      return ['unconfirmed', `${url} (not checked lately; may be down)`] as const;
+    }),
+    ['fix', cluster?.unconfirmed.length ? UNCONFIRMED_FIX : null],
+  ]);
+}
+
+function caText(ca: CaStatus, nowMs: number): string {
+  if (ca.isRetired) return `${ca.id}, retired`;
+  const name = ca.isDefault && ca.id !== 'default' ? `${ca.id} (default)` : ca.id;
+  if (ca.isRevoked) return `${name}, revoked; run: akamu ca renew --new-key`;
+  return `${name}, valid until ${expiryText(ca.expiresMs, nowMs)}`;
+}
+
+function clusterText({ mode, verdict, nodes, unreachable, unconfirmed }: ClusterHealth): string {
+  if (mode === 'single-node') return 'single-node mode';
+  const count = `${nodes - unreachable.length - unconfirmed.length} of ${nodes} nodes reachable`;
+  return `${verdict}, ${count}${verdict === 'degraded' ? '; see akamu cluster status' : ''}`;
+}

@@ -1,0 +1,158 @@
+// `akamu recall …`: starts, shows and ends recalls, which ask clients to renew certificates now.
+// Invariant: exactly the certificates that were shown and confirmed are recalled.
+// Never here: carrying out a recall (server/features/revocation/recall-job.ts).
+
+import { counted, DAY_MS } from '../../../../core/lib/time.ts';
+import { dayOf } from '../../../../io/printable.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  requestAdmin,
+  requireAllowed,
+} from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+  UsageError,
+} from '../../../cli/command.ts';
+import { fetchFound, momentOf, showFound } from '../../../cli/search-results.ts';
+import { findServer, isAgreed, show } from '../../../cli/server-command.ts';
+import { preview, queryOf } from '../../acme/cli/certificates.ts';
+import type { CertificateItem } from '../../acme/queries/certificates.ts';
+import { reasonOf } from '../../ca/cli/reason.ts';
+import type { RecallItem } from '../queries.ts';
+
+/** The most certificates that the server accepts per request. */
+const BATCH = 200;
+const MOST = 1_000_000;
+/** The interval between progress messages. */
+const PROGRESS_MS = 5_000;
+const TITLES = ['RECALL', 'WAITING', 'REPLACED', 'REVOKED', 'TOTAL', 'REVOCATION'];
+
+export async function startRecall(values: OptionValues, context: Context): Promise<ExitCode> {
+  const query = queryOf(values);
+  const reason = reasonOf(textOption(values, 'reason') ?? 'superseded');
+  if (typeof reason === 'string') throw new UsageError(reason);
+  const days = textOption(values, 'revoke-in');
+  if (days !== undefined && !/^\d{1,4}$/.test(days)) {
+    throw new UsageError(`--revoke-in must be a number of days`);
+  }
+  if (Object.values(query).every((value) => value === undefined)) {
+    throw new UsageError(
+      `select certificates with a filter; --ca default selects all certificates ` +
+        'of the default CA',
+    );
+  }
+  const name = textOption(values, 'as') ?? `recall-${momentOf(Date.now()).replace(/\D/g, '')}`;
+  const explanation = textOption(values, 'explanation');
+  const terms = {
+    reason,
+    ...(explanation !== undefined && { explanation }),
+    ...(days !== undefined && {
+      revokeAt: new Date(Date.now() + Number(days) * DAY_MS).toISOString(),
+    }),
+    ...(values.has('revoke-replaced') && { revokeReplaced: true }),
+  };
+  const server = findServer(values, context);
+  await requireAllowed(server, 'POST', pathOf(name));
+  const wanted = { ...query, state: 'valid' };
+  const { items, next } = await fetchFound<CertificateItem>(server, '/admin/certs', wanted, MOST);
+  if (next !== null) {
+    throw new AdminFailure(
+      `more than ${MOST} certificates match; recall them in batches with the same --as name`,
+    );
+  }
+  if (items.length === 0) throw new AdminFailure('no valid certificates match');
+  preview(context, items);
+  const fate = fateOf(days, values.has('revoke-replaced'));
+  const question = `Ask clients to renew ${counted(items.length, 'certificate')} now, and ${fate}? Type yes to confirm: `;
+  if (!(await isAgreed(values, context, question, 'nothing was recalled'))) return EXIT.failure;
+  const serials = items.map(({ serial }) => serial);
+  const recalled = await recall(server, context, name, serials, terms);
+  context.stderr(
+    `${counted(recalled, 'certificate')} recalled as ${name}; track progress with: akamu recall list\n`,
+  );
+  if (values.has('json')) show(values, context, { recall: name, recalled }, () => '');
+  return EXIT.ok;
+}
+
+export async function listRecalls(values: OptionValues, context: Context): Promise<void> {
+  const server = findServer(values, context);
+  const { items } = (await requestAdmin(server, 'GET', '/admin/recalls')) as {
+    readonly items: readonly RecallItem[];
+  };
+  showFound(values, context, { items, next: null }, TITLES, rowOf);
+}
+
+export async function endRecall(values: OptionValues, context: Context): Promise<void> {
+  const name = textOption(values, 'RECALL')!;
+  const server = findServer(values, context);
+  const answer = (await requestAdmin(server, 'POST', `${pathOf(name)}/end`, {})) as {
+    readonly changed: number;
+    readonly isEnding?: true;
+  };
+  show(values, context, answer, ({ changed, isEnding }) => {
+    const more = '; the rest follow in the background, see: akamu recall list\n';
+    return `${counted(changed, 'certificate')} no longer recalled${isEnding ? more : '\n'}`;
+  });
+}
+
+/** Returns the number recalled. Progress is kept, so an interrupted run prints how to resume. */
+async function recall(
+  server: AdminServer,
+  context: Context,
+  name: string,
+  serials: readonly string[],
+  terms: object,
+): Promise<number> {
+  let current = 0;
+  let toldMs = performance.now();
+  for (let at = 0; at < serials.length; at += BATCH) {
+    if (performance.now() >= toldMs + PROGRESS_MS) {
+      context.stderr(`recalled ${at} of ${serials.length}\n`);
+      toldMs = performance.now();
+    }
+    const body = { ...terms, serials: serials.slice(at, at + BATCH) };
+    try {
+      const answer = await requestAdmin(server, 'POST', pathOf(name), body);
+      current += (answer as { readonly current: number }).current;
+    } catch (error) {
+      if (current > 0) {
+        context.stderr(
+          `${counted(current, 'certificate')} recalled as ${name}; to recall the rest, run again with --as ${name}\n`,
+        );
+      }
+      throw error;
+    }
+  }
+  return current;
+}
+
+function pathOf(recall: string): string {
+  return `/admin/recalls/${encodeURIComponent(recall)}`;
+}
+
+function fateOf(days: string | undefined, isOnceReplaced: boolean): string {
+  const when = [
+    ...(isOnceReplaced ? ['an hour after it is replaced'] : []),
+    ...(days === undefined ? [] : [`in ${days} days at the latest`]),
+  ];
+  return when.length === 0 ? 'revoke none' : `revoke each ${when.join(', ')}`;
+}
+
+function rowOf(item: RecallItem): readonly string[] {
+  const { id, waiting, replaced, revoked, total, revokeMs, revokesReplaced, isOver, isEnding } =
+    item;
+  const fate = [
+    ...(revokesReplaced ? ['on renewal'] : []),
+    ...(revokeMs === undefined ? [] : [dayOf(revokeMs)]),
+  ];
+  return [
+    id,
+    ...[waiting, replaced, revoked, total].map(String),
+    isOver ? (isEnding ? 'ending' : 'ended') : fate.join(' or ') || 'none',
+  ];
+}

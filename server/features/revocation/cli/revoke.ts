@@ -1,0 +1,155 @@
+// `akamu revoke` and `akamu cert revoke`. Invariant: arguments are validated before the server is
+// called, exactly the confirmed certificates are revoked, and repeating a command is not an error.
+
+import { reasonName } from '../../../../core/features/acme/records/revocation-reason.ts';
+import { counted } from '../../../../core/lib/time.ts';
+import { firstOf } from '../../../../io/printable.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  requestAdmin,
+  requireAllowed,
+} from '../../../cli/admin-client.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+  UsageError,
+} from '../../../cli/command.ts';
+import { type Found, fetchFound } from '../../../cli/search-results.ts';
+import {
+  already,
+  findServer,
+  isAgreed,
+  read,
+  show,
+  wrapping,
+} from '../../../cli/server-command.ts';
+import { PREVIEW, preview, queryOf } from '../../acme/cli/certificates.ts';
+import { digitsOf, SERIAL_DIGITS, serialFrom } from '../../acme/cli/serial.ts';
+import type { CertificateItem } from '../../acme/queries/certificates.ts';
+import { reasonOf } from '../../ca/cli/reason.ts';
+
+interface Revoked {
+  readonly serial: string;
+  readonly names: readonly string[];
+  readonly reason: number;
+  readonly revokedMs: number | null;
+  readonly changed: boolean;
+}
+
+/** Revoking more than this calls for a decision about the CA itself. */
+const MAX_REVOKED = 10_000;
+const AT_ONCE = 8;
+const MAX_SERIAL_BYTES = 20;
+/** This CA's serial numbers have 32 digits, or fewer if leading zeros were dropped. */
+const MIN_WHOLE_DIGITS = 28;
+
+export async function revokeCertificate(values: OptionValues, context: Context): Promise<void> {
+  const text = textOption(values, 'SERIAL')!;
+  const given = serialOf(text);
+  const reason = reasonOf(textOption(values, 'reason') ?? 'unspecified');
+  if (given === undefined) {
+    throw new UsageError(
+      'SERIAL must be a hex number of at most 20 bytes; find it with akamu ' +
+        'cert list or openssl x509 -serial',
+    );
+  }
+  if (typeof reason === 'string') throw new UsageError(reason);
+  const config = findServer(values, context);
+  const digits = digitsOf(text);
+  const isPart = digits.length >= SERIAL_DIGITS && digits.length < MIN_WHOLE_DIGITS;
+  const serial = (isPart ? await serialFrom(config, digits) : undefined) ?? given;
+  const answer = await requestAdmin(config, 'POST', '/admin/revoke', { serial, reason }).catch(
+    (error: unknown) => {
+      const isUnknown = error instanceof AdminFailure && error.status === 404;
+      if (!isUnknown || digits.length >= SERIAL_DIGITS) throw error;
+      const fix = `give at least its first ${SERIAL_DIGITS} digits, as shown by akamu cert list`;
+      throw new AdminFailure(`certificate not found; ${fix}`);
+    },
+  );
+  show(values, context, read<Revoked>(answer, 'serial'), revokedText, wrapping(context));
+}
+
+/** A serial number as stored: lower case, whole bytes, no leading zeros. Undefined if invalid. */
+export function serialOf(text: string): string | undefined {
+  const digits = digitsOf(text);
+  if (!/^[0-9a-f]+$/.test(digits)) return undefined;
+  const whole = digits.length % 2 === 0 ? digits : `0${digits}`;
+  const serial = whole.replace(/^(?:00)+(?=..)/, '');
+  return serial.length <= 2 * MAX_SERIAL_BYTES ? serial : undefined;
+}
+
+function revokedText({ serial, names, reason, revokedMs, changed }: Revoked): string {
+  const name = reasonName(reason) ?? reason;
+  const since = revokedMs === null ? '' : ` as of ${new Date(revokedMs).toISOString()}`;
+  return `${serial} (${names.join(', ')}) is revoked${since}, reason ${name}${already(changed)}`;
+}
+
+/** Revokes all matching certificates, after a preview and confirmation. */
+export async function revokeCertificates(
+  values: OptionValues,
+  context: Context,
+): Promise<ExitCode> {
+  const query = queryOf(values);
+  const reason = reasonOf(textOption(values, 'reason') ?? 'unspecified');
+  if (typeof reason === 'string') throw new UsageError(reason);
+  if (Object.values(query).every((value) => value === undefined)) {
+    throw new UsageError(
+      `select certificates with a filter, such as --name, --account, --key or --serial`,
+    );
+  }
+  const server = findServer(values, context);
+  await requireAllowed(server, 'POST', '/admin/revoke');
+  const found = await fetchFound<CertificateItem>(
+    server,
+    '/admin/certs',
+    { ...query, state: 'valid' },
+    MAX_REVOKED,
+  );
+  if (found.next !== null)
+    throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
+  return (await revokeFound(server, values, context, found, reason)) ? EXIT.ok : EXIT.failure;
+}
+
+async function revokeFound(
+  server: AdminServer,
+  values: OptionValues,
+  context: Context,
+  { items }: Found<CertificateItem>,
+  reason: number,
+): Promise<boolean> {
+  if (items.length === 0) {
+    context.stderr('no valid certificates match; nothing to revoke\n');
+    if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
+    return true;
+  }
+  preview(context, items);
+  const question = `Permanently revoke ${counted(items.length, 'certificate')}? Type yes to confirm: `;
+  if (!(await isAgreed(values, context, question, 'nothing was revoked'))) return false;
+  const revoked: string[] = [];
+  const failed: { readonly serial: string; readonly reason: string }[] = [];
+  const left = [...items];
+  const work = async (): Promise<void> => {
+    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+      const { serial } = next;
+      try {
+        await requestAdmin(server, 'POST', '/admin/revoke', { serial, reason });
+        revoked.push(serial);
+      } catch (error) {
+        if (!(error instanceof AdminFailure)) throw error;
+        failed.push({ serial, reason: error.message });
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  const failures = failed.map(({ serial, reason: why }) => `${serial}: ${why}`);
+  for (const line of firstOf(failures, PREVIEW)) context.stderr(`${line}\n`);
+  const end =
+    failed.length === 0 ? '' : `, ${failed.length} failed; run the command again to retry`;
+  context.stderr(`${counted(revoked.length, 'certificate')} revoked${end}\n`);
+  if (values.has('json')) show(values, context, { revoked, failed }, () => '');
+  return failed.length === 0;
+}

@@ -1,0 +1,94 @@
+// The commands that revoke and recall certificates.
+
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
+import { type Command, lazy, type Option } from '../../cli/command.ts';
+import { JSON_OPTION, SERVER_OPTIONS, YES } from '../../cli/options.ts';
+import { CERTIFICATE_FILTERS } from '../acme/commands.ts';
+
+const REASON: Option = {
+  name: 'reason',
+  value: 'REASON',
+  choices: Object.keys(REVOCATION_REASONS),
+  doc:
+    'RFC 5280 revocation reason, by name or code, such as keyCompromise or 4. Default: ' +
+    'unspecified.',
+};
+
+export const REVOCATION_COMMANDS: readonly Command[] = [
+  {
+    words: ['cert', 'revoke'],
+    summary: 'Revoke all valid certificates that match a filter.',
+    details: [
+      'Lists the matches and asks for confirmation; in scripts, pass --yes. Certificates that are',
+      'already revoked are skipped, so you can rerun the command after a failure. To revoke a',
+      'single certificate, use `akamu revoke`.',
+    ],
+    options: [...CERTIFICATE_FILTERS, REASON, YES, ...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificates),
+  },
+  {
+    words: ['revoke'],
+    summary: 'Revoke a certificate by serial number.',
+    details: [
+      "Works for any account's certificate, on any node of a cluster. Revocation is permanent,",
+      'and revoking a certificate again has no effect.',
+    ],
+    argument: {
+      name: 'SERIAL',
+      doc: 'Serial number in hex, or its first 12 digits as shown by `akamu cert list`.',
+    },
+    options: [...SERVER_OPTIONS, REASON, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificate),
+  },
+  {
+    words: ['recall', 'start'],
+    summary: 'Force early renewal of certificates that match a filter.',
+    details: [
+      'Lists the matches and asks for confirmation. Clients that support ARI (RFC 9773) are told',
+      'to renew now; most check a few times a day. Other clients keep their usual schedule. Use',
+      '--revoke-in to set a deadline.',
+    ],
+    options: [
+      ...CERTIFICATE_FILTERS,
+      { name: 'revoke-replaced', doc: 'Revoke each certificate an hour after it is replaced.' },
+      {
+        name: 'revoke-in',
+        value: 'DAYS',
+        doc: 'Revoke all recalled certificates after DAYS, replaced or not.',
+      },
+      { ...REASON, doc: 'Revocation reason, as for `akamu revoke`. Default: superseded.' },
+      {
+        name: 'explanation',
+        value: 'URL',
+        doc: 'Web page explaining the recall, which clients show to their users.',
+      },
+      {
+        name: 'as',
+        value: 'RECALL',
+        doc: 'Name of the recall. Use an existing name to add certificates to that recall.',
+      },
+      YES,
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/recall.ts')).startRecall),
+  },
+  {
+    words: ['recall', 'list'],
+    summary: 'Show the progress of recalls (forced renewals).',
+    details: [
+      'A certificate counts as replaced once the same account has a new one for exactly the same',
+      'names.',
+    ],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/recall.ts')).listRecalls),
+  },
+  {
+    words: ['recall', 'end'],
+    summary: 'End a recall and cancel its pending revocations.',
+    details: [],
+    argument: { name: 'RECALL', doc: 'Name of the recall, as shown by `akamu recall list`.' },
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/recall.ts')).endRecall),
+  },
+];
