@@ -132,7 +132,7 @@ export class OperatorRoutes {
     message: IncomingMessage,
     bytes: Uint8Array,
   ): Promise<Identified | undefined> {
-    if (found.route.least === 'nobody') return { who: NOBODY };
+    if (found.route.minRole === 'nobody') return { who: NOBODY };
     const identified = await this.#authentication.identify(message, bytes);
     if (identified === undefined || 'refused' in identified) return identified;
     const refused = await this.#refuse(identified.who, found, message);

@@ -35,8 +35,8 @@ export function descriptionRoutes(routes: () => readonly Route[]): readonly Rout
     route({
       method: 'GET',
       path: '/admin/openapi.json',
-      least: 'nobody',
-      does: 'Get the OpenAPI description of the admin API.',
+      minRole: 'nobody',
+      description: 'Get the OpenAPI description of the admin API.',
       returns: map(true, 'An OpenAPI 3.1 document.'),
       run: async () => done(openApi(routes())),
     }),
@@ -92,7 +92,7 @@ class Components {
 }
 
 function operationOf(row: Route, components: Components): object {
-  const { method, path, least, does, returns, query, body } = row;
+  const { method, path, minRole, description: summary, returns, query, body } = row;
   const inPath = [...path.matchAll(/\{(\w+)\}/g)].map(([, name = '']) => {
     const description = PATH_PARAMETERS.get(name);
     return { name, in: 'path', required: true, description, schema: { type: 'string' } };
@@ -103,10 +103,10 @@ function operationOf(row: Route, components: Components): object {
   });
   return {
     operationId: `${method.toLowerCase()}${path.replace(/^\/admin|[{}]/g, '').replace(/\W+(\w?)/g, (_, letter: string) => letter.toUpperCase())}`,
-    summary: does,
+    summary,
     description: accessTo(row),
-    'x-least-role': least,
-    security: least === 'nobody' ? [] : [{ token: [] }, { certificate: [] }],
+    'x-least-role': minRole,
+    security: minRole === 'nobody' ? [] : [{ token: [] }, { certificate: [] }],
     parameters: [...inPath, ...inQuery],
     // Required even if it is `{}`: generated clients send no Content-Type without a body.
     ...(method !== 'GET' && {
@@ -127,10 +127,10 @@ function responseOf(returns: Returns, components: Components): object {
   return { description, content: Object.fromEntries(content) };
 }
 
-function accessTo({ least, isByCa }: Route): string {
-  if (least === 'nobody') return 'No authentication required.';
+function accessTo({ minRole, isByCa }: Route): string {
+  if (minRole === 'nobody') return 'No authentication required.';
   const restricted = isByCa ? ' Also available to operators restricted to specific CAs.' : '';
-  return `Minimum role: \`${least}\`.${restricted}`;
+  return `Minimum role: \`${minRole}\`.${restricted}`;
 }
 
 function objectOf(shape: Shape): object {

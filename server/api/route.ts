@@ -95,7 +95,7 @@ export interface Route {
   /** `{name}` matches one path segment. */
   readonly path: `/admin/${string}`;
   /** The minimum role. `nobody` means that no authentication is required. */
-  readonly least: Role | 'nobody';
+  readonly minRole: Role | 'nobody';
   /** Also open to operators restricted to some CAs. The handler must hide the other CAs. */
   readonly isByCa?: true;
   /**
@@ -105,7 +105,7 @@ export interface Route {
    */
   readonly tokenless?: 'never' | 'also while joining';
   /** What it does, in one sentence. */
-  readonly does: string;
+  readonly description: string;
   /** The body of a 200 response, from schemas/. */
   readonly returns: Returns;
   readonly query: Shape;
@@ -144,17 +144,17 @@ const JOINING = refusal(
 /** Why the caller may not use this route; undefined if access is allowed. */
 export function refuseRole(
   { name, role, cas, tokenless }: Caller,
-  { least, isByCa, tokenless: open }: Route,
+  { minRole, isByCa, tokenless: open }: Route,
 ): Refusal | undefined {
-  if (least === 'nobody') return undefined;
+  if (minRole === 'nobody') return undefined;
   if (tokenless !== undefined && open === 'never') return NEEDS_CREDENTIALS;
   if (tokenless === 'unknown' && open !== 'also while joining') return JOINING;
   if (cas !== undefined && isByCa !== true) {
     const error = `${name} is restricted to certificates from these CAs: ${cas.join(', ')}`;
     return refusal('permission_denied', error, 'ask an administrator for access');
   }
-  if (mayAct(role, least)) return undefined;
-  const error = `this requires the ${least} role, but ${name} has the ${role} role`;
+  if (mayAct(role, minRole)) return undefined;
+  const error = `this requires the ${minRole} role, but ${name} has the ${role} role`;
   return refusal('permission_denied', error, 'ask an administrator for access');
 }
 
@@ -170,10 +170,10 @@ export function route<
 >(row: {
   readonly method: Method;
   readonly path: Path;
-  readonly least: Role | 'nobody';
+  readonly minRole: Role | 'nobody';
   readonly isByCa?: true;
   readonly tokenless?: NonNullable<Route['tokenless']>;
-  readonly does: string;
+  readonly description: string;
   readonly returns: Returns;
   readonly query?: Query;
   readonly body?: Body;

@@ -10,8 +10,8 @@ import { download, flag, type Returns } from './schema.ts';
 import { DOCUMENT, type Loose } from './testing/api-client.ts';
 
 test('each row says what it does in a sentence, and so does each member of its shapes', () => {
-  for (const { method, path, does, query, body } of ROUTES) {
-    assert.match(does, /^[A-Z].{10,120}\.$/, `${method} ${path}`);
+  for (const { method, path, description, query, body } of ROUTES) {
+    assert.match(description, /^[A-Z].{10,120}\.$/, `${method} ${path}`);
     for (const [name, { doc }] of Object.entries({ ...query, ...body })) {
       assert.match(doc, /^[A-Z].*\.$/, `${method} ${path}: ${name}`);
     }
@@ -35,9 +35,9 @@ test('the description has each row with its role, and every name of its path', (
     paths: { [path: string]: { [method: string]: { [member: string]: unknown } } };
   };
   const ids = new Set<unknown>();
-  for (const { method, path, least, query } of ROUTES) {
+  for (const { method, path, minRole, query } of ROUTES) {
     const operation = paths[path]![method.toLowerCase()]!;
-    assert.is(operation['x-least-role'], least);
+    assert.is(operation['x-least-role'], minRole);
     ids.add(operation['operationId']);
     const names = (operation['parameters'] as { name: string }[]).map(({ name }) => name);
     const inPath = [...path.matchAll(/\{(\w+)\}/g)].map((match) => match[1]!);

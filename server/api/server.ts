@@ -13,16 +13,16 @@ export const SERVER_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/stats',
-    least: 'auditor',
-    does: 'Get counts of upcoming expiries, issued certificates and failures.',
+    minRole: 'auditor',
+    description: 'Get counts of upcoming expiries, issued certificates and failures.',
     returns: STATISTICS,
     run: async ({ server }) => found(server.statistics.get()),
   }),
   route({
     method: 'GET',
     path: '/admin/config',
-    least: 'ca_operations',
-    does: 'Get the active configuration, without secrets.',
+    minRole: 'ca_operations',
+    description: 'Get the active configuration, without secrets.',
     returns: CONFIG,
     run: async ({ server: { config, sqlite } }) => {
       return done({ config: effectiveConfig(config()), ...(sqlite && { sqlite }) });
@@ -31,16 +31,16 @@ export const SERVER_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/reload',
-    least: 'administrator',
-    does: "Reload this node's config file.",
+    minRole: 'administrator',
+    description: "Reload this node's config file.",
     returns: RELOADED,
     run: async ({ server, who }) => answerTo(server.reload(who.name)),
   }),
   route({
     method: 'POST',
     path: '/admin/notifications/test',
-    least: 'ca_operations',
-    does: 'Send a test notification from this node through every channel.',
+    minRole: 'ca_operations',
+    description: 'Send a test notification from this node through every channel.',
     returns: NOTIFICATION_TEST,
     run: async ({ server: { tlsFor, config }, who }) => {
       return done({

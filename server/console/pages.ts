@@ -16,10 +16,10 @@ import type { ClusterStatus } from '../features/cluster/console/health.ts';
 import { clusterPage } from '../features/cluster/console/page.ts';
 import { logPage } from '../features/issuance-log/pages.ts';
 import { operatorsPage } from '../features/operators/pages.ts';
+import { overview } from '../features/overview/page.ts';
 import { recallsPage } from '../features/revocation/pages.ts';
 import type { Viewer } from './frame.ts';
 import type { Html } from './html.ts';
-import { overview } from './overview.ts';
 
 /** Answers 409 in single-node mode, which pages get as null. */
 export const CLUSTER_STATUS = '/admin/gossip/status';

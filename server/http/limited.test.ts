@@ -59,8 +59,8 @@ test('a restricted operator works with certificates of its CAs, and nothing else
       '/admin/ca',
       '/admin/ca/{ca}',
     ]);
-    const closed = ROUTES.filter(({ path, least }) => {
-      return least !== 'nobody' && path !== '/admin/session' && !open.has(path);
+    const closed = ROUTES.filter(({ path, minRole }) => {
+      return minRole !== 'nobody' && path !== '/admin/session' && !open.has(path);
     });
     assert.ok(closed.length > 20);
     for (const { method, path } of closed) {

@@ -11,8 +11,8 @@ export const AUDIT_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/audit',
-    least: 'auditor',
-    does: 'Search the audit logs of all nodes, newest first.',
+    minRole: 'auditor',
+    description: 'Search the audit logs of all nodes, newest first.',
     returns: AUDIT_ENTRY_PAGE,
     query: {
       text: {
@@ -45,8 +45,8 @@ export const AUDIT_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/audit/chains',
-    least: 'auditor',
-    does: 'List the hash chains of the audit log, with the last line number of each.',
+    minRole: 'auditor',
+    description: 'List the hash chains of the audit log, with the last line number of each.',
     returns: AUDIT_CHAINS,
     run: async ({ server }) => {
       const heads = await headsOf(server.reader);
@@ -60,8 +60,8 @@ export const AUDIT_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/audit/chains/{node}',
-    least: 'auditor',
-    does: 'Get the stored pages of an audit log chain, to verify its hashes.',
+    minRole: 'auditor',
+    description: 'Get the stored pages of an audit log chain, to verify its hashes.',
     returns: AUDIT_CHAIN,
     query: {
       page: {

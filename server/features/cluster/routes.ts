@@ -25,9 +25,9 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/gossip/status',
-    least: 'auditor',
+    minRole: 'auditor',
     tokenless: 'also while joining',
-    does: 'Get the cluster status as seen from this node.',
+    description: 'Get the cluster status as seen from this node.',
     returns: CLUSTER_STATUS,
     run: async ({ node: { command, cluster }, server }) => {
       const answer = await command({ kind: 'status' });
@@ -39,9 +39,9 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/gossip/identity',
-    least: 'auditor',
+    minRole: 'auditor',
     tokenless: 'also while joining',
-    does: "Get this node's ID, URL and public keys.",
+    description: "Get this node's ID, URL and public keys.",
     returns: NODE_IDENTITY,
     run: async ({ node: { cluster } }) => {
       return cluster === undefined ? SINGLE_NODE : done(cluster.descriptor);
@@ -50,9 +50,10 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/gossip/register',
-    least: 'administrator',
+    minRole: 'administrator',
     tokenless: 'never',
-    does: 'Register a node manually, using the output of `akamu node identity --json` on that node.',
+    description:
+      'Register a node manually, using the output of `akamu node identity --json` on that node.',
     returns: MEMBERSHIP,
     body: {
       node: { type: 'text', example: 'ID', doc: 'Node ID.' },
@@ -76,8 +77,8 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/gossip/remove',
-    least: 'administrator',
-    does: 'Remove a node from the cluster permanently.',
+    minRole: 'administrator',
+    description: 'Remove a node from the cluster permanently.',
     returns: MEMBERSHIP,
     body: {
       node: { type: 'text', example: 'ID', doc: 'Node ID, as shown by `akamu cluster status`.' },
@@ -99,8 +100,8 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/gossip/rotate',
-    least: 'administrator',
-    does: "Rotate this node's ML-KEM key.",
+    minRole: 'administrator',
+    description: "Rotate this node's ML-KEM key.",
     returns: NODE_IDENTITY,
     run: async ({ node: { cluster }, who }) => {
       return cluster === undefined ? SINGLE_NODE : cluster.rotate(who.name);
@@ -109,17 +110,17 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/gossip/secret',
-    least: 'auditor',
-    does: 'Get the generation of the cluster secret, and which nodes have confirmed it.',
+    minRole: 'auditor',
+    description: 'Get the generation of the cluster secret, and which nodes have confirmed it.',
     returns: SECRET_STATUS,
     run: ({ node }) => node.rekey.status(),
   }),
   route({
     method: 'POST',
     path: '/admin/gossip/secret',
-    least: 'administrator',
+    minRole: 'administrator',
     tokenless: 'never',
-    does: 'Rotate the cluster secret. Every node must be reachable.',
+    description: 'Rotate the cluster secret. Every node must be reachable.',
     returns: SECRET_STATUS,
     body: {
       nodes: {

@@ -40,8 +40,8 @@ export const LOG_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/log',
-    least: 'auditor',
-    does: 'Get the status of the issuance log, and optionally look up certificates in it.',
+    minRole: 'auditor',
+    description: 'Get the status of the issuance log, and optionally look up certificates in it.',
     returns: LOG_STATUS,
     query: {
       find: {
@@ -61,8 +61,9 @@ export const LOG_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/log/certificates',
-    least: 'auditor',
-    does: "List this node's certificates by serial number, with the hashes of their log entries.",
+    minRole: 'auditor',
+    description:
+      "List this node's certificates by serial number, with the hashes of their log entries.",
     returns: LOG_CERTIFICATES,
     query: {
       after: {
@@ -82,8 +83,8 @@ export const LOG_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/log/entries/{tile}',
-    least: 'auditor',
-    does: 'Get the entries and certificates in one tile (256 entries) of the issuance log.',
+    minRole: 'auditor',
+    description: 'Get the entries and certificates in one tile (256 entries) of the issuance log.',
     returns: LOG_TILE,
     run: async ({ node: { log, records }, params: { tile } }) => {
       const index = /^\d{1,12}$/.test(tile) ? Number(tile) : undefined;

@@ -34,7 +34,7 @@ interface Reply {
 type Sent = Readonly<Record<string, string>>;
 type Walk = { readonly [status: number]: readonly string[] };
 
-const GUARDED = ROUTES.filter(({ least }) => least !== 'nobody');
+const GUARDED = ROUTES.filter(({ minRole }) => minRole !== 'nobody');
 
 let directory = '';
 let a: Member;
@@ -152,18 +152,18 @@ test('the link of a new server makes one administrator, once', async () => {
 
 test('each route is for its role and those above it, and for nobody else', async () => {
   for (const role of ROLES) tokens.set(role, await create(`the ${role}`, role));
-  for (const { method, path, least } of ROUTES) {
+  for (const { method, path, minRole } of ROUTES) {
     // Nothing has this name, and so nothing happens to it.
     const where = path.replace(/\{\w+\}/g, 'nothing');
     // A query that no route has: whoever gets so far may do it.
     const trial = `${where}?nothing=1`;
-    if (least !== 'nobody') assert.is((await ask(b, method, trial)).status, 401, path);
+    if (minRole !== 'nobody') assert.is((await ask(b, method, trial)).status, 401, path);
     for (const [role, token] of tokens) {
       const { status, body } = await ask(b, method, trial, bearer(token));
-      const isAllowed = least === 'nobody' || mayAct(role, least);
+      const isAllowed = minRole === 'nobody' || mayAct(role, minRole);
       const what = `${method} ${path} as ${role}: ${JSON.stringify(body)}`;
       assert.is(status, isAllowed ? 400 : 403, what);
-      if (!isAllowed) assert.match(body['error'], new RegExp(`requires the ${least} role`), what);
+      if (!isAllowed) assert.match(body['error'], new RegExp(`requires the ${minRole} role`), what);
     }
   }
 });

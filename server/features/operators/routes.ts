@@ -34,17 +34,17 @@ export const OPERATOR_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/operators',
-    least: 'administrator',
-    does: 'List operators, including disabled ones.',
+    minRole: 'administrator',
+    description: 'List operators, including disabled ones.',
     returns: OPERATORS,
     run: ({ node }) => node.command({ kind: 'operators' }),
   }),
   route({
     method: 'POST',
     path: '/admin/operators',
-    least: 'administrator',
+    minRole: 'administrator',
     tokenless: 'never',
-    does: 'Create an operator. The token is returned only once.',
+    description: 'Create an operator. The token is returned only once.',
     returns: OPERATOR_WITH_TOKEN,
     body: {
       name: {
@@ -70,8 +70,8 @@ export const OPERATOR_ROUTES: readonly Route[] = [
   route({
     method: 'PUT',
     path: '/admin/operators/{operator}',
-    least: 'administrator',
-    does: "Change an operator's role, CA restriction or client certificate.",
+    minRole: 'administrator',
+    description: "Change an operator's role, CA restriction or client certificate.",
     returns: OPERATOR,
     body: { role: { ...ROLE, optional: true }, cas: CAS, certificate: CERTIFICATE },
     run: ({ node, server, params, body: { role, cas, certificate } }) => {
@@ -86,8 +86,9 @@ export const OPERATOR_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/operators/{operator}/token',
-    least: 'administrator',
-    does: "Replace an operator's token and end their sessions. The new token is returned only once.",
+    minRole: 'administrator',
+    description:
+      "Replace an operator's token and end their sessions. The new token is returned only once.",
     returns: OPERATOR_WITH_TOKEN,
     run: async ({ node, params }) => {
       // The token embeds the operator's ID, but the path may give a name instead.
@@ -104,16 +105,16 @@ export const OPERATOR_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/operators/{operator}/disable',
-    least: 'administrator',
-    does: 'Disable an operator permanently. Their credentials stop working on every node.',
+    minRole: 'administrator',
+    description: 'Disable an operator permanently. Their credentials stop working on every node.',
     returns: DISABLED_OPERATOR,
     run: ({ node, params }) => node.command({ kind: 'disable-operator', ...params }),
   }),
   route({
     method: 'DELETE',
     path: '/admin/operators/{operator}',
-    least: 'administrator',
-    does: 'Delete an operator. The name can then be reused.',
+    minRole: 'administrator',
+    description: 'Delete an operator. The name can then be reused.',
     returns: OPERATOR,
     run: ({ node, params }) => node.command({ kind: 'delete-operator', ...params }),
   }),

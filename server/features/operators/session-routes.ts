@@ -10,8 +10,8 @@ export const SESSION_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/session',
-    least: 'nobody',
-    does: 'Log in and set a session cookie.',
+    minRole: 'nobody',
+    description: 'Log in and set a session cookie.',
     returns: LOGIN,
     body: {
       token: { type: 'text', optional: true, example: 'akamu_…', doc: 'An operator token.' },
@@ -31,9 +31,9 @@ export const SESSION_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/session',
-    least: 'auditor',
+    minRole: 'auditor',
     isByCa: true,
-    does: "Get the caller's name, role and CA restriction.",
+    description: "Get the caller's name, role and CA restriction.",
     returns: CALLER,
     run: async ({ who: { id = null, name, role, cas = null } }) => {
       return done({ id, name, role, cas });
@@ -42,9 +42,9 @@ export const SESSION_ROUTES: readonly Route[] = [
   route({
     method: 'DELETE',
     path: '/admin/session',
-    least: 'auditor',
+    minRole: 'auditor',
     isByCa: true,
-    does: "Log out. Ends all of the operator's sessions on every node.",
+    description: "Log out. Ends all of the operator's sessions on every node.",
     returns: LOGOUT,
     run: ({ session }) => session.end(),
   }),

@@ -14,16 +14,17 @@ export const RECALL_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/recalls',
-    least: 'auditor',
-    does: 'List recalls (forced renewals) and their progress, newest first.',
+    minRole: 'auditor',
+    description: 'List recalls (forced renewals) and their progress, newest first.',
     returns: RECALLS,
     run: async ({ server }) => found(findRecalls(server.reader, Date.now())),
   }),
   route({
     method: 'POST',
     path: '/admin/recalls/{recall}',
-    least: 'ca_operations',
-    does: 'Start or extend a recall: tell clients to renew certificates now, and optionally revoke them later.',
+    minRole: 'ca_operations',
+    description:
+      'Start or extend a recall: tell clients to renew certificates now, and optionally revoke them later.',
     returns: STARTED_RECALL,
     body: {
       serials: {
@@ -71,8 +72,8 @@ export const RECALL_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/recalls/{recall}/end',
-    least: 'ca_operations',
-    does: 'End a recall. Certificates that have not been revoked yet stay valid.',
+    minRole: 'ca_operations',
+    description: 'End a recall. Certificates that have not been revoked yet stay valid.',
     returns: ENDED_RECALL,
     run: end,
   }),

@@ -27,8 +27,8 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/accounts',
-    least: 'auditor',
-    does: 'Search ACME accounts, newest first.',
+    minRole: 'auditor',
+    description: 'Search ACME accounts, newest first.',
     returns: ACCOUNT_PAGE,
     query: {
       contact: {
@@ -60,8 +60,8 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/accounts/{account}',
-    least: 'auditor',
-    does: 'Get an ACME account.',
+    minRole: 'auditor',
+    description: 'Get an ACME account.',
     returns: ACCOUNT_DETAILS,
     run: async ({ params, server }) => {
       const look = showAccount(server.reader, params.account, Date.now());
@@ -71,16 +71,16 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/accounts/{account}/deactivate',
-    least: 'administrator',
-    does: 'Deactivate an account permanently. Its certificates stay valid.',
+    minRole: 'administrator',
+    description: 'Deactivate an account permanently. Its certificates stay valid.',
     returns: DEACTIVATED_ACCOUNT,
     run: ({ node, params }) => node.command({ kind: 'deactivate', account: params.account }),
   }),
   route({
     method: 'GET',
     path: '/admin/eab',
-    least: 'auditor',
-    does: 'List EAB keys by key ID. HMAC keys are not included.',
+    minRole: 'auditor',
+    description: 'List EAB keys by key ID. HMAC keys are not included.',
     returns: EAB_KEY_PAGE,
     query: {
       kid: {
@@ -98,8 +98,8 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/eab',
-    least: 'ca_ra',
-    does: 'Create an EAB key that works on every node. The HMAC key is returned only once.',
+    minRole: 'ca_ra',
+    description: 'Create an EAB key that works on every node. The HMAC key is returned only once.',
     returns: NEW_EAB_KEY,
     body: {
       kid: {
@@ -141,8 +141,9 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/eab/{kid}/revoke',
-    least: 'ca_operations',
-    does: 'Revoke an EAB key permanently. Accounts already created with it keep working, but lose its grants.',
+    minRole: 'ca_operations',
+    description:
+      'Revoke an EAB key permanently. Accounts already created with it keep working, but lose its grants.',
     returns: REVOKED_EAB_KEY,
     run: ({ node, params }) => node.command({ kind: 'revoke-eab', kid: params.kid }),
   }),

@@ -22,9 +22,9 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/certs',
-    least: 'auditor',
+    minRole: 'auditor',
     isByCa: true,
-    does: 'Search certificates, latest expiry first.',
+    description: 'Search certificates, latest expiry first.',
     returns: CERTIFICATE_LIST,
     query: {
       name: {
@@ -119,9 +119,9 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/certs/{serial}',
-    least: 'auditor',
+    minRole: 'auditor',
     isByCa: true,
-    does: 'Get a certificate.',
+    description: 'Get a certificate.',
     returns: CERTIFICATE_DETAILS,
     run: async ({ who: { cas }, params, server }) => {
       const missing = notFound(UNKNOWN);
@@ -135,9 +135,9 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/revoke',
-    least: 'ca_ra',
+    minRole: 'ca_ra',
     isByCa: true,
-    does: 'Revoke a certificate.',
+    description: 'Revoke a certificate.',
     returns: REVOKED_CERTIFICATE,
     body: {
       serial: {

@@ -14,8 +14,8 @@ export const MAIL_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/mail-replies',
-    least: 'ca_ra',
-    does: 'Submit the reply to an email-reply-00 challenge email.',
+    minRole: 'ca_ra',
+    description: 'Submit the reply to an email-reply-00 challenge email.',
     returns: MAIL_REPLY_RESULT,
     maxBytes: MAX_BASE64 + 1024,
     body: {

@@ -26,7 +26,7 @@ export type Previewed = ValueOf<'preview-manually'> & { readonly ignored: readon
 export type Signed = Previewed & ValueOf<'issue-manually'> & { readonly pem: string };
 
 /** Behind a local proxy everyone seems to be on this host, so these always need credentials. */
-const ACCESS = { method: 'POST', least: 'ca_ra', isByCa: true, tokenless: 'never' } as const;
+const ACCESS = { method: 'POST', minRole: 'ca_ra', isByCa: true, tokenless: 'never' } as const;
 
 const NAMES = {
   type: 'texts',
@@ -81,7 +81,7 @@ export const MANUAL_ROUTES: readonly Route[] = [
   route({
     ...ACCESS,
     path: '/admin/certs/sign',
-    does: 'Issue a certificate for a CSR, without a challenge.',
+    description: 'Issue a certificate for a CSR, without a challenge.',
     returns: SIGNED_CERTIFICATE,
     body: SIGNING,
     run: (asked) => sign(asked, asked.body),
@@ -89,7 +89,7 @@ export const MANUAL_ROUTES: readonly Route[] = [
   route({
     ...ACCESS,
     path: '/admin/certs/preview',
-    does: 'Show what signing a CSR would issue. Checks everything except CAA.',
+    description: 'Show what signing a CSR would issue. Checks everything except CAA.',
     returns: PREVIEWED_CERTIFICATE,
     body: SIGNING,
     run: async ({ who, node, body }) => {
@@ -101,7 +101,8 @@ export const MANUAL_ROUTES: readonly Route[] = [
   route({
     ...ACCESS,
     path: '/admin/certs/create',
-    does: 'Generate a key and issue a certificate for it. The key is returned once and not stored.',
+    description:
+      'Generate a key and issue a certificate for it. The key is returned once and not stored.',
     returns: CREATED_CERTIFICATE,
     body: {
       names: { ...NAMES, doc: 'DNS names, IP addresses or email addresses.' },

@@ -11,8 +11,8 @@ export const ORDER_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/orders',
-    least: 'auditor',
-    does: 'Search recent orders, newest first.',
+    minRole: 'auditor',
+    description: 'Search recent orders, newest first.',
     returns: ORDER_PAGE,
     query: {
       name: {
@@ -42,8 +42,8 @@ export const ORDER_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/orders/{order}',
-    least: 'auditor',
-    does: 'Get an order and its authorizations.',
+    minRole: 'auditor',
+    description: 'Get an order and its authorizations.',
     returns: ORDER_DETAILS,
     run: async ({ params, server }) => {
       const missing = 'order not found (orders are deleted a day after they expire)';

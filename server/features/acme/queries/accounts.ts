@@ -25,7 +25,7 @@ import {
   skipEmptyPages,
   termsLike,
 } from '../../../api/find.ts';
-import { lookAt } from '../../../api/record-reader.ts';
+import { lookAt } from './record-reader.ts';
 import type { AccountState } from './states.ts';
 
 export interface AccountSearch {

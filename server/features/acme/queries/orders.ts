@@ -25,8 +25,8 @@ import {
   recordsOf,
   type Sql,
 } from '../../../api/find.ts';
-import { lookAt } from '../../../api/record-reader.ts';
 import { type Failure, failureIn } from './problems.ts';
+import { lookAt } from './record-reader.ts';
 import type { OrderState } from './states.ts';
 
 export interface OrderSearch {

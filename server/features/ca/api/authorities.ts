@@ -14,18 +14,19 @@ export const AUTHORITY_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/ca',
-    least: 'auditor',
+    minRole: 'auditor',
     isByCa: true,
-    does: 'List the CAs, the default CA first.',
+    description: 'List the CAs, the default CA first.',
     returns: CAS,
     run: async ({ server, who }) => done({ items: visibleTo(who, server) } satisfies CaList),
   }),
   route({
     method: 'GET',
     path: '/admin/ca/{ca}',
-    least: 'auditor',
+    minRole: 'auditor',
     isByCa: true,
-    does: 'Get a CA with its chain, fingerprints, expiry, and its directory, CRL and OCSP URLs.',
+    description:
+      'Get a CA with its chain, fingerprints, expiry, and its directory, CRL and OCSP URLs.',
     returns: CA,
     run: async ({ server, who, params }) => {
       const ca = visibleTo(who, server).find(({ id }) => id === params.ca);

@@ -11,8 +11,8 @@ export const CA_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/ca/{ca}/files',
-    least: 'ca_operations',
-    does: 'List the certificates and root CRLs added to a CA since it was created.',
+    minRole: 'ca_operations',
+    description: 'List the certificates and root CRLs added to a CA since it was created.',
     returns: CA_FILES,
     query: {
       after: {
@@ -31,9 +31,9 @@ export const CA_ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/admin/ca/{ca}/files',
-    least: 'administrator',
+    minRole: 'administrator',
     tokenless: 'never',
-    does: 'Distribute a certificate or CRL signed by the root CA to every node.',
+    description: 'Distribute a certificate or CRL signed by the root CA to every node.',
     returns: ADDED_CA_FILE,
     body: {
       pem: {

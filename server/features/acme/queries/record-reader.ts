@@ -1,9 +1,9 @@
 // Wraps records read from the database as a `Look`, so that core functions can derive their status.
 // Invariant: it reads nothing else; a record that was not passed in does not exist.
 
-import type { Record } from '../../core/crdt/record.ts';
-import type { Look } from '../../core/features/acme/records/records.ts';
-import { sha256 } from '../../io/crypto/primitives.ts';
+import type { Record } from '../../../../core/crdt/record.ts';
+import type { Look } from '../../../../core/features/acme/records/records.ts';
+import { sha256 } from '../../../../io/crypto/primitives.ts';
 
 export function lookAt(records: Iterable<Record>, wallMs: number): Look {
   const known = new Map([...records].map((record) => [`${record.kind}/${record.id}`, record]));

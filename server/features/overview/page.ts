@@ -2,18 +2,18 @@
 // Invariant: a figure that is a link leads to what it counts.
 // Never here: counting (server/features/acme/queries/statistics.ts).
 
-import { dayOf } from '../../io/printable.ts';
-import type { Statistics, Week } from '../features/acme/queries/statistics.ts';
-import type { CaList } from '../features/ca/api/authorities.ts';
-import { caExpiries } from '../features/ca/pages.ts';
-import type { ClusterStatus } from '../features/cluster/console/health.ts';
-import { clusterSummary } from '../features/cluster/console/page.ts';
-import { capitalized, number } from './format.ts';
-import { heading, type Viewer } from './frame.ts';
-import { type Html, html } from './html.ts';
-import { UI } from './paths.ts';
-import { barPlot } from './plots.ts';
-import { empty, tableOf } from './tables.ts';
+import { dayOf } from '../../../io/printable.ts';
+import { capitalized, number } from '../../console/format.ts';
+import { heading, type Viewer } from '../../console/frame.ts';
+import { type Html, html } from '../../console/html.ts';
+import { UI } from '../../console/paths.ts';
+import { barPlot } from '../../console/plots.ts';
+import { empty, tableOf } from '../../console/tables.ts';
+import type { Statistics, Week } from '../acme/queries/statistics.ts';
+import type { CaList } from '../ca/api/authorities.ts';
+import { caExpiries } from '../ca/pages.ts';
+import type { ClusterStatus } from '../cluster/console/health.ts';
+import { clusterSummary } from '../cluster/console/page.ts';
 
 const REFRESH_SECS = 5;
 
