@@ -2,8 +2,6 @@
 // up or when the simulation heals, whichever comes first. After healing, only the effects on disks
 // remain.
 
-import { reloaded } from './features/acme/profiles.ts';
-import { withoutLimits } from './features/acme/rules.ts';
 import type { Timer } from './lib/queue.ts';
 import type {
   CrashDecision,
@@ -11,11 +9,9 @@ import type {
   DestroyDecision,
   Fault,
   MessageDecision,
-  ReloadDecision,
   RestoreDecision,
 } from './plan/plan.ts';
 import type { Simulation } from './simulation.ts';
-import { withLog } from './world/build.ts';
 import { Disk, type DiskImage, damaged, poisoned } from './world/disk.ts';
 import type { Machine } from './world/machine.ts';
 import type { DiskExchange } from './world/observation.ts';
@@ -65,8 +61,7 @@ export class Faults {
       else machine.clockTurned();
       if (!this.#world.isRetired(machine.index)) machine.mayRun = true;
       this.#endClone(machine);
-      if (machine.policy.rules !== undefined) machine.reload(withoutLimits(machine.policy));
-      if (machine.policy.log === undefined) this.#reload(machine, { keepsLog: true });
+      this.#world.application.heal(machine, this.#world.options);
       if (!machine.isUp) this.#world.startLater(machine.index, 0);
     }
   }
@@ -173,17 +168,10 @@ export class Faults {
         return;
       }
       case 'reload':
-        this.#reload(machine, decision.policy);
+        machine.reload(
+          this.#world.application.reloaded(machine, decision.policy, this.#world.options),
+        );
     }
-  }
-
-  #reload(machine: Machine, { keepsLog, ...changes }: ReloadDecision['policy']): void {
-    const policy = reloaded(machine.policy, changes);
-    const isSwitched = keepsLog !== undefined;
-    const { index } = machine;
-    machine.reload(
-      isSwitched ? withLog(policy, index, this.#world.options, keepsLog === true) : policy,
-    );
   }
 
   #crash({ node, boundary, unsynced = false, downUs }: CrashDecision): void {
@@ -197,7 +185,7 @@ export class Faults {
     });
   }
 
-  /** The operator removes the node only after the faults have ended (actor/operator.ts). */
+  /** The operator removes the node only after the faults have ended. */
   #destroy(decision: DestroyDecision): void {
     const world = this.#world;
     const machine = world.nodes[decision.node]!;

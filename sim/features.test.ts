@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MARKS } from './check/marks.ts';
-import { situations } from './check/situations.ts';
+import { situations } from './features/acme/situations.ts';
 import { CHECKERS } from './features.ts';
 import { History, response, status } from './testing/history.ts';
 

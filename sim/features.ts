@@ -1,5 +1,7 @@
 // The list of features, and Akamu's workload, which is composed of them.
 
+import './akamu/types.ts';
+import { APPLICATION } from './akamu/application.ts';
 import type { CheckerFactory } from './check/checker.ts';
 import type { MarkName } from './check/marks.ts';
 import { clients } from './features/acme/client/client.ts';
@@ -113,6 +115,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
 ];
 
 export const AKAMU: Workload = {
+  application: APPLICATION,
   planners: PLANNERS,
   actors: ACTORS,
   checkers: CHECKERS,

@@ -6,29 +6,26 @@ import { assert } from '../core/lib/assert.ts';
 import type { CheckerFactory, Violation } from './check/checker.ts';
 import type { Result, Verdict } from './check/verdict.ts';
 import { Faults } from './faults.ts';
-import { canGrow, logReplicasOf } from './features/issuance-log/state.ts';
 import { SECOND } from './lib/clock.ts';
-import { cheapCrypto, type SimCrypto } from './lib/crypto.ts';
 import { type Decision, type Fault, happens, type Plan, type Planner } from './plan/plan.ts';
 import { Simulation } from './simulation.ts';
 import { Recorder, type TraceSink } from './trace/recorder.ts';
-import { correctBuild } from './world/build.ts';
-import type { Environment } from './world/environment.ts';
+import type { Application } from './world/application.ts';
 import { withLimits } from './world/limits.ts';
 import type { Build } from './world/machine.ts';
+import type { Cryptography } from './world/types.ts';
 import type { Actor, ActorFactory } from './world/world.ts';
 
-/** The actors, checkers and observers of a run. */
+/** The application, actors, checkers and observers of a run. */
 export interface Setup {
-  /** The modules of each node, in place of Akamu's. */
-  readonly modules?: Environment['modules'];
+  readonly application: Application;
   readonly actors: readonly ActorFactory[];
   readonly checkers: readonly CheckerFactory[];
   readonly traceSink?: TraceSink;
   /** Supplies real cryptography for the `realCrypto` option. */
-  readonly realCrypto?: () => SimCrypto;
+  readonly realCrypto?: () => Cryptography;
   /** Replaces parts of the build with mutants. */
-  readonly build?: (sound: Build) => Build;
+  readonly build?: (correct: Build) => Build;
   /** Stops after this many events. */
   readonly maxEvents?: number;
   /** Stops after this many violations. */
@@ -77,6 +74,7 @@ export class Run {
 
   constructor(plan: Plan, setup: Setup) {
     const { options, seed } = plan;
+    const { application } = setup;
     const recorder = new Recorder(
       options.liars > 0
         ? setup.checkers.filter((make) => !make().assumesHonestPeers)
@@ -85,11 +83,12 @@ export class Run {
       setup.maxViolations,
     );
     const crypto = cryptoOf(plan, setup);
-    const build = setup.build?.(correctBuild(crypto)) ?? correctBuild(crypto);
+    const correct = application.build(crypto);
+    const build = setup.build?.(correct) ?? correct;
     const world = new Simulation(seed, options, recorder, {
       crypto,
       build,
-      modules: setup.modules,
+      application,
     });
     this.world = world;
     this.recorder = recorder;
@@ -139,8 +138,8 @@ export class Run {
   }
 }
 
-function cryptoOf({ options }: Plan, { realCrypto }: Setup): SimCrypto {
-  if (options.realCrypto === 0) return cheapCrypto();
+function cryptoOf({ options }: Plan, { application, realCrypto }: Setup): Cryptography {
+  if (options.realCrypto === 0) return application.crypto();
   assert(realCrypto !== undefined, 'the host lends its cryptography');
   return realCrypto();
 }
@@ -202,17 +201,14 @@ function* unsettled(
   }
   for (const actor of world.actors) {
     const reason = actor.unfinished();
-    if (reason !== undefined && !isForLog(world, reason)) yield { who: actor.name, reason };
+    if (reason !== undefined && !world.application.excuses?.(world, reason))
+      yield { who: actor.name, reason };
   }
   for (const checker of recorder.checkers) {
     const reason = checker.unsettled?.(world);
-    if (reason !== undefined && !isForLog(world, reason)) yield { who: checker.name, reason };
+    if (reason !== undefined && !world.application.excuses?.(world, reason))
+      yield { who: checker.name, reason };
   }
-}
-
-/** Excuses orders that wait on an issuance log stalled because voters lost too much state. */
-function isForLog(world: Simulation, reason: string): boolean {
-  return reason.includes('finalize') && logReplicasOf(world).length > 0 && !canGrow(world);
 }
 
 function conclude(world: Simulation, recorder: Recorder): void {

@@ -7,29 +7,25 @@ import type { Schema } from '../core/crdt/schema.ts';
 import type { BuiltList, CrlOrder } from '../core/features/acme/effects.ts';
 import { type CrlEntry, CrlScan } from '../core/features/revocation/crl-entries.ts';
 import { assert } from '../core/lib/assert.ts';
-import type { WebRequest } from '../core/lib/web.ts';
-import { type Command, type Input, SCHEMA } from '../core/modules.ts';
 import type { CrashSite } from './check/verdict.ts';
-import { fillArchive } from './features/acme/archive.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
-import type { SimCrypto } from './lib/crypto.ts';
 import { Draws, stream } from './lib/prng.ts';
 import { Queue, type Timer } from './lib/queue.ts';
 import { isByzantine, isJoiner } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { CLIENTS, clientEndpoint } from './plan/plan.ts';
-import { upgradeUs } from './release/release.ts';
 import { crashInput } from './trace/failure.ts';
 import type { Recorder } from './trace/recorder.ts';
-import { BASE_URL, policyOf } from './world/build.ts';
+import type { Application } from './world/application.ts';
 import { ByzantineNodes } from './world/byzantine.ts';
 import type { Environment } from './world/environment.ts';
-import type { Build } from './world/machine.ts';
-import { Machine } from './world/machine.ts';
+import { type Build, Machine } from './world/machine.ts';
 import type { Content, Message } from './world/message.ts';
 import { Network } from './world/network.ts';
 import type { Observation, Phase, Reply } from './world/observation.ts';
+import { upgradeUs } from './world/release.ts';
 import { SustainedClocks } from './world/sustained-clocks.ts';
+import type { Command, Cryptography, Input, WebRequest } from './world/types.ts';
 import type { Actor, Internet, OpenRequest, World } from './world/world.ts';
 
 const SKEW = stream('clock.skew');
@@ -52,10 +48,9 @@ export class Simulation implements World, Environment {
   readonly network: Network;
   readonly liars: ByzantineNodes;
   readonly build: Build;
-  readonly modules: Environment['modules'];
+  readonly application: Application;
   readonly schema: Schema;
-  readonly crypto: SimCrypto;
-  readonly baseUrl: string = BASE_URL;
+  readonly crypto: Cryptography;
   readonly digestKey = [1, 2, 3, 4] as const;
   readonly hash: KeyedHash;
   readonly nodes: readonly Machine[];
@@ -84,7 +79,7 @@ export class Simulation implements World, Environment {
     seed: number,
     options: Options,
     recorder: Recorder,
-    parts: Pick<Simulation, 'crypto' | 'build' | 'modules'>,
+    parts: Pick<Simulation, 'crypto' | 'build' | 'application'>,
   ) {
     this.seed = seed;
     this.options = options;
@@ -94,12 +89,17 @@ export class Simulation implements World, Environment {
     this.crypto = parts.crypto;
     this.hash = keyedHash(this.digestKey, this.crypto.primitives.sha256);
     this.build = parts.build;
-    this.modules = parts.modules;
-    this.schema = parts.modules?.schema ?? SCHEMA;
+    this.application = parts.application;
+    this.schema = parts.application.schema;
     this.liars = new ByzantineNodes(options, this.draws, (name, node) => this.mark(name, node));
     this.network = new Network(this);
     this.nodes = Array.from({ length: options.nodes }, (_, index) => {
-      return new Machine(this, index, this.#clockOf(index), policyOf(index, options));
+      return new Machine(
+        this,
+        index,
+        this.#clockOf(index),
+        this.application.policyOf(index, options),
+      );
     });
     recorder.attach(this);
   }
@@ -125,16 +125,16 @@ export class Simulation implements World, Environment {
   /** Starts the simulation. Called once, since the actors need the simulation to exist first. */
   begin(actors: readonly Actor[]): void {
     this.#actors = actors;
-    const { archive, nodes } = this.options;
-    const hash = nodes > 1 ? this.hash : undefined;
-    if (archive > 0) fillArchive(this.nodes[0]!.disk, this.crypto, hash, archive);
+    this.application.prepare?.(this.nodes, this);
     this.enter('safety');
     for (const machine of this.nodes) {
       machine.mayRun = !isJoiner(machine.index, this.options);
       if (machine.mayRun) machine.start();
       const atUs = upgradeUs(machine.index, this.options);
       if (atUs === Infinity) continue;
-      this.schedule(atUs, () => machine.upgrade(policyOf(machine.index, this.options)));
+      this.schedule(atUs, () =>
+        machine.upgrade(this.application.policyOf(machine.index, this.options)),
+      );
     }
   }
 
@@ -170,11 +170,11 @@ export class Simulation implements World, Environment {
     command: Command,
     replied: (reply: Reply) => void,
   ): OpenRequest {
-    return this.#tell(client, node, replied, (call) => ({ kind: 'command', call, command }));
+    return this.#sendAdmin(client, node, replied, (call) => ({ kind: 'command', call, command }));
   }
 
   rotate(client: number, node: number, replied: (reply: Reply) => void): OpenRequest {
-    return this.#tell(client, node, replied, (call) => ({ kind: 'rotate', call }));
+    return this.#sendAdmin(client, node, replied, (call) => ({ kind: 'rotate', call }));
   }
 
   retire(node: number, mark = 'a node was removed for good'): void {
@@ -266,7 +266,7 @@ export class Simulation implements World, Environment {
   }
 
   /** Sends an operator's request to a node's admin listener. */
-  #tell(
+  #sendAdmin(
     client: number,
     node: number,
     replied: (reply: Reply) => void,
@@ -285,9 +285,9 @@ export class Simulation implements World, Environment {
       content.kind === 'response'
         ? { kind: 'response', response: content.response }
         : { kind: content.refused ? 'refused' : 'reset' };
-    const obeyed = this.#commands.get(call);
+    const answered = this.#commands.get(call);
     this.#commands.delete(call);
-    obeyed?.(reply);
+    answered?.(reply);
     const open = this.#calls.get(call);
     if (open === undefined) return;
     this.#calls.delete(call);

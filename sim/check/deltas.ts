@@ -3,7 +3,7 @@
 
 import type { Record } from '../../core/crdt/record.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import type { Input } from '../../core/modules.ts';
+import type { Input } from '../world/types.ts';
 
 const NONE: readonly Record[] = [];
 

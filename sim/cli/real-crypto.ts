@@ -17,7 +17,7 @@ import { makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../io/pki/x509/name.ts';
 import { issueLeaf, type LeafAuthority } from '../../server/features/ca/authority/issue.ts';
 import { planRoot } from '../../server/features/ca/authority/profile.ts';
-import { readToken, SEALING_KEY, type SimCrypto, type SimKey } from '../lib/crypto.ts';
+import { readToken, SEALING_KEY, type SimCrypto, type SimKey } from '../features/acme/crypto.ts';
 
 /** The PKCS#8 prefix of a 32-byte Ed25519 private key (RFC 8410 §7). */
 const PKCS8_HEAD = '302e020100300506032b657004220420';

@@ -32,7 +32,7 @@ import type { View } from '../../core/crdt/view.ts';
 import { nextIncarnation } from '../../core/gossip/incarnation.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
-import { cheapCrypto } from '../lib/crypto.ts';
+import { cheapCrypto } from '../features/acme/crypto.ts';
 
 export interface SmallNode {
   /** Equal nodes have equal ids. */

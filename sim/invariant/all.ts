@@ -1,7 +1,6 @@
 // The checkers of replication, one per invariant. They know no feature.
 
 import type { CheckerFactory } from '../check/checker.ts';
-import { situations } from '../check/situations.ts';
 import { announcements } from './announcements.ts';
 import { convergence } from './convergence.ts';
 import { cutOffByClock } from './cut-off-by-clock.ts';
@@ -14,7 +13,6 @@ import { expiryVotes } from './expiry-votes.ts';
 import { firstContact } from './first-contact.ts';
 import { hungDisk } from './hung-disk.ts';
 import { leaseEpochs } from './lease-epochs.ts';
-import { leases } from './leases.ts';
 import { members } from './members.ts';
 import { merges } from './merges.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
@@ -24,7 +22,6 @@ import { storms } from './storms.ts';
 import { succession } from './succession.ts';
 import { timestamps } from './timestamps.ts';
 import { tombstones } from './tombstones.ts';
-import { twoDisks } from './two-disks.ts';
 import { vector } from './vector.ts';
 import { watermarks } from './watermarks.ts';
 import { wrongClock } from './wrong-clock.ts';
@@ -37,8 +34,6 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   vector,
   resurrection,
   convergence,
-  situations,
-  leases,
   members,
   firstContact,
   deletions,
@@ -55,6 +50,5 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   expiryVotes,
   succession,
   announcements,
-  twoDisks,
   hungDisk,
 ];

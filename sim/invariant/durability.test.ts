@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../core/modules.ts';
 import { History, status } from '../testing/history.ts';
 import { Disk } from '../world/disk.ts';
 import { durability } from './durability.ts';
@@ -7,7 +8,7 @@ import { durability } from './durability.ts';
 test('a record that was durable and is gone after a start is a loss', () => {
   const history = new History(durability());
   history.commit(0, [status('order/a', 'valid')]);
-  history.disks[0] = new Disk();
+  history.disks[0] = new Disk(SCHEMA);
   history.start(0);
   assert.equal(history.invariants, ['nothing acknowledged is lost']);
   assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it is gone/);
@@ -55,7 +56,7 @@ test('who let a record go needs no trace of its deletion, but keeps the one it h
   history.commit(0, [deleted]);
   history.commit(1, []);
   assert.equal(history.end(), []);
-  history.disks[0] = new Disk();
+  history.disks[0] = new Disk(SCHEMA);
   assert.is(history.end().length, 1);
 });
 

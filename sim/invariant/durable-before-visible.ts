@@ -10,13 +10,13 @@ import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import type { WebResponse } from '../../core/lib/web.ts';
-import type { Effect } from '../../core/modules.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
 import { about, lostTombstone, nodeHistory, seenOf } from '../check/explanation.ts';
-import { bodyOf, headerOf, idOf } from '../features/acme/client/exchange-metadata.ts';
+import { bodyOf } from '../check/response-body.ts';
+import { headerOf, idOf } from '../features/acme/client/exchange-metadata.ts';
 import type { DiskView } from '../world/observation.ts';
+import type { Effect, WebResponse } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'what is shown is durable';

@@ -6,8 +6,8 @@ import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Input } from '../../core/modules.ts';
 import { redeemed } from '../../core/testing/calls.ts';
+import { leases } from '../features/acme/invariant/leases.ts';
 import { History, response } from '../testing/history.ts';
-import { leases } from './leases.ts';
 
 function lease(node: string, epoch: number): Lease {
   return {

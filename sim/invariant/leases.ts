@@ -1,6 +1,5 @@
 // Checks lease safety. A node may take over only after seeing a lease unchanged for its whole TTL
-// on its own monotonic clock. Only the holder may start the work or write its result, so a single
-// node issues each STAR certificate, whichever node gets the request.
+// on its own monotonic clock. Only the holder may start the work or write its result.
 // Detects: early takeovers, work started twice, late results that are accepted.
 // Misses: faulty clocks; a clock jump lets two nodes work at once, which only wastes work.
 // Allows: a lease version that the new holder had not seen; a lease whose epochs a Byzantine node
@@ -9,23 +8,31 @@
 // Also reports the run's smallest gap between lease expiry, on the owner's clock, and takeover.
 
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
-import type { Effect, Input } from '../../core/modules.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
 import { recordsIn } from '../check/deltas.ts';
 import { about, recordText } from '../check/explanation.ts';
-import { bodyOf } from '../features/acme/client/exchange-metadata.ts';
-import { asSeenBy } from '../release/release.ts';
+import { asSeenBy } from '../world/release.ts';
+import type { Effect, Input } from '../world/types.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nobody takes over work before its lease has lapsed';
 const BEGUN = 'only who holds the lease begins the work';
-const BELIEVED = 'only who holds the lease writes what came of the work';
+const RESULT = 'only who holds the lease writes what came of the work';
 
-const DUTY = keyText({ kind: 'lease', id: 'duty' });
+/** What a workload does under leases. */
+export interface LeaseUse {
+  /** Whether the lease on this record is checked. */
+  isLeased(record: Record): boolean;
+  /** The record whose lease an effect needs, if it starts work. */
+  workOf?(effect: Effect): RecordKey | undefined;
+  /** Whether an input brings the result of such work. */
+  isResult?(input: Input): boolean;
+  /** The lease that the response to a command claims to hold. */
+  claimIn?(answer: Told): RecordKey | undefined;
+}
 
 /** A version of a lease as one node knows it. */
 interface Known {
@@ -40,7 +47,7 @@ interface Known {
 /** When an owner wrote a version, on its own clock. */
 type Written = Map<string, { readonly monoMs: number; readonly boot: number }>;
 
-export function leases(): Checker {
+export function leaseChecker(use: LeaseUse): Checker {
   const nodes: Map<string, Known>[] = [];
   const written: Written = new Map();
   /** Lease versions that their owner received from a peer, and so did not claim in that step. */
@@ -52,7 +59,8 @@ export function leases(): Checker {
     watches: ['step', 'start'],
     observe: (observation, world) => {
       answers.see(observation);
-      if (observation.kind === 'start') nodes[observation.node] = knownAtStart(observation, world);
+      if (observation.kind === 'start')
+        nodes[observation.node] = knownAtStart(use, observation, world);
       if (observation.kind !== 'step') return undefined;
       const known = (nodes[observation.node] ??= new Map());
       for (const version of leasesIn(observation.input, world.nodes[observation.node]!.id)) {
@@ -60,12 +68,12 @@ export function leases(): Checker {
       }
       let finding: Finding | undefined;
       for (const effect of observation.effects) {
-        finding ??= begun(known, world, observation.node, effect);
+        finding ??= begun(known, world, observation.node, use.workOf?.(effect));
         const told = answers.told(observation.node, effect);
-        finding ??= told && onDuty(known, world, observation.node, told);
+        finding ??= told && claimed(known, world, observation.node, use.claimIn?.(told));
         if (effect.kind !== 'persist') continue;
         for (const record of effect.records) {
-          const taken = follow(known, written, received, world, observation, record);
+          const taken = follow(use, known, written, received, world, observation, record);
           if (taken === undefined) continue;
           if (taken.gapMs !== undefined)
             smallestMs = Math.min(smallestMs ?? taken.gapMs, taken.gapMs);
@@ -83,12 +91,16 @@ export function leases(): Checker {
 }
 
 /** A process sees the leases on its disk when it starts. */
-function knownAtStart({ node, disk }: Observed<'start'>, { nodes }: WorldView): Map<string, Known> {
+function knownAtStart(
+  use: LeaseUse,
+  { node, disk }: Observed<'start'>,
+  { nodes }: WorldView,
+): Map<string, Known> {
   const { boot, release } = nodes[node]!;
   const sinceMonoMs = nodes[node]!.now().monoMs;
   const known = new Map<string, Known>();
   for (const record of disk.records()) {
-    const lease = leaseOn(asSeenBy(release, record));
+    const lease = leaseOn(use, asSeenBy(release, record));
     if (lease === undefined) continue;
     known.set(keyText(record), { lease, sinceMonoMs, boot, isInherited: true });
   }
@@ -97,6 +109,7 @@ function knownAtStart({ node, disk }: Observed<'start'>, { nodes }: WorldView): 
 
 /** Records a lease version, and checks takeovers and late results. */
 function follow(
+  use: LeaseUse,
   known: Map<string, Known>,
   written: Written,
   received: ReadonlySet<string>,
@@ -106,13 +119,13 @@ function follow(
 ): { readonly gapMs?: number; readonly finding?: Finding } | undefined {
   const view = world.nodes[node]!;
   const key = keyText(record);
-  const lease = leaseOn(asSeenBy(view.release, record));
+  const lease = leaseOn(use, asSeenBy(view.release, record));
   const before = known.get(key);
   if (lease === undefined) {
     known.delete(key);
-    const isResult = input.kind === 'validated' || input.kind === 'issued';
+    const isResult = use.isResult?.(input);
     if (before === undefined || !isResult || isForeign(record, world, node)) return undefined;
-    const late = believed(world, node, now.monoMs, before, record);
+    const late = lateResult(world, node, now.monoMs, before, record);
     return late && { finding: late };
   }
   const { boot } = view;
@@ -148,13 +161,10 @@ function begun(
   known: Map<string, Known>,
   world: WorldView,
   node: number,
-  effect: Effect,
+  key: RecordKey | undefined,
 ): Finding | undefined {
-  if (effect.kind !== 'issue' && effect.kind !== 'validate') return undefined;
-  // This issuance began before the entry was logged; the lease may have moved since.
-  if (effect.kind === 'issue' && effect.request.proof !== undefined) return undefined;
-  const id = effect.kind === 'issue' ? effect.request.order : effect.authorization;
-  const kind = effect.kind === 'issue' ? 'order' : 'authorization';
+  if (key === undefined) return undefined;
+  const { kind, id } = key;
   const { lease, isInherited } = known.get(keyText({ kind, id })) ?? {};
   if (lease === undefined || lease.epoch === Number.MAX_SAFE_INTEGER) return undefined;
   const isOwn = lease.node === world.nodes[node]!.id;
@@ -168,7 +178,7 @@ function begun(
 }
 
 /** Reports a result written by a node that no longer held the lease. */
-function believed(
+function lateResult(
   world: WorldView,
   node: number,
   monoMs: number,
@@ -181,30 +191,27 @@ function believed(
   if (lease.node === view.id && (boot !== view.boot || !isOver)) return undefined;
   const whose = lease.node === view.id ? 'its own, which has expired' : `that of ${lease.node}`;
   const end = `n${node} writes ${recordText(record)}, but the lease it knows is ${whose}`;
-  return { invariant: BELIEVED, nodes: [node], ...about(world, record, end) };
+  return { invariant: RESULT, nodes: [node], ...about(world, record, end) };
 }
 
-/** The lease on a record that is being processed, or the lease for singleton jobs. */
-function leaseOn(record: Record): Lease | undefined {
-  const key = keyText(record);
-  if (key === DUTY || key.startsWith('lease/kv/')) return leaseOf(record);
-  return SCHEMA.stateOf(record) === 'processing' ? leaseOf(record) : undefined;
+function leaseOn(use: LeaseUse, record: Record): Lease | undefined {
+  return use.isLeased(record) ? leaseOf(record) : undefined;
 }
 
 /** Reports a node that claims the singleton jobs although it knows of another holder. */
-function onDuty(
+function claimed(
   known: Map<string, Known>,
   world: WorldView,
   node: number,
-  { command, response }: Told,
+  key: RecordKey | undefined,
 ): Finding | undefined {
-  if (command.kind !== 'take-duty' || bodyOf(response)['isOurs'] !== true) return undefined;
-  const lease = known.get(DUTY)?.lease;
+  if (key === undefined) return undefined;
+  const lease = known.get(keyText(key))?.lease;
   const own = world.nodes[node]!.id;
   // Single-node mode needs no lease.
   if (lease === undefined || lease.node === own) return undefined;
   const end = `n${node} runs the cluster-wide jobs, but ${lease.node} holds the lease`;
-  return { invariant: BEGUN, nodes: [node], ...about(world, { kind: 'lease', id: 'duty' }, end) };
+  return { invariant: BEGUN, nodes: [node], ...about(world, key, end) };
 }
 
 /** Whether a record was merged from a peer rather than written locally. */

@@ -1,27 +1,29 @@
-// Checks that acknowledged means on two disks. When an answer hands out a certificate, shows an
-// order or authorization that is no longer pending, or confirms a revocation, an account change, an
-// operator's action or a kv write, another machine has stored that version. So the answering
-// machine could be destroyed at any later point. At the end, every node has the version, unless
-// each disk that had it then was lost.
+// Checks that acknowledged means on two disks. When a response acknowledges a record, another machine
+// has stored that version. So the answering machine could be destroyed at any later point. At the
+// end, every node has the version, unless each disk that had it then was lost.
 // Allows: an answer that the node reported as unreplicated, after a failed sync or a full timeout,
 // unless the durability is strict; `local` durability; earlier releases; a node that knows no peer.
 
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
-import type { Effect, Input } from '../../core/modules.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { nodeHistory, recordText, seenOf, storyOf } from '../check/explanation.ts';
-import {
-  acknowledgedByResponse,
-  acknowledgedByResult,
-} from '../features/acme/acknowledged-records.ts';
 import { durabilityOf } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
+import type { Effect, Input, WebResponse } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'what is acknowledged is on two disks';
 const SURVIVES = 'what is acknowledged survives the loss of a machine';
+
+/** The records that a response acknowledges. `written` is the last commit before it. */
+export type Acknowledges = (
+  input: Input,
+  response: WebResponse,
+  written: readonly Record[],
+  world: WorldView,
+) => readonly RecordKey[];
 
 /** An answer that the core has emitted, and that has not left the node yet. */
 interface Pending {
@@ -46,7 +48,7 @@ interface Acknowledged {
   readonly disks: readonly DiskView[];
 }
 
-export function twoDisks(): Checker {
+export function twoDisksChecker(keysOf: Acknowledges): Checker {
   const nodes: AtNode[] = [];
   /** Every disk that was ever in use, with its machine. */
   const disks = new Map<DiskView, number>();
@@ -71,7 +73,8 @@ export function twoDisks(): Checker {
     assumesHonestPeers: true,
     watches: ['start', 'step', 'visible'],
     observe: (observation, world) => {
-      if (observation.kind === 'step') return step(nodes[observation.node]!, observation, world);
+      if (observation.kind === 'step')
+        return step(keysOf, nodes[observation.node]!, observation, world);
       if (observation.kind === 'visible') return visible(observation, world);
       if (observation.kind !== 'start') return undefined;
       disks.set(observation.disk, observation.node);
@@ -83,7 +86,12 @@ export function twoDisks(): Checker {
   };
 }
 
-function step(at: AtNode, observed: Observed<'step'>, world: WorldView): Finding | undefined {
+function step(
+  keysOf: Acknowledges,
+  at: AtNode,
+  observed: Observed<'step'>,
+  world: WorldView,
+): Finding | undefined {
   const { node, now, input, effects } = observed;
   const durability = durabilityOf(world.nodes[node]!, world.options);
   if (world.options.nodes < 2 || durability === 'local') return undefined;
@@ -100,7 +108,11 @@ function step(at: AtNode, observed: Observed<'step'>, world: WorldView): Finding
       for (const key of effect.forget) at.emitted.delete(keyText(key));
     } else if (effect.kind === 'respond') {
       const { disk } = world.nodes[node]!;
-      const keys = at.hasPeers || durability === 'strict' ? keysOf(at, effect, written, world) : [];
+      const request = at.inputs.get(effect.request);
+      // A forwarded response was checked on the node that produced it.
+      const isOwn = request !== undefined && effect.response.from === undefined;
+      const isBound = at.hasPeers || durability === 'strict';
+      const keys = isOwn && isBound ? keysOf(request, effect.response, written, world) : [];
       const records = keys.flatMap((key) => {
         return at.emitted.get(keyText(key)) ?? disk.get(key.kind, key.id) ?? [];
       });
@@ -125,23 +137,6 @@ function step(at: AtNode, observed: Observed<'step'>, world: WorldView): Finding
 /** A warning that a peer's response was not accepted. */
 function isAboutPeer(effect: Effect): boolean {
   return effect.kind === 'log' && effect.level === 'warn' && 'peer' in effect.fields;
-}
-
-/** `written` is the last commit before the answer. */
-function keysOf(
-  { inputs }: AtNode,
-  { request, response }: Extract<Effect, { kind: 'respond' }>,
-  written: readonly Record[],
-  { crypto }: WorldView,
-): readonly RecordKey[] {
-  const input = inputs.get(request);
-  // A forwarded response was checked on the node that produced it.
-  if (response.from !== undefined) return [];
-  if (input?.kind === 'request') return acknowledgedByResponse(input.web, response, crypto);
-  if (input?.kind !== 'command') return [];
-  const isKvWrite = /^kv-(put|delete)$/.test(input.command.kind) && response.status === 200;
-  if (isKvWrite) return written.filter(({ kind }) => kind === 'kv-entry');
-  return acknowledgedByResult(input.command, response);
 }
 
 function holds(disk: DiskView, record: Record, world: WorldView): boolean {

@@ -8,7 +8,7 @@ import { LATTICES } from '../../core/crdt/lattice.ts';
 import { MAX_UNKNOWN_FIELDS } from '../../core/crdt/schema.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { schemaOf } from './modules.ts';
-import { RELEASES } from './release.ts';
+import { RELEASES } from './releases.ts';
 import { watch } from './testing/samples.ts';
 
 function writtenValues({ values = [], retired = [] }: Field): readonly string[] {

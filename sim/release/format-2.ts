@@ -17,7 +17,7 @@ import {
   time,
 } from '../../core/crdt/shape.ts';
 import { identifier as canonical } from '../../core/features/acme/records/kinds.ts';
-import type { Release } from './description.ts';
+import type { AkamuRelease } from './description.ts';
 
 const { first, last, status, max, lease, set } = field;
 export const hash = matching(/^[A-Za-z0-9_-]{1,64}$/);
@@ -157,7 +157,7 @@ const KINDS = [
 const cursor = { boot: true, generation: true, bulk: true, urgent: true } as const;
 const position = { kind: true, id: true } as const;
 
-export const FORMAT_2: Release = {
+export const FORMAT_2: AkamuRelease = {
   commit: 'fdf05c6',
   kinds: KINDS,
   calls: [],

@@ -18,7 +18,7 @@ import {
   time,
 } from '../../core/crdt/shape.ts';
 import { identifier } from '../../core/features/acme/records/kinds.ts';
-import type { Release } from './description.ts';
+import type { AkamuRelease } from './description.ts';
 import { base64, challenge, FORMAT_2, hash, MADE, plain } from './format-2.ts';
 
 const { first, last, status, max, set } = field;
@@ -129,7 +129,7 @@ const ADDED_KINDS = [
   }),
 ];
 
-export const FORMAT_6: Release = {
+export const FORMAT_6: AkamuRelease = {
   ...FORMAT_2,
   commit: '06a60a9',
   kinds: [

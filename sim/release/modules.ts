@@ -6,13 +6,12 @@
 import type { Kind } from '../../core/crdt/kind.ts';
 import { type Fields, isLocal } from '../../core/crdt/record.ts';
 import { Schema } from '../../core/crdt/schema.ts';
-import type { Akamu } from '../../core/modules.ts';
-import { REGISTRY, SCHEMA } from '../../core/modules.ts';
+import { type Akamu, REGISTRY, SCHEMA } from '../../core/modules.ts';
 import type { Module as RuntimeModule } from '../../core/runtime/module.ts';
 import { Registry } from '../../core/runtime/registry.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Transaction as RuntimeTransaction } from '../../core/runtime/transaction.ts';
-import type { Release } from './description.ts';
+import type { AkamuRelease } from './description.ts';
 
 type Module = RuntimeModule<Akamu>;
 type Transaction = RuntimeTransaction<Akamu>;
@@ -25,13 +24,13 @@ const UNKNOWN_COMMAND = {
 } as const;
 
 /** The current modules for `undefined`. */
-export function registryOf(release: Release | undefined): Registry<Akamu> {
+export function registryOf(release: AkamuRelease | undefined): Registry<Akamu> {
   if (release === undefined) return REGISTRY;
   const modules = REGISTRY.modules.map((module) => confined(module, release));
   return new Registry(modules, schemaOf(release));
 }
 
-export function schemaOf({ kinds }: Release): Schema {
+export function schemaOf({ kinds }: AkamuRelease): Schema {
   return new Schema(kinds.map((kind) => ({ ...indexesOf(kind.name), ...kind })));
 }
 
@@ -41,7 +40,7 @@ function indexesOf(name: string): Partial<Kind> {
   return { expiresMs, columns, state, isFiltered, countedAs } as Partial<Kind>;
 }
 
-function confined(module: Module, release: Release): Module {
+function confined(module: Module, release: AkamuRelease): Module {
   const confine = <A extends unknown[], R>(handle: (tx: Transaction, ...args: A) => R) => {
     return (tx: Transaction, ...args: A): R => handle(hideUnknown(tx, release), ...args);
   };
@@ -76,7 +75,7 @@ function withKnownChallenges(handle: RequestHandler): RequestHandler {
 }
 
 /** Overrides `get` and `write` of one transaction. All other writes are built on the two. */
-function hideUnknown(tx: Transaction, { spell }: Release): Transaction {
+function hideUnknown(tx: Transaction, { spell }: AkamuRelease): Transaction {
   if (Object.hasOwn(tx, 'get')) return tx;
   const { schema } = tx.replica;
   const [get, write] = [tx.get.bind(tx), tx.write.bind(tx)];

@@ -4,8 +4,8 @@
 import type { Policy } from '../../core/features/acme/policy.ts';
 import type { CaPolicy } from '../../core/features/ca/policy.ts';
 import type { Options } from '../plan/options.ts';
-import type { Release } from './description.ts';
-import { firstRelease } from './release.ts';
+import type { AkamuRelease } from './description.ts';
+import { RELEASES } from './releases.ts';
 
 /** The settings that every release has. */
 const REQUIRED: readonly string[] = [
@@ -19,7 +19,7 @@ const REQUIRED: readonly string[] = [
 ] satisfies (keyof Policy)[];
 
 /** The policy without the features that the release lacks. */
-export function supportedPolicy(policy: Policy, release: Release | undefined): Policy {
+export function supportedPolicy(policy: Policy, release: AkamuRelease | undefined): Policy {
   if (release === undefined) return policy;
   const names = [...REQUIRED, ...release.settings];
   const settings = Object.entries(policy).filter(([name]) => names.includes(name));
@@ -35,7 +35,7 @@ export function supportedPolicy(policy: Policy, release: Release | undefined): P
 
 /** How many nodes, counted from the first, cannot keep the issuance log. */
 export function nodesWithoutLog(options: Options): number {
-  return firstRelease(0, options)?.settings.includes('log') ? 0 : options.older;
+  return RELEASES[options.olderRelease - 1]?.settings.includes('log') ? 0 : options.older;
 }
 
 /** A mixed cluster also offers dns-account-01, which the first release does not know. */

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../core/modules.ts';
 import { SECOND } from '../lib/clock.ts';
 import { planFaults } from '../plan/faults.ts';
 import { OPTION_NAMES } from '../plan/options.ts';
@@ -7,7 +8,7 @@ import { type Decision, planOf } from '../plan/plan.ts';
 import { Disk } from '../world/disk.ts';
 import { roughDuration, Timeline } from './timeline.ts';
 
-const DISK = new Disk();
+const DISK = new Disk(SCHEMA);
 
 function started(nodes: number): Timeline {
   const timeline = new Timeline(nodes);

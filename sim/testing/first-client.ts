@@ -4,8 +4,9 @@
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
+import type { SimKey } from '../features/acme/crypto.ts';
+import { BASE_URL } from '../features/acme/policy.ts';
 import { HOUR, MS, SECOND } from '../lib/clock.ts';
-import type { SimKey } from '../lib/crypto.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import { momentsOf } from '../plan/faults.ts';
@@ -132,7 +133,7 @@ class FirstClient {
     this.#send(head, (nonceResponse) => {
       const nonce = headerOf(nonceResponse, 'replay-nonce') ?? '';
       const identity = target === '/acme/new-account' ? { jwk: this.#key.jwk } : { kid: this.#kid };
-      const header = { alg: this.#key.alg, nonce, url: this.#world.baseUrl + target, ...identity };
+      const header = { alg: this.#key.alg, nonce, url: BASE_URL + target, ...identity };
       const body = sign(this.#key, header, payload);
       const web = { method: 'POST', target, contentType: 'application/jose+json', body };
       this.#send(web, (response) => {
@@ -164,7 +165,7 @@ class FirstClient {
   }
 
   #path(url: string): string {
-    return url.slice(this.#world.baseUrl.length);
+    return url.slice(BASE_URL.length);
   }
 }
 

@@ -8,11 +8,10 @@ import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Effect, Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { VoteFile } from '../features/issuance-log/key.ts';
+import { cheapCrypto } from '../features/acme/crypto.ts';
+import { POLICY } from '../features/acme/policy.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
-import { cheapCrypto } from '../lib/crypto.ts';
 import { quiet } from '../plan/options.ts';
-import { POLICY } from '../world/build.ts';
 import { Disk } from '../world/disk.ts';
 import type { DiskExchange, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
@@ -28,7 +27,7 @@ export class History {
 
   constructor(checker: Checker, nodes: number = 2, liars: number = 0) {
     this.#checker = checker;
-    this.disks = Array.from({ length: nodes }, () => new Disk());
+    this.disks = Array.from({ length: nodes }, () => new Disk(SCHEMA));
     const told = this;
     this.world = {
       options: quiet({ nodes, liars, nonceWindow: 64 }),
@@ -58,8 +57,7 @@ export class History {
   #view(disk: Disk, index: number): WorldView['nodes'][number] {
     const now = { wallMs: EPOCH_MS, monoMs: 1 };
     const state = { isUp: true, isPaused: false, boot: 1, now: () => now };
-    const voteFile = new VoteFile();
-    return { index, id: `n${index}`, disk, policy: POLICY, voteFile, ...state };
+    return { index, id: `n${index}`, disk, policy: POLICY, ...state };
   }
 
   get invariants(): readonly string[] {
@@ -112,7 +110,7 @@ export class History {
 
   /** The disk is another from now on. */
   exchange(node: number, records: readonly Record[] = [], how: DiskExchange = 'restored'): void {
-    const disk = new Disk();
+    const disk = new Disk(SCHEMA);
     const origin = new Map([['replica/origin', `n${node}.1`]]);
     disk.apply({ records, forget: [], metadata: origin });
     this.disks[node] = disk;

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Result } from '../check/verdict.ts';
 import { quiet } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -62,7 +63,7 @@ test('a node is down from its crash to its next start, or to the end', () => {
   const { outages } = diagramOf([
     { kind: 'crash', atUs: 100, node: 0, point: { at: 'commit' }, lost: [] },
     { kind: 'stop', atUs: 150, node: 1, reason: 'the disk failed', lost: [] },
-    { kind: 'start', atUs: 200, node: 0, boot: 2, id: 'n0', disk: new Disk() },
+    { kind: 'start', atUs: 200, node: 0, boot: 2, id: 'n0', disk: new Disk(SCHEMA) },
   ]);
   assert.equal(outages, [
     { lane: 0, fromUs: 100, toUs: 200, why: 'before a commit' },

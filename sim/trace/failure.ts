@@ -1,9 +1,9 @@
 // Presents a crash of the core as a violation, so that reports and diagrams treat both alike.
 
-import type { Input } from '../../core/modules.ts';
 import type { Violation } from '../check/checker.ts';
 import type { CrashSite, Result } from '../check/verdict.ts';
 import { metadataOf } from '../features/acme/client/exchange-metadata.ts';
+import type { Input } from '../world/types.ts';
 import { inputText } from './line.ts';
 
 /** The invariant that is violated when the core throws. */

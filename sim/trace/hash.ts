@@ -7,12 +7,11 @@ import type { Record } from '../../core/crdt/record.ts';
 import type { IssueAnswer } from '../../core/features/ca/issuance.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import type { WebResponse } from '../../core/lib/web.ts';
-import type { Effect, Input } from '../../core/modules.ts';
 import { labelOf } from '../../core/runtime/labels.ts';
 import { RunningHash } from '../lib/hash.ts';
 import type { Content } from '../world/message.ts';
 import type { Changes, Observation, Reply } from '../world/observation.ts';
+import type { Effect, Input, WebResponse } from '../world/types.ts';
 
 export function foldObservation(hash: RunningHash, seen: Observation): void {
   hash.number(seen.atUs);

@@ -6,13 +6,13 @@ import { statusOf } from '../../core/admin-response.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { counted } from '../../core/lib/time.ts';
-import type { Command, Effect, Input } from '../../core/modules.ts';
 import { labelOf } from '../../core/runtime/labels.ts';
 import { idOf } from '../features/acme/commands.ts';
 import { endpointName } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
 import type { Content, Message } from '../world/message.ts';
 import type { Changes, CrashPoint, Observation, Reply } from '../world/observation.ts';
+import type { Command, Effect, Input } from '../world/types.ts';
 
 /** An event without its number and time. */
 export interface EventText {

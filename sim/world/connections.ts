@@ -1,12 +1,13 @@
 // The connections of clients and operators to one simulated process.
 // Invariant: each one ends once: with a response, a hang-up, or a reset when the process dies.
 
-import type { Via, WebRequest, WebResponse } from '../../core/lib/web.ts';
+import type { Via, WebResponse } from '../../core/lib/web.ts';
 import type { Akamu, Command } from '../../core/modules.ts';
 import type { Answered, Host } from '../../core/runtime/host/host.ts';
 import { stream } from '../lib/prng.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import type { Environment } from './environment.ts';
+import type { WebRequest } from './types.ts';
 
 const ENTROPY = stream('node.entropy');
 /** How many starts of one node get distinct entropy. */

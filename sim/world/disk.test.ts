@@ -54,7 +54,7 @@ test('indexed selections and ranges find what a scan of the whole table finds', 
   const change = fc.record({ put: fc.array(record, { maxLength: 12 }), remove: fc.array(record) });
   fc.assert(
     fc.property(fc.array(change, { maxLength: 5 }), selection, (changes, wanted) => {
-      const disk = new Disk();
+      const disk = new Disk(SCHEMA);
       const rows = new Map<string, Record>();
       for (const { put, remove } of changes) {
         disk.apply({ ...NONE, records: put, forget: remove });
@@ -75,7 +75,7 @@ test('indexed selections and ranges find what a scan of the whole table finds', 
 });
 
 test('a backup does not see what is written after it was taken', () => {
-  const disk = new Disk();
+  const disk = new Disk(SCHEMA);
   const [one, two] = fc.sample(record, { numRuns: 2 });
   disk.apply({ ...NONE, records: [one!], metadata: new Map([['a', '1']]) });
   const image = disk.image();

@@ -3,17 +3,14 @@
 // Invariant: only `apply` changes a disk. Records are shared, never copied or mutated. Timing and
 // failures are simulated in storage.ts, and the disk does not interpret records.
 
-import type { RangeQuery } from '../../core/crdt/columns.ts';
-import { meets, type Selection } from '../../core/crdt/columns.ts';
+import { meets, type RangeQuery, type Selection } from '../../core/crdt/columns.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { nextDot, write } from '../../core/crdt/replica.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
-import type { Effect } from '../../core/modules.ts';
-import { SCHEMA } from '../../core/modules.ts';
-import type { Loaded } from '../../core/runtime/contract.ts';
+import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
 
@@ -41,7 +38,7 @@ export class Disk implements DiskView {
   readonly #index = new Map<string, Map<string, Record>>();
   readonly #schema: Schema;
 
-  constructor(schema: Schema = SCHEMA) {
+  constructor(schema: Schema) {
     this.#schema = schema;
   }
 
@@ -69,7 +66,7 @@ export class Disk implements DiskView {
   }
 
   /** Serves a load effect. */
-  read({ keys, selections, ranges }: Extract<Effect, { kind: 'load' }>): Loaded {
+  read({ keys, selections, ranges }: Load): Loaded {
     return {
       records: this.load(keys),
       selections: selections.map((selection) => this.select(selection)),

@@ -1,21 +1,21 @@
-// The context that machines, network and faults share, and the parts of a build that a test may
-// replace to prove that a defect is found.
+// The context that machines, network and faults share.
 // Interfaces only; no logic.
 
+import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { BuiltList, CrlOrder } from '../../core/features/acme/effects.ts';
-import type { IssueAnswer, IssueRequest } from '../../core/features/ca/issuance.ts';
-import type { Akamu, Command, Input } from '../../core/modules.ts';
 import type { Node as Runtime } from '../../core/runtime/node.ts';
-import type { Registry } from '../../core/runtime/registry.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
+import type { Application } from './application.ts';
+import type { Build } from './machine.ts';
 import type { Network } from './network.ts';
 import type { Observation, Phase } from './observation.ts';
+import type { Command, Cryptography, Input, SimApp } from './types.ts';
 import type { Internet } from './world.ts';
 
-export type SimNode = Runtime<Akamu, Command>;
+export type SimNode = Runtime<SimApp, Command>;
 
 export interface Environment {
   readonly queue: Queue;
@@ -23,9 +23,10 @@ export interface Environment {
   readonly options: Options;
   readonly network: Network;
   readonly phase: Phase;
-  readonly build: { issue(request: IssueRequest, node: number): IssueAnswer };
-  /** The modules of each node; undefined for Akamu's. */
-  readonly modules: Registry<Akamu> | undefined;
+  readonly application: Application;
+  readonly build: Build;
+  readonly crypto: Cryptography;
+  readonly hash: KeyedHash;
   readonly schema: Schema;
   readonly digestKey: readonly [number, number, number, number];
   /** Converts between machine indexes and the names by which peers address them. */

@@ -1,30 +1,23 @@
 // One simulated machine: its clocks, its disk and the process that runs on it. The process can
 // crash between events or at any boundary of the executor (core/runtime/executor.ts).
-// Invariant: only the disk and the vote file survive a process.
+// Invariant: only the disk and the sidecar file survive a process.
 
-import type { Policy } from '../../core/features/acme/policy.ts';
-import type { IssueAnswer, IssueRequest } from '../../core/features/ca/issuance.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Input } from '../../core/modules.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
-import { withFingerprints } from '../features/acme/fingerprints.ts';
-import { withRollover } from '../features/ca/rollover.ts';
-import { VoteFile } from '../features/issuance-log/key.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { CrashDecision } from '../plan/plan.ts';
-import type { Release } from '../release/description.ts';
-import { supportedPolicy } from '../release/policy.ts';
-import { releaseAt } from '../release/release.ts';
 import { Disk } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { CrashPoint, DiskExchange } from './observation.ts';
 import { peersOf } from './peer-urls.ts';
+import { releaseAt } from './release.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
+import type { Input, Parts, Policy, Release } from './types.ts';
 import type { NodeView } from './world.ts';
 
 /** A crash that waits for its boundary. */
@@ -35,11 +28,10 @@ type Death =
   | { readonly kind: 'stop'; readonly reason: string };
 
 /** The parts that a mutant may replace. */
-export interface Build {
+export type Build = Parts & {
   /** Creates a node from the contents of the machine's disk. */
   createNode(machine: Machine, env: Environment): SimNode;
-  issue(request: IssueRequest, node: number): IssueAnswer;
-}
+};
 
 export class Machine implements NodeView, Platform {
   readonly index: number;
@@ -50,7 +42,7 @@ export class Machine implements NodeView, Platform {
   ownId: string;
   policy: Policy;
   disk: Disk;
-  readonly voteFile: VoteFile = new VoteFile();
+  sidecar: string | undefined;
   /** The KEM keys of the running process, or of the last one. */
   keys!: NodeKeys;
   /** How many processes have started. */
@@ -73,17 +65,12 @@ export class Machine implements NodeView, Platform {
   isDestroyed = false;
   /** Runs when the process dies next. */
   onDeath: (() => void) | undefined;
-  readonly #env: Environment & { readonly build: Build };
+  readonly #env: Environment;
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
   #boundariesLeft = 0;
 
-  constructor(
-    env: Environment & { readonly build: Build },
-    index: number,
-    clock: NodeClock,
-    policy: Policy,
-  ) {
+  constructor(env: Environment, index: number, clock: NodeClock, policy: Policy) {
     this.#env = env;
     this.index = index;
     this.disk = new Disk(env.schema);
@@ -121,7 +108,7 @@ export class Machine implements NodeView, Platform {
     const boot = ++this.boot;
     const { id, disk, index } = this;
     this.keys = keysAtStart(disk, this.keys);
-    this.release = releaseAt(index, this.#env.options, this.#env.queue.nowUs);
+    this.release = releaseAt(index, this.#env);
     this.policy = this.#inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
     this.node = this.#env.build.createNode(this, this.#env);
@@ -184,7 +171,8 @@ export class Machine implements NodeView, Platform {
     const peers = peersOf(this.index, this.#env, true);
     const running = this.#running;
     running?.whenAwake(() => {
-      running.host.submit({ kind: 'configure', policy: this.voteFile.read(policy), peers });
+      const read = this.#env.application.withSidecar?.(policy, this.sidecar) ?? policy;
+      running.host.submit({ kind: 'configure', policy: read, peers });
     });
   }
 
@@ -226,9 +214,8 @@ export class Machine implements NodeView, Platform {
   }
 
   #inEffect(policy: Policy): Policy {
-    const { options } = this.#env;
-    const current = withRollover(policy, options, this.now().wallMs);
-    return supportedPolicy(withFingerprints(current), this.release);
+    const { application, options } = this.#env;
+    return application.inEffect?.(policy, this, options) ?? policy;
   }
 
   #die(how: Death): void {

@@ -2,10 +2,9 @@
 // Invariant: messages are plain data, and `id` numbers every message of a run.
 
 import type { Json } from '../../core/lib/json.ts';
-import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
-import type { Command } from '../../core/modules.ts';
 import type { Hello } from '../../core/runtime/admission.ts';
 import type { Endpoint } from '../plan/plan.ts';
+import type { Command, WebRequest, WebResponse } from './types.ts';
 
 /** Identifies a call between nodes by the caller's exchange number and process. */
 interface Call {

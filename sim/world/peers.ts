@@ -12,14 +12,14 @@ import type { PeerCall, PeerRequest } from '../../core/runtime/host/peer-calls.t
 import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Endpoint } from '../plan/plan.ts';
-import type { Release } from '../release/description.ts';
-import { releaseAt } from '../release/release.ts';
 import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import type { Content, ContentOf, PeerContent } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
 import { asSentBy, isReadable, knowsCall } from './older-messages.ts';
 import { machineAt } from './peer-urls.ts';
+import { releaseAt } from './release.ts';
+import type { Release } from './types.ts';
 
 /** The process that the transport belongs to. */
 export interface Owner extends LocalNode {
@@ -50,7 +50,7 @@ export class Peers {
   constructor(env: Environment, owner: Owner) {
     this.#env = env;
     this.#owner = owner;
-    this.#release = releaseAt(owner.index, env.options, env.queue.nowUs);
+    this.#release = releaseAt(owner.index, env);
     this.#admission = new Admission(owner);
     this.#calls = new Exchanges(owner.startTimer, Number.POSITIVE_INFINITY);
   }

@@ -7,7 +7,7 @@ import { Rotation, type RotationPorts } from '../../core/features/cluster/key-ro
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Akamu, Command, Effect, Input } from '../../core/modules.ts';
+import type { Akamu, Command } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';
@@ -18,7 +18,6 @@ import { signingOf } from '../features/acme/signer.ts';
 import { ROLLOVER_CHECK_MS } from '../features/ca/rollover.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { MS, type NodeClock } from '../lib/clock.ts';
-import type { Release } from '../release/description.ts';
 import { Alarm } from './alarm.ts';
 import { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
@@ -26,6 +25,7 @@ import { type Message, overTheWire } from './message.ts';
 import { changesOf, type NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
 import { type Hardware, Storage } from './storage.ts';
+import type { Effect, Input, Release } from './types.ts';
 
 /** The duration of one turn of the event loop. */
 const TURN_US = 20;

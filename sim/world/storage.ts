@@ -2,10 +2,8 @@
 // requested, so several commits can be in flight. It keeps working while the process is paused.
 // Invariant: a crash loses exactly the commits that are still queued.
 
-import type { EffectOf } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
-import type { Loaded } from '../../core/runtime/contract.ts';
-import type { VoteFile } from '../features/issuance-log/key.ts';
+import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { stream } from '../lib/prng.ts';
 import type { Disk } from './disk.ts';
 import type { Environment } from './environment.ts';
@@ -20,7 +18,7 @@ const RECORD_US = 5;
 export interface Hardware {
   readonly index: number;
   readonly disk: Disk;
-  readonly voteFile: VoteFile;
+  sidecar: string | undefined;
   readonly slowdown: number;
   readonly diskFails: boolean;
   readonly diskHangs: boolean;
@@ -70,7 +68,7 @@ export class Storage {
     else this.#env.mark('several commits were in flight', this.#machine.index);
   }
 
-  read(load: EffectOf<'load'>, done: (loaded: Loaded) => void): void {
+  read(load: Load, done: (loaded: Loaded) => void): void {
     const serve = (): void => {
       const { disk, index: node } = this.#machine;
       this.#env.observe({ kind: 'visible', atUs: this.#env.queue.nowUs, node, effect: load });
@@ -85,7 +83,7 @@ export class Storage {
 
   writeVoteFile(text: string, written: () => void): void {
     this.#after(this.#env.options.diskUs, FILE_TIME, () => {
-      this.#machine.voteFile.write(text);
+      this.#machine.sidecar = text;
       if (this.#unwritten === text) this.#unwritten = undefined;
       this.#user.whenAwake(written);
     });

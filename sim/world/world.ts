@@ -8,18 +8,13 @@ import type {
   ValidationRequest,
   ValidationResult,
 } from '../../core/features/acme/contract/validation.ts';
-import type { Policy } from '../../core/features/acme/policy.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { WebRequest } from '../../core/lib/web.ts';
-import type { Command } from '../../core/modules.ts';
-import type { VoteFile } from '../features/issuance-log/key.ts';
-import type { SimCrypto } from '../lib/crypto.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
-import type { Release } from '../release/description.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
+import type { Command, Cryptography, Policy, Release, WebRequest } from './types.ts';
 
 /** A read-only view of one machine. */
 export interface NodeView {
@@ -40,8 +35,8 @@ export interface NodeView {
   readonly policy: Policy;
   /** The earlier release that it runs; undefined for the current code. */
   readonly release?: Release | undefined;
-  /** The vote file next to the issuance log's key, which a database restore does not rewind. */
-  readonly voteFile: Pick<VoteFile, 'read'>;
+  /** The text of the file outside the database, which a restore does not rewind. */
+  readonly sidecar?: string | undefined;
   /** The node's own clocks. */
   now(): Now;
 }
@@ -59,7 +54,7 @@ export interface WorldView {
   readonly cluster: readonly NodeView[];
   /** The hash function for the nodes' state digests. */
   readonly hash: KeyedHash;
-  readonly crypto: SimCrypto;
+  readonly crypto: Cryptography;
   /** The latest matching observations, oldest first. Only a few thousand are kept. */
   recent(isWanted: (observation: Observation) => boolean, limit: number): readonly Observation[];
 }
@@ -73,7 +68,6 @@ export interface OpenRequest {
 
 export interface World extends WorldView {
   readonly draws: Draws;
-  readonly baseUrl: string;
   /** The id of a machine that runs with its own disk. */
   nodeName(index: number): string;
   /** Runs `action` at a time (now, if it has passed). Ties run in the order scheduled. */

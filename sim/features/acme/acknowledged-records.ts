@@ -1,14 +1,25 @@
-// The records that a response acknowledges, judged from the request and the response alone, as a
-// client would. This does not use the core's own list of answers that wait.
+// Checks that two disks hold what an ACME response or an operator's command acknowledges. The records
+// follow from the request and the response alone, as a client would see it.
+// This does not use the core's own list of answers that wait.
 
 import type { RecordKey } from '../../../core/crdt/record.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { WebRequest, WebResponse } from '../../../core/lib/web.ts';
 import type { Command } from '../../../core/modules.ts';
-import type { SimCrypto } from '../../lib/crypto.ts';
-import { bodyOf, headerOf, idOf, metadataOf, problemOf } from './client/exchange-metadata.ts';
+import type { Checker } from '../../check/checker.ts';
+import { bodyOf } from '../../check/response-body.ts';
+import { twoDisksChecker } from '../../invariant/two-disks.ts';
+import { headerOf, idOf, metadataOf, problemOf } from './client/exchange-metadata.ts';
+import type { SimCrypto } from './crypto.ts';
 
-export function acknowledgedByResponse(
+export function twoDisks(): Checker {
+  return twoDisksChecker((input, response, _, { crypto }) => {
+    if (input.kind === 'request') return acknowledgedByResponse(input.web, response, crypto);
+    return input.kind === 'command' ? acknowledgedByResult(input.command, response) : [];
+  });
+}
+
+function acknowledgedByResponse(
   web: WebRequest,
   response: WebResponse,
   { primitives }: SimCrypto,
@@ -53,10 +64,7 @@ export function acknowledgedByResponse(
   }
 }
 
-export function acknowledgedByResult(
-  command: Command,
-  response: WebResponse,
-): readonly RecordKey[] {
+function acknowledgedByResult(command: Command, response: WebResponse): readonly RecordKey[] {
   if (response.status !== 200) return [];
   switch (command.kind) {
     case 'revoke':

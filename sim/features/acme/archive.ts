@@ -10,8 +10,8 @@ import { type Change, emptyReplica, write } from '../../../core/crdt/replica.ts'
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { EPOCH_MS } from '../../lib/clock.ts';
-import type { SimCrypto } from '../../lib/crypto.ts';
 import type { Disk } from '../../world/disk.ts';
+import type { SimCrypto } from './crypto.ts';
 
 const ORIGIN = 'archive.1';
 const STAMP = '000000000001-0000-archive';

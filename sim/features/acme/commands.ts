@@ -9,9 +9,9 @@ import type { Command } from '../../../core/modules.ts';
 import { type Draws, stream } from '../../lib/prng.ts';
 import type { Options } from '../../plan/options.ts';
 import type { OperatorDecision } from '../../plan/plan.ts';
-import { POLICY, SHARED_KID } from '../../world/build.ts';
 import type { WorldView } from '../../world/world.ts';
 import { pickedGrantKey } from './grants.ts';
+import { POLICY, SHARED_KID } from './policy.ts';
 import { MADE_KIDS } from './rules.ts';
 
 /** The commands with which operators act on what clients have created. */

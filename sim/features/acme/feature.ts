@@ -1,11 +1,13 @@
 // The ACME server in the simulator.
 
 import type { Feature } from '../feature.ts';
+import { twoDisks } from './acknowledged-records.ts';
 import { answers } from './invariant/answers.ts';
 import { availability } from './invariant/availability.ts';
 import { barriers } from './invariant/barriers.ts';
 import { control } from './invariant/control.ts';
 import { grants } from './invariant/grants.ts';
+import { leases } from './invariant/leases.ts';
 import { liveness } from './invariant/liveness.ts';
 import { manualIssuance } from './invariant/manual-issuance.ts';
 import { monotonicitySeen } from './invariant/monotonicity-seen.ts';
@@ -29,9 +31,13 @@ import { MANUAL_MUTANTS } from './mutants/manual.ts';
 import { PROTOCOL } from './mutants/protocol.ts';
 import { RULES } from './mutants/rules.ts';
 import { ACME_OPERATIONS } from './operations.ts';
+import { situations } from './situations.ts';
 
 export const ACME: Feature = {
   checkers: [
+    leases,
+    situations,
+    twoDisks,
     monotonicitySeen,
     oneCertificate,
     nonceSingleUse,

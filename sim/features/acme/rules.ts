@@ -5,7 +5,7 @@
 import { accountIdsFor } from '../../../core/features/acme/account.ts';
 import type { OrderRules, Rules } from '../../../core/features/acme/contract/rules.ts';
 import type { Policy } from '../../../core/features/acme/policy.ts';
-import { cheapCrypto, clientKey } from '../../lib/crypto.ts';
+import { cheapCrypto, clientKey } from './crypto.ts';
 
 /** How many names are shared between clients. The first is forbidden from the start. */
 const MAX_SHARED = 6;

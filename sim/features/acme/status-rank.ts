@@ -7,7 +7,8 @@ import { AUTHORIZATION_FAILED } from '../../../core/features/acme/order.ts';
 import { ISSUE_PROBLEMS } from '../../../core/features/ca/issuance.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
-import { bodyOf, headerOf, idOf } from './client/exchange-metadata.ts';
+import { bodyOf } from '../../check/response-body.ts';
+import { headerOf, idOf } from './client/exchange-metadata.ts';
 
 export interface Shown {
   /** Kind and id: `order/…`. */

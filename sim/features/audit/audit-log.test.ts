@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { lineHash } from '../../../core/features/audit/page.ts';
-import { cheapCrypto } from '../../lib/crypto.ts';
 import { History } from '../../testing/history.ts';
+import { cheapCrypto } from '../acme/crypto.ts';
 import { auditLog } from './audit-log.ts';
 
 /** What the checker says when a node acknowledges these lines one by one, each as `first` after `before`. */

@@ -8,9 +8,9 @@ import type { AuditPassage } from '../../../core/features/audit/contract.ts';
 import { lineHash } from '../../../core/features/audit/page.ts';
 import type { Checker, Finding } from '../../check/checker.ts';
 import { nodeHistory } from '../../check/explanation.ts';
-import { cheapCrypto } from '../../lib/crypto.ts';
-import { isExempt } from '../../release/release.ts';
+import { isExempt } from '../../world/release.ts';
 import type { WorldView } from '../../world/world.ts';
+import { cheapCrypto } from '../acme/crypto.ts';
 
 /** The tail of a chain: the next line number and the hash of the last line. */
 interface End {

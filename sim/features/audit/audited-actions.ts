@@ -11,7 +11,7 @@ import { formatTime } from '../../../core/lib/time.ts';
 import type { EffectOf } from '../../../core/modules.ts';
 import type { Checker } from '../../check/checker.ts';
 import { about } from '../../check/explanation.ts';
-import { isExempt } from '../../release/release.ts';
+import { isExempt } from '../../world/release.ts';
 
 const INVARIANT = 'an action and its audit line commit together';
 

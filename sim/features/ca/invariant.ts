@@ -7,7 +7,8 @@ import { caOf, type OrderSpec } from '../../../core/features/acme/records/record
 import type { Checker } from '../../check/checker.ts';
 import { about } from '../../check/explanation.ts';
 import { EPOCH_MS } from '../../lib/clock.ts';
-import { firstRelease, isExempt } from '../../release/release.ts';
+import { RELEASES } from '../../release/releases.ts';
+import { isExempt } from '../../world/release.ts';
 import { ROLLOVER_CHECK_MS, SUCCESSOR } from './rollover.ts';
 
 const INVARIANT = 'a successor CA takes over new orders two minutes after the re-key';
@@ -22,7 +23,11 @@ export function rollover(): Checker {
       const { rekeySecs, clockJumpsPerHour, pausesPerHour } = world.options;
       if (rekeySecs === 0 || clockJumpsPerHour > 0 || pausesPerHour > 0) return undefined;
       // The orders of such a node reach all others, so the whole run is skipped.
-      if (isExempt({ release: firstRelease(0, world.options) }, 'rollover')) return undefined;
+      if (
+        world.options.older > 0 &&
+        isExempt({ release: RELEASES[world.options.olderRelease - 1] }, 'rollover')
+      )
+        return undefined;
       // Clocks are corrected when the safety phase ends, which is a jump too.
       if (seen.kind !== 'step' || world.phase !== 'safety') return undefined;
       const records = seen.effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));

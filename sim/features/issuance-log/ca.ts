@@ -11,7 +11,7 @@ import { hashFromInclusion } from '../../../core/features/issuance-log/proof.ts'
 import { serialAt } from '../../../core/features/issuance-log/rows.ts';
 import { entryHash } from '../../../core/features/issuance-log/tree-hash.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../../core/lib/bytes.ts';
-import type { SimCrypto } from '../../lib/crypto.ts';
+import type { SimCrypto } from '../acme/crypto.ts';
 
 const ID = 'log';
 

@@ -10,18 +10,10 @@ export function signLog({ log, size, hash, subtrees }: LogOrder): SignedLog {
   return { note: `${log} ${size} ${toBase64(hash)}`, signatures };
 }
 
-/** The file survives when the database is replaced. */
-export class VoteFile {
-  #text: string | undefined;
-
-  write(text: string): void {
-    this.#text = text;
-  }
-
-  /** Adds the file's text to a policy, as the server does on start and reload. */
-  read(policy: Policy): Policy {
-    const { log } = policy;
-    if (log === undefined || this.#text === undefined) return policy;
-    return { ...policy, log: { ...log, voteFile: this.#text } };
-  }
+/** Adds the vote file's text to a policy, as the server does on start and reload. */
+export function withVoteFile(policy: Policy, voteFile: string | undefined): Policy {
+  const { log } = policy;
+  return log === undefined || voteFile === undefined
+    ? policy
+    : { ...policy, log: { ...log, voteFile } };
 }

@@ -15,6 +15,7 @@ import {
 } from '../../../core/features/issuance-log/votes.ts';
 import type { Changes, DiskView } from '../../world/observation.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
+import { withVoteFile } from './key.ts';
 
 /** The id of the only log in the simulated `POLICY`. */
 export const LOG = 'log';
@@ -104,13 +105,13 @@ export function canGrow(world: WorldView): boolean {
 }
 
 /** The log size at which a node became the sole voter. No peer knows its votes up to there. */
-function leftBy({ id, disk, voteFile, policy }: NodeView): number {
+function leftBy({ id, disk, sidecar, policy }: NodeView): number {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
-  return leftAt(row ?? { voter: id, count: 0 }, voteFile.read(policy).log?.voteFile);
+  return leftAt(row ?? { voter: id, count: 0 }, withVoteFile(policy, sidecar).log?.voteFile);
 }
 
 /** If so, a single node stops writing, so that the newest database can still be restored. */
-function isOlderThanFile({ id, disk, voteFile, policy }: NodeView): boolean {
+function isOlderThanFile({ id, disk, sidecar, policy }: NodeView): boolean {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
-  return hasLostVotes(row ?? { voter: id, count: 0 }, voteFile.read(policy).log?.voteFile);
+  return hasLostVotes(row ?? { voter: id, count: 0 }, withVoteFile(policy, sidecar).log?.voteFile);
 }

@@ -2,12 +2,12 @@
 // never retry. After the faults end, they read every key at every node until all nodes agree.
 
 import type { kv } from '../../../core/features/kv/kv.ts';
-import type { Command } from '../../../core/modules.ts';
 import type { CommandOf } from '../../../core/runtime/module.ts';
 import { HOUR, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Decision, KvDecision, Planner } from '../../plan/plan.ts';
 import { sendWithTimeout } from '../../world/command.ts';
+import type { Command } from '../../world/types.ts';
 import type { Actor, World } from '../../world/world.ts';
 
 export type KvCommand = CommandOf<typeof kv>;

@@ -4,10 +4,10 @@
 
 import type { Checker } from '../../check/checker.ts';
 import { CommandAnswers } from '../../check/command-answers.ts';
+import { bodyOf } from '../../check/response-body.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { endUs } from '../../plan/plan.ts';
 import type { Observation } from '../../world/observation.ts';
-import { bodyOf } from '../acme/client/exchange-metadata.ts';
 import type { KvCommand } from './clients.ts';
 
 /** The last node that was told that it holds a lease. */

@@ -3,7 +3,7 @@
 // Excuses: a replaced disk; a put that ran twice because the network duplicated it.
 
 import type { Checker, Finding, Observed } from '../../check/checker.ts';
-import { bodyOf } from '../acme/client/exchange-metadata.ts';
+import { bodyOf } from '../../check/response-body.ts';
 import type { KvCommand } from './clients.ts';
 
 /** A command at a node. Its times are positions in the sequence of checked events. */

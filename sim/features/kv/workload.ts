@@ -1,10 +1,7 @@
 // The key-value workload: nodes that have only the module of core/features/kv, under the same faults and
 // replication checkers as Akamu.
 
-import { kv } from '../../../core/features/kv/kv.ts';
-import type { Akamu } from '../../../core/modules.ts';
-import { Registry } from '../../../core/runtime/registry.ts';
-import { situations } from '../../check/situations.ts';
+import { situationsChecker } from '../../check/situations.ts';
 import { convergence } from '../../invariant/convergence.ts';
 import { deletions } from '../../invariant/deletions.ts';
 import { digests } from '../../invariant/digests.ts';
@@ -14,7 +11,7 @@ import { durableBeforeVisible } from '../../invariant/durable-before-visible.ts'
 import { expiryVotes } from '../../invariant/expiry-votes.ts';
 import { firstContact } from '../../invariant/first-contact.ts';
 import { leaseEpochs } from '../../invariant/lease-epochs.ts';
-import { leases } from '../../invariant/leases.ts';
+import { leaseChecker } from '../../invariant/leases.ts';
 import { members } from '../../invariant/members.ts';
 import { merges } from '../../invariant/merges.ts';
 import { monotonicityStored } from '../../invariant/monotonicity-stored.ts';
@@ -23,21 +20,27 @@ import { selfRepair } from '../../invariant/self-repair.ts';
 import { storms } from '../../invariant/storms.ts';
 import { timestamps } from '../../invariant/timestamps.ts';
 import { tombstones } from '../../invariant/tombstones.ts';
-import { twoDisks } from '../../invariant/two-disks.ts';
+import { type Acknowledges, twoDisksChecker } from '../../invariant/two-disks.ts';
 import { vector } from '../../invariant/vector.ts';
 import { watermarks } from '../../invariant/watermarks.ts';
 import { planDestruction } from '../../plan/destruction.ts';
 import { planFaults } from '../../plan/faults.ts';
 import { planMembers } from '../../plan/members.ts';
-import type { World } from '../../world/world.ts';
+import type { Workload } from '../../run.ts';
+import { APPLICATION } from './application.ts';
 import { KvClients, planKv } from './clients.ts';
 import { kvHolders } from './holders.ts';
 import { kvReads } from './reads.ts';
 
-export const KV = {
-  modules: new Registry<Akamu>([kv]),
+const acknowledged: Acknowledges = (input, { status }, written) => {
+  const isWrite = input.kind === 'command' && /^kv-(put|delete)$/.test(input.command.kind);
+  return isWrite && status === 200 ? written.filter(({ kind }) => kind === 'kv-entry') : [];
+};
+
+export const KV: Workload = {
+  application: APPLICATION,
   planners: [planFaults, planMembers, planKv, planDestruction],
-  actors: [(world: World) => new KvClients(world)],
+  actors: [(world) => new KvClients(world)],
   checkers: [
     durability,
     monotonicityStored,
@@ -46,8 +49,8 @@ export const KV = {
     vector,
     resurrection,
     convergence,
-    situations,
-    leases,
+    situationsChecker,
+    () => leaseChecker({ isLeased: ({ kind }) => kind === 'lease' }),
     members,
     firstContact,
     deletions,
@@ -62,7 +65,7 @@ export const KV = {
     selfRepair,
     storms,
     expiryVotes,
-    twoDisks,
+    () => twoDisksChecker(acknowledged),
   ],
   requiredMarks: [
     'kv-put removed a value',

@@ -2,7 +2,7 @@
 
 import type { Reading } from '../../../core/features/notifications/due.ts';
 import type { ValueOf } from '../../../core/modules.ts';
-import { bodyOf } from '../acme/client/exchange-metadata.ts';
+import { bodyOf } from '../../check/response-body.ts';
 import type { Operator } from '../operators/operator.ts';
 
 const WAY = 'webhook';

@@ -4,7 +4,7 @@
 import type { Record } from '../../../core/crdt/record.ts';
 import type { Command, ValueOf } from '../../../core/modules.ts';
 import { type Checker, type Finding, perProcess } from '../../check/checker.ts';
-import { bodyOf } from '../acme/client/exchange-metadata.ts';
+import { bodyOf } from '../../check/response-body.ts';
 
 type Lookup = (kind: 'certificate' | 'notice', id: string) => Record | undefined;
 

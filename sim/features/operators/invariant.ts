@@ -7,8 +7,8 @@ import type { Record } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../check/checker.ts';
 import { nodeHistory } from '../../check/explanation.ts';
+import { bodyOf } from '../../check/response-body.ts';
 import type { WorldView } from '../../world/world.ts';
-import { bodyOf } from '../acme/client/exchange-metadata.ts';
 
 interface AtNode {
   /** Ids of operators that it knows to be disabled or deleted. */

@@ -4,11 +4,11 @@
 
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import { SECOND } from '../../../lib/clock.ts';
-import type { SimKey } from '../../../lib/crypto.ts';
 import { stream } from '../../../lib/prng.ts';
-import { POLICY, SHARED_KID } from '../../../world/build.ts';
 import type { World } from '../../../world/world.ts';
+import type { SimKey } from '../crypto.ts';
 import { currentGrantKey } from '../grants.ts';
+import { BASE_URL, POLICY, SHARED_KID } from '../policy.ts';
 import { MADE_KIDS, madeSecret } from '../rules.ts';
 import { headerOf, problemOf } from './exchange-metadata.ts';
 import { done, type FlowContext, failure, go, keyFor, pathOf, pick, type Stages } from './flow.ts';
@@ -54,33 +54,33 @@ export const ACCOUNT_STAGES: Stages = {
   },
 
   contact: {
-    ask: ({ client, flow, world }) => {
+    ask: ({ client, flow }) => {
       const contact = flow.with['contact'] as readonly string[];
-      return { target: pathOf(world, client.account!), payload: { contact } };
+      return { target: pathOf(client.account!), payload: { contact } };
     },
     take: (_, response) => (response.status === 200 ? go('look-account') : failure(response)),
   },
 
   'look-account': {
-    ask: ({ client, world }) => ({ target: pathOf(world, client.account!), payload: 'look' }),
+    ask: ({ client }) => ({ target: pathOf(client.account!), payload: 'look' }),
     take: (_, response) => (response.status === 200 ? done('account') : failure(response)),
   },
 
   orders: {
-    ask: ({ client, world }) => {
-      return { target: `${pathOf(world, client.account!)}/orders`, payload: 'look' };
+    ask: ({ client }) => {
+      return { target: `${pathOf(client.account!)}/orders`, payload: 'look' };
     },
     take: (_, response) => (response.status === 200 ? done('orders') : failure(response)),
   },
 
   'key-change': {
     ask: (context) => {
-      const { client, flow, world } = context;
+      const { client, flow } = context;
       const key = keyFor(context);
       flow.memory.newKey = key;
       // If the response is lost, the account may have either key.
       keep(client.otherKeys, key, MAX_KEYS);
-      const payload = keyChangePayload(world.baseUrl, client, key);
+      const payload = keyChangePayload(BASE_URL, client, key);
       return { target: '/acme/key-change', payload, inner: { key } };
     },
     take: ({ client, flow }, response) => {
@@ -97,8 +97,8 @@ export const ACCOUNT_STAGES: Stages = {
   },
 
   'deactivate-account': {
-    ask: ({ client, world }) => {
-      return { target: pathOf(world, client.account!), payload: { status: 'deactivated' } };
+    ask: ({ client }) => {
+      return { target: pathOf(client.account!), payload: { status: 'deactivated' } };
     },
     take: ({ client, world }, response) => {
       // 401: an earlier request, whose response was lost, already deactivated it.
@@ -110,10 +110,10 @@ export const ACCOUNT_STAGES: Stages = {
 
   'deactivate-authorization': {
     ask: (context) => {
-      const { client, world } = context;
+      const { client } = context;
       const url = pick(context, client.authorizations);
       if (url === undefined) return done('nothing to deactivate');
-      return { target: pathOf(world, url), payload: { status: 'deactivated' } };
+      return { target: pathOf(url), payload: { status: 'deactivated' } };
     },
     take: (_, response) => (response.status === 200 ? done('deactivated') : failure(response)),
   },
@@ -122,7 +122,7 @@ export const ACCOUNT_STAGES: Stages = {
     ask: (context) => {
       const url = pick(context, context.client.orders);
       if (url === undefined) return done('nothing to look at');
-      return { target: pathOf(context.world, url), payload: 'look' };
+      return { target: pathOf(url), payload: 'look' };
     },
     take: (_, response) => (response.status === 200 ? done('order') : failure(response)),
   },
@@ -133,7 +133,7 @@ export const ACCOUNT_STAGES: Stages = {
       if (held === undefined) return done('nothing to download');
       const full = context.flow.with['full'] === true ? '/full' : '';
       // Insert the suffix before the query, which names the creator node.
-      const target = pathOf(context.world, held.url).replace(/(?=\?)|$/, full);
+      const target = pathOf(held.url).replace(/(?=\?)|$/, full);
       return { target, payload: 'look' };
     },
     take: (_, response) => (response.status === 200 ? done('downloaded') : failure(response)),
@@ -206,7 +206,7 @@ function bound(world: World, client: ClientState, ask: Ask): Ask {
 }
 
 function boundBy(
-  { crypto, baseUrl }: World,
+  { crypto }: World,
   { key }: ClientState,
   ask: Ask,
   kid: string,
@@ -214,7 +214,7 @@ function boundBy(
 ): Ask {
   const secret = kid.startsWith('made-') ? madeSecret(kid) : POLICY.eabKeys.get(kid);
   const known = secret === undefined || isForged ? new Uint8Array(32) : secret;
-  const externalAccountBinding = externalBinding({ crypto, baseUrl }, key, kid, known);
+  const externalAccountBinding = externalBinding({ crypto }, key, kid, known);
   const payload = { ...(ask.payload as JsonObject), externalAccountBinding };
   return { ...ask, payload, inner: { kid, isForged } };
 }

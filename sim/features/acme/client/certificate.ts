@@ -11,10 +11,11 @@ import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import { EPOCH_MS, MS } from '../../../lib/clock.ts';
-import { encodeToken, type SimKey } from '../../../lib/crypto.ts';
+import { encodeToken, type SimKey } from '../crypto.ts';
 import { PROPAGATION_US } from '../internet.ts';
-import { bodyOf, headerOf, problemOf } from './exchange-metadata.ts';
+import { headerOf, problemOf } from './exchange-metadata.ts';
 import {
   done,
   type FlowContext,
@@ -114,10 +115,10 @@ export const CERTIFICATE_STAGES: Stages = {
 
   /** Fetches the next authorization and publishes the response to its challenge. */
   authorization: {
-    ask: ({ flow, world }) => {
+    ask: ({ flow }) => {
       const { authorizations = [], at = 0 } = flow.memory;
       const url = authorizations[at];
-      if (url !== undefined) return { target: pathOf(world, url), payload: 'look' };
+      if (url !== undefined) return { target: pathOf(url), payload: 'look' };
       if (flow.memory.finalize !== undefined) return go('finalize');
       return flow.memory.target === undefined ? done('authorized') : go('revoke');
     },
@@ -132,12 +133,12 @@ export const CERTIFICATE_STAGES: Stages = {
   },
 
   challenge: {
-    ask: ({ flow: { memory }, world }) => {
+    ask: ({ flow: { memory } }) => {
       const isAttested = memory.challenge!.endsWith('/device-attest-01');
       const { above: ancestorDomain } = memory;
       const place = ancestorDomain === undefined ? {} : { ancestorDomain };
       const payload = isAttested ? { ...memory.attested } : place;
-      return { target: pathOf(world, memory.challenge!), payload };
+      return { target: pathOf(memory.challenge!), payload };
     },
     take: (context, response) => {
       // An earlier request, whose response was lost, may already have decided it.
@@ -150,8 +151,8 @@ export const CERTIFICATE_STAGES: Stages = {
 
   /** Some clients wrongly respond to a second challenge too, then continue with the first. */
   'second-challenge': {
-    ask: ({ flow: { memory }, world }) => {
-      return { target: pathOf(world, memory.second!), payload: {} };
+    ask: ({ flow: { memory } }) => {
+      return { target: pathOf(memory.second!), payload: {} };
     },
     take: (context, response) => {
       context.flow.memory.second = undefined;
@@ -160,9 +161,9 @@ export const CERTIFICATE_STAGES: Stages = {
   },
 
   'poll-authorization': {
-    ask: ({ flow, world }) => {
+    ask: ({ flow }) => {
       const { authorizations = [], at = 0 } = flow.memory;
-      return { target: pathOf(world, authorizations[at]!), payload: 'look' };
+      return { target: pathOf(authorizations[at]!), payload: 'look' };
     },
     take: (context, response) => {
       if (response.status !== 200) return failure(response);
@@ -181,7 +182,7 @@ export const CERTIFICATE_STAGES: Stages = {
       const { memory } = context.flow;
       memory.request ??= memory.isCorrected ? rightRequest(context) : firstRequest(context);
       const { csr, ...inner } = memory.request;
-      return { target: pathOf(context.world, memory.finalize!), payload: { csr }, inner };
+      return { target: pathOf(memory.finalize!), payload: { csr }, inner };
     },
     take: (context, response) => {
       const { memory } = context.flow;
@@ -197,15 +198,15 @@ export const CERTIFICATE_STAGES: Stages = {
   },
 
   'poll-order': {
-    ask: ({ flow, world }) => ({ target: pathOf(world, flow.memory.order!), payload: 'look' }),
+    ask: ({ flow }) => ({ target: pathOf(flow.memory.order!), payload: 'look' }),
     take: (context, response) => {
       return response.status === 200 ? follow(context, response) : failure(response);
     },
   },
 
   certificate: {
-    ask: ({ flow, world }) => {
-      return { target: pathOf(world, flow.memory.certificate!), payload: 'look' };
+    ask: ({ flow }) => {
+      return { target: pathOf(flow.memory.certificate!), payload: 'look' };
     },
     take: ({ flow, client }, response) => {
       if (response.status !== 200) return failure(response);

@@ -4,9 +4,10 @@
 // and never counts as genuine.
 
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
-import { isJsonObject, type JsonObject, parseJson } from '../../../../core/lib/json.ts';
+import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
+import { bodyOf, parseObject } from '../../../check/response-body.ts';
 
 /** The ways in which a client deliberately breaks a request, which must then be rejected. */
 export const DEFECTS = ['url', 'signature', 'nonce', 'used-nonce', 'content-type', 'kid'] as const;
@@ -48,7 +49,6 @@ export interface Inner {
 }
 
 const NOTED = new WeakMap<WebRequest, RequestMetadata>();
-const BODIES = new WeakMap<WebResponse, JsonObject>();
 const EMPTY: JsonObject = {};
 const ACCOUNT_PATH = '/acme/account/';
 
@@ -64,15 +64,6 @@ export function metadataOf(web: WebRequest): RequestMetadata {
   const read = readRequest(web);
   NOTED.set(web, read);
   return read;
-}
-
-/** The JSON body of a response; empty when there is none. */
-export function bodyOf(response: WebResponse): JsonObject {
-  const known = BODIES.get(response);
-  if (known !== undefined) return known;
-  const body = typeof response.body === 'string' ? parseObject(response.body) : EMPTY;
-  BODIES.set(response, body);
-  return body;
 }
 
 /** The first header of this name. */
@@ -143,10 +134,4 @@ function accountIn(kid: unknown): string | undefined {
 function decode(text: unknown): string {
   const bytes = typeof text === 'string' ? fromBase64Url(text) : undefined;
   return (bytes && fromUtf8(bytes)) ?? '';
-}
-
-function parseObject(text: string): JsonObject {
-  if (!text.startsWith('{')) return EMPTY;
-  const value = parseJson(text);
-  return isJsonObject(value) ? value : EMPTY;
 }

@@ -4,9 +4,10 @@
 
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { MS } from '../../../lib/clock.ts';
-import type { SimKey } from '../../../lib/crypto.ts';
 import type { World } from '../../../world/world.ts';
+import type { SimKey } from '../crypto.ts';
 import type { SimulatedInternet } from '../internet.ts';
+import { BASE_URL } from '../policy.ts';
 import { problemOf } from './exchange-metadata.ts';
 import type { Ask } from './request.ts';
 import { type ClientState, type Flow, freshKey } from './state.ts';
@@ -93,8 +94,8 @@ export function keyFor(context: FlowContext): SimKey {
 }
 
 /** Path of one of the server's URLs. */
-export function pathOf(world: World, url: string): string {
-  return url.slice(world.baseUrl.length);
+export function pathOf(url: string): string {
+  return url.slice(BASE_URL.length);
 }
 
 /** How long this client waits before it polls again. */

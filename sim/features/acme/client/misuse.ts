@@ -57,22 +57,22 @@ export const RENEWED_NAMES: readonly string[] = Object.keys(RENEWED);
 
 export const TRESPASS_STAGES: Stages = {
   wrong: {
-    ask: ({ client, flow, world }): Ask => {
+    ask: ({ client, flow }): Ask => {
       const defect = flow.with['bend'] as Defect;
-      return { target: pathOf(world, client.account!), payload: 'look', defect };
+      return { target: pathOf(client.account!), payload: 'look', defect };
     },
     take: outcomeOf,
   },
 
   trespass: {
     ask: (context): Ask | Next => {
-      const { client, others, flow, world } = context;
+      const { client, others, flow } = context;
       const { what, whose } = flow.with;
       const { of, path, payload } = (PREY[String(what)] ?? RENEWED[String(what)])!;
       const owners = others.filter((other) => (other === client) === (whose === 'own'));
       const url = pick(context, owners.flatMap(of));
       if (url === undefined) return done('there is nothing to reach for');
-      const there = whose === 'nobody' ? unknown(pathOf(world, url)) : pathOf(world, url);
+      const there = whose === 'nobody' ? unknown(pathOf(url)) : pathOf(url);
       return { target: path?.(there) ?? there, ...(payload !== undefined && { payload }) };
     },
     take: outcomeOf,

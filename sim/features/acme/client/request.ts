@@ -5,8 +5,9 @@
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
 import type { WebRequest } from '../../../../core/lib/web.ts';
-import type { SimKey } from '../../../lib/crypto.ts';
 import type { World } from '../../../world/world.ts';
+import type { SimKey } from '../crypto.ts';
+import { BASE_URL } from '../policy.ts';
 import { type Defect, type Inner, noteRequest, routeOf } from './exchange-metadata.ts';
 import type { ClientState } from './state.ts';
 
@@ -88,12 +89,12 @@ export function keyChangePayload(baseUrl: string, client: ClientState, newKey: S
 
 /** An external account binding (RFC 8555 §7.3.4): the account key, MACed with the EAB secret. */
 export function externalBinding(
-  { baseUrl, crypto }: Pick<World, 'baseUrl' | 'crypto'>,
+  { crypto }: Pick<World, 'crypto'>,
   { jwk }: SimKey,
   kid: string,
   secret: Uint8Array,
 ): JsonObject {
-  const header = { alg: 'HS256', kid, url: `${baseUrl}/acme/new-account` };
+  const header = { alg: 'HS256', kid, url: `${BASE_URL}/acme/new-account` };
   const sign = (message: string): Uint8Array => {
     return crypto.primitives.hmac('sha256', secret, message);
   };

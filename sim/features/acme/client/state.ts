@@ -7,10 +7,10 @@
 import type { ChallengeType } from '../../../../core/features/acme/contract/validation.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
-import { clientKey, type SimKey } from '../../../lib/crypto.ts';
 import { type Draws, stream } from '../../../lib/prng.ts';
-import { POLICY } from '../../../world/build.ts';
 import type { World } from '../../../world/world.ts';
+import { clientKey, type SimKey } from '../crypto.ts';
+import { POLICY } from '../policy.ts';
 import { addressOf } from '../rules.ts';
 
 const HABITS = stream('client.habits');

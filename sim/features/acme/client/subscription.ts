@@ -44,8 +44,8 @@ export function renewalWish({ flow, client, world }: FlowContext): JsonObject {
 
 export const SUBSCRIPTION_STAGES: Stages = {
   follow: {
-    ask: ({ flow, client, world }) => {
-      const target = pathOf(world, flow.memory.certificate!);
+    ask: ({ flow, client }) => {
+      const target = pathOf(flow.memory.certificate!);
       return isOpen(client) ? { target } : { target, payload: 'look' };
     },
     take: ({ flow }, response) => {
@@ -58,16 +58,16 @@ export const SUBSCRIPTION_STAGES: Stages = {
   },
 
   cancel: {
-    ask: ({ flow, world }) => {
-      return { target: pathOf(world, flow.memory.order!), payload: { status: 'canceled' } };
+    ask: ({ flow }) => {
+      return { target: pathOf(flow.memory.order!), payload: { status: 'canceled' } };
     },
     take: (_, response) => (response.status === 200 ? go('canceled') : failure(response)),
   },
 
   /** After cancellation the certificate must be unavailable. */
   canceled: {
-    ask: ({ flow, world }) => {
-      return { target: pathOf(world, flow.memory.certificate!), payload: 'look' };
+    ask: ({ flow }) => {
+      return { target: pathOf(flow.memory.certificate!), payload: 'look' };
     },
     take: (_, response) => (response.status === 403 ? done('canceled') : failure(response)),
   },

@@ -3,11 +3,13 @@
 // Invariant: each call of `ask` ends in exactly one `done`, whichever messages are lost.
 
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import { MS, SECOND } from '../../../lib/clock.ts';
 import { stream } from '../../../lib/prng.ts';
 import type { Reply } from '../../../world/observation.ts';
 import type { World } from '../../../world/world.ts';
-import { bodyOf, headerOf, problemOf } from './exchange-metadata.ts';
+import { BASE_URL } from '../policy.ts';
+import { headerOf, problemOf } from './exchange-metadata.ts';
 import { type Ask, plainRequest, signedRequest } from './request.ts';
 import type { ClientState, Flow } from './state.ts';
 
@@ -61,7 +63,7 @@ export class Transport {
         done(undefined);
         return;
       }
-      const web = signedRequest(this.#world.baseUrl, client, ask, nonce);
+      const web = signedRequest(BASE_URL, client, ask, nonce);
       this.#send(client, web, (reply) => {
         if (reply?.kind === 'response' && reply.response.status < 300) client.usedNonce = nonce;
         this.#replay(client, web);

@@ -12,7 +12,7 @@ import type { Command, Effect } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
 import { schemaOf } from '../../../release/modules.ts';
-import { isExempt } from '../../../release/release.ts';
+import { isExempt } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isRecallOperation } from '../../revocation/recalls.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';

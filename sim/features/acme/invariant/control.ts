@@ -11,9 +11,9 @@ import { authorizationSpec } from '../../../../core/features/acme/records/record
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { about, recordText } from '../../../check/explanation.ts';
-import type { DeviceToken } from '../../../lib/crypto.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
+import type { DeviceToken } from '../crypto.ts';
 import { authorizationIn } from '../mail.ts';
 
 const INVARIANT = 'authorizations follow from probes';

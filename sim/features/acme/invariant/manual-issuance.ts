@@ -13,7 +13,7 @@ import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Effect } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
-import { bodyOf } from '../client/exchange-metadata.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import type { ManualCommand } from '../manual.ts';
 import { mayOrder } from '../model/rules.ts';
 import { KEYED } from '../profiles.ts';

@@ -12,8 +12,9 @@ import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
 import { about } from '../../../check/explanation.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { bodyOf, idOf } from '../client/exchange-metadata.ts';
+import { idOf } from '../client/exchange-metadata.ts';
 
 const INVARIANT = 'one order, one certificate';
 

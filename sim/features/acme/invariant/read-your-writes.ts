@@ -11,8 +11,9 @@ import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { trueMs } from '../../../check/content.ts';
 import { about } from '../../../check/explanation.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { bodyOf, idOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
+import { idOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { shownBy } from '../status-rank.ts';
 
 const INVARIANT = 'a client reads what it was told';

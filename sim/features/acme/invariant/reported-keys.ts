@@ -6,7 +6,7 @@ import type { Record } from '../../../../core/crdt/record.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { about, originOf, recordText } from '../../../check/explanation.ts';
-import { isExempt } from '../../../release/release.ts';
+import { isExempt } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 
 /** The ids that one process knows. */

@@ -3,8 +3,8 @@ import * as assert from 'uvu/assert';
 import type { WebRequest } from '../../../../core/lib/web.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import { History, record, refusal } from '../../../testing/history.ts';
-import { POLICY } from '../../../world/build.ts';
 import { noteRequest } from '../client/exchange-metadata.ts';
+import { POLICY } from '../policy.ts';
 import { withClosedNames, withoutLimits, withRules } from '../rules.ts';
 import { rules } from './rules.ts';
 

@@ -23,8 +23,9 @@ import {
 } from '../../../../core/lib/names/identifier.ts';
 import { formatTime } from '../../../../core/lib/time.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
-import { POLICY } from '../../../world/build.ts';
-import { bodyOf, headerOf, idOf, type RequestMetadata } from '../client/exchange-metadata.ts';
+import { bodyOf } from '../../../check/response-body.ts';
+import { headerOf, idOf, type RequestMetadata } from '../client/exchange-metadata.ts';
+import { POLICY } from '../policy.ts';
 import { serialOfRenewal } from '../serial-number.ts';
 import { accountStatusOf, isCertifiable } from './model.ts';
 import { statusOf } from './order.ts';

@@ -8,9 +8,8 @@ import { valueOf } from '../../../../core/crdt/lattice.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
-import { bodyOf } from '../client/exchange-metadata.ts';
-import type { CaCommand } from '../commands.ts';
-import { aboutOf } from '../commands.ts';
+import { bodyOf } from '../../../check/response-body.ts';
+import { aboutOf, type CaCommand } from '../commands.ts';
 import { accountStatusOf } from './model.ts';
 import type { NodeModelStore } from './store.ts';
 

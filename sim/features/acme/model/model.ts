@@ -31,8 +31,8 @@ import {
   sortIdentifiers,
 } from '../../../../core/lib/names/identifier.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
-import { POLICY } from '../../../world/build.ts';
 import type { Defect, Inner, RequestMetadata } from '../client/exchange-metadata.ts';
+import { POLICY } from '../policy.ts';
 import { ADMITTED } from '../profiles.ts';
 import { serialIn, serialOfRenewal } from '../serial-number.ts';
 import { resultsOf, statusOf } from './order.ts';

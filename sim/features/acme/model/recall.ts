@@ -8,7 +8,7 @@ import { recallOf, replacedMsOf } from '../../../../core/features/acme/records/r
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import type { RecallCommand } from '../../../../core/features/revocation/recall.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
-import { bodyOf } from '../client/exchange-metadata.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import type { NodeModelStore } from './store.ts';
 
 /** Describes a defect in a response; undefined if there is none. */

@@ -8,8 +8,8 @@ import { certificateSpec, orderSpec } from '../../../../core/features/acme/recor
 import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
-import { POLICY } from '../../../world/build.ts';
 import type { RequestMetadata } from '../client/exchange-metadata.ts';
+import { POLICY } from '../policy.ts';
 import { serialIn } from '../serial-number.ts';
 import type { ModelStore, StatusText } from './types.ts';
 

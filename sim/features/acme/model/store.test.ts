@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Record } from '../../../../core/crdt/record.ts';
+import { SCHEMA } from '../../../../core/modules.ts';
 import { Disk } from '../../../world/disk.ts';
 import { NodeModelStore, type Origins } from './store.ts';
 
@@ -12,8 +13,8 @@ function account(id: string, thumbprint: string, version: number): Record {
 test('a node that meets an account with a later key knows which key has made it', () => {
   const origins: Origins = new Map();
   const [first, second] = [
-    new NodeModelStore(new Disk(), origins),
-    new NodeModelStore(new Disk(), origins),
+    new NodeModelStore(new Disk(SCHEMA), origins),
+    new NodeModelStore(new Disk(SCHEMA), origins),
   ];
   first.apply([account('a', 'one', 1)], []);
   assert.equal(second.accountsOf('one'), [], 'it does not have the account');
@@ -25,8 +26,8 @@ test('a node that meets an account with a later key knows which key has made it'
 test('a later key says nothing of accounts where it was not heard of', () => {
   const origins: Origins = new Map();
   const [first, second] = [
-    new NodeModelStore(new Disk(), origins),
-    new NodeModelStore(new Disk(), origins),
+    new NodeModelStore(new Disk(SCHEMA), origins),
+    new NodeModelStore(new Disk(SCHEMA), origins),
   ];
   second.apply([account('a', 'one', 1)], []);
   first.apply([account('a', 'two', 2)], []);

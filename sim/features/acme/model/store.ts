@@ -13,8 +13,8 @@ import {
   authorizationSpec,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
-import { POLICY } from '../../../world/build.ts';
 import type { DiskView } from '../../../world/observation.ts';
+import { POLICY } from '../policy.ts';
 import type { ModelStore } from './types.ts';
 
 /** By key thumbprint, the account that the key created. Its id is the same on every node. */

@@ -7,7 +7,7 @@ import { certificateSpec } from '../../../../core/features/acme/records/records.
 import { caFileIn } from '../../../../core/features/ca/files.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
-import { bodyOf } from '../client/exchange-metadata.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import type { TaskCommand } from '../server-tasks.ts';
 import type { NodeModelStore } from './store.ts';
 

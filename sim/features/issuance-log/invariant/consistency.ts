@@ -9,8 +9,8 @@ import { checkpointKey } from '../../../../core/features/issuance-log/rows.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
-import { cheapCrypto } from '../../../lib/crypto.ts';
 import type { WorldView } from '../../../world/world.ts';
+import { cheapCrypto } from '../../acme/crypto.ts';
 import { LOG, tilesOn, votesOn } from '../state.ts';
 
 const { sha256 } = cheapCrypto().primitives;

@@ -6,9 +6,9 @@ import { keyText } from '../../../../core/crdt/record.ts';
 import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
-import { policyOf } from '../../../world/build.ts';
 import type { Observation } from '../../../world/observation.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
+import { policyOf } from '../../acme/policy.ts';
 import { acceptedIn, batchesIn, batchText, LOG, type Placed } from '../state.ts';
 
 export function logMajority(): Checker {

@@ -13,7 +13,7 @@ import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { EffectOf } from '../../../../core/modules.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
-import type { ListOrder } from '../../../lib/crypto.ts';
+import type { ListOrder } from '../../acme/crypto.ts';
 
 interface Ordered {
   readonly order: EffectOf<'build-crl'>;

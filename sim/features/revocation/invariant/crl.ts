@@ -11,9 +11,10 @@ import { fromBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { CommandAnswers } from '../../../check/command-answers.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
-import type { ListOrder } from '../../../lib/crypto.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { bodyOf, metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
+import { metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
+import type { ListOrder } from '../../acme/crypto.ts';
 import { serialIn } from '../../acme/serial-number.ts';
 import { isLongExpired, readCrl } from './crl-entries.ts';
 

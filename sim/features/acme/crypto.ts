@@ -3,9 +3,9 @@
 // signature is a keyed hash of the message, so a forged or corrupted one is rejected. With
 // --real-crypto, sim/cli injects real cryptography instead.
 
-import type { IssueRequest, IssueResult } from '../../core/features/ca/issuance.ts';
-import type { CrlEntry } from '../../core/features/revocation/crl-entries.ts';
-import type { AttestationQuestion, AttestedKey } from '../../core/lib/attestation.ts';
+import type { IssueRequest, IssueResult } from '../../../core/features/ca/issuance.ts';
+import type { CrlEntry } from '../../../core/features/revocation/crl-entries.ts';
+import type { AttestationQuestion, AttestedKey } from '../../../core/lib/attestation.ts';
 import {
   fromBase64Url,
   fromUtf8,
@@ -13,17 +13,17 @@ import {
   toBase64Url,
   toHex,
   toUtf8,
-} from '../../core/lib/bytes.ts';
-import { bad, isJsonObject, parseJson, type Reading } from '../../core/lib/json.ts';
-import type { Jwk } from '../../core/lib/jws-algorithm.ts';
-import type { Identifier } from '../../core/lib/names/identifier.ts';
+} from '../../../core/lib/bytes.ts';
+import { bad, isJsonObject, parseJson, type Reading } from '../../../core/lib/json.ts';
+import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
+import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import type {
   CertificateFacts,
   CsrFacts,
   KeyFacts,
   Primitives,
-} from '../../core/lib/primitives.ts';
-import { digestOf, keyedDigest } from './hash.ts';
+} from '../../../core/lib/primitives.ts';
+import { digestOf, keyedDigest } from '../../lib/hash.ts';
 
 /** A key pair of a client. */
 export interface SimKey {

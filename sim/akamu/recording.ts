@@ -2,10 +2,10 @@
 // same effects. Keyed primitives return their recorded results in call order, so replay needs no
 // keys. All other primitives are the production ones.
 
-import type { Primitives } from '../core/lib/primitives.ts';
-import type { Now } from '../core/lib/time.ts';
-import type { Effect, Input, NodeOptions } from '../core/modules.ts';
-import { Node } from '../core/node.ts';
+import type { Primitives } from '../../core/lib/primitives.ts';
+import type { Now } from '../../core/lib/time.ts';
+import type { Effect, Input, NodeOptions } from '../../core/modules.ts';
+import { Node } from '../../core/node.ts';
 
 /** One recorded step. `end` is undefined if the process died in it or the file is truncated. */
 export interface RecordedStep {

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fromBase64Url, toHex, toUtf8 } from '../../core/lib/bytes.ts';
+import { fromBase64Url, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
+import { digestOf } from '../../lib/hash.ts';
 import { cheapCrypto } from './crypto.ts';
-import { digestOf } from './hash.ts';
 
 const { primitives, newKey, encodeCsr, issue } = cheapCrypto();
 const NAMES = [{ type: 'dns', value: 'a.sim' }] as const;

@@ -1,0 +1,70 @@
+// Akamu as the engine sees it: how its nodes are built and configured.
+
+import { issuerOf } from '../../core/gossip/descriptor.ts';
+import { SCHEMA } from '../../core/modules.ts';
+import { Node } from '../../core/node.ts';
+import { fillArchive } from '../features/acme/archive.ts';
+import type { SimCrypto } from '../features/acme/crypto.ts';
+import { cheapCrypto } from '../features/acme/crypto.ts';
+import { withFingerprints } from '../features/acme/fingerprints.ts';
+import { policyOf, withLog } from '../features/acme/policy.ts';
+import { reloaded } from '../features/acme/profiles.ts';
+import { withoutLimits } from '../features/acme/rules.ts';
+import { withRollover } from '../features/ca/rollover.ts';
+import { issueOrLog } from '../features/issuance-log/ca.ts';
+import { withVoteFile } from '../features/issuance-log/key.ts';
+import { canGrow, logReplicasOf } from '../features/issuance-log/state.ts';
+import { registryOf } from '../release/modules.ts';
+import { supportedPolicy } from '../release/policy.ts';
+import { RELEASES } from '../release/releases.ts';
+import type { Application } from '../world/application.ts';
+import { BOOT, runtimeOptions } from '../world/build.ts';
+import type { Environment, SimNode } from '../world/environment.ts';
+import type { Machine } from '../world/machine.ts';
+
+const NONCE_KEY = new Uint8Array(32).fill(7);
+
+export const APPLICATION: Application = {
+  schema: SCHEMA,
+  releases: RELEASES,
+  crypto: cheapCrypto,
+  build: (crypto) => ({
+    createNode: (machine, env) => createNode(machine, env, crypto),
+    issue: (request) => issueOrLog(crypto, request),
+  }),
+  prepare: ([first], { options: { archive, nodes }, crypto, hash }) => {
+    if (archive > 0) fillArchive(first!.disk, crypto, nodes > 1 ? hash : undefined, archive);
+  },
+  policyOf,
+  inEffect: (policy, machine, options) => {
+    const current = withRollover(policy, options, machine.now().wallMs);
+    return supportedPolicy(withFingerprints(current), machine.release);
+  },
+  withSidecar: withVoteFile,
+  reloaded: ({ policy, index }, { keepsLog, ...changes }, options) => {
+    const next = reloaded(policy, changes);
+    return keepsLog === undefined ? next : withLog(next, index, options, keepsLog === true);
+  },
+  heal: (machine, options) => {
+    if (machine.policy.rules !== undefined) machine.reload(withoutLimits(machine.policy));
+    const { policy, index } = machine;
+    if (policy.log === undefined) machine.reload(withLog(policy, index, options, true));
+  },
+  // Orders wait on an issuance log that has stalled because voters lost too much state.
+  excuses: (world, reason) => {
+    return reason.includes('finalize') && logReplicasOf(world).length > 0 && !canGrow(world);
+  },
+};
+
+export function createNode(machine: Machine, env: Environment, { primitives }: SimCrypto): SimNode {
+  const common = runtimeOptions(machine, env);
+  const boot = env.draws.bytes(4, BOOT, machine.index, machine.boot);
+  const options = {
+    ...common,
+    nonces: { issuer: issuerOf(machine.id), boot, key: NONCE_KEY },
+    policy: withVoteFile(machine.policy, machine.sidecar),
+    primitives,
+    limits: { ...common.limits, nonceWindow: env.options.nonceWindow },
+  };
+  return new Node(options, registryOf(machine.release));
+}

@@ -1,0 +1,16 @@
+// Declares Akamu's types to the engine.
+
+import type { IssueAnswer, IssueRequest } from '../../core/features/ca/issuance.ts';
+import type { Akamu, Command as AkamuCommand } from '../../core/modules.ts';
+import type { SimCrypto } from '../features/acme/crypto.ts';
+import type { AkamuRelease } from '../release/description.ts';
+
+declare module '../world/types.ts' {
+  interface Declared {
+    readonly app: Akamu;
+    readonly command: AkamuCommand;
+    readonly crypto: SimCrypto;
+    readonly release: AkamuRelease;
+    readonly parts: { issue(request: IssueRequest, node: number): IssueAnswer };
+  }
+}

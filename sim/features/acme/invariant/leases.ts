@@ -1,0 +1,28 @@
+// Checks the leases on orders and authorizations, and the one for singleton jobs. So a single node
+// issues each STAR certificate, whichever node gets the request.
+
+import { SCHEMA } from '../../../../core/modules.ts';
+import type { Checker } from '../../../check/checker.ts';
+import { bodyOf } from '../../../check/response-body.ts';
+import { leaseChecker } from '../../../invariant/leases.ts';
+
+const JOBS = { kind: 'lease', id: 'duty' };
+
+export function leases(): Checker {
+  return leaseChecker({
+    isLeased: (record) => {
+      return (
+        (record.kind === JOBS.kind && record.id === JOBS.id) ||
+        SCHEMA.stateOf(record) === 'processing'
+      );
+    },
+    workOf: (effect) => {
+      if (effect.kind === 'validate') return { kind: 'authorization', id: effect.authorization };
+      // An issuance with a proof began before the entry was logged; the lease may have moved since.
+      if (effect.kind !== 'issue' || effect.request.proof !== undefined) return undefined;
+      return { kind: 'order', id: effect.request.order };
+    },
+    isResult: ({ kind }) => kind === 'validated' || kind === 'issued',
+    claimIn: ({ response }) => (bodyOf(response)['isOurs'] === true ? JOBS : undefined),
+  });
+}

@@ -1,0 +1,82 @@
+// The settings with which simulated Akamu nodes start.
+
+import type { Policy } from '../../../core/features/acme/policy.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { isJoiner } from '../../plan/members.ts';
+import type { Options } from '../../plan/options.ts';
+import { nodesWithoutLog, withNewerChallenge } from '../../release/policy.ts';
+import { withLogCa } from '../issuance-log/ca.ts';
+import { profilesOf } from './profiles.ts';
+import { withRules } from './rules.ts';
+
+export const BASE_URL = 'https://ca.sim';
+/** An EAB key that any number of accounts may use; the others are single-use. */
+export const SHARED_KID = 'kid-shared';
+const KIDS = ['kid-0', 'kid-1', 'kid-2', 'kid-3', SHARED_KID] as const;
+
+export const POLICY: Policy = {
+  baseUrl: BASE_URL,
+  formerBaseUrls: [],
+  cas: [
+    {
+      id: 'default',
+      chainPem: '-----BEGIN CERTIFICATE-----\nY2hhaW4=\n-----END CERTIFICATE-----\n',
+      fullChainPem: '-----BEGIN CERTIFICATE-----\nZnVsbA==\n-----END CERTIFICATE-----\n',
+      rootPem: '-----BEGIN CERTIFICATE-----\ncm9vdA==\n-----END CERTIFICATE-----\n',
+      keyHashes: ['ca-key'],
+      keyId: 'Y2EtaWQ',
+      validityMs: 90 * DAY_MS,
+      validFromMs: 0,
+      validUntilMs: 253_402_300_799_000,
+      crlNextUpdateMs: DAY_MS,
+      caaIdentities: ['ca.sim'],
+      nameConstraints: [],
+      isForServers: true,
+      isForMail: true,
+    },
+  ],
+  challengeTypes: ['http-01', 'dns-01', 'tls-alpn-01'],
+  attestation: { roots: {} },
+  mail: {
+    from: 'acme@ca.example',
+    domains: ['mail.example'],
+    mailsPerMailboxHour: 1000,
+    mailsPerAccountHour: 1000,
+  },
+  orderExpiryMs: DAY_MS,
+  authorizationExpiryMs: DAY_MS,
+  validationRetryMs: 60_000,
+  externalAccountRequired: false,
+  eabKeys: new Map(KIDS.map((kid, index) => [kid, new Uint8Array(32).fill(index + 1)])),
+  sharedEabKeys: new Set([SHARED_KID]),
+  renewalRetryAfterSecs: 21_600,
+  renewalExplanationUrl: `${BASE_URL}/renewal`,
+  termsOfServiceUrl: `${BASE_URL}/terms`,
+  websiteUrl: `${BASE_URL}/`,
+  profiles: profilesOf(160),
+  autoRenewal: { minLifetimeMs: 10_000, maxDurationMs: DAY_MS },
+};
+
+/** A node's policy, which includes the issuance log unless the node is a legacy peer. */
+export function policyOf(index: number, options: Options): Policy {
+  const { nodes, logSecs } = options;
+  const older = nodesWithoutLog(options);
+  const offered = withNewerChallenge(POLICY, options);
+  const plain = { ...offered, externalAccountRequired: options.bindings === 1 };
+  const policy =
+    options.rules === 0 ? plain : { ...withRules(plain), profiles: profilesOf(160, true) };
+  if (logSecs === 0 || index < older) return policy;
+  const founder = `n${older < nodes && !isJoiner(older, options) ? older : 0}`;
+  const logged = { ...policy, log: { id: 'log', founder, intervalMs: logSecs * 1000 } };
+  // Legacy peers could not finish orders for the log's CA, a Byzantine voter can stall the log, and
+  // the real CA has no log key.
+  const isPlain = older > 0 || options.liars > 0 || options.realCrypto === 1;
+  return isPlain ? logged : withLogCa(logged);
+}
+
+/** The policy with the issuance log switched on or off. */
+export function withLog(policy: Policy, index: number, options: Options, keepsIt: boolean): Policy {
+  const { log: _, ...rest } = policy;
+  const { log } = policyOf(index, options);
+  return keepsIt && log !== undefined ? { ...rest, log } : rest;
+}

@@ -1,0 +1,30 @@
+// The key-value store as the engine sees it: the generic runtime with one module and no settings.
+
+import { kv } from '../../../core/features/kv/kv.ts';
+import { Node } from '../../../core/runtime/node.ts';
+import { Registry } from '../../../core/runtime/registry.ts';
+import { digestOf } from '../../lib/hash.ts';
+import type { Application } from '../../world/application.ts';
+import { BOOT, runtimeOptions } from '../../world/build.ts';
+import type { Build } from '../../world/machine.ts';
+import type { Command, Cryptography, Policy, SimApp } from '../../world/types.ts';
+
+const REGISTRY = new Registry<SimApp>([kv]);
+
+// The casts are needed only in a program that also declares Akamu's types (sim/world/types.ts).
+export const APPLICATION: Application = {
+  schema: REGISTRY.schema,
+  crypto: () => ({ primitives: { sha256: (data: string) => digestOf(data, 1) } }) as Cryptography,
+  build: ({ primitives }) => {
+    const createNode: Build['createNode'] = (machine, env) => {
+      const options = { ...runtimeOptions(machine, env), policy: machine.policy, primitives };
+      const seed = env.draws.below(2 ** 31, BOOT, machine.index, machine.boot);
+      return new Node<SimApp, Command>(REGISTRY, options as SimApp['options'], seed);
+    };
+    return { createNode } as Build;
+  },
+  policyOf: () => ({}) as Policy,
+  reloaded: ({ policy }) => policy,
+  // The reload adds the peers that have joined.
+  heal: (machine) => machine.reload(machine.policy),
+};

@@ -1,0 +1,8 @@
+// Akamu's earlier releases.
+
+import type { AkamuRelease } from './description.ts';
+import { FORMAT_2 } from './format-2.ts';
+import { FORMAT_6 } from './format-6.ts';
+
+/** The values of the option `olderRelease` count from 1. */
+export const RELEASES: readonly AkamuRelease[] = [FORMAT_2, FORMAT_6];

@@ -1,0 +1,60 @@
+// Describes earlier releases, and which node runs one at what time.
+
+import type { Kind } from '../../core/crdt/kind.ts';
+import type { Fields, Record } from '../../core/crdt/record.ts';
+import { SECOND } from '../lib/clock.ts';
+import type { Options } from '../plan/options.ts';
+import type { Environment } from './environment.ts';
+import type { Release } from './types.ts';
+
+/** The members of a JSON object. `true` stands for a value that is not looked into. */
+export interface Members {
+  readonly [name: string]: Members | true;
+}
+
+/** An earlier release as far as the engine needs to know it. */
+export interface WireRelease {
+  readonly commit: string;
+  /** Its lattices and validators. It merges other kinds and fields by their form. */
+  readonly kinds: readonly Kind[];
+  /** How it stores what the current code writes as `fields`, where the two differ. */
+  readonly spell?: (fields: Fields) => Fields;
+  /** The calls that it makes and answers, besides syncs, handshakes and nonce checks. */
+  readonly calls: readonly ('relay' | 'poll')[];
+  /** It rejects a sync request or a delta that has any other member. */
+  readonly request: Members;
+  readonly delta: Members;
+  /** Checkers of guarantees that it did not give, each with the reason. */
+  readonly exempt: { readonly [checker: string]: string };
+}
+
+/** The time between the upgrades of two nodes. */
+const UPGRADE_GAP_SECS = 10;
+
+/** Whether a checker must skip what a node does, because its release gave no such guarantee. */
+export function isExempt({ release }: { readonly release?: Release | undefined }, checker: string) {
+  return release !== undefined && Object.hasOwn(release.exempt, checker);
+}
+
+/** A record without the fields that the handlers of a release cannot see. */
+export function asSeenBy(release: Release | undefined, record: Record): Record {
+  if (release === undefined) return record;
+  const known = release.kinds.find(({ name }) => name === record.kind)?.fields ?? {};
+  const fields = Object.entries(record.fields).filter(([name]) => Object.hasOwn(known, name));
+  return { ...record, fields: Object.fromEntries(fields) };
+}
+
+/** When a node is upgraded; infinite if that is not before the faults end. */
+export function upgradeUs(index: number, { older, upgradeSecs, safetySecs }: Options): number {
+  const secs = upgradeSecs + index * UPGRADE_GAP_SECS;
+  return index < older && upgradeSecs > 0 && secs < safetySecs ? secs * SECOND : Infinity;
+}
+
+/** The release of a process that starts now; undefined for the current code. */
+export function releaseAt(
+  index: number,
+  { application, options, queue }: Environment,
+): Release | undefined {
+  const isOlder = index < options.older && queue.nowUs < upgradeUs(index, options);
+  return isOlder ? application.releases?.[options.olderRelease - 1] : undefined;
+}
