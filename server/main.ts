@@ -9,6 +9,7 @@ import type { Context } from './cli/command.ts';
 import { programVersion, runCommandLine } from './cli/run.ts';
 import { terminal } from './cli/terminal.ts';
 import { COMMANDS, hostProof } from './commands.ts';
+import { FEATURES } from './features.ts';
 import { listenForSignals } from './host/signals.ts';
 
 // A closed pipe (`akamu --help | head`, or a log collector that exits) must not kill us.
@@ -29,6 +30,7 @@ const context: Context = {
   version: programVersion(),
   env: process.env,
   serviceConfig: '/etc/akamu/akamu.toml',
+  schema: async () => (await import('./config/schema.ts')).loadSchema(FEATURES),
   serve: async (...start) => {
     const signals = listenForSignals();
     return (await import('./serve.ts')).serve(signals, ...start);

@@ -1,7 +1,7 @@
 // The background tasks of `akamu serve`: the features' jobs, upkeep of the issuance log, and the
 // watchers of the CA files and the disk.
 
-import { parseDatabaseUrl } from './config/index.ts';
+import { parseDatabaseUrl } from '../io/address.ts';
 import { currentCaFiles, watchAuthorities } from './features/ca/watch.ts';
 import { FEATURES } from './features.ts';
 import { roomOf, watchDisk } from './host/disk.ts';

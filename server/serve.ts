@@ -5,8 +5,8 @@
 import { setFlagsFromString } from 'node:v8';
 import { watchShortage } from '../io/http/connection-limit.ts';
 import type { Log } from '../io/log.ts';
-import type { LoadResult } from './config/index.ts';
-import type { Config } from './config/setting/config.ts';
+import type { Config } from './config/config.ts';
+import type { LoadResult } from './config/load.ts';
 import { operatorIssuer } from './features/acme/own-certificates/operator-certificate.ts';
 import { greeting } from './features/acme/welcome/greeting.ts';
 import { welcomeFirstOperator } from './features/operators/first-operator.ts';

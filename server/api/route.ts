@@ -7,7 +7,7 @@ import { type Refusal, refusal } from '../../core/runtime/result.ts';
 import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
-import type { Config } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
 import type { StatisticsService } from '../features/acme/queries/statistics.ts';
 import type { AnswerReading } from '../features/acme/validate/mail-answer.ts';
 import type { AuditLog } from '../features/audit/audit-log.ts';

@@ -2,7 +2,7 @@
 // node. Never here: which settings can be reloaded (server/node/reload.ts).
 
 import { done, type Result, refusal } from '../../core/runtime/result.ts';
-import { effectiveConfig } from '../config/index.ts';
+import { effectiveConfig } from '../config/effective.ts';
 import { testChannels, testedChannels } from '../features/notifications/channels.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { type Route, route } from './route.ts';

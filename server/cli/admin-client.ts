@@ -9,7 +9,7 @@ import { OperatorError } from '../../io/operator-error.ts';
 import { printableData } from '../../io/printable.ts';
 import { TRIAL } from '../api/dry-run.ts';
 import type { Method } from '../api/route.ts';
-import type { Config } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
 import type { Context, SignedRequest } from './command.ts';
 import type { Remote } from './remote.ts';
 

@@ -4,8 +4,9 @@
 
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import type { LoadResult } from '../config/index.ts';
-import type { Config } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
+import type { LoadResult } from '../config/load.ts';
+import type { Schema } from '../config/schema.ts';
 import type { Prompt } from './terminal.ts';
 
 /** Exit codes that scripts can rely on. The simulator has its own. */
@@ -90,6 +91,8 @@ export interface Context {
   readonly env: { readonly [name: string]: string | undefined };
   /** Where an installed service has its config file. */
   readonly serviceConfig?: string;
+  /** Loads the settings of all features. */
+  readonly schema: () => Promise<Schema>;
   /** Runs the server until it is told to stop. `reload` reads the configuration again. */
   readonly serve: (config: Config, log: Log, reload: () => LoadResult) => Promise<void>;
   readonly simulator: () => Promise<Simulator>;

@@ -5,7 +5,7 @@
 import { accessSync, constants, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
-import { DEFAULT_CONFIG_FILE } from '../config/index.ts';
+import { DEFAULT_CONFIG_FILE } from '../config/load.ts';
 import { type OptionValues, textOption } from './command.ts';
 
 /** The file may later hold keys and a database password. */

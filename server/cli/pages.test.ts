@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { COMMANDS } from '../commands.ts';
-import { readConfig } from '../config/index.ts';
+import { readConfig } from '../testing/config.ts';
 import { parseCommandLine } from './command-line.ts';
 
 const ROOT = new URL('../../../', import.meta.url);

@@ -7,7 +7,7 @@ import type { Context, OptionValues } from './command.ts';
 import { findServer } from './server-command.ts';
 
 export async function showReadiness(values: OptionValues, context: Context): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const { status, text } = await callAdmin(config, 'GET', '/readyz');
   const said = text
     .trim()

@@ -6,7 +6,8 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { OperatorError } from '../../io/operator-error.ts';
 import { COMMANDS } from '../commands.ts';
-import { exampleConfig } from '../config/index.ts';
+import { exampleConfig } from '../config/example.ts';
+import { SCHEMA } from '../testing/config.ts';
 import type { Context as CommandContext } from './command.ts';
 import { messageText } from './layout.ts';
 import { programVersion, runCommandLine } from './run.ts';
@@ -177,7 +178,7 @@ test('init writes what serve takes, readable by its owner only', async () => {
   const outcome = await akamu(['init']);
   assert.is(outcome.code, 0);
   assert.is(outcome.err, 'wrote akamu.toml\nnext: edit it, then run: akamu config check\n');
-  assert.is(readFileSync('akamu.toml', 'utf8'), exampleConfig());
+  assert.is(readFileSync('akamu.toml', 'utf8'), exampleConfig(SCHEMA));
   assert.is(statSync('akamu.toml').mode & 0o777, 0o600);
   assert.is((await akamu(['config', 'check'])).err, 'akamu.toml: no errors\n');
 });
@@ -189,7 +190,7 @@ test('init leaves a file that exists, unless forced, and leaves nothing behind',
   assert.match(refused.err, /file already exists; use --force to overwrite it/);
   assert.is(readFileSync('mine.toml', 'utf8'), 'mine');
   assert.is((await akamu(['init', '-c', 'mine.toml', '--force'])).code, 0);
-  assert.is(readFileSync('mine.toml', 'utf8'), exampleConfig());
+  assert.is(readFileSync('mine.toml', 'utf8'), exampleConfig(SCHEMA));
   assert.equal(readdirSync('.'), ['mine.toml']);
   assert.match(
     (await akamu(['init', '-c', 'no/where.toml'])).err,

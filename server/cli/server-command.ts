@@ -4,19 +4,21 @@
 // Never here: individual commands, or HTTP (admin-client.ts).
 
 import { plainJson, printableData, wrap } from '../../io/printable.ts';
-import { loadConfig, renderErrors, type WantedSecrets } from '../config/index.ts';
+import { renderErrors } from '../config/error.ts';
+import { loadConfig } from '../config/load.ts';
+import type { WantedSecrets } from '../config/secret-source.ts';
 import { AdminFailure, type AdminServer } from './admin-client.ts';
 import { type Context, InvalidConfig, type OptionValues, textOption } from './command.ts';
 import { messageText, WIDTH } from './layout.ts';
 import { remoteOf } from './remote.ts';
 
 /** The server that a command calls, from the config file, the options and the environment. */
-export function findServer(
+export async function findServer(
   values: OptionValues,
-  { env, hostProof }: Context,
+  { env, hostProof, schema }: Context,
   secrets: WantedSecrets = 'none',
-): AdminServer {
-  const loaded = loadConfig(textOption(values, 'config'), secrets);
+): Promise<AdminServer> {
+  const loaded = loadConfig(await schema(), textOption(values, 'config'), secrets);
   if (!loaded.ok) throw new InvalidConfig(renderErrors(loaded.errors));
   return { ...loaded.config, remote: remoteOf(values, env), hostProof };
 }

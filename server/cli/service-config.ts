@@ -2,7 +2,7 @@
 // Invariant: a node in the working directory takes precedence, and `akamu serve` never uses it.
 
 import { existsSync } from 'node:fs';
-import { DEFAULT_CONFIG_FILE } from '../config/index.ts';
+import { DEFAULT_CONFIG_FILE } from '../config/load.ts';
 import type { Command, Context, OptionValues } from './command.ts';
 import { SERVER_CONFIG } from './options.ts';
 

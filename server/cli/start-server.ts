@@ -4,20 +4,17 @@
 import { errorMessage } from '../../core/lib/errors.ts';
 import { createProcessLog, type Log, withPriority } from '../../io/log.ts';
 import { isForeseen } from '../../io/operator-error.ts';
-import {
-  type LoadedConfig,
-  type LoadResult,
-  loadConfig,
-  renderErrors,
-  warningsOf,
-} from '../config/index.ts';
+import { renderErrors } from '../config/error.ts';
+import { type LoadedConfig, type LoadResult, loadConfig } from '../config/load.ts';
+import { warningsOf } from '../config/warnings.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 
 export async function startServer(values: OptionValues, context: Context): Promise<ExitCode> {
+  const schema = await context.schema();
   let known = textOption(values, 'config');
   // Once a file has been read, its absence is an error: the defaults might open up access.
   const load = (): LoadResult => {
-    const loaded = loadConfig(known);
+    const loaded = loadConfig(schema, known);
     if (loaded.ok) known ??= loaded.file;
     return loaded;
   };

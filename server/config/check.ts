@@ -1,7 +1,7 @@
 // Checks one value of akamu.toml against its setting: type, bounds, format and allowed values.
 // Invariant: a value that passes has exactly the type of its field in the configuration. Errors
 // never quote a secret.
-// Never here: positions in the file, constraints between settings (relations.ts).
+// Never here: positions in the file, constraints between settings.
 
 import { isJsonObject } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';

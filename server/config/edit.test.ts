@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../testing/config.ts';
 import { type Change, tableOf, withSettings } from './edit.ts';
 import { exampleConfig } from './example.ts';
 
@@ -20,8 +21,8 @@ test('a value is replaced or added, and everything else stays as it was', () => 
 
 test('a section that is only mentioned in a comment is added', () => {
   assert.is(
-    withSettings(exampleConfig(), [DISCOVERY]),
-    `${exampleConfig()}\n[gossip]\ndiscovery = true\n`,
+    withSettings(exampleConfig(SCHEMA), [DISCOVERY]),
+    `${exampleConfig(SCHEMA)}\n[gossip]\ndiscovery = true\n`,
   );
 });
 

@@ -1,9 +1,9 @@
 // The effective configuration, with TOML names and plain values, for people and scripts to read.
 // Invariant: it contains no secrets, so it is safe to print, log and send.
 
+import type { Config } from './config.ts';
 import { redact } from './secrets.ts';
-import type { Config } from './setting/config.ts';
-import { SCHEMA } from './setting/schema.ts';
+import type { Fields } from './setting/setting.ts';
 import {
   asWritten,
   fieldName,
@@ -14,10 +14,8 @@ import {
 
 /** A JSON value; settings without a value are left out. */
 export function effectiveConfig(config: Config): Readonly<Record<string, unknown>> {
-  return section(SCHEMA, config as unknown as Fields);
+  return section(config.schema.keys, config as unknown as Fields);
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 function section(keys: SettingTable, fields: Fields): Fields {
   const shown: Record<string, unknown> = {};

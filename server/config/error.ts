@@ -19,7 +19,7 @@ export interface ConfigError {
 }
 
 /** An error that has not been located in the text yet. */
-export interface Fault {
+export interface Diagnostic {
   readonly path: Path;
   readonly at: 'key' | 'value';
   readonly message: string;

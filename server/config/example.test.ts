@@ -2,15 +2,14 @@ import { readFileSync } from 'node:fs';
 import { parse } from 'smol-toml';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readConfig, SCHEMA } from '../testing/config.ts';
 import { effectiveConfig } from './effective.ts';
 import { renderErrors } from './error.ts';
 import { exampleConfig } from './example.ts';
 import { indexToml } from './locate.ts';
-import { readConfig } from './read.ts';
-import { SCHEMA } from './setting/schema.ts';
 import { isSection, type Leaf, type SettingTable } from './setting/setting.ts';
 
-const EXAMPLE = exampleConfig();
+const EXAMPLE = exampleConfig(SCHEMA);
 /** Settings are commented as `#key`, words as `# word`. */
 const UNCOMMENTED = EXAMPLE.replace(/^#(?! )/gm, '');
 
@@ -43,7 +42,7 @@ test('the example parses to the defaults', () => {
 
 test('the example names every setting, and every default in the words above it', () => {
   const index = indexToml(UNCOMMENTED);
-  for (const { path, setting } of leaves(SCHEMA)) {
+  for (const { path, setting } of leaves(SCHEMA.keys)) {
     const places = path.map((_, at) => index.find([...path.slice(0, at), 0, ...path.slice(at)]));
     assert.ok([index.find(path), ...places].some(Boolean), path.join('.'));
     if (setting.default === undefined || setting.type === 'text-map') continue;
@@ -56,7 +55,7 @@ test('the example names every setting, and every default in the words above it',
 
 test('a setting in a section that is on stands there with its default', () => {
   const written: unknown = parse(EXAMPLE);
-  for (const { path, setting } of leaves(SCHEMA)) {
+  for (const { path, setting } of leaves(SCHEMA.keys)) {
     const optional = ['gossip', 'client_auth', 'signing_key', 'cosigners', 'providers'];
     const maps = ['bindings', 'accounts'];
     if (path.some((part) => [...optional, ...maps].includes(part))) continue;

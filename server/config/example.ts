@@ -4,26 +4,26 @@
 // Settings are commented out as `#key`, and prose is written as `# text`.
 
 import { wrap } from '../../io/printable.ts';
+import type { Schema } from './schema.ts';
 import { isSecret } from './secrets.ts';
-import { SCHEMA } from './setting/schema.ts';
 import {
+  type Common,
   isSection,
   type Leaf,
   type LeafValue,
   type Section,
   type Setting,
   type SettingTable,
-  type Words,
 } from './setting/setting.ts';
 
 const WIDTH = 100;
 
-export function exampleConfig(): string {
+export function exampleConfig(schema: Schema): string {
   const head = comment(
     'Akamu config file, with every setting and its default. To use a commented-out ' +
       'setting, remove the leading "#". Validate this file with: akamu config check',
   );
-  return `${[...head, '', ...settings(SCHEMA, [], true)].join('\n').trimEnd()}\n`;
+  return `${[...head, '', ...settings(schema.keys, [], true)].join('\n').trimEnd()}\n`;
 }
 
 /** A section's own keys come before its subtables, as TOML requires. */
@@ -35,7 +35,7 @@ function settings(keys: SettingTable, path: readonly string[], active: boolean):
     .flatMap(([key, setting]) =>
       isSection(setting)
         ? section(setting, [...path, key], active)
-        : [...words(setting, facts(setting)), ...leaf(setting, path, key, active), ''],
+        : [...docLines(setting, attributes(setting)), ...leaf(setting, path, key, active), ''],
     );
 }
 
@@ -51,7 +51,7 @@ function section(setting: Section, path: readonly string[], active: boolean): st
   // A section whose only content is a table of tables needs no header of its own.
   const bare = Object.values(setting.keys).every(isSection);
   const headerLines = bare ? [] : [mark(header, written), ''];
-  return [...words(setting), ...headerLines, ...settings(setting.keys, named, written)];
+  return [...docLines(setting), ...headerLines, ...settings(setting.keys, named, written)];
 }
 
 function leaf(setting: Leaf, path: readonly string[], key: string, active: boolean): string[] {
@@ -82,12 +82,12 @@ function mark(line: string, active: boolean): string {
   return active ? line : `#${line}`;
 }
 
-function words({ doc, breaks }: Words, more: readonly string[] = []): string[] {
+function docLines({ doc, breaks }: Common, more: readonly string[] = []): string[] {
   return [breaks === undefined ? doc : `${doc} ${breaks}`, ...more].flatMap(comment);
 }
 
 /** The default, bounds and choices, unless the setting's own line already shows them. */
-function facts(setting: Leaf): readonly string[] {
+function attributes(setting: Leaf): readonly string[] {
   const { derived, default: fallback, example } = setting;
   const found: string[] = [];
   if (derived !== undefined) found.push(`Default: ${derived}.`);

@@ -3,9 +3,9 @@
 
 import { parseDatabaseUrl } from '../../io/address.ts';
 import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
+import type { Config } from './config.ts';
 import type { Path } from './locate.ts';
-import type { Config } from './setting/config.ts';
-import { SCHEMA } from './setting/schema.ts';
+import type { Fields } from './setting/setting.ts';
 import { fieldName, isSection, type SettingTable } from './setting/setting.ts';
 
 export interface FileSetting {
@@ -16,32 +16,25 @@ export interface FileSetting {
   readonly use: 'state' | 'input' | 'output';
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-const STATE =
-  /^(?:ca\.\d+\.(?:root_)?(?:key|cert)_file|mtc\.signing_key\.|admin\.bootstrap_|server\.cluster_secret_)/;
-const OUTPUT = /^(?:server\.audit_log_file|debug\.record_dir)$/;
-
 /** Includes defaults, secret files, and the SQLite database, whose setting is a URL. */
 export function fileSettings(config: Config): readonly FileSetting[] {
   const database = parseDatabaseUrl(config.database.url);
   const secrets = config.externalSecrets.flatMap(({ path, source }): FileSetting[] => {
     return 'file' in source ? [{ path: [...path, 'file'], file: source.file, use: 'input' }] : [];
   });
-  const found = [...inSection(SCHEMA, config as unknown as Fields, []), ...secrets];
+  const found = [...inSection(config.schema.keys, config as unknown as Fields, []), ...secrets];
   if (database?.kind !== 'sqlite') return found;
   return [{ path: ['database', 'url'], file: database.path, use: 'state' }, ...found];
 }
 
-function inSection(keys: SettingTable, fields: Fields, above: Path): readonly FileSetting[] {
+function inSection(keys: SettingTable, fields: Fields, parent: Path): readonly FileSetting[] {
   return Object.entries(keys).flatMap(([key, setting]) => {
     const isPath = 'format' in setting && ['path', 'key-location'].includes(setting.format);
     if (!isPath && !isSection(setting)) return [];
-    return entriesOf(fields[fieldName(key)], [...above, key]).flatMap(([path, value]) => {
+    return entriesOf(fields[fieldName(key)], [...parent, key]).flatMap(([path, value]) => {
       if (isSection(setting)) return inSection(setting.keys, value as Fields, path);
       if (isTokenUri(value as string)) return [];
-      const name = path.join('.');
-      const use = STATE.test(name) ? 'state' : OUTPUT.test(name) ? 'output' : 'input';
+      const use = (setting.type === 'text' && setting.use) || 'input';
       return [{ path, file: value as string, use }];
     });
   });

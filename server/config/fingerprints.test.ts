@@ -2,10 +2,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isJson } from '../../core/crdt/canonical.ts';
 import { UNKNOWN_BOUNDS } from '../../core/crdt/lattice.ts';
+import { readConfig } from '../testing/config.ts';
+import type { Config } from './config.ts';
 import { fingerprints } from './fingerprints.ts';
 import { joinedConfig } from './joined.ts';
-import { readConfig } from './read.ts';
-import type { Config } from './setting/config.ts';
 import { sharedSettings } from './shared.ts';
 
 const KEY = new Uint8Array(32).fill(1);

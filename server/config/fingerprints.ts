@@ -7,8 +7,8 @@
 import { createHmac } from 'node:crypto';
 import { compareText } from '../../core/crdt/canonical.ts';
 import type { Fingerprints } from '../../core/gossip/contract.ts';
-import type { Config, ServerConfig } from './setting/config.ts';
-import { SHARED_SETTINGS } from './setting/scope.ts';
+import type { Config, ServerConfig } from './config.ts';
+import { settingNames } from './schema.ts';
 import { fieldName } from './setting/setting.ts';
 
 /** 66 bits, in base64url. */
@@ -22,7 +22,8 @@ type Named = readonly [name: string, value: unknown];
 
 /** In `config`, the attestation roots must be certificates instead of paths. */
 export function fingerprints(config: Config, key: Uint8Array): Fingerprints {
-  const plain = SHARED_SETTINGS.filter((name) => name !== EAB_KEYS && name !== SHARED_EAB_KEYS);
+  const shared = settingNames(config.schema.keys, 'cluster');
+  const plain = shared.filter((name) => name !== EAB_KEYS && name !== SHARED_EAB_KEYS);
   // A repeated section also gets a fingerprint of its own, which covers the names of its entries.
   const sections = plain.flatMap((name) =>
     [...name.matchAll(/\.\*/g)].map(({ index }) => name.slice(0, index)),

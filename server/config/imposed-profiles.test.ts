@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { unenforceableProfiles } from './imposed-profiles.ts';
+import { unenforceableProfiles } from '../features/acme/settings/policy.ts';
+import { readConfig } from '../testing/config.ts';
 import type { LoadedConfig } from './load.ts';
-import { openings } from './openings.ts';
-import { readConfig } from './read.ts';
+import { reloadErrors } from './reload.ts';
 
 const PROFILES = `[profiles.providers.local]
 type = "builtin"
@@ -42,7 +42,7 @@ test('older nodes block only a reload that imposes a profile where there was non
 });
 
 test('a file that has lost its [policy] does not lift an imposed profile', () => {
-  assert.is(openings(loaded(IMPOSED).config, loaded(PROFILES)).length, 1);
+  assert.is(reloadErrors(loaded(IMPOSED).config, loaded(PROFILES)).length, 1);
 });
 
 test.run();

@@ -3,12 +3,12 @@
 import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { logKeyFile } from '../features/issuance-log/settings.ts';
+import { readConfig, SCHEMA } from '../testing/config.ts';
+import type { Config } from './config.ts';
 import { exampleConfig } from './example.ts';
 import { joinedConfig, LOG_KEY_HERE, rootPlaces, type Told } from './joined.ts';
-import { logKeyFile } from './log-settings.ts';
-import { readConfig } from './read.ts';
-import type { Config } from './setting/config.ts';
-import { SHARED_SETTINGS } from './setting/scope.ts';
+import { settingNames } from './schema.ts';
 import { fieldName } from './setting/setting.ts';
 import { sharedSettings } from './shared.ts';
 
@@ -136,9 +136,9 @@ function marked(value: unknown, [key, ...rest]: readonly string[]): unknown {
 }
 
 test('every shared setting arrives, as a value or as a file to copy', () => {
-  const everything = exampleConfig().replace(/^#(?! )/gm, '');
+  const everything = exampleConfig(SCHEMA).replace(/^#(?! )/gm, '');
   const config = configOf(everything.replace(/^("client-1" = ).*$/m, `$1"${SECRET}"`));
-  const lost = SHARED_SETTINGS.filter((name) => {
+  const lost = settingNames(SCHEMA.keys, 'cluster').filter((name) => {
     const shared = sharedSettings(marked(config, name.split('.')) as Config);
     const text = joinedConfig({ ...shared, urls: [WAY.url] }, WAY);
     const files = rootPlaces(shared).flatMap(([, places]) => places);

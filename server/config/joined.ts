@@ -6,7 +6,7 @@ import { stringify } from 'smol-toml';
 import { ATTESTATION_FORMATS } from '../../core/lib/attestation.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
 import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../io/address.ts';
-import { SECRET_FILE_NAME } from './secret-file.ts';
+import { SECRET_FILE_NAME } from '../features/ca/settings/cas.ts';
 import type { CaPlaces, SharedSettings } from './shared.ts';
 
 export interface Told extends SharedSettings {

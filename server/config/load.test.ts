@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { loadConfig } from '../testing/config.ts';
 import { renderErrors } from './error.ts';
-import { type LoadResult, loadConfig } from './load.ts';
+import type { LoadResult } from './load.ts';
 
 const test = suite<{ directory: string; before: string }>('load');
 

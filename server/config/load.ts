@@ -3,10 +3,11 @@
 // the file and the fix. Never here: what a key means, writing a file (server/features/installation/init.ts).
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
-import type { ConfigError, Fault } from './error.ts';
+import type { Config } from './config.ts';
+import type { ConfigError, Diagnostic } from './error.ts';
 import { readConfig } from './read.ts';
+import type { Schema } from './schema.ts';
 import type { WantedSecrets } from './secret-source.ts';
-import type { Config } from './setting/config.ts';
 import { TRIAL_PORTS } from './starter.ts';
 
 /** Read from the working directory if it exists. */
@@ -23,7 +24,7 @@ export interface LoadedConfig {
   readonly ok: true;
   readonly config: Config;
   /** Warnings about keys that have no effect. */
-  readonly ignored: readonly Fault[];
+  readonly ignored: readonly Diagnostic[];
   /** Undefined for the built-in defaults. */
   readonly file: string | undefined;
   /** The source text. It may contain secrets. */
@@ -34,7 +35,11 @@ export type LoadResult =
   | { readonly ok: false; readonly errors: readonly ConfigError[] };
 
 /** Without a path: akamu.toml of the working directory if there is one, else built-in defaults. */
-export function loadConfig(path?: string, secrets: WantedSecrets = 'all'): LoadResult {
+export function loadConfig(
+  schema: Schema,
+  path?: string,
+  secrets: WantedSecrets = 'all',
+): LoadResult {
   const file = path ?? DEFAULT_CONFIG_FILE;
   let text: string;
   try {
@@ -44,10 +49,10 @@ export function loadConfig(path?: string, secrets: WantedSecrets = 'all'): LoadR
     if (error.code !== 'ENOENT') return { ok: false, errors: [fileError(error)] };
     const fix = 'create it with: akamu init --config FILE';
     if (path !== undefined) return { ok: false, errors: [{ ...fileError(error), fix }] };
-    const defaults = readConfig(WITHOUT_FILE, 'the built-in defaults');
+    const defaults = readConfig(schema, WITHOUT_FILE, 'the built-in defaults');
     return defaults.ok ? { ...defaults, file: undefined, text: WITHOUT_FILE } : defaults;
   }
-  const result = readConfig(text, file, secrets);
+  const result = readConfig(schema, text, file, secrets);
   return result.ok ? { ...result, file, text } : result;
 }
 

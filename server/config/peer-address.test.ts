@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from './index.ts';
+import { readConfig } from '../testing/config.ts';
+import type { Config } from './config.ts';
 import { ownUrl, sharesAdminPort } from './peer-address.ts';
-import type { Config } from './setting/config.ts';
 
 const PEERS = 'peers = ["http://node2.acme.internal:8081", "http://node3.acme.internal:8081"]\n';
 

@@ -3,7 +3,7 @@
 
 import { isIP } from 'node:net';
 import { isLoopback, isWildcard, parseListenAddress, urlOf } from '../../io/address.ts';
-import type { Config } from './setting/config.ts';
+import type { Config } from './config.ts';
 
 type Listeners = Pick<Config, 'gossip' | 'admin'>;
 

@@ -1,8 +1,9 @@
 // Maps configuration errors to positions in the text.
 // Invariant: excerpts never show secrets. A missing key has the position of its section.
 
-import { type ConfigError, type Fault, pointAt } from './error.ts';
+import { type ConfigError, type Diagnostic, pointAt } from './error.ts';
 import { indexToml, type Path, type Span, type TomlIndex } from './locate.ts';
+import type { Schema } from './schema.ts';
 import { visibleOffsets } from './secrets.ts';
 import type { Violation } from './violation.ts';
 
@@ -10,12 +11,14 @@ import type { Violation } from './violation.ts';
 const MAX_LOCATED = 100;
 
 export class Places {
+  readonly #schema: Schema;
   readonly #text: string;
   readonly #file: string;
   readonly #index: TomlIndex;
   #isVisible: ((offset: number) => boolean) | undefined;
 
-  constructor(text: string, file: string) {
+  constructor(schema: Schema, text: string, file: string) {
+    this.#schema = schema;
     this.#text = text;
     this.#file = file;
     this.#index = indexToml(text);
@@ -26,13 +29,13 @@ export class Places {
   }
 
   /** Blames the first of the settings involved that appears in the file. */
-  faultOf({ paths, message, fix }: Violation): Fault {
+  faultOf({ paths, message, fix }: Violation): Diagnostic {
     const path = paths.find((candidate) => this.has(candidate)) ?? paths[0] ?? [];
     return { path, at: 'value', message, fix };
   }
 
   /** Sorted by position in the text. */
-  errorsOf(faults: readonly Fault[]): readonly ConfigError[] {
+  errorsOf(faults: readonly Diagnostic[]): readonly ConfigError[] {
     return faults
       .map((fault) => ({ span: this.#spanOf(fault), fault }))
       .sort((left, right) => left.span.start - right.span.start)
@@ -42,12 +45,12 @@ export class Places {
       });
   }
 
-  errorAt(span: Span, { message, fix }: Pick<Fault, 'message' | 'fix'>): ConfigError {
-    this.#isVisible ??= visibleOffsets(this.#text, this.#index);
+  errorAt(span: Span, { message, fix }: Pick<Diagnostic, 'message' | 'fix'>): ConfigError {
+    this.#isVisible ??= visibleOffsets(this.#schema.keys, this.#text, this.#index);
     return { file: this.#file, message, fix, ...pointAt(this.#text, span, this.#isVisible) };
   }
 
-  #spanOf({ path, at }: Fault): Span {
+  #spanOf({ path, at }: Diagnostic): Span {
     for (let length = path.length; length > 0; length--) {
       const place = this.#index.find(path.slice(0, length));
       if (place === undefined) continue;

@@ -1,9 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readConfig, SCHEMA } from '../testing/config.ts';
+import type { Config } from './config.ts';
 import { type ConfigError, renderErrors } from './error.ts';
-import { readConfig } from './read.ts';
-import type { Config } from './setting/config.ts';
-import { SCHEMA } from './setting/schema.ts';
 import { fieldName, isSection, type SettingTable } from './setting/setting.ts';
 
 const KEY = 'c'.repeat(43).replace(/c$/, 'A');
@@ -235,7 +234,7 @@ test('every setting of a whole configuration has a value or is optional', () => 
       if (!isSection(setting) || value instanceof Map) return [];
       return [value].flat().flatMap((each) => missing(setting.keys, each as object));
     });
-  assert.equal(missing(SCHEMA, configOf('[gossip]\n')), []);
+  assert.equal(missing(SCHEMA.keys, configOf('[gossip]\n')), []);
 });
 
 test('keys of maps are kept as they are', () => {

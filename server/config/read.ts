@@ -1,22 +1,20 @@
 // Parses the text of akamu.toml into either a complete configuration or a list of all its errors.
 // Invariant: a configuration is returned only if every value is valid and every constraint holds.
 // Each error has a position in the text.
-// Never here: files (load.ts, secret-source.ts), individual settings (setting/schema.ts).
+// Never here: files (load.ts, secret-source.ts), individual settings.
 
 import { parse, TomlError } from 'smol-toml';
 import { quote } from '../../io/printable.ts';
 import { checkValue, isTable, kindOf } from './check.ts';
-import { completeConfig, type Draft } from './derived.ts';
-import type { ConfigError, Fault } from './error.ts';
+import type { Config, ExternalSecret } from './config.ts';
+import type { ConfigError, Diagnostic } from './error.ts';
 import { MAX_DEPTH, type Path } from './locate.ts';
 import { Places } from './places.ts';
-import { violations } from './relations.ts';
 import { rustFaults } from './rust-settings.ts';
+import type { Schema } from './schema.ts';
 import { describeSource, parseSource, readSecret, type WantedSecrets } from './secret-source.ts';
 import { isSecret } from './secrets.ts';
-import type { Config, ExternalSecret } from './setting/config.ts';
 import { checkFormat, type FormatName } from './setting/format.ts';
-import { SCHEMA } from './setting/schema.ts';
 import {
   fieldName,
   isSection,
@@ -33,32 +31,38 @@ const SHOWN_TO_FIX = 200;
 
 export type ConfigResult =
   /** `ignored`: warnings about keys that have no effect. */
-  | { readonly ok: true; readonly config: Config; readonly ignored: readonly Fault[] }
+  | { readonly ok: true; readonly config: Config; readonly ignored: readonly Diagnostic[] }
   | { readonly ok: false; readonly errors: readonly ConfigError[] };
 
 export function readConfig(
+  schema: Schema,
   text: string,
   fileName: string,
   secrets: WantedSecrets = 'all',
 ): ConfigResult {
-  const places = new Places(text, fileName);
+  const places = new Places(schema, text, fileName);
   const parsed = parseToml(text);
   if (!parsed.ok) {
     const { start, message } = parsed;
     const fix = syntaxFix(message, text.slice(start, start + SHOWN_TO_FIX).split('\n', 1)[0]!);
     return { ok: false, errors: [places.errorAt({ start, end: start + 1 }, { message, fix })] };
   }
-  const reader = new SectionReader(secrets);
+  const reader = new SectionReader(schema.keys, secrets);
   // The walk yields a value of the right type for every key of the schema, whatever it found.
-  const fields = reader.section(SCHEMA, parsed.table, [], '');
+  const fields = reader.section(schema.keys, parsed.table, [], '');
   const { externalSecrets, unread } = reader;
-  const config = completeConfig({ ...fields, externalSecrets } as unknown as Draft);
+  const config = schema.parts.reduce((draft, { complete }) => complete?.(draft) ?? draft, {
+    ...fields,
+    externalSecrets,
+    schema,
+  } as unknown as Config);
   const rust = rustFaults(parsed.table, config);
   // To the reader, these were unknown keys.
   const explained = new Set([...rust.errors, ...rust.warnings].map(({ path }) => path.join('\n')));
   const invalid = reader.faults.filter(({ path }) => !explained.has(path.join('\n')));
   const unusable = [...invalid.map(({ path }) => path), ...unread];
-  const wrong = violations(config).filter((each) => !touches(each, unusable));
+  const checks = schema.parts.flatMap(({ errors = [] }) => errors);
+  const wrong = checks.flatMap((check) => check(config)).filter((each) => !touches(each, unusable));
   const faults = [...invalid, ...rust.errors, ...wrong.map((each) => places.faultOf(each))];
   return faults.length === 0
     ? { ok: true, config, ignored: rust.warnings }
@@ -84,13 +88,15 @@ function parseToml(text: string): Parsed {
 
 /** Walks the parsed text along the schema. */
 class SectionReader {
-  readonly faults: Fault[] = [];
+  readonly faults: Diagnostic[] = [];
   readonly externalSecrets: ExternalSecret[] = [];
   /** External secrets that the caller did not request. */
   readonly unread: Path[] = [];
+  readonly #root: SettingTable;
   readonly #wanted: WantedSecrets;
 
-  constructor(wanted: WantedSecrets) {
+  constructor(root: SettingTable, wanted: WantedSecrets) {
+    this.#root = root;
     this.#wanted = wanted;
   }
 
@@ -103,7 +109,7 @@ class SectionReader {
   ): Readonly<Record<string, unknown>> {
     for (const key of Object.keys(table)) {
       if (Object.hasOwn(keys, key)) continue;
-      this.#fault([...path, key], 'key', describeUnknownKey(key, keys, label));
+      this.#fault([...path, key], 'key', describeUnknownKey(this.#root, key, keys, label));
     }
     const fields: Record<string, unknown> = {};
     for (const [key, setting] of Object.entries(keys)) {
@@ -232,7 +238,7 @@ class SectionReader {
     return sections;
   }
 
-  #fault(path: Path, at: 'key' | 'value', { message, fix }: Omit<Fault, 'path' | 'at'>): void {
+  #fault(path: Path, at: 'key' | 'value', { message, fix }: Omit<Diagnostic, 'path' | 'at'>): void {
     this.faults.push({ path, at, message, fix });
   }
 }

@@ -2,10 +2,12 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readConfig, SCHEMA } from '../testing/config.ts';
 import { renderErrors } from './error.ts';
-import { readConfig } from './read.ts';
-import { RUST_SETTINGS } from './rust-settings-table.ts';
-import { PER_NODE_SETTINGS, SHARED_SETTINGS } from './setting/scope.ts';
+import { settingNames } from './schema.ts';
+
+const SECTIONS = SCHEMA.parts.flatMap(({ rustSettings = {} }) => Object.entries(rustSettings));
+
 import { warningsOf } from './warnings.ts';
 
 const PROFILE = `[profiles.providers.p]
@@ -46,7 +48,7 @@ test('a restriction that is missing here stops the server, and its equivalent is
 });
 
 test('no advice is to remove a setting, even for a key that is unknown to both versions', () => {
-  const advice = Object.values(RUST_SETTINGS).flatMap(Object.values<{ advice: string }>);
+  const advice = SECTIONS.flatMap(([, settings]) => Object.values(settings));
   for (const text of [...advice.map((each) => each.advice), ...errorsIn('only_staff = true')]) {
     assert.not.match(text, /\b(?:remove|delete|drop)\b/);
   }
@@ -81,8 +83,8 @@ test('a key is recognized only in its own section, and its secret is not shown',
 });
 
 test('the table has none of our own settings', () => {
-  const own = [...SHARED_SETTINGS, ...PER_NODE_SETTINGS].map((name) => name.replace('ca.*', 'ca'));
-  for (const [section, settings] of Object.entries(RUST_SETTINGS)) {
+  const own = settingNames(SCHEMA.keys).map((name) => name.replace('ca.*', 'ca'));
+  for (const [section, settings] of SECTIONS) {
     for (const key of Object.keys(settings)) {
       assert.not.ok(own.includes(section === '' ? key : `${section}.${key}`), key);
     }

@@ -1,21 +1,49 @@
-// Finds the settings of Akamu's Rust implementation in a parsed file (rust-settings-table.ts).
-// Invariant: each one found is either a warning or an error, so none is dropped silently.
+// Reports the settings of Akamu's Rust implementation that this one lacks, each with its equivalent.
+// Invariant: a value is ignored only if that grants nothing more than it does there. Otherwise the
+// advice names a replacement, and never suggests simply dropping a restriction.
 
 import { quote } from '../../io/printable.ts';
 import { isTable } from './check.ts';
-import type { Fault } from './error.ts';
+import type { Config } from './config.ts';
+import type { Diagnostic } from './error.ts';
 import type { Path } from './locate.ts';
-import { RUST_SETTINGS } from './rust-settings-table.ts';
-import type { Config } from './setting/config.ts';
+
+interface RustSetting {
+  /** What to use here. */
+  readonly advice: string;
+  /** Whether the file still loads with this value, with a warning. */
+  readonly isIgnorable: (value: unknown, config: Config) => boolean;
+}
+
+/** By section, where `*` is any name. */
+export type RustSettings = { readonly [section: string]: { readonly [key: string]: RustSetting } };
+
+export function ignored(advice: string): RustSetting {
+  return { advice, isIgnorable: () => true };
+}
+
+export function replaced(advice: string): RustSetting {
+  return { advice, isIgnorable: () => false };
+}
+
+/** Ignorable only with the value that describes what Akamu does anyway. */
+export function only(same: string | boolean, advice: string): RustSetting {
+  return { advice, isIgnorable: (value) => value === same };
+}
+
+export function off(advice: string): RustSetting {
+  return only(false, advice);
+}
 
 export interface RustFaults {
-  readonly errors: readonly Fault[];
-  readonly warnings: readonly Fault[];
+  readonly errors: readonly Diagnostic[];
+  readonly warnings: readonly Diagnostic[];
 }
 
 export function rustFaults(file: unknown, config: Config): RustFaults {
-  const [errors, warnings]: [Fault[], Fault[]] = [[], []];
-  for (const [section, settings] of Object.entries(RUST_SETTINGS)) {
+  const [errors, warnings]: [Diagnostic[], Diagnostic[]] = [[], []];
+  const sections = config.schema.parts.flatMap((part) => Object.entries(part.rustSettings ?? {}));
+  for (const [section, settings] of sections) {
     for (const [key, { advice, isIgnorable }] of Object.entries(settings)) {
       const pattern = [...(section === '' ? [] : section.split('.')), key];
       for (const { path, value } of valuesAt(file, pattern, [])) {

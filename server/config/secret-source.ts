@@ -4,7 +4,7 @@
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
 import { quote } from '../../io/printable.ts';
-import type { SecretSource } from './setting/config.ts';
+import type { SecretSource } from './config.ts';
 import { type Complaint, checkFormat } from './setting/format.ts';
 
 /**

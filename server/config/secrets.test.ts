@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { labelOf, readDatabaseUrl } from '../../io/store/database-url.ts';
+import { readConfig } from '../testing/config.ts';
 import { effectiveConfig } from './effective.ts';
 import { renderErrors } from './error.ts';
-import { readConfig } from './read.ts';
 import { redact } from './secrets.ts';
 
 /** What a user would see of this file: its errors, or else the effective configuration. */

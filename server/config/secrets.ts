@@ -4,7 +4,6 @@
 
 import type { Path, Span, TomlIndex } from './locate.ts';
 import type { FormatName } from './setting/format.ts';
-import { SCHEMA } from './setting/schema.ts';
 import { isSection, type Setting, type SettingTable } from './setting/setting.ts';
 
 const REDACTED = '[redacted]';
@@ -59,7 +58,11 @@ function originOnly(text: string): string {
  * Which offsets of `text` an excerpt may show: keys, punctuation, and the values of public settings.
  * Comments and stray text are hidden.
  */
-export function visibleOffsets(text: string, index: TomlIndex): (offset: number) => boolean {
+export function visibleOffsets(
+  keys: SettingTable,
+  text: string,
+  index: TomlIndex,
+): (offset: number) => boolean {
   const shown: Span[] = [];
   const hidden: Span[] = [];
   for (const { 0: header, index: start } of text.matchAll(TABLE_HEADER)) {
@@ -67,7 +70,7 @@ export function visibleOffsets(text: string, index: TomlIndex): (offset: number)
   }
   for (const [id, { key, value }] of index.places) {
     const path = JSON.parse(id) as Path;
-    const setting = settingAt(path);
+    const setting = settingAt(keys, path);
     const isPublic = setting !== undefined && !isSecret(setting);
     const written = value === undefined ? '' : text.slice(value.start, value.end);
     // An unknown word without a value may be a secret that was wrapped onto its own line.
@@ -98,9 +101,9 @@ function mayHoldSecret(written: string): boolean {
 }
 
 /** The setting that a path names or lies within; undefined for unknown keys. */
-function settingAt(path: Path): Setting | undefined {
+function settingAt(root: SettingTable, path: Path): Setting | undefined {
   const names = path.filter((part) => typeof part === 'string');
-  let keys: SettingTable = SCHEMA;
+  let keys = root;
   let setting: Setting | undefined;
   for (let at = 0; at < names.length; at++) {
     const name = names[at]!;

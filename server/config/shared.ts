@@ -9,12 +9,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { ATTESTATION_FORMATS } from '../../core/lib/attestation.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
-import { logKeyFile } from './log-settings.ts';
+import { logKeyFile } from '../features/issuance-log/settings.ts';
+import type { Config, ExternalSecret } from './config.ts';
 import { readConfig } from './read.ts';
-import type { Config, ExternalSecret } from './setting/config.ts';
+import { settingNames } from './schema.ts';
 import type { FormatName } from './setting/format.ts';
-import { SCHEMA } from './setting/schema.ts';
-import { SHARED_SETTINGS } from './setting/scope.ts';
+import type { Fields } from './setting/setting.ts';
 import {
   asWritten,
   fieldName,
@@ -44,22 +44,20 @@ export type SharedSettings = {
   readonly hasOwnTls: boolean;
 };
 
-/** The top-level keys and sections that have a shared setting. */
-const SHARED: readonly string[] = SHARED_SETTINGS.map((name) => name.split('.', 1)[0]!);
 /** Settings with these formats are host-specific, except for the client listeners. */
-const OF_A_HOST: ReadonlySet<FormatName> = new Set([
+const HOST_SPECIFIC: ReadonlySet<FormatName> = new Set([
   'path',
   'key-location',
   'peer-url',
   'listen-address',
 ]);
 
-type Fields = Readonly<Record<string, unknown>>;
-
 export function sharedSettings(config: Config): SharedSettings {
-  const defaults = readConfig('[gossip]', 'defaults');
+  const { schema } = config;
+  const defaults = readConfig(schema, '[gossip]', 'defaults');
   const usual = (defaults.ok ? defaults.config : {}) as unknown as Fields;
-  const shared = Object.entries(SCHEMA as SettingTable).filter(([key]) => SHARED.includes(key));
+  const sharedKeys = settingNames(schema.keys, 'cluster').map((name) => name.split('.', 1)[0]);
+  const shared = Object.entries(schema.keys).filter(([key]) => sharedKeys.includes(key));
   const fields = config as unknown as Fields;
   const listeners = { listen_addr: config.listenAddr, ca_listen_addr: config.caListenAddr };
   let settings = {
@@ -69,7 +67,7 @@ export function sharedSettings(config: Config): SharedSettings {
     ...section(Object.fromEntries(shared), fields, usual),
   } as JsonObject;
   for (const secret of config.externalSecrets) {
-    if (SHARED.includes(String(secret.path[0]))) settings = withSource(settings, secret);
+    if (sharedKeys.includes(String(secret.path[0]))) settings = withSource(settings, secret);
   }
   const cas = config.ca.map(({ id, isDefault, keyFile, certFile, rootCertFile }) => {
     const root = existsSync(rootCertFile) ? resolve(rootCertFile) : null;
@@ -93,7 +91,7 @@ function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject 
     const [value, ordinary] = [fields[fieldName(key)], usual[fieldName(key)]];
     if (value === undefined || isDeepStrictEqual(value, ordinary)) continue;
     if (!isSection(setting)) {
-      if (!isOfAHost(setting)) shown[key] = plain(asWritten(setting, value));
+      if (!isHostSpecific(setting)) shown[key] = plain(asWritten(setting, value));
       continue;
     }
     const inside = (each: unknown, like: unknown): JsonObject => {
@@ -123,8 +121,8 @@ function withSource(table: JsonObject, { path, source }: ExternalSecret): JsonOb
   return Object.fromEntries(entries);
 }
 
-function isOfAHost(setting: Leaf): boolean {
-  return 'format' in setting && OF_A_HOST.has(setting.format);
+function isHostSpecific(setting: Leaf): boolean {
+  return 'format' in setting && HOST_SPECIFIC.has(setting.format);
 }
 
 function plain(value: unknown): Json {

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { canonicalIp } from '../../core/lib/names/ip-address.ts';
-import { readConfig } from './read.ts';
+import { readConfig } from '../testing/config.ts';
 import { type Answers, starterConfig } from './starter.ts';
 import { warningsOf } from './warnings.ts';
 

@@ -3,12 +3,12 @@
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
-import { SCHEMA } from './setting/schema.ts';
 import { isSection, type SettingTable } from './setting/setting.ts';
 
 const MAX_LISTED = 8;
 
 export function describeUnknownKey(
+  root: SettingTable,
   key: string,
   siblings: SettingTable,
   label: string,
@@ -16,7 +16,7 @@ export function describeUnknownKey(
   const where = label === '' ? '' : ` in ${label}`;
   const message = `unknown ${label === '' ? 'key or section' : 'key'} ${quote(key)}${where}`;
   const close = nearest(key, Object.keys(siblings));
-  const homes = sectionsWith(key, SCHEMA, '').filter((home) => home !== label);
+  const homes = sectionsWith(key, root, '').filter((home) => home !== label);
   if (homes.length > 0) {
     const homeNames = homes.slice(0, MAX_LISTED).map((home) => home || 'the top of the file');
     return { message, fix: `move it to ${homeNames.join(' or ')}` };

@@ -1,4 +1,4 @@
-// A conflict between settings that are each valid on their own.
+// A conflict between settings that are each valid on their own, and helpers to report one.
 
 import type { Path } from './locate.ts';
 
@@ -7,4 +7,47 @@ export interface Violation {
   readonly paths: readonly Path[];
   readonly message: string;
   readonly fix: string;
+}
+
+export function violation(
+  paths: readonly Path[],
+  message: string,
+  fix: string,
+): readonly Violation[] {
+  return [{ paths, message, fix }];
+}
+
+/** Two settings that must be set together or not at all. */
+export function together(
+  section: Path,
+  left: string,
+  leftValue: unknown,
+  right: string,
+  rightValue: unknown,
+): readonly Violation[] {
+  if ((leftValue === undefined) === (rightValue === undefined)) return [];
+  const missing = leftValue === undefined ? left : right;
+  const given = leftValue === undefined ? right : left;
+  return violation(
+    [
+      [...section, given],
+      [...section, missing],
+    ],
+    `${given} is set without ${missing}`,
+    `add ${missing}, or remove ${given}`,
+  );
+}
+
+/** Settings in `section` that `cause` depends on. `subject` starts the message. */
+export function required(
+  section: string,
+  cause: string,
+  subject: string,
+  values: Readonly<Record<string, unknown>>,
+): readonly Violation[] {
+  const missing = Object.keys(values).filter((key) => values[key] === undefined);
+  if (missing.length === 0) return [];
+  const names = missing.join(' and ');
+  const paths = [cause, ...missing].map((key) => [section, key]);
+  return violation(paths, `${subject} also need ${names}`, `set ${names} in [${section}]`);
 }

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readConfig, SCHEMA } from '../testing/config.ts';
 import { exampleConfig } from './example.ts';
-import { readConfig } from './read.ts';
 import { HOUSE_CA } from './testing/house-ca.ts';
 import { warningsOf } from './warnings.ts';
 
@@ -86,7 +86,7 @@ const DOUBTFUL: readonly (readonly [text: string, warning: RegExp])[] = [
 ];
 
 const FINE: readonly string[] = [
-  exampleConfig(),
+  exampleConfig(SCHEMA),
   HOST,
   // The load balancer of a cluster has its own ports.
   'base_url = "https://ca.test"\nlisten_addr = "[::]:8443"\nca_listen_addr = "[::]:8080"\n' +

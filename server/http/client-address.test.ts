@@ -4,9 +4,9 @@ import { connect } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../io/http/listen.ts';
-import { readConfig } from '../config/index.ts';
 import { edge } from '../features/acme/http/edge.ts';
 import type { Answerer } from '../node/engine.ts';
+import { readConfig } from '../testing/config.ts';
 import { clientAddress, clientsBy } from './client-address.ts';
 import { createServer } from './server.ts';
 

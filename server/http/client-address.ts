@@ -10,7 +10,7 @@ import {
   networkText,
   parseNetwork,
 } from '../../core/lib/names/ip-network.ts';
-import type { Config } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
 
 /** IPv6 clients are grouped by prefix, since one customer has at least a /64. */
 const IPV6_BITS = 64;

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
-import { readConfig } from '../config/index.ts';
+import { readConfig } from '../testing/config.ts';
 import { requireFree } from './listeners.ts';
 
 const REQUEST = 'POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n';

@@ -4,8 +4,8 @@
 
 import { createServer, type Server } from 'node:http';
 import { listen } from '../../io/http/listen.ts';
+import type { Config } from '../config/config.ts';
 import { sharesAdminPort } from '../config/peer-address.ts';
-import type { Config } from '../config/setting/config.ts';
 
 type Name = 'acme' | 'admin' | 'ca' | 'gossip';
 

@@ -10,7 +10,8 @@ import type { Log, LogFields } from '../../io/log.ts';
 import { accountOf, OperatorError } from '../../io/operator-error.ts';
 import { readCertificates, readPrivateKey } from '../../io/pki/credentials.ts';
 import { fromPem, toPem } from '../../io/pki/pem.ts';
-import type { Config, TlsConfig } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
+import type { TlsConfig } from '../config/node/settings.ts';
 
 /** A certificate chain and its key, in PEM. */
 export interface TlsIdentity {

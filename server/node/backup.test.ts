@@ -24,9 +24,9 @@ import { batchOf, sampleRecord } from '../../io/store/testing/samples.contract.t
 import { MARIADB, POSTGRES, suiteOn } from '../../io/store/testing/test-database.ts';
 import { until } from '../../tools/rig/until.ts';
 import { runCommand } from '../cli/testing/command.ts';
-import { loadConfig, readConfig } from '../config/index.ts';
-import type { DatabaseConfig } from '../config/setting/config.ts';
+import type { DatabaseConfig } from '../config/node/settings.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
+import { loadConfig, readConfig } from '../testing/config.ts';
 import { receives, withMembers } from '../testing/members.ts';
 import { backUp } from './backup.ts';
 import { awaitStore, openStore } from './store.ts';

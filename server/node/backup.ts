@@ -18,13 +18,14 @@ import {
   writeBackup,
 } from '../../io/store/sql/sqlite-backup.ts';
 import type { Store } from '../../io/store/store.ts';
-import { logKeyFile } from '../config/log-settings.ts';
-import { clusterSecretFile } from '../config/secret-file.ts';
-import type { Config, DatabaseConfig } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
+import type { DatabaseConfig } from '../config/node/settings.ts';
 import {
   encryptedSecretText,
   portableSecretFile,
 } from '../features/ca/authority/cluster-secret-file.ts';
+import { clusterSecretFile } from '../features/ca/settings/cas.ts';
+import { logKeyFile } from '../features/issuance-log/settings.ts';
 import { databasePlace, openSnapshot, openStore } from './store.ts';
 
 /** RFC 7914: 128 MiB and some tenths of a second for each guess. */

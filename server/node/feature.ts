@@ -3,6 +3,7 @@
 // small tables. Everything else is loaded on demand, through a function that calls `import()`.
 
 import type { Command } from '../cli/command.ts';
+import type { Settings } from '../config/schema.ts';
 import type { JobContext, Task } from './jobs.ts';
 
 export interface Feature {
@@ -12,4 +13,6 @@ export interface Feature {
   readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
   /** Its `akamu` commands. Wrap each handler in `lazy`. */
   readonly commands?: readonly Command[];
+  /** Its part of akamu.toml. */
+  readonly settings?: () => Promise<Settings>;
 }

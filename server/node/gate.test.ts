@@ -15,8 +15,8 @@ import { Cluster } from '../../core/testing/cluster.ts';
 import { accepted } from '../../core/testing/expect.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../core/testing/rig.ts';
 import { runs } from '../../core/testing/runs.ts';
-import { readConfig } from '../config/index.ts';
 import { rulesOf } from '../features/acme/rules.ts';
+import { readConfig } from '../testing/config.ts';
 
 /**
  * The oracle's view of names and patterns: a path in a tree, from the root down. The labels of a domain

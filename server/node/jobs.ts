@@ -6,7 +6,8 @@
 import type { ClientTls } from '../../io/files/client-tls.ts';
 import type { Log } from '../../io/log.ts';
 import type { Reader } from '../../io/store/reader.ts';
-import type { Config, Destination } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
+import type { Destination } from '../config/node/settings.ts';
 import type { Room } from '../host/disk.ts';
 import type { OperatorSide, OperatorView } from './engine.ts';
 

@@ -5,18 +5,13 @@
 import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Report } from '../../core/lib/event.ts';
 import type { Log } from '../../io/log.ts';
-import {
-  type ConfigError,
-  effectiveConfig,
-  type LoadedConfig,
-  type LoadResult,
-  openings,
-  renderErrors,
-  unenforceableProfiles,
-} from '../config/index.ts';
-import type { Config } from '../config/setting/config.ts';
+import type { Config } from '../config/config.ts';
+import { effectiveConfig } from '../config/effective.ts';
+import { type ConfigError, renderErrors } from '../config/error.ts';
+import type { LoadedConfig, LoadResult } from '../config/load.ts';
+import { reloadChanges, reloadErrors } from '../config/reload.ts';
+import { unenforceableProfiles } from '../features/acme/settings/policy.ts';
 import { nodeEvent } from './events.ts';
-import { reloadChanges } from './reload.ts';
 
 /** The result of a reload. Settings are named as in the file: `section.key`. */
 export type Reloaded =
@@ -98,7 +93,7 @@ export class LiveConfig {
     const unenforceable = this.#canImposeProfiles()
       ? []
       : unenforceableProfiles(this.#current, loaded);
-    return [...openings(this.#current, loaded), ...unenforceable];
+    return [...reloadErrors(this.#current, loaded), ...unenforceable];
   }
 }
 

@@ -15,7 +15,7 @@ import { ServerAway, type Session, SILENCE_SECS } from '../../io/store/sql/sessi
 import { openSqlite } from '../../io/store/sql/sqlite.ts';
 import { readSqlite } from '../../io/store/sql/sqlite-reader.ts';
 import { type Store, StoreError } from '../../io/store/store.ts';
-import type { DatabaseConfig } from '../config/setting/config.ts';
+import type { DatabaseConfig } from '../config/node/settings.ts';
 
 const RETRY_MS = 2_000;
 /** If opening takes longer, it is probably waiting for another process. */

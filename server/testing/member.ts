@@ -19,8 +19,7 @@ import type { Reader } from '../../io/store/reader.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { Refusals } from '../api/refusals.ts';
-import { readConfig } from '../config/index.ts';
-import type { GossipConfig } from '../config/setting/config.ts';
+import type { GossipConfig } from '../config/node/gossip.ts';
 import { sharedSettings } from '../config/shared.ts';
 import { openConsole } from '../console/console.ts';
 import type { LogKey } from '../driver.ts';
@@ -43,6 +42,7 @@ import { openReader, openStore } from '../node/store.ts';
 import { adminHandler, adminServer } from '../serve-admin.ts';
 import { ServerEngine } from '../serve-engine.ts';
 import { exposition, watchCore } from '../serve-metrics.ts';
+import { readConfig } from './config.ts';
 
 export const BASE_URL = 'https://acme.test';
 

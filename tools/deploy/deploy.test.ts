@@ -8,8 +8,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
 import { METRICS } from '../../io/metrics.ts';
-import { readConfig } from '../../server/config/index.ts';
 import { ownUrl } from '../../server/config/peer-address.ts';
+import { readConfig } from '../../server/testing/config.ts';
 import { ALERTS } from './alerts.ts';
 import { DEPLOYED } from './files.ts';
 

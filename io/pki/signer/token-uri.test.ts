@@ -1,9 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { renderErrors } from '../../../server/config/error.ts';
 import { fileSettings } from '../../../server/config/file-settings.ts';
-import { readConfig, renderErrors } from '../../../server/config/index.ts';
-import { logKeyFile } from '../../../server/config/log-settings.ts';
-import { clusterSecretFile } from '../../../server/config/secret-file.ts';
+import { clusterSecretFile } from '../../../server/features/ca/settings/cas.ts';
+import { logKeyFile } from '../../../server/features/issuance-log/settings.ts';
+import { readConfig } from '../../../server/testing/config.ts';
 import { parseTokenUri } from './token-uri.ts';
 
 const MODULE = '?module-path=/lib/p11.so';

@@ -1,7 +1,7 @@
 // Response schemas for statistics, the configuration and errors.
 
 import type { SqliteInfo } from '../../../io/store/store.ts';
-import type { ConfigError } from '../../config/index.ts';
+import type { ConfigError } from '../../config/error.ts';
 import type { Day, Reason, Statistics, Week } from '../../features/acme/queries/statistics.ts';
 import { SETTINGS_DRIFT } from '../../features/cluster/schemas.ts';
 import type { ChannelTest } from '../../features/notifications/channels.ts';

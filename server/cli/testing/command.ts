@@ -1,6 +1,7 @@
 // Runs a command line in this process and captures its output.
 
 import { COMMANDS, hostProof } from '../../commands.ts';
+import { SCHEMA } from '../../testing/config.ts';
 import type { Context } from '../command.ts';
 import { runCommandLine } from '../run.ts';
 
@@ -26,6 +27,7 @@ export async function runCommand(
     isJournal: false,
     version: '1.2.3',
     env: {},
+    schema: async () => SCHEMA,
     serve: async () => {},
     simulator: async () => (await import('../../../sim/cli/simulator.ts')).simulator('akamu sim'),
     hostProof,

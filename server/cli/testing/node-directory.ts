@@ -3,10 +3,11 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { loadConfig, renderErrors } from '../../config/index.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import { renderErrors } from '../../config/error.ts';
 import { plainConfig } from '../../features/ca/authorities.ts';
 import { openCa } from '../../features/ca/authority/ca.ts';
+import { loadConfig } from '../../testing/config.ts';
 
 /** Creates the directory and makes it the working directory. */
 export function enter(directory: string, files: Readonly<Record<string, string>> = {}): void {

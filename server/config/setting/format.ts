@@ -1,6 +1,6 @@
 // The formats of text settings. Each entry checks a value and suggests a fix.
 // Invariant: a check is a pure function of the text, and never quotes text that may be a secret.
-// Never here: constraints between settings (server/config/relations.ts).
+// Never here: constraints between settings.
 
 import { isIP } from 'node:net';
 import { equalBytes } from '../../../core/lib/bytes.ts';

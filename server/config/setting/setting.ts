@@ -1,52 +1,58 @@
-// The types that describe a setting of akamu.toml: its shape, default and documentation. The
-// parser, the example file and the docs are all driven by tables of these.
-// Invariant: `Keys<T>` has exactly one setting per field of T, with a shape that yields the field's
-// type. Never here: individual settings (schema.ts), or checking values (server/config/check.ts).
+// The types that describe a setting of akamu.toml: its shape, default, scope and documentation.
+// Invariant: a section's type is inferred from its table (`Values`), so a setting is declared once.
+// Never here: individual settings, or checking values (check-value.ts).
 
 import type { FormatName } from './format.ts';
 
-/** The text that the example file shows above a setting. */
-export interface Words {
+export interface Common {
+  /** The text that the example file shows above the setting. */
   readonly doc: string;
   /** What goes wrong with a bad value, where that is not obvious. */
   readonly breaks?: string;
+  /** A change takes effect without a restart. In a section, this covers all its settings. */
+  readonly reloadable?: true;
 }
 
+/**
+ * `cluster` if a difference between nodes would change what clients get, or which rules apply to
+ * them. Nodes compare those settings and report drift.
+ */
+export type Scope = 'cluster' | 'node';
+
 /** Where a value comes from when the file has none. Exactly one of the four is given. */
-export interface Presence<T> {
+type Presence<T> = {
   readonly default?: T;
-  /** Describes a default that is derived from another setting (server/config/derived.ts). */
+  /** Describes a default that depends on other settings, which `Settings.complete` computes. */
   readonly derived?: string;
   readonly required?: true;
   readonly optional?: true;
   /** Shown in the example file when there is no default; always a valid value. */
   readonly example?: T;
-}
+} & (
+  | { default: T }
+  | ({ example: T } & ({ derived: string } | { required: true } | { optional: true }))
+);
 
-type Present<T> =
-  | { readonly default: T; readonly example?: T }
-  | { readonly derived: string; readonly example: T }
-  | { readonly required: true; readonly example: T };
-type Absent<T> = { readonly optional: true; readonly example: T };
-
-export interface TextShape {
+interface TextShape {
   readonly type: 'text';
   readonly format: FormatName;
+  /** For a path that is not just read: the server owns `state`, and only writes `output`. */
+  readonly use?: 'state' | 'output';
 }
-export interface IntegerShape {
+interface IntegerShape {
   readonly type: 'integer';
   readonly unit: 'seconds' | 'days' | 'years' | 'bytes' | 'port' | 'count';
   readonly min: number;
   readonly max: number;
 }
-export interface FlagShape {
+interface FlagShape {
   readonly type: 'flag';
 }
-export interface ChoiceShape<T extends string = string> {
+interface ChoiceShape {
   readonly type: 'choice';
-  readonly values: readonly T[];
+  readonly values: readonly string[];
 }
-export interface TextsShape {
+interface TextsShape {
   readonly type: 'texts';
   readonly format: FormatName;
   readonly min: number;
@@ -54,12 +60,12 @@ export interface TextsShape {
   /** A list of one may be written as a plain string. */
   readonly orSingle?: true;
 }
-export interface ChoicesShape<T extends string = string> {
+interface ChoicesShape {
   readonly type: 'choices';
-  readonly values: readonly T[];
+  readonly values: readonly string[];
   readonly min: number;
 }
-export interface TextMapShape {
+interface TextMapShape {
   readonly type: 'text-map';
   readonly nameFormat: FormatName;
   readonly format: FormatName;
@@ -67,81 +73,74 @@ export interface TextMapShape {
 }
 
 /** A table of settings. If absent, it is undefined when optional and all defaults otherwise. */
-export interface SectionShape<T = unknown> extends Words {
+interface SectionShape extends Common {
   readonly type: 'section';
-  readonly keys: KeysOf<T>;
+  readonly keys: SettingTable;
   readonly optional?: true;
 }
 /** An array of tables. With `min: 1`, a file that has none gets one with all defaults. */
-export interface SectionsShape<T = unknown> extends Words {
+interface SectionsShape extends Common {
   readonly type: 'sections';
-  readonly keys: KeysOf<T>;
+  readonly keys: SettingTable;
   readonly min: 0 | 1;
   readonly max: number;
 }
 /** Tables under names the operator chooses. */
-export interface SectionMapShape<T = unknown> extends Words {
+interface SectionMapShape extends Common {
   readonly type: 'section-map';
-  readonly keys: KeysOf<T>;
+  readonly keys: SettingTable;
   readonly nameFormat: FormatName;
   readonly exampleName: string;
   readonly max: number;
 }
 
-type LeafShape =
-  | TextShape
-  | IntegerShape
-  | FlagShape
-  | ChoiceShape
-  | TextsShape
-  | ChoicesShape
-  | TextMapShape;
+type LeafOf<Shape, T> = Shape & Common & { readonly scope: Scope } & Presence<T>;
 
-export type Leaf = LeafShape & Words & Presence<LeafValue>;
+export type Leaf =
+  | LeafOf<TextShape | ChoiceShape, string>
+  | LeafOf<IntegerShape, number>
+  | LeafOf<FlagShape, boolean>
+  | LeafOf<TextsShape | ChoicesShape, readonly string[]>
+  | LeafOf<TextMapShape, Readonly<Record<string, string>>>;
 export type Section = SectionShape | SectionsShape | SectionMapShape;
 export type Setting = Leaf | Section;
 export type SettingTable = Readonly<Record<string, Setting>>;
-export type LeafValue =
-  | string
-  | number
-  | boolean
-  | readonly string[]
-  | Readonly<Record<string, string>>;
+export type LeafValue = NonNullable<Leaf['default']>;
+/** A section's values by field name, for code that walks the schema. */
+export type Fields = Readonly<Record<string, unknown>>;
 
-/** The settings of an interface: one per field, under its TOML name. */
-export type Keys<T> = {
-  readonly [K in keyof T & string as SnakeCase<K>]-?: undefined extends T[K]
-    ? SettingFor<Exclude<T[K], undefined>, true>
-    : SettingFor<T[K], false>;
+/** The values that a table of settings yields, by field name. */
+export type Values<Table> = {
+  readonly [Key in keyof Table & string as FieldName<Key>]:
+    | Value<Table[Key]>
+    | (Table[Key] extends { optional: true } ? undefined : never);
 };
 
-type KeysOf<T> = unknown extends T ? SettingTable : Keys<T>;
+type Value<S> = S extends { type: Setting['type'] } ? ValueByType<Element<S>>[S['type']] : never;
 
-type SettingFor<T, Optional extends boolean> = [T] extends [boolean]
-  ? LeafFor<FlagShape, boolean, Optional>
-  : [T] extends [number]
-    ? LeafFor<IntegerShape, number, Optional>
-    : [T] extends [string]
-      ? LeafFor<string extends T ? TextShape : ChoiceShape<T>, T, Optional>
-      : [T] extends [ReadonlyMap<string, infer V>]
-        ? [V] extends [string]
-          ? LeafFor<TextMapShape, Readonly<Record<string, string>>, Optional>
-          : SectionMapShape<V>
-        : [T] extends [readonly (infer E)[]]
-          ? [E] extends [string]
-            ? LeafFor<ListShape<E & string>, readonly E[], Optional>
-            : SectionsShape<E>
-          : SectionShape<T> & (Optional extends true ? { readonly optional: true } : unknown);
+/** A section's fields, or one of a setting's choices. */
+type Element<S> = S extends { keys: infer Table }
+  ? Values<Table>
+  : S extends { values: readonly (infer Choice)[] }
+    ? Choice
+    : never;
 
-type ListShape<E extends string> = string extends E ? TextsShape : ChoicesShape<E>;
+interface ValueByType<T> {
+  text: string;
+  integer: number;
+  flag: boolean;
+  choice: T;
+  texts: readonly string[];
+  choices: readonly T[];
+  'text-map': ReadonlyMap<string, string>;
+  section: T;
+  sections: readonly T[];
+  'section-map': ReadonlyMap<string, T>;
+}
 
-type LeafFor<Shape, T, Optional extends boolean> = Shape &
-  Words &
-  (Optional extends true ? Absent<T> : Present<T>);
-
-type SnakeCase<S extends string> = S extends `${infer Head}${infer Tail}`
-  ? `${Head extends Lowercase<Head> ? Head : `_${Lowercase<Head>}`}${SnakeCase<Tail>}`
-  : '';
+type FieldName<Key extends string> = Key extends `${infer Head}_${infer Tail}`
+  ? `${Head}${Capitalize<FieldName<Tail>>}`
+  : Key;
 
 /** `order_expiry_secs` is `orderExpirySecs` in the program. */
 export function fieldName(key: string): string {

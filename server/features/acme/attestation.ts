@@ -9,7 +9,7 @@ import {
   type AttestationRoots,
 } from '../../../core/lib/attestation.ts';
 import { readTrustAnchors } from '../../../io/pki/trust-anchors.ts';
-import type { AttestationConfig } from '../../config/setting/config.ts';
+import type { AttestationConfig } from './settings/challenges.ts';
 
 /** Undefined if no roots are configured. Throws FileError. */
 export function attestationRoots(config: AttestationConfig): AttestationRoots | undefined {

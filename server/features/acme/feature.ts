@@ -6,4 +6,5 @@ import { ACME_COMMANDS } from './commands.ts';
 export const acmeFeature: Feature = {
   name: 'acme',
   commands: ACME_COMMANDS,
+  settings: async () => (await import('./settings/server.ts')).settings,
 };

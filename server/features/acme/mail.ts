@@ -3,17 +3,15 @@
 
 import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import { challengeSmtpUrl } from './settings/challenges.ts';
 import type { MailWay } from './validate/email-reply-00.ts';
 import { type AnswerReading, type Judge, readAnswer } from './validate/mail-answer.ts';
 
 /** Undefined if email challenges are not configured. */
-export function mailWayOf(
-  { emailChallenge, notices }: Config,
-  tls: ClientTls,
-  log: Log,
-): MailWay | undefined {
-  const { domains, fromAddress: from, replyTo, smtpUrl = notices.smtpUrl } = emailChallenge;
+export function mailWayOf(config: Config, tls: ClientTls, log: Log): MailWay | undefined {
+  const { domains, fromAddress: from, replyTo } = config.emailChallenge;
+  const smtpUrl = challengeSmtpUrl(config);
   if (domains.length === 0 || from === undefined || smtpUrl === undefined) return undefined;
   const report = (reason: string) => log.error('acme', 'cannot send a challenge email', { reason });
   return { server: { url: smtpUrl, tls }, report, from, ...(replyTo !== undefined && { replyTo }) };

@@ -11,11 +11,11 @@ import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/cont
 import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { OID } from '../../../io/pki/x509/oids.ts';
-import { defaultFirst } from '../../config/derived.ts';
-import { issuesWithoutProfile } from '../../config/index.ts';
-import type { CaConfig, Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
 import { type Authorities, issuingFrom } from '../ca/issuers.ts';
+import { type CaConfig, defaultFirst } from '../ca/settings/cas.ts';
+import { issuesWithoutProfile } from '../ca/settings/profiles.ts';
 import { profilesOf } from './profiles.ts';
 import { rulesOf } from './rules.ts';
 

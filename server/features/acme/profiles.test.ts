@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createLog } from '../../../io/log.ts';
-import { readConfig } from '../../config/index.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import { readConfig } from '../../testing/config.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
 import { profilesOf, warnOfProfiles } from './profiles.ts';
 

@@ -7,14 +7,10 @@ import type { CertificateTerms, LeafKeyUsage } from '../../../core/features/ca/i
 import { ownValue } from '../../../core/lib/json.ts';
 import type { DottedOid } from '../../../core/lib/x509.ts';
 import type { Log } from '../../../io/log.ts';
-import { profilesIn, validitySecsOf } from '../../config/index.ts';
-import type {
-  Config,
-  KeyUsage,
-  ProfileConfig,
-  SubjectConfig,
-} from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import type { KeyUsage, ProfileConfig, SubjectConfig } from '../ca/settings/profiles.ts';
+import { profilesIn, validitySecsOf } from '../ca/settings/profiles.ts';
 
 const USAGES: { readonly [usage in KeyUsage]: LeafKeyUsage } = {
   digital_signature: 'digitalSignature',

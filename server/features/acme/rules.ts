@@ -5,7 +5,8 @@ import type { OrderRules, Rules } from '../../../core/features/acme/contract/rul
 import { bytesToIp, mappedIpv4 } from '../../../core/lib/names/ip-address.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
 import type { Subtrees } from '../../../core/lib/names/name-constraints.ts';
-import type { AccountPolicyConfig, Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import type { AccountPolicyConfig } from './settings/policy.ts';
 
 export function rulesOf({ policy }: Pick<Config, 'policy'>): OrderRules | undefined {
   const { ordersPerName, ordersPerAddress, accountsPerAddress } = policy;

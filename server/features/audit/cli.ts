@@ -33,7 +33,7 @@ export async function showAudit(values: OptionValues, context: Context): Promise
   if (!Number.isInteger(limit) || limit < 1) {
     throw new UsageError('--limit must be a positive integer');
   }
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const query = new URLSearchParams({ limit: String(Math.min(limit, PAGE)) });
   for (const word of textOption(values, 'text')?.split(' ') ?? []) query.append('text', word);
   const since = textOption(values, 'since');
@@ -68,7 +68,7 @@ export async function verifyAudit(values: OptionValues, context: Context): Promi
     if (skipped > 0) context.stderr(`other syslog messages skipped: ${skipped}\n`);
     return showVerdicts(verdicts, values, context, `${printable(file)} is empty`);
   }
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   return showVerdicts(await ofNodes(config), values, context, 'there is no audit log yet');
 }
 

@@ -6,4 +6,5 @@ import { AUDIT_COMMANDS } from './commands.ts';
 export const auditFeature: Feature = {
   name: 'audit',
   commands: AUDIT_COMMANDS,
+  settings: async () => (await import('./settings.ts')).settings,
 };

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../../config/index.ts';
+import { readConfig } from '../../testing/config.ts';
 import { caAddresses } from './addresses.ts';
 
 function addresses(text: string): ReturnType<typeof caAddresses> {

@@ -7,7 +7,8 @@ import { caUrl } from '../../../core/features/ca/paths.ts';
 import { type Identifier, readDnsName, readIpAddress } from '../../../core/lib/names/identifier.ts';
 import { parseListenAddress } from '../../../io/address.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
-import type { CaConfig, Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import type { CaConfig } from './settings/cas.ts';
 
 /** An absent URL is left out of certificates. */
 export interface CaAddresses {

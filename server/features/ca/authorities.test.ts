@@ -10,9 +10,9 @@ import type { Record } from '../../../core/crdt/record.ts';
 import { createLog, type Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
-import { readConfig } from '../../config/index.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { openStore } from '../../node/store.ts';
+import { readConfig } from '../../testing/config.ts';
 import {
   openAuthorities,
   refuseByClock,

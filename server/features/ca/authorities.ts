@@ -18,9 +18,8 @@ import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
 import { type FoundRow, recordOf } from '../../../io/store/row.ts';
 import type { Store } from '../../../io/store/store.ts';
-import { defaultFirst } from '../../config/derived.ts';
-import { clusterSecretFile } from '../../config/secret-file.ts';
-import type { CaConfig, Config, DatabaseConfig } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import type { DatabaseConfig } from '../../config/node/settings.ts';
 import { implausible } from '../../host/build-date.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import { databaseName, openReader } from '../../node/store.ts';
@@ -33,6 +32,7 @@ import type { Lineage } from './authority/database-match.ts';
 import { copyOf } from './authority/replaced-key.ts';
 import { localCopy, sharedCopy } from './copies.ts';
 import type { Authorities } from './issuers.ts';
+import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const FACT = 'ca/';

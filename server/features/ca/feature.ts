@@ -6,4 +6,5 @@ import { CA_COMMANDS } from './commands.ts';
 export const caFeature: Feature = {
   name: 'ca',
   commands: CA_COMMANDS,
+  settings: async () => (await import('./settings/cas.ts')).settings,
 };

@@ -4,12 +4,12 @@
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import type { SignedRequest } from '../../cli/command.ts';
-import { clusterSecretFile } from '../../config/secret-file.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { hostProof } from '../operators/host-proof.ts';
 import { openKey } from './authority/checks.ts';
 import { firstSecret, readSecretFile } from './authority/cluster-secret-file.ts';
 import { caPaths } from './authority/config.ts';
+import { clusterSecretFile } from './settings/cas.ts';
 
 /** An Authorization header for a request; undefined where this user cannot read the secret. */
 export function proofFor(config: Config, request: SignedRequest): string | undefined {

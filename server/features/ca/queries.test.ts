@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
-import { readConfig } from '../../config/index.ts';
+import { readConfig } from '../../testing/config.ts';
 import { plainConfig } from './authorities.ts';
 import { openCa } from './authority/ca.ts';
 import { type CaSource, describeCas } from './queries.ts';

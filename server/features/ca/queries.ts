@@ -11,13 +11,14 @@ import { fromPem, toPem } from '../../../io/pki/pem.ts';
 import { commonNamesOf } from '../../../io/pki/x509/name.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { type CertificateSummary, summarize } from '../../../io/pki/x509/summary.ts';
-import { isRetired, issuesWithoutProfile } from '../../config/index.ts';
-import type { CaConfig, Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { profilesOf } from '../acme/profiles.ts';
 import { caAddresses, successorAddresses } from './addresses.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { predatesRotation } from './authority/sealed-key.ts';
 import { type Authorities, issuingFrom } from './issuers.ts';
+import type { CaConfig } from './settings/cas.ts';
+import { isRetired, issuesWithoutProfile } from './settings/profiles.ts';
 
 export interface ChainCertificate extends CertificateSummary {
   readonly role: 'intermediate' | 'root';

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createLog } from '../../../io/log.ts';
 import { createMetrics } from '../../../io/metrics.ts';
-import { readConfig } from '../../config/index.ts';
+import { readConfig } from '../../testing/config.ts';
 import { openCa } from './authority/ca.ts';
 import { firstSecret } from './authority/cluster-secret-file.ts';
 import { warnOfExpiry, watchAuthorities } from './watch.ts';

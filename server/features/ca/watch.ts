@@ -10,12 +10,12 @@ import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
-import { isRetired } from '../../config/index.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import { type CaFiles, type CaSource, readCaFiles, reopenAuthorities } from './authorities.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import type { Authorities } from './issuers.ts';
+import { isRetired } from './settings/profiles.ts';
 
 export interface Watched {
   readonly config: () => Config;

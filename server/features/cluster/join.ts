@@ -22,7 +22,7 @@ import {
 } from '../../../io/peer/identity/node-keys.ts';
 import { Notices } from '../../../io/peer/peer-log.ts';
 import type { Store } from '../../../io/store/store.ts';
-import type { GossipConfig } from '../../config/setting/config.ts';
+import type { GossipConfig } from '../../config/node/gossip.ts';
 import type { SharedSettings } from '../../config/shared.ts';
 import type { NodeSecret } from './node-secret.ts';
 import { channelLimits, gossipOptions } from './options.ts';

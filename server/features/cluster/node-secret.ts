@@ -9,9 +9,7 @@ import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { type KeySettings, protectionOf } from '../../../io/pki/signer/sealed-secret.ts';
 import type { Store } from '../../../io/store/store.ts';
-import { defaultFirst } from '../../config/derived.ts';
-import { clusterSecretFile } from '../../config/secret-file.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { databaseName } from '../../node/store.ts';
 import {
   firstSecret,
@@ -20,6 +18,7 @@ import {
   writeSecretFile,
 } from '../ca/authority/cluster-secret-file.ts';
 import type { Authorities } from '../ca/issuers.ts';
+import { clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 
 /** The metadata entry with the fingerprint of the secret that the database was last used with. */
 const FINGERPRINT = 'cluster-secret';

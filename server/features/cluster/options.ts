@@ -13,9 +13,10 @@ import type { ChannelLimits } from '../../../io/peer/channel/channel.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { readDescriptor } from '../../../io/peer/identity/descriptor.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
+import type { Config } from '../../config/config.ts';
 import { fingerprints } from '../../config/fingerprints.ts';
+import type { GossipConfig } from '../../config/node/gossip.ts';
 import { ownUrl } from '../../config/peer-address.ts';
-import type { Config, GossipConfig } from '../../config/setting/config.ts';
 
 /**
  * The size of a delta: large enough that a new node syncs quickly, small enough that merging one

@@ -2,7 +2,7 @@
 // A node with no configured peers starts no gossip rounds, so none fails and `reachable` stays true.
 // Invariant: a peer that answers each of this node's rounds is never overdue.
 
-import type { GossipConfig } from '../../config/setting/config.ts';
+import type { GossipConfig } from '../../config/node/gossip.ts';
 
 /** In a shuffled rotation, almost two rotations can pass between two turns of one peer. */
 const MAX_ROTATIONS = 4;

@@ -8,7 +8,7 @@ import { OperatorError } from '../../../io/operator-error.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { requireThisHost } from '../../cli/remote.ts';
 import { findServer, show } from '../../cli/server-command.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { backUp, restore } from '../../node/backup.ts';
 import { databasePlace } from '../../node/store.ts';
 
@@ -16,7 +16,7 @@ const BYTES_PER_MIB = 1_048_576;
 
 export async function saveBackup(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;
-  const config = localConfig(values, context);
+  const config = await localConfig(values, context);
   requirePlace(file, values.has('force'));
   const passphrase = passphraseOf(values);
   if (passphrase !== undefined) requireLength(passphrase);
@@ -31,7 +31,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
 
 export async function restoreBackup(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;
-  const config = localConfig(values, context);
+  const config = await localConfig(values, context);
   const restored = await restore(config, file, passphraseOf(values), values.has('force'));
   show(values, context, restored, ({ records, files, before }) => {
     const lines = [`restored ${records} records to ${databasePlace(config.database)}`];
@@ -42,7 +42,7 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
 }
 
 /** The local node's configuration. No server is contacted. */
-function localConfig(values: OptionValues, context: Context): Config {
+function localConfig(values: OptionValues, context: Context): Promise<Config> {
   requireThisHost(values, context.env);
   const local = new Map([...values].filter(([name]) => name !== 'server'));
   return findServer(local, { ...context, env: {} }, 'database');

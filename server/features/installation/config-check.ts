@@ -11,18 +11,15 @@ import {
   type OptionValues,
   textOption,
 } from '../../cli/command.ts';
-import {
-  type ConfigError,
-  effectiveConfig,
-  loadConfig,
-  renderErrors,
-  warningsOf,
-} from '../../config/index.ts';
+import type { Config } from '../../config/config.ts';
+import { effectiveConfig } from '../../config/effective.ts';
+import { type ConfigError, renderErrors } from '../../config/error.ts';
+import { loadConfig } from '../../config/load.ts';
 import { sharesAdminPort } from '../../config/peer-address.ts';
-import type { Config } from '../../config/setting/config.ts';
+import { warningsOf } from '../../config/warnings.ts';
 
 export async function checkConfig(values: OptionValues, context: Context): Promise<ExitCode> {
-  const loaded = loadConfig(textOption(values, 'config'));
+  const loaded = loadConfig(await context.schema(), textOption(values, 'config'));
   const asJson = values.has('json');
   if (!loaded.ok) return refuse(loaded.errors, context, asJson);
   // Imported lazily: errors in the text can be reported without the certificate code.

@@ -5,7 +5,7 @@ import type { Context, OptionValues } from '../../cli/command.ts';
 import { findServer, read, show } from '../../cli/server-command.ts';
 
 export async function showConfig(values: OptionValues, context: Context): Promise<void> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const answer = await requestAdmin(server, 'GET', '/admin/config');
   const { config } = read<{ config: object }>(answer, 'config');
   const { stringify } = await import('smol-toml');

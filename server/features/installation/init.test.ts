@@ -6,9 +6,11 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCommand } from '../../cli/testing/command.ts';
-import { exampleConfig, loadConfig, warningsOf } from '../../config/index.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import { exampleConfig } from '../../config/example.ts';
 import { HOUSE_CA } from '../../config/testing/house-ca.ts';
+import { warningsOf } from '../../config/warnings.ts';
+import { loadConfig, SCHEMA } from '../../testing/config.ts';
 
 const test = suite<{ directory: string; before: string }>('init');
 
@@ -95,7 +97,7 @@ test('--yes takes what is proposed, with a terminal and without', async () => {
 test('--full writes every setting and asks nothing', async () => {
   const { code, asked } = await initWith([], '--full');
   assert.equal([code, asked], [0, []]);
-  assert.is(readFileSync('akamu.toml', 'utf8'), exampleConfig());
+  assert.is(readFileSync('akamu.toml', 'utf8'), exampleConfig(SCHEMA));
 });
 
 test('a trial for localhost proposes loopback', async () => {

@@ -14,10 +14,12 @@ import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/
 import { ConfigFile } from '../../cli/config-file.ts';
 import { WIDTH } from '../../cli/layout.ts';
 import type { Prompt } from '../../cli/terminal.ts';
-import { subjectOf } from '../../config/ca-names.ts';
-import { exampleConfig, readConfig } from '../../config/index.ts';
+import { exampleConfig } from '../../config/example.ts';
+import { readConfig } from '../../config/read.ts';
+import type { Schema } from '../../config/schema.ts';
 import { type Answers, starterConfig } from '../../config/starter.ts';
 import { machineName, thisMachine } from '../../host/machine.ts';
+import { subjectOf } from '../ca/settings/checks.ts';
 import {
   addressQuestion,
   CLUSTER_QUESTION,
@@ -55,16 +57,17 @@ export async function initialize(values: OptionValues, context: Context): Promis
     );
     return EXIT.usage;
   }
+  const schema = await context.schema();
   // Scripts that pass no further options rely on getting the full file.
   if (values.has('full') || !(values.has('yes') || given || context.prompt)) {
     return write(
       file,
-      exampleConfig(),
+      exampleConfig(schema),
       context,
       `edit it, then run: akamu config check${file.option}`,
     );
   }
-  const made = dirname(resolve(file.path)) === process.cwd() ? earlierCa() : undefined;
+  const made = dirname(resolve(file.path)) === process.cwd() ? earlierCa(schema) : undefined;
   const answers = await interview(
     values,
     values.has('yes') ? undefined : context.prompt,
@@ -179,8 +182,8 @@ async function answerTo<T>(
 }
 
 /** The name of an existing CA that a server started in this folder would load. */
-function earlierCa(): CaName | undefined {
-  const defaults = readConfig('', 'defaults');
+function earlierCa(schema: Schema): CaName | undefined {
+  const defaults = readConfig(schema, '', 'defaults');
   const subject = defaults.ok ? subjectOf(defaults.config.ca[0]!.certFile) : undefined;
   const [caName, organization] = [subject?.['CN'], subject?.['O']];
   const isOurs = typeof caName === 'string' && typeof organization === 'string';

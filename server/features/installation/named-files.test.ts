@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../../config/index.ts';
+import { readConfig } from '../../testing/config.ts';
 import { openCa } from '../ca/authority/ca.ts';
 import { fileFaults } from './named-files.ts';
 

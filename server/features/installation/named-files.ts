@@ -11,20 +11,21 @@ import { readCertificates, readPrivateKey } from '../../../io/pki/credentials.ts
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { readTrustAnchors } from '../../../io/pki/trust-anchors.ts';
 import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
-import { callsPeers } from '../../config/derived.ts';
-import type { ConfigError, LoadedConfig } from '../../config/index.ts';
+import type { ConfigError } from '../../config/error.ts';
+import type { LoadedConfig } from '../../config/load.ts';
 import type { Path } from '../../config/locate.ts';
-import { logKeyFile } from '../../config/log-settings.ts';
+import { callsPeers } from '../../config/node/gossip.ts';
 import { Places } from '../../config/places.ts';
-import type { CaConfig } from '../../config/setting/config.ts';
 import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { Doubt } from '../ca/authority/chain-warnings.ts';
 import { checkIssuing, openKey, readCertFile } from '../ca/authority/checks.ts';
 import { caPaths } from '../ca/authority/config.ts';
 import { loadIfPresent } from '../ca/authority/files.ts';
+import type { CaConfig } from '../ca/settings/cas.ts';
 import { cosignerIn } from '../issuance-log/cosigners.ts';
 import { readLogKey } from '../issuance-log/key-file.ts';
+import { logKeyFile } from '../issuance-log/settings.ts';
 
 export interface FileFaults {
   /** Errors that would prevent the server from starting. */
@@ -41,7 +42,7 @@ interface Check {
 
 export function fileFaults(loaded: LoadedConfig, nowMs: number): FileFaults {
   const { config, text, file = 'the built-in defaults' } = loaded;
-  const places = new Places(text, file);
+  const places = new Places(config.schema, text, file);
   const checks = [
     ...config.ca.map((ca, index) => caCheck(ca, ['ca', index], nowMs)),
     ...listenerCheck(loaded, nowMs),

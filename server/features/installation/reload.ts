@@ -13,13 +13,9 @@ import {
 } from '../../cli/command.ts';
 import { definitions } from '../../cli/layout.ts';
 import { findServer, read, show } from '../../cli/server-command.ts';
-import {
-  type ConfigError,
-  loadConfig,
-  renderErrors,
-  warningsOf,
-  withoutSettings,
-} from '../../config/index.ts';
+import { type ConfigError, renderErrors } from '../../config/error.ts';
+import { loadConfig } from '../../config/load.ts';
+import { warningsOf, withoutSettings } from '../../config/warnings.ts';
 import type { Reloaded } from '../../node/live-config.ts';
 import { driftRows } from '../cluster/cli/status.ts';
 
@@ -29,13 +25,13 @@ type Success = Extract<Reloaded, { ok: true }>;
 const MAX_VALUE_CHARACTERS = 48;
 
 export async function reloadServer(values: OptionValues, context: Context): Promise<ExitCode> {
-  const own = loadConfig(textOption(values, 'config'), 'none');
+  const own = loadConfig(await context.schema(), textOption(values, 'config'), 'none');
   // The server would find the same errors. Only it can check its external secrets.
   if (!own.ok) return refuse(own.errors, values, context);
   // An empty file has lost the server's address, so we might call a different server.
   const emptied = own.text.trim() === '' ? withoutSettings(own) : undefined;
   if (emptied !== undefined) return refuse([emptied], values, context);
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   try {
     const answer = await requestAdmin(config, 'POST', '/admin/reload');
     if (!values.has('json')) context.stderr(renderErrors(warningsOf(own), 'warning'));

@@ -13,6 +13,7 @@ import { withServiceConfig } from '../../cli/service-config.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { COMMANDS } from '../../commands.ts';
 import type { System } from '../../setup/system.ts';
+import { SCHEMA } from '../../testing/config.ts';
 import { installOn } from './service.ts';
 
 const TEMPLATE = readFileSync(new URL('../../../../deploy/akamu.service', import.meta.url), 'utf8');
@@ -69,9 +70,10 @@ async function install(
   const stderr = (text: string): void => {
     output += text;
   };
-  await installOn(system, new Map(how.force && [['force', true]]), { stderr }).catch((error) =>
-    stderr(accountOf(error)),
-  );
+  await installOn(system, new Map(how.force && [['force', true]]), {
+    stderr,
+    schema: async () => SCHEMA,
+  }).catch((error) => stderr(accountOf(error)));
   return output.replaceAll(root, '');
 }
 

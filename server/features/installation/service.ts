@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { parseDatabaseUrl } from '../../../io/address.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import {
   type Context,
@@ -11,13 +12,8 @@ import {
   type OptionValues,
   textOption,
 } from '../../cli/command.ts';
-import {
-  DEFAULT_CONFIG_FILE,
-  type LoadedConfig,
-  loadConfig,
-  parseDatabaseUrl,
-  renderErrors,
-} from '../../config/index.ts';
+import { renderErrors } from '../../config/error.ts';
+import { DEFAULT_CONFIG_FILE, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { installService } from '../../setup/service.ts';
 import { type System, servicePaths, thisSystem } from '../../setup/system.ts';
@@ -31,7 +27,7 @@ export async function installAsService(values: OptionValues, context: Context): 
 export async function installOn(
   system: System,
   values: OptionValues,
-  context: Pick<Context, 'stderr'>,
+  context: Pick<Context, 'stderr' | 'schema'>,
 ): Promise<ExitCode> {
   const paths = servicePaths(system);
   const usual = [DEFAULT_CONFIG_FILE, paths.config].find((path) => existsSync(path));
@@ -41,7 +37,7 @@ export async function installOn(
       'there is no akamu.toml here; create one with akamu init or akamu cluster join first',
     );
   }
-  const loaded = loadConfig(file, 'none');
+  const loaded = loadConfig(await context.schema(), file, 'none');
   if (!loaded.ok) {
     context.stderr(renderErrors(loaded.errors));
     return EXIT.failure;
@@ -64,7 +60,7 @@ export async function installOn(
 /** An SQLite path in a secret cannot be rewritten, so the service would start a new database. */
 function requireVisibleDatabase({ config, file }: LoadedConfig): void {
   if (!config.externalSecrets.some(({ path }) => path.join('.') === 'database.url')) return;
-  const read = loadConfig(file, 'database');
+  const read = loadConfig(config.schema, file, 'database');
   if (!read.ok || parseDatabaseUrl(read.config.database.url)?.kind !== 'sqlite') return;
   throw new OperatorError(`an SQLite [database] url is no secret; write it directly in ${file}`);
 }

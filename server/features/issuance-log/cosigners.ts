@@ -10,12 +10,12 @@ import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
 import { printable } from '../../../io/printable.ts';
-import { trustAnchorIdOf } from '../../config/log-settings.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { readCheckpoint } from './checkpoint.ts';
 import type { Cosigner } from './cosignature.ts';
 import type { LogReader } from './log-reader.ts';
 import { readNote } from './note.ts';
+import { trustAnchorIdOf } from './settings.ts';
 import { addCheckpointBody, cosignaturesIn, growthProof, readCosigner } from './witness.ts';
 
 interface Witness {

@@ -6,4 +6,5 @@ import { LOG_COMMANDS } from './commands.ts';
 export const issuanceLogFeature: Feature = {
   name: 'issuance-log',
   commands: LOG_COMMANDS,
+  settings: async () => (await import('./settings.ts')).settings,
 };

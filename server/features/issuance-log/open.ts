@@ -8,9 +8,8 @@ import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/cont
 import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
-import { callsPeers } from '../../config/derived.ts';
-import { logKeyFile, trustAnchorIdOf } from '../../config/log-settings.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import { callsPeers } from '../../config/node/gossip.ts';
 import type { LogKey as SigningKey } from '../../driver.ts';
 import { successorAddresses } from '../ca/addresses.ts';
 import { fingerprint, plainConfig } from '../ca/authorities.ts';
@@ -23,6 +22,7 @@ import { openIssuanceLog } from './issuance-log.ts';
 import { makeLogKey, readLogKey } from './key-file.ts';
 import { type LogCa, openLogCa } from './log-ca.ts';
 import type { LogReader } from './log-reader.ts';
+import { logKeyFile, trustAnchorIdOf } from './settings.ts';
 import { VoteFile, votesFile } from './vote-file.ts';
 
 /** The existing key, if any. Throws an OperatorError, or a FolderFault if it is unreadable. */

@@ -9,13 +9,13 @@ import { assert } from '../../../core/lib/assert.ts';
 import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
-import { logKeyFile } from '../../config/log-settings.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { FolderFault, folderFault } from './folder.ts';
 import type { LogReader } from './log-reader.ts';
 import type { LogSigner } from './log-signer.ts';
 import { foundLog, type NodeLog, openNodeLog, requireLogKey } from './open.ts';
+import { logKeyFile } from './settings.ts';
 
 export interface LogHost {
   readonly config: Config;

@@ -10,10 +10,12 @@ import { joinLines } from '../../../core/lib/text.ts';
 import { connectionError } from '../../../io/connection-error.ts';
 import type { ClientTls } from '../../../io/files/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
-import type { Config, Destination, NoticesConfig } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
+import type { Destination } from '../../config/node/settings.ts';
 import { type SmtpServer, sendMail } from '../acme/validate/mailer.ts';
 import { sendOnce } from '../audit/syslog.ts';
 import { type Message, subjectOf, testMessage, textOf } from './message.ts';
+import type { NoticesConfig } from './settings.ts';
 import { webhookBodies } from './webhook-formats.ts';
 
 export interface Channel {

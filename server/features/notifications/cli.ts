@@ -15,7 +15,7 @@ const NO_CHANNELS =
   'no channels are configured; set webhook_url or mail_to in [notices], then run: akamu reload';
 
 export async function testNotifications(values: OptionValues, context: Context): Promise<ExitCode> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const answer = await requestAdmin(config, 'POST', '/admin/notifications/test');
   const tested = read<Tested>(answer, 'channels');
   if (tested.channels.length === 0) throw new AdminFailure(NO_CHANNELS);

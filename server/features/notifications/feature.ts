@@ -7,4 +7,5 @@ export const notificationsFeature: Feature = {
   name: 'notifications',
   jobs: async (context) => (await import('./job.ts')).notificationJobs(context),
   commands: NOTIFICATION_COMMANDS,
+  settings: async () => (await import('./settings.ts')).settings,
 };

@@ -2,8 +2,8 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebhookFormat } from '../../config/setting/config.ts';
 import { messageOf } from './message.ts';
+import type { WebhookFormat } from './settings.ts';
 import { webhookBodies } from './webhook-formats.ts';
 
 const NAMES = Array.from({ length: 200 }, (_, n) => `${'é'.repeat(60)}.host${n}.example.com`);

@@ -4,8 +4,8 @@
 
 import type { Json } from '../../../core/lib/json.ts';
 import { printable } from '../../../io/printable.ts';
-import type { WebhookFormat } from '../../config/setting/config.ts';
 import { type Message, subjectOf, textOf } from './message.ts';
+import type { WebhookFormat } from './settings.ts';
 
 type Format = (message: Message, nowMs: number) => readonly Json[];
 

@@ -24,7 +24,7 @@ import {
   isOwnAddress,
 } from '../../api/caller.ts';
 import type { Caller } from '../../api/route.ts';
-import type { AdminConfig } from '../../config/setting/config.ts';
+import type { AdminConfig } from '../../config/config.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import type { FirstLogin } from './first-login.ts';
 import { HOST_SCHEME, isHostProof } from './host-proof.ts';

@@ -30,7 +30,7 @@ export async function createOperator(values: OptionValues, context: Context): Pr
   const name = textOption(values, 'NAME')!;
   const role = textOption(values, 'role') ?? 'auditor';
   if (!isRole(role)) throw new UsageError(INVALID_ROLE);
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const file = textOption(values, 'certificate');
   const certificate = file === undefined ? {} : { certificate: fingerprintOf(file) };
   const answer = await requestAdmin(config, 'POST', '/admin/operators', {
@@ -47,7 +47,7 @@ export async function replaceCredential(values: OptionValues, context: Context):
   if (file !== undefined && isRemoval) {
     throw new UsageError('use either --certificate or --remove-certificate');
   }
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   if (file === undefined && !isRemoval) {
     showToken(values, context, await requestAdmin(config, 'POST', pathOf(values, '/token')));
     return;
@@ -62,7 +62,7 @@ export async function replaceCredential(values: OptionValues, context: Context):
 }
 
 export async function listOperators(values: OptionValues, context: Context): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const answer = await requestAdmin(config, 'GET', '/admin/operators');
   const { operators } = read<{ operators: readonly Operator[] }>(answer, 'operators');
   show(values, context, operators, listOf);
@@ -92,7 +92,7 @@ async function act(
   path: string,
   body: object = {},
 ): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const answer = await requestAdmin(config, method, pathOf(values, path), body);
   show(values, context, read<Operator>(answer, 'role'), standing, context.stderr);
 }

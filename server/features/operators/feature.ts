@@ -6,4 +6,5 @@ import { OPERATOR_COMMANDS } from './commands.ts';
 export const operatorsFeature: Feature = {
   name: 'operators',
   commands: OPERATOR_COMMANDS,
+  settings: async () => (await import('./settings.ts')).settings,
 };

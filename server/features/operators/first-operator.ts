@@ -14,7 +14,7 @@ import { dropPending, settle, writePending } from '../../../io/files/durable-fil
 import { accountOf } from '../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { readCertificates } from '../../../io/pki/credentials.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
 import type { Engine } from '../../node/engine.ts';
 import type { FirstLogin } from './first-login.ts';

@@ -6,7 +6,7 @@ import { ROLES } from '../../../core/features/operators/role.ts';
 import { done, type Result } from '../../../core/runtime/result.ts';
 import { type Route, route } from '../../api/route.ts';
 import { type Member, Mistake } from '../../api/shape.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { DISABLED_OPERATOR, OPERATOR, OPERATOR_WITH_TOKEN, OPERATORS } from './schemas.ts';
 import { newToken } from './token.ts';
 

@@ -69,7 +69,7 @@ const SINGLE_NODE: ClusterHealth = {
 };
 
 export async function showServerStatus(values: OptionValues, context: Context): Promise<ExitCode> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const status = await fetchStatus(server);
   show(values, context, status, (shown) => statusText(shown, Date.now()));
   return status.healthy ? EXIT.ok : EXIT.failure;

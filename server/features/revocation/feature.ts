@@ -7,4 +7,5 @@ export const revocationFeature: Feature = {
   name: 'revocation',
   jobs: async ({ reader }) => [(await import('./recall-job.ts')).recallTask(reader)],
   commands: REVOCATION_COMMANDS,
+  settings: async () => (await import('./settings.ts')).settings,
 };

@@ -5,7 +5,7 @@
 
 import type { RequestListener, Server } from 'node:http';
 import type { Log } from '../../../io/log.ts';
-import type { Config } from '../../config/setting/config.ts';
+import type { Config } from '../../config/config.ts';
 import { NOT_FOUND, USE_GET, withHealth } from '../../http/health.ts';
 import { createServer, send } from '../../http/server.ts';
 import type { Engine } from '../../node/engine.ts';

@@ -38,7 +38,6 @@ import { readQuery } from '../../../server/api/shape.ts';
 import { parseCommandLine } from '../../../server/cli/command-line.ts';
 import { COMMANDS } from '../../../server/commands.ts';
 import { indexToml } from '../../../server/config/locate.ts';
-import { readConfig } from '../../../server/config/read.ts';
 import { ResponseReader } from '../../../server/features/acme/validate/http-response.ts';
 import {
   challengeTarget,
@@ -54,6 +53,7 @@ import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
 import { readToken } from '../../../server/features/operators/token.ts';
 import { clientAddress } from '../../../server/http/client-address.ts';
+import { readConfig } from '../../../server/testing/config.ts';
 import { built, type Parser, text, utf8 } from './growing-inputs.ts';
 
 const PEM =

@@ -66,7 +66,7 @@ export function listKeys(values: OptionValues, context: Context): Promise<void> 
 }
 
 export async function showAccount(values: OptionValues, context: Context): Promise<void> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const id = encodeURIComponent(textOption(values, 'ID')!);
   const answer = await requestAdmin(server, 'GET', `/admin/accounts/${id}`);
   show(values, context, read<AccountDetails>(answer, 'thumbprint'), (account) => {
@@ -84,7 +84,7 @@ export async function showAccount(values: OptionValues, context: Context): Promi
 }
 
 export async function showOrder(values: OptionValues, context: Context): Promise<void> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const id = encodeURIComponent(textOption(values, 'ID')!);
   const answer = await requestAdmin(server, 'GET', `/admin/orders/${id}`);
   show(values, context, read<OrderDetails>(answer, 'authorizations'), (order) => {
@@ -110,7 +110,7 @@ export async function showOrder(values: OptionValues, context: Context): Promise
 }
 
 export async function createKey(values: OptionValues, context: Context): Promise<void> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const kid = textOption(values, 'kid');
   const grants = values.has('grant') ? listOption(values, 'grant') : undefined;
   const profile = textOption(values, 'profile');
@@ -147,7 +147,7 @@ async function list<T>(
   moreOf?: (item: T) => readonly string[],
 ): Promise<void> {
   const limit = limitOption(values);
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const found = await fetchFound<T>(server, path, query, limit);
   showFound(values, context, found, titles, rowOf, moreOf);
 }
@@ -175,7 +175,7 @@ interface Withdrawn {
 /** Deactivates an account (RFC 8555 §7.3.6). */
 export async function deactivateAccount(values: OptionValues, context: Context): Promise<void> {
   const id = textOption(values, 'ID')!;
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const path = `/admin/accounts/${encodeURIComponent(id)}/deactivate`;
   const answer = await requestAdmin(config, 'POST', path, {});
   show(values, context, read<Deactivated>(answer, 'account'), deactivatedText, context.stderr);
@@ -184,7 +184,7 @@ export async function deactivateAccount(values: OptionValues, context: Context):
 /** Revokes an EAB key. */
 export async function revokeKey(values: OptionValues, context: Context): Promise<void> {
   const kid = textOption(values, 'KID')!;
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const answer = await requestAdmin(
     config,
     'POST',

@@ -25,7 +25,7 @@ export const PREVIEW = 20;
 export async function listCertificates(values: OptionValues, context: Context): Promise<void> {
   const limit = limitOption(values);
   const query = queryOf(values);
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const found = await fetchFound<CertificateItem>(server, '/admin/certs', query, limit);
   showFound(values, context, found, TITLES, rowOf);
 }
@@ -35,7 +35,7 @@ export async function showCertificate(values: OptionValues, context: Context): P
   if (serial === undefined) {
     throw new UsageError('SERIAL must be a hex serial number, or a prefix of one');
   }
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const whole = await serialFrom(server, serial);
   if (whole === undefined) throw new AdminFailure('certificate not found');
   const answer = await requestAdmin(server, 'GET', `/admin/certs/${whole}`);

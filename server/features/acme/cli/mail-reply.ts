@@ -27,7 +27,7 @@ export async function handOverReply(values: OptionValues, context: Context): Pro
   const bytes = mailIn(textOption(values, 'FILE')!, context);
   if (typeof bytes === 'number') return bytes;
   try {
-    const server = findServer(values, context);
+    const server = await findServer(values, context);
     const mail = Buffer.from(bytes).toString('base64');
     const answer = await requestAdmin(server, 'POST', '/admin/mail-replies', { mail });
     show(values, context, read<Judgement>(answer, 'proven'), ({ proven, detail }) => {

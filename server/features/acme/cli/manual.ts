@@ -51,7 +51,7 @@ export async function signCsr(values: OptionValues, context: Context): Promise<v
     requireFittingName(out, 'pem');
     requireWritable(out, values);
   }
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   if (values.has('dry-run')) {
     const answer = await requestAdmin(server, 'POST', '/admin/certs/preview', body);
     show(values, context, read<Previewed>(answer, 'names'), summaryOf);
@@ -81,7 +81,7 @@ export async function createCertificate(values: OptionValues, context: Context):
     requireFittingName(path, format);
     requireWritable(path, values);
   }
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const key = await newKey(keyType);
   const signed = await sign(server, { csr: key.csrPem, names, ...terms });
   if (format !== 'pem') {

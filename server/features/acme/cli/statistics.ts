@@ -11,7 +11,7 @@ import type { Statistics } from '../queries/statistics.ts';
 const BAR = 30;
 
 export async function showStatistics(values: OptionValues, context: Context): Promise<void> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const answer = await requestAdmin(server, 'GET', '/admin/stats');
   show(values, context, read<Statistics>(answer, 'weeks'), statisticsPage);
 }

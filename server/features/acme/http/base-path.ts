@@ -2,7 +2,7 @@
 // work too, because some proxies strip it and health checks do not know it.
 
 import type { RequestListener } from 'node:http';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 
 /** The first segments of our own routes. */
 const OWN_ROOT = /^\/(?:acme|ca)(?:\/|$)/;

@@ -9,7 +9,7 @@ import type { TLSSocket } from 'node:tls';
 import type { Log } from '../../../../io/log.ts';
 import { Notices } from '../../../../io/peer/peer-log.ts';
 import { readTrustAnchors, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import type { OpenedCa } from '../../ca/authority/ca.ts';
 
 /** TLS options for client authentication. `own`: our CAs. Throws if a CA file is unusable. */

@@ -7,7 +7,7 @@ import { createServer, type Server as TlsServer } from 'node:tls';
 import { objectionTo } from '../../../../core/lib/names/name-constraints.ts';
 import type { Log } from '../../../../io/log.ts';
 import { accountOf } from '../../../../io/operator-error.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import { HTTP_LIMITS } from '../../../http/server.ts';
 import { ListenerTls, type Withdrawn } from '../../../http/tls.ts';
 import { hostOf } from '../../ca/addresses.ts';

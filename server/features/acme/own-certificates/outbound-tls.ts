@@ -9,9 +9,14 @@ import { type ClientTls, trustingContext } from '../../../../io/files/client-tls
 import type { Log } from '../../../../io/log.ts';
 import { accountOf } from '../../../../io/operator-error.ts';
 import { tlsTrust } from '../../../../io/pki/trust-anchors.ts';
-import type { Config, Destination } from '../../../config/setting/config.ts';
-import type { TlsIdentity } from '../../../http/tls.ts';
-import { fromFiles, type IdentitySource, type Withdrawn } from '../../../http/tls.ts';
+import type { Config } from '../../../config/config.ts';
+import type { Destination } from '../../../config/node/settings.ts';
+import {
+  fromFiles,
+  type IdentitySource,
+  type TlsIdentity,
+  type Withdrawn,
+} from '../../../http/tls.ts';
 import type { CertificateAuthority, OpenedCa } from '../../ca/authority/ca.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';

@@ -2,7 +2,7 @@
 // issues to itself.
 
 import { X509Certificate } from 'node:crypto';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import { fromFiles, type IdentitySource, usable } from '../../../http/tls.ts';
 import type { CertificateAuthority } from '../../ca/authority/ca.ts';
 import { issueToServer, type OwnCertificate, placeholderIdentity } from './own-certificate.ts';

@@ -12,7 +12,7 @@ import { eabPolicyOf } from '../../../../core/features/acme/records/kinds.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { recordOf } from '../../../../io/store/row.ts';
 import { type Page, patternOf } from '../../../api/find.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 
 export const BINDING_STATES = ['free', 'used', 'shared', 'disabled', 'revoked'] as const;
 

@@ -5,8 +5,8 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { shellWord } from '../../../../io/printable.ts';
-import { readConfig } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
+import { readConfig } from '../../../testing/config.ts';
 import {
   certbotLines,
   commandLines,

@@ -4,7 +4,7 @@
 // does not interpret it.
 
 import { shellWord } from '../../../../io/printable.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 
 /** The environment of the user who pastes the commands. */
 export interface Reader {

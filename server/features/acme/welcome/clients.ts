@@ -1,7 +1,7 @@
 // The start page's instructions for each ACME client.
 // Invariant: following them gives a certificate that renews automatically.
 
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import {
   acmeShLines,
   caddyLines,

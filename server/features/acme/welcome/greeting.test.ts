@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { loadConfig, readConfig } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import type { Machine } from '../../../host/machine.ts';
+import { loadConfig, readConfig } from '../../../testing/config.ts';
 import { greeting } from './greeting.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-'));

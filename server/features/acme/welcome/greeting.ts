@@ -9,8 +9,8 @@ import { readDnsName } from '../../../../core/lib/names/identifier.ts';
 import { parseListenAddress } from '../../../../io/address.ts';
 import { allowedBy, refusalOf } from '../../../../io/http/address-policy.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
-import { DEFAULT_CONFIG_FILE } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
+import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
 import type { Machine } from '../../../host/machine.ts';
 import { BLANKS, certbotLines, directoryUrl } from './client-commands.ts';
 

@@ -9,9 +9,9 @@ import { toPem } from '../../../../io/pki/pem.ts';
 import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
-import { readConfig } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import { createServer } from '../../../http/server.ts';
+import { readConfig } from '../../../testing/config.ts';
 import { planRoot } from '../../ca/authority/profile.ts';
 import { forPeople, forPrograms, type Subject, withStartPage } from './start-page.ts';
 

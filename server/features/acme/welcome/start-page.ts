@@ -9,7 +9,7 @@ import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { subjectParts } from '../../../../io/pki/subject.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import { CONTENT_SECURITY_POLICY, STYLE } from '../../../console/base-style.ts';
 import { type Html, html, styleElement } from '../../../console/html.ts';
 import { LOGO } from '../../../console/logo.ts';

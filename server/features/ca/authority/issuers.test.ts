@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
-import { readConfig } from '../../../config/index.ts';
+import { readConfig } from '../../../testing/config.ts';
 import { policyOf } from '../../acme/policy.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';

@@ -20,7 +20,6 @@ import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { clusterSecretFile } from '../../../config/secret-file.ts';
 import { peekCaFiles } from '../authorities.ts';
 import { chainRecordsIn } from '../authority/chain-record.ts';
 import {
@@ -30,6 +29,7 @@ import {
 } from '../authority/checks.ts';
 import { readSecretFile, writeSecretFile } from '../authority/cluster-secret-file.ts';
 import { caPaths } from '../authority/config.ts';
+import { clusterSecretFile } from '../settings/cas.ts';
 import { type CaCommand, laterFiles, withCa } from './session.ts';
 
 export function encryptKeys(values: OptionValues, context: Context): Promise<void> {

@@ -74,7 +74,7 @@ export async function withCa(
   context: Context,
   run: (command: CaCommand) => Promise<void>,
 ): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const id = textOption(values, 'ca');
   const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
   if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);

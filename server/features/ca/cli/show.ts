@@ -12,7 +12,7 @@ import type { CaList } from '../api/authorities.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from '../queries.ts';
 
 export async function showCa(values: OptionValues, context: Context): Promise<void> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const { items } = read<CaList>(await requestAdmin(server, 'GET', '/admin/ca'), 'items');
   const wanted = textOption(values, 'ca');
   const ca = items.find(({ id }) => wanted === undefined || id === wanted);

@@ -15,7 +15,7 @@ export async function printBalancer(values: OptionValues, context: Context): Pro
   if (render === undefined) {
     throw new UsageError('unknown program; use haproxy, nginx or caddy');
   }
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const listed = textOption(values, 'nodes')?.split(',');
   const hosts = (listed ?? (await knownHosts(config))).map((host) => {
     return host.trim().replace(/^\[(.*)\]$/, '$1');

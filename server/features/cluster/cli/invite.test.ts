@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
+import { SCHEMA } from '../../../testing/config.ts';
 import { type Invitation, openBundle, readBundle, sealBundle } from '../setup/invitation-file.ts';
 import { missingFiles, newConfig } from '../setup/new-node.ts';
 
@@ -175,7 +176,7 @@ test('a new node takes over a shared admin port, and never lists itself', () => 
   const settings = 'listen_addr = "[::]:443"\n[admin]\nlisten_addr = "0.0.0.0:8081"\n';
   const urls = ['http://10.0.0.1:8081', 'http://10.0.0.2:8081'];
   const at = (address: string) =>
-    newConfig({ ...invitation, settings, urls }, { address, hasIpv6: false });
+    newConfig(SCHEMA, { ...invitation, settings, urls }, { address, hasIpv6: false });
   const { listenAddr, gossip } = at('10.0.0.2').config;
   assert.equal(
     [listenAddr, gossip?.listenAddr, gossip?.advertiseUrl, gossip?.peers],

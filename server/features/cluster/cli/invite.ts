@@ -21,10 +21,12 @@ import {
   textOption,
 } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
-import { callsPeers } from '../../../config/derived.ts';
+import type { Config } from '../../../config/config.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
-import { type LoadedConfig, loadConfig, readConfig, renderErrors } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import { renderErrors } from '../../../config/error.ts';
+import { type LoadedConfig, loadConfig } from '../../../config/load.ts';
+import { callsPeers } from '../../../config/node/gossip.ts';
+import { readConfig } from '../../../config/read.ts';
 import { GOSSIP_PORT } from '../../../config/starter.ts';
 import { machineName, thisMachine } from '../../../host/machine.ts';
 import { advertisedUrl } from '../options.ts';
@@ -46,7 +48,7 @@ export async function invite(values: OptionValues, context: Context): Promise<Ex
   const output = new ConfigFile(values, textOption(values, 'output') ?? 'akamu.invite');
   const obstacle = output.obstacle();
   if (obstacle) throw new OperatorError(obstacle);
-  const before = loadConfig(textOption(values, 'config'), 'none');
+  const before = loadConfig(await context.schema(), textOption(values, 'config'), 'none');
   if (!before.ok) {
     context.stderr(renderErrors(before.errors));
     return EXIT.failure;
@@ -103,7 +105,7 @@ function clustered(loaded: LoadedConfig, values: OptionValues): LoadedConfig {
     changes.push([['gossip', 'listen_addr'], listenText(address, GOSSIP_PORT)]);
   }
   const text = withSettings(loaded.text, changes);
-  const read = readConfig(text, loaded.file!, 'none');
+  const read = readConfig(loaded.config.schema, text, loaded.file!, 'none');
   if (read.ok) return { ...loaded, text, config: read.config };
   throw new OperatorError(`cannot add a [gossip] section\n${renderErrors(read.errors)}`);
 }

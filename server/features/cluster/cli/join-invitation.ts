@@ -4,6 +4,7 @@
 // Never here: joining by URL, for a host that has the CA files already (join.ts).
 
 import { existsSync } from 'node:fs';
+import { parseDatabaseUrl } from '../../../../io/address.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readPassphrase } from '../../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
@@ -16,7 +17,6 @@ import {
   textOption,
 } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
-import { parseDatabaseUrl } from '../../../config/index.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { thisMachine } from '../../../host/machine.ts';
 import { type Invitation, openBundle, readBundle } from '../setup/invitation-file.ts';
@@ -44,7 +44,7 @@ export async function join(values: OptionValues, context: Context): Promise<Exit
   const { addresses, program } = thisMachine();
   const address = await addressOf(invitation, values);
   const hasIpv6 = [address, ...addresses].some((each) => each.includes(':'));
-  const { text, config } = newConfig(invitation, { address, hasIpv6 });
+  const { text, config } = newConfig(await context.schema(), invitation, { address, hasIpv6 });
   const database = parseDatabaseUrl(config.database.url);
   // With the cluster's keys in place, --force only rewrites the config file of an existing node.
   const isRewrite = values.has('force') && files.length === 0;

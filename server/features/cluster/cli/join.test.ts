@@ -12,8 +12,8 @@ import { answerJoinRequest } from '../../../../io/peer/channel/join-config.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, put } from '../../../cli/testing/node-directory.ts';
-import { loadConfig, readConfig } from '../../../config/index.ts';
 import { sharedSettings } from '../../../config/shared.ts';
+import { loadConfig, readConfig } from '../../../testing/config.ts';
 import { BASE_URL, Member } from '../../../testing/member.ts';
 
 const test = suite<{ directory: string; before: string; member: Member }>('cluster join');

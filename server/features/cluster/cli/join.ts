@@ -13,7 +13,7 @@ import { readTlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import { printable, shellWord } from '../../../../io/printable.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
-import { readConfig, renderErrors } from '../../../config/index.ts';
+import { renderErrors } from '../../../config/error.ts';
 import {
   joinedConfig,
   LOG_KEY_HERE,
@@ -24,6 +24,7 @@ import {
   type Told,
   UNKNOWN,
 } from '../../../config/joined.ts';
+import { readConfig } from '../../../config/read.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
 import { thisMachine } from '../../../host/machine.ts';
@@ -56,7 +57,7 @@ export async function joinCluster(
   const { told, ...way } = await fetchJoinConfig(url, clusterSecret(url), tls);
   if (told) requireFiles(url, told);
   const text = joinedConfig(told ?? UNKNOWN, way);
-  const read = readConfig(text, file.path, 'none');
+  const read = readConfig(await context.schema(), text, file.path, 'none');
   if (told && !read.ok) {
     const reason = `${url} uses settings that this version rejects; install the same version as that node`;
     throw new OperatorError(`${reason}\n${renderErrors(read.errors)}`);

@@ -10,14 +10,15 @@ import { printable } from '../../../../io/printable.ts';
 import { AdminFailure, requestAdmin } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
-import { loadConfig, renderErrors } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
+import { renderErrors } from '../../../config/error.ts';
+import { loadConfig } from '../../../config/load.ts';
 
 const DESCRIPTOR_FACT = 'node-key/descriptor';
 
 /** Prints the node's descriptor: from the running server, else from its database. */
 export async function showIdentity(values: OptionValues, context: Context): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const descriptor = await requestAdmin(config, 'GET', '/admin/gossip/identity').catch((error) => {
     if (!(error instanceof AdminFailure && error.isDown)) throw error;
     return storedDescriptor(withDatabaseSecrets(config, values));
@@ -27,14 +28,14 @@ export async function showIdentity(values: OptionValues, context: Context): Prom
 
 /** Gives the running node a new encapsulation key. */
 export async function rotateKey(values: OptionValues, context: Context): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const descriptor = await requestAdmin(config, 'POST', '/admin/gossip/rotate');
   show(values, context, descriptor, pageOf);
 }
 
 /** Removes a node from the cluster permanently. */
 export async function removeNode(values: OptionValues, context: Context): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const node = textOption(values, 'ID')!;
   if (!NODE_ID.test(node)) {
     throw new AdminFailure('invalid node ID; list the nodes with: akamu cluster status');
@@ -58,7 +59,7 @@ export async function removeNode(values: OptionValues, context: Context): Promis
 
 /** Pins a node whose descriptor was obtained out of band. */
 export async function registerNode(values: OptionValues, context: Context): Promise<void> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const descriptor = readDescriptorFile(textOption(values, 'FILE')!);
   await requestAdmin(config, 'POST', '/admin/gossip/register', descriptor);
   context.stderr(`${descriptor.node} at ${descriptor.url} is registered\n`);
@@ -67,7 +68,7 @@ export async function registerNode(values: OptionValues, context: Context): Prom
 /** Read only when the server is down, so that asking a running server needs no secrets. */
 function withDatabaseSecrets(config: Config, values: OptionValues): Config {
   if (!config.externalSecrets.some(({ path }) => path[0] === 'database')) return config;
-  const loaded = loadConfig(textOption(values, 'config'), 'database');
+  const loaded = loadConfig(config.schema, textOption(values, 'config'), 'database');
   if (loaded.ok) return loaded.config;
   const errors = renderErrors(loaded.errors).trimEnd();
   throw new AdminFailure(

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../../../config/index.ts';
 import { starterConfig } from '../../../config/starter.ts';
+import { readConfig } from '../../../testing/config.ts';
 import {
   constraintsQuestion,
   hostQuestion,

@@ -12,7 +12,7 @@ import {
 } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { findServer, isAgreed, read, show } from '../../../cli/server-command.ts';
-import { clusterSecretFile } from '../../../config/secret-file.ts';
+import { clusterSecretFile } from '../../ca/settings/cas.ts';
 import type { SecretStatus } from '../secret-rotation.ts';
 import { exposedKeysText, fetchCas } from './exposed-keys.ts';
 
@@ -29,7 +29,7 @@ const NEXT =
 type Members = SecretStatus['members'];
 
 export async function rekeyCluster(values: OptionValues, context: Context): Promise<ExitCode> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   await requireAllowed(server, 'POST', PATH);
   const { members } = await statusOf(server);
   if (members.length > 0) {

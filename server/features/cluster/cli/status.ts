@@ -64,7 +64,7 @@ const REACHABLE = new Map<boolean | null, string>([
 ]);
 
 export async function showStatus(values: OptionValues, context: Context): Promise<ExitCode> {
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   for (let isFirst = true; ; isFirst = false) {
     const isWell = await showOnce(config, values, context, isFirst);
     if (values.has('watch')) await sleep(WATCH_MS);

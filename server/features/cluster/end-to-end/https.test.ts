@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../../../config/index.ts';
+import { readConfig } from '../../../testing/config.ts';
 import { issueToServer } from '../../acme/own-certificates/own-certificate.ts';
 import { openCa } from '../../ca/authority/ca.ts';
 

@@ -5,7 +5,7 @@
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import type { Config } from '../../../config/config.ts';
 import { caAddresses } from '../../ca/addresses.ts';
 
 /** A port of the balancer, and the port of the nodes that it forwards to. */

@@ -20,9 +20,11 @@ import {
 } from '../../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
+import type { Config } from '../../../config/config.ts';
 import { setAt, tableOf } from '../../../config/edit.ts';
-import { readConfig, renderErrors } from '../../../config/index.ts';
-import type { Config } from '../../../config/setting/config.ts';
+import { renderErrors } from '../../../config/error.ts';
+import { readConfig } from '../../../config/read.ts';
+import type { Schema } from '../../../config/schema.ts';
 import { GOSSIP_PORT } from '../../../config/starter.ts';
 import type { Invitation } from './invitation-file.ts';
 
@@ -42,11 +44,12 @@ const HEADER = `# Created by: akamu cluster join
 
 /** The new node's config file, and its parsed form. */
 export function newConfig(
+  schema: Schema,
   { settings, urls }: Invitation,
   host: NewHost,
 ): { readonly text: string; readonly config: Config } {
   const table = tableOf(settings);
-  const theirs = parsed(stringify({ ...table, gossip: undefined }));
+  const theirs = parsed(schema, stringify({ ...table, gossip: undefined }));
   const listeners = [
     [['listen_addr'], theirs.listenAddr],
     [['ca_listen_addr'], theirs.caListenAddr],
@@ -70,7 +73,7 @@ export function newConfig(
   setAt(table, ['gossip', 'discovery'], true);
   setAt(table, ['gossip', 'peers'], peers);
   const text = HEADER + stringify(table);
-  return { text, config: parsed(text) };
+  return { text, config: parsed(schema, text) };
 }
 
 /** The files that are still to be written. Throws an OperatorError if another is in the way. */
@@ -110,8 +113,8 @@ function onHost(text: string, { address, hasIpv6 }: NewHost): string {
   return host === '::' && !hasIpv6 ? listenText('0.0.0.0', port) : text;
 }
 
-function parsed(text: string): Config {
-  const read = readConfig(text, 'the invitation', 'none');
+function parsed(schema: Schema, text: string): Config {
+  const read = readConfig(schema, text, 'the invitation', 'none');
   if (read.ok) return read.config;
   throw new OperatorError(
     "the invitation's settings do not work here; check that both hosts run the same version of " +

@@ -12,13 +12,13 @@ import { requestAdmin } from '../../../cli/admin-client.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { requireThisHost } from '../../../cli/remote.ts';
 import { findServer, read, show } from '../../../cli/server-command.ts';
-import { logKeyFile } from '../../../config/log-settings.ts';
 import { makeLogKey } from '../key-file.ts';
+import { logKeyFile } from '../settings.ts';
 import { votesFile } from '../vote-file.ts';
 
 export async function createLog(values: OptionValues, context: Context): Promise<void> {
   requireThisHost(values, context.env);
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   if (config.gossip === undefined) {
     throw new OperatorError(
       'in single-node mode the server creates the key automatically:\nset [mtc] enabled = ' +

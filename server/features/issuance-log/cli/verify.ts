@@ -58,7 +58,7 @@ const GRACE_INTERVALS = 2;
 const GRACE_MS = 3_600_000 + 300_000;
 
 export async function verifyLog(values: OptionValues, context: Context): Promise<void> {
-  const server = values.has('config') ? findServer(values, context) : undefined;
+  const server = values.has('config') ? await findServer(values, context) : undefined;
   try {
     await verify(values, context, server);
   } catch (error) {

@@ -38,7 +38,7 @@ export async function watchLog(values: OptionValues, context: Context): Promise<
     throw new UsageError(`PATTERN must be a single name, not a URL or a list; ${fix}`);
   }
   const file = textOption(values, 'seen') ?? USUAL;
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const from = values.has('whole') ? 0 : readPlaces(file).get(pattern);
   const { size } = await tileOf(config, Math.floor((from ?? 0) / TILE));
   if (from === undefined) {

@@ -56,7 +56,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
     }),
     ...(values.has('revoke-replaced') && { revokeReplaced: true }),
   };
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   await requireAllowed(server, 'POST', pathOf(name));
   const wanted = { ...query, state: 'valid' };
   const { items, next } = await fetchFound<CertificateItem>(server, '/admin/certs', wanted, MOST);
@@ -80,7 +80,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
 }
 
 export async function listRecalls(values: OptionValues, context: Context): Promise<void> {
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const { items } = (await requestAdmin(server, 'GET', '/admin/recalls')) as {
     readonly items: readonly RecallItem[];
   };
@@ -89,7 +89,7 @@ export async function listRecalls(values: OptionValues, context: Context): Promi
 
 export async function endRecall(values: OptionValues, context: Context): Promise<void> {
   const name = textOption(values, 'RECALL')!;
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   const answer = (await requestAdmin(server, 'POST', `${pathOf(name)}/end`, {})) as {
     readonly changed: number;
     readonly isEnding?: true;

@@ -58,7 +58,7 @@ export async function revokeCertificate(values: OptionValues, context: Context):
     );
   }
   if (typeof reason === 'string') throw new UsageError(reason);
-  const config = findServer(values, context);
+  const config = await findServer(values, context);
   const digits = digitsOf(text);
   const isPart = digits.length >= SERIAL_DIGITS && digits.length < MIN_WHOLE_DIGITS;
   const serial = (isPart ? await serialFrom(config, digits) : undefined) ?? given;
@@ -101,7 +101,7 @@ export async function revokeCertificates(
       `select certificates with a filter, such as --name, --account, --key or --serial`,
     );
   }
-  const server = findServer(values, context);
+  const server = await findServer(values, context);
   await requireAllowed(server, 'POST', '/admin/revoke');
   const found = await fetchFound<CertificateItem>(
     server,

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { issuesWithoutProfile, readConfig } from '../config/index.ts';
-import type { Config } from '../config/setting/config.ts';
-import { LIVE_ADMIN, LIVE_SERVER, reloadChanges } from './reload.ts';
+import { issuesWithoutProfile } from '../features/ca/settings/profiles.ts';
+import { readConfig, SCHEMA } from '../testing/config.ts';
+import type { Config } from './config.ts';
+import { reloadChanges } from './reload.ts';
+import type { Section } from './setting/setting.ts';
 
 function config(text: string): Config {
   const result = readConfig(text, 'test.toml');
@@ -92,11 +94,12 @@ test('an unchanged file changes nothing', () => {
 
 test('the manual names each setting of [server] and [admin] that changes at once, and no other', () => {
   const page = readFileSync(new URL('../../../docs/operating.md', import.meta.url), 'utf8');
-  for (const [section, live] of Object.entries({ server: LIVE_SERVER, admin: LIVE_ADMIN })) {
+  for (const section of ['server', 'admin']) {
     const [, list = ''] =
       new RegExp(`^\\* in \`\\[${section}\\]\`:([^*]*?)\\n(?:\\*|\\n)`, 'm').exec(page) ?? [];
     const named = [...list.matchAll(/`(\w+)`/g)].map((match) => match[1]!);
-    const keys = live.map((key) => key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
+    const table = (SCHEMA.keys[section] as Section).keys;
+    const keys = Object.keys(table).filter((key) => table[key]!.reloadable);
     assert.equal(named.sort(), keys.sort());
   }
 });

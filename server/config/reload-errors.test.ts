@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readConfig } from '../testing/config.ts';
 import type { LoadedConfig } from './load.ts';
-import { openings } from './openings.ts';
-import { readConfig } from './read.ts';
+import { reloadErrors } from './reload.ts';
 
 function loaded(text: string): LoadedConfig {
   const result = readConfig(text, 'akamu.toml');
@@ -12,7 +12,7 @@ function loaded(text: string): LoadedConfig {
 
 /** What is said when a server that runs with the first text finds the second. */
 function said(before: string, after: string): readonly string[] {
-  const errors = openings(loaded(before).config, loaded(after));
+  const errors = reloadErrors(loaded(before).config, loaded(after));
   return errors.map(({ line, message, fix }) => `${line} ${message} → ${fix}`);
 }
 

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from './read.ts';
+import { readConfig } from '../testing/config.ts';
 
 /** Texts that break one relation each, and where and how the complaint puts it. */
 const BROKEN: readonly (readonly [text: string, complaint: RegExp])[] = [

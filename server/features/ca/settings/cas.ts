@@ -1,13 +1,31 @@
-// The settings for issuance: [[ca]] and [mtc].
-// Invariant: typed by the interfaces of config.ts; every default is valid and safe to start with.
+// The settings of [[ca]], and the files that are kept next to a CA's key.
+// Invariant: there is at least one CA, and exactly one is the default.
 
-import { KEY_TYPES } from '../../../io/pki/x509/key-type.ts';
-import type { CaConfig, MtcConfig } from './config.ts';
-import type { Keys } from './setting.ts';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { keyFolder } from '../../../../io/pki/signer/token-uri.ts';
+import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
+import type { Config } from '../../../config/config.ts';
+import type { Settings } from '../../../config/schema.ts';
+import type { SettingTable, Values } from '../../../config/setting/setting.ts';
+import { fileErrors, idErrors, nameWarnings, validityErrors } from './checks.ts';
+import {
+  issuesWithoutProfile,
+  openCaWarnings,
+  openedCaErrors,
+  PROFILE_SECTIONS,
+  profileErrors,
+  profileWarnings,
+  requireProfileErrors,
+} from './profiles.ts';
+import { RUST_SETTINGS } from './rust.ts';
 
-export const CA: Keys<CaConfig> = {
+export const SECRET_FILE_NAME = 'cluster-secret.pem';
+
+const CA = {
   id: {
     type: 'text',
+    scope: 'cluster',
     format: 'ca-id',
     default: 'default',
     doc: 'ID of this CA, used in URLs and logs.',
@@ -15,6 +33,7 @@ export const CA: Keys<CaConfig> = {
   },
   is_default: {
     type: 'flag',
+    scope: 'cluster',
     derived: 'true if there is only one CA',
     example: true,
     doc: 'Serve this CA at /acme/directory. If you have several CAs, set this on exactly one.',
@@ -22,6 +41,7 @@ export const CA: Keys<CaConfig> = {
   },
   require_profile: {
     type: 'flag',
+    scope: 'cluster',
     optional: true,
     example: false,
     doc:
@@ -31,6 +51,8 @@ export const CA: Keys<CaConfig> = {
   },
   key_file: {
     type: 'text',
+    scope: 'node',
+    use: 'state',
     format: 'key-location',
     default: 'data/ca/key.pem',
     doc:
@@ -40,6 +62,7 @@ export const CA: Keys<CaConfig> = {
   },
   key_password_file: {
     type: 'text',
+    scope: 'node',
     format: 'path',
     optional: true,
     example: '/run/secrets/ca-key-password',
@@ -51,11 +74,14 @@ export const CA: Keys<CaConfig> = {
   },
   require_encrypted_key: {
     type: 'flag',
+    scope: 'node',
     default: false,
     doc: 'Refuse to read or create an unencrypted key file for this CA.',
   },
   cert_file: {
     type: 'text',
+    scope: 'node',
+    use: 'state',
     format: 'path',
     default: 'data/ca/cert.pem',
     doc: 'The intermediate CA certificate.',
@@ -65,6 +91,8 @@ export const CA: Keys<CaConfig> = {
   },
   root_key_file: {
     type: 'text',
+    scope: 'node',
+    use: 'state',
     format: 'key-location',
     derived: 'root-key.pem next to key_file',
     example: 'data/ca/root-key.pem',
@@ -75,6 +103,8 @@ export const CA: Keys<CaConfig> = {
   },
   root_cert_file: {
     type: 'text',
+    scope: 'node',
+    use: 'state',
     format: 'path',
     derived: 'root.pem next to cert_file',
     example: 'data/ca/root.pem',
@@ -82,6 +112,7 @@ export const CA: Keys<CaConfig> = {
   },
   key_type: {
     type: 'choice',
+    scope: 'node',
     values: KEY_TYPES,
     default: 'ec:P-256',
     doc: 'Key type for a new CA. An existing key is not changed.',
@@ -89,6 +120,7 @@ export const CA: Keys<CaConfig> = {
   },
   validity_days: {
     type: 'integer',
+    scope: 'cluster',
     unit: 'days',
     min: 1,
     max: 3650,
@@ -100,6 +132,7 @@ export const CA: Keys<CaConfig> = {
   },
   ca_validity_years: {
     type: 'integer',
+    scope: 'node',
     unit: 'years',
     min: 1,
     max: 50,
@@ -109,6 +142,7 @@ export const CA: Keys<CaConfig> = {
   },
   common_name: {
     type: 'text',
+    scope: 'node',
     format: 'operator-name',
     default: 'ACME Server CA',
     doc: 'Common name (CN) of the CA, set when the CA is created.',
@@ -116,12 +150,14 @@ export const CA: Keys<CaConfig> = {
   },
   organization: {
     type: 'text',
+    scope: 'node',
     format: 'operator-name',
     default: 'ACME Server',
     doc: 'Organization (O) of the CA, set when the CA is created.',
   },
   name_constraints: {
     type: 'texts',
+    scope: 'node',
     format: 'name-or-network',
     min: 0,
     max: 64,
@@ -135,6 +171,7 @@ export const CA: Keys<CaConfig> = {
   },
   crl_url: {
     type: 'text',
+    scope: 'cluster',
     format: 'url',
     optional: true,
     example: 'http://acme.example.com/ca/default/crl',
@@ -146,6 +183,7 @@ export const CA: Keys<CaConfig> = {
   },
   ocsp_url: {
     type: 'text',
+    scope: 'cluster',
     format: 'url',
     optional: true,
     example: 'http://acme.example.com/ca/ocsp',
@@ -156,6 +194,7 @@ export const CA: Keys<CaConfig> = {
   },
   crl_next_update_secs: {
     type: 'integer',
+    scope: 'cluster',
     unit: 'seconds',
     min: 60,
     max: 31536000,
@@ -166,6 +205,7 @@ export const CA: Keys<CaConfig> = {
   },
   caa_identities: {
     type: 'texts',
+    scope: 'cluster',
     format: 'domain',
     min: 0,
     max: 16,
@@ -173,102 +213,86 @@ export const CA: Keys<CaConfig> = {
     example: ['ca.example.com'],
     doc: 'Domain names that identify this CA in CAA records. Overrides the [server] setting.',
   },
+} satisfies SettingTable;
+
+const SECTIONS = {
+  ca: {
+    type: 'sections',
+    min: 1,
+    max: 16,
+    doc: 'A certificate authority. Repeat this section to run several.',
+    breaks: 'All nodes in a cluster need the same CAs.',
+    keys: CA,
+  },
+} satisfies SettingTable;
+
+const SERVER = {
+  cluster_secret_file: {
+    type: 'text',
+    scope: 'node',
+    use: 'state',
+    format: 'path',
+    optional: true,
+    example: '/var/lib/akamu/cluster-secret.pem',
+    doc:
+      'Where this node keeps the cluster secret. Default: cluster-secret.pem next to the CA key. ' +
+      'Set it if that directory is read-only.',
+  },
+} satisfies SettingTable;
+
+export interface CaConfig extends Values<typeof CA> {}
+
+declare module '../../../config/config.ts' {
+  interface Config extends Values<typeof SECTIONS> {}
+  interface ServerConfig extends Values<typeof SERVER> {}
+}
+
+export const settings: Settings = {
+  groups: [
+    { order: 20, keys: SECTIONS },
+    { order: 50, keys: PROFILE_SECTIONS },
+    { section: 'server', order: 40, keys: SERVER },
+  ],
+  complete,
+  errors: [idErrors, validityErrors, fileErrors, profileErrors, requireProfileErrors],
+  warnings: [nameWarnings, profileWarnings, openCaWarnings],
+  reload: (next, { current, loaded }) => {
+    return { ...next, ca: current.ca.map((own) => reloadedCa(current, own, loaded)) };
+  },
+  reloadErrors: openedCaErrors,
+  rustSettings: RUST_SETTINGS,
 };
 
-export const MTC: Keys<MtcConfig> = {
-  enabled: {
-    type: 'flag',
-    default: false,
-    doc: 'Record every certificate in an issuance log (Merkle Tree Certificates).',
-    breaks: 'Certificates issued while this is off are added when you turn it on.',
-  },
-  checkpoint_interval_secs: {
-    type: 'integer',
-    unit: 'seconds',
-    min: 1,
-    max: 604800,
-    default: 3600,
-    doc: 'How often to add new certificates to the log and sign a checkpoint.',
-    breaks: 'Auditors see a certificate only after the next checkpoint.',
-  },
-  landmark_interval_secs: {
-    type: 'integer',
-    unit: 'seconds',
-    min: 60,
-    max: 2592000,
-    default: 86400,
-    doc:
-      'Ignored, because this log has no landmarks. Accepted for compatibility with older ' +
-      'config files.',
-  },
-  trust_anchor_id: {
-    type: 'text',
-    format: 'oid',
-    optional: true,
-    example: '32473.1',
-    doc:
-      'Trust anchor ID of the log: your IANA Private Enterprise Number, followed by a number ' +
-      'you choose.',
-    breaks: 'Use the same ID on every node. Changing it starts a new log.',
-  },
-  signing_key: {
-    type: 'section',
-    optional: true,
-    doc: "The log's signing key.",
-    breaks:
-      'The log stalls if the key is missing. Without this section, the key is log-key.pem ' +
-      'next to the CA key.',
-    keys: {
-      key_file: {
-        type: 'text',
-        format: 'path',
-        required: true,
-        example: 'data/mtc/key.pem',
-        doc:
-          'Private key file. Use the same key on every node; in single-node mode it is created ' +
-          'automatically.',
-        breaks: 'Changing the key starts a new log.',
-      },
-      key_type: {
-        type: 'choice',
-        values: KEY_TYPES,
-        default: 'ml-dsa-44',
-        doc:
-          'Ignored, because the log key is always ml-dsa-44. Accepted for compatibility with ' +
-          'older config files.',
-      },
-    },
-  },
-  cosigners: {
-    type: 'sections',
-    min: 0,
-    max: 16,
-    doc: 'External witnesses that cosign every checkpoint (c2sp.org/tlog-witness).',
-    breaks: 'Without one, only auditors who saved an earlier checkpoint can detect a forked log.',
-    keys: {
-      url: {
-        type: 'text',
-        format: 'url',
-        required: true,
-        example: 'https://cosigner.example.com',
-        doc: "The witness's submission prefix. Checkpoints are sent to URL/add-checkpoint.",
-      },
-      cosigner_id_cert_pem: {
-        type: 'text',
-        format: 'path',
-        optional: true,
-        example: '/etc/akamu/cosigner.pem',
-        doc: "File with the witness's verifier key, or a certificate for its ML-DSA-44 key.",
-        breaks: 'The witness is not contacted unless this is set.',
-      },
-      trust_anchor_id: {
-        type: 'text',
-        format: 'oid',
-        optional: true,
-        example: '32473.3',
-        doc: 'ID that the witness must sign with. Not needed with a verifier key, which includes it.',
-        breaks: 'Signatures with any other ID are rejected.',
-      },
-    },
-  },
-};
+/** The CAs in the order of the config file, except that the default one comes first. */
+export function defaultFirst(cas: Config['ca']): CaConfig[] {
+  return [...cas].sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
+}
+
+/** The first that exists: the configured path, then the file next to each CA's key. Else the first. */
+export function clusterSecretFile({ server, ca }: Pick<Config, 'server' | 'ca'>): string {
+  const files = defaultFirst(ca).map((each) => join(keyFolder(each), SECRET_FILE_NAME));
+  if (server.clusterSecretFile !== undefined) files.unshift(server.clusterSecretFile);
+  return files.find((file) => existsSync(file)) ?? files[0]!;
+}
+
+function complete(config: Config): Config {
+  const ca = config.ca.map((each) => ({
+    ...each,
+    isDefault: each.isDefault ?? config.ca.length === 1,
+    rootKeyFile: each.rootKeyFile ?? join(keyFolder(each), 'root-key.pem'),
+    rootCertFile: each.rootCertFile ?? join(dirname(each.certFile), 'root.pem'),
+    caaIdentities: each.caaIdentities ?? config.server.caaIdentities,
+  }));
+  return { ...config, ca };
+}
+
+function reloadedCa(current: Config, own: CaConfig, loaded: Config): CaConfig {
+  const next = loaded.ca.find(({ id }) => id === own.id);
+  const { caaIdentities } = next ?? own;
+  if (next?.isDefault === own.isDefault) {
+    return { ...own, caaIdentities, requireProfile: next.requireProfile };
+  }
+  // It keeps its role until a restart, and must not open up because its profiles are gone.
+  const requireProfile = issuesWithoutProfile(current, own) ? own.requireProfile : true;
+  return { ...own, caaIdentities, requireProfile };
+}

@@ -1,0 +1,188 @@
+// The settings of [policy]: name policy, rate limits and imposed profiles. By default there is no limit.
+// Invariant: a reload never reports a profile as imposed while an older node would ignore it.
+
+import { MTC_PROFILE } from '../../../../core/features/acme/contract/profile.ts';
+import { quote } from '../../../../io/printable.ts';
+import type { Config } from '../../../config/config.ts';
+import type { ConfigError } from '../../../config/error.ts';
+import type { Path } from '../../../config/locate.ts';
+import { Places } from '../../../config/places.ts';
+import type { SettingTable, Values } from '../../../config/setting/setting.ts';
+import type { Violation } from '../../../config/violation.ts';
+import { violation } from '../../../config/violation.ts';
+import { profilesIn } from '../../ca/settings/profiles.ts';
+
+const FOR_ACCOUNTS = {
+  allowed_names: {
+    type: 'texts',
+    scope: 'cluster',
+    format: 'name-or-network',
+    min: 0,
+    max: 1000,
+    default: [],
+    example: ['example.com', '10.0.0.0/8'],
+    doc: 'Domains (including their subdomains) and IP networks that may be ordered.',
+    breaks: 'Everything else is rejected. If empty, all names are allowed.',
+  },
+  denied_names: {
+    type: 'texts',
+    scope: 'cluster',
+    format: 'name-or-network',
+    min: 0,
+    max: 1000,
+    default: [],
+    example: ['secret.example.com'],
+    doc: 'Domains and IP networks that may never be ordered, even if they are allowed elsewhere.',
+    breaks: 'This also blocks renewals.',
+  },
+  orders_per_account: {
+    type: 'integer',
+    scope: 'cluster',
+    unit: 'count',
+    min: 1,
+    max: 1000000,
+    optional: true,
+    example: 300,
+    doc: 'Maximum orders per account per hour.',
+    breaks: 'Allow for hosts that share an account and renew at the same time.',
+  },
+  profile: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'profile-name',
+    optional: true,
+    example: 'tlsserver',
+    doc: 'Profile to impose on every order, whether or not the client requests one.',
+    breaks: 'Orders that request another profile are rejected.',
+  },
+} satisfies SettingTable;
+
+const POLICY = {
+  ...FOR_ACCOUNTS,
+  orders_per_name: {
+    type: 'integer',
+    scope: 'cluster',
+    unit: 'count',
+    min: 1,
+    max: 1000000,
+    optional: true,
+    example: 20,
+    doc: 'Maximum per name per hour: orders from each account, and certificates for all together.',
+    breaks: 'Allow for hosts that serve the same name and renew at the same time.',
+  },
+  orders_per_address: {
+    type: 'integer',
+    scope: 'cluster',
+    unit: 'count',
+    min: 1,
+    max: 1000000,
+    optional: true,
+    example: 300,
+    doc: 'Maximum orders per client IP address (or IPv6 /64) per hour.',
+    breaks: 'List your proxies in trusted_proxies, or all clients behind them share one limit.',
+  },
+  accounts_per_address: {
+    type: 'integer',
+    scope: 'cluster',
+    unit: 'count',
+    min: 1,
+    max: 1000000,
+    optional: true,
+    example: 20,
+    doc: 'Maximum new accounts per client IP address per hour.',
+    breaks: 'List your proxies in trusted_proxies, or all clients behind them share one limit.',
+  },
+  bindings: {
+    type: 'section-map',
+    nameFormat: 'key-identifier',
+    exampleName: 'client-1',
+    max: 1000,
+    doc: 'Policy for accounts registered with one EAB key, by key ID.',
+    breaks: 'Omitted settings are inherited from [policy].',
+    keys: FOR_ACCOUNTS,
+  },
+  accounts: {
+    type: 'section-map',
+    nameFormat: 'key-identifier',
+    exampleName: 'ZUXC9ALsJjXfdzGr4qXXfuwRxv0',
+    max: 1000,
+    doc: 'Policy for one account, by the ID that follows /acme/account/ in its URL.',
+    breaks: "Omitted settings are inherited from its EAB key's policy, then from [policy].",
+    keys: FOR_ACCOUNTS,
+  },
+} satisfies SettingTable;
+
+export const POLICY_SECTIONS = {
+  policy: {
+    type: 'section',
+    reloadable: true,
+    doc: 'Name policy and rate limits. By default nothing is restricted.',
+    breaks: 'Use the same values on every node, or clients will get inconsistent results.',
+    keys: POLICY,
+  },
+} satisfies SettingTable;
+
+export interface AccountPolicyConfig extends Values<typeof FOR_ACCOUNTS> {}
+
+declare module '../../../config/config.ts' {
+  interface Config extends Values<typeof POLICY_SECTIONS> {}
+}
+
+interface Imposed {
+  readonly path: Path;
+  readonly name: string;
+  /** The EAB key that it is imposed on, if any. */
+  readonly kid: string | undefined;
+}
+
+export function reservedProfileErrors(config: Config): readonly Violation[] {
+  const message = `${quote(MTC_PROFILE)} is reserved for Merkle Tree Certificates`;
+  return profilesIn(config).flatMap(({ name, path }) => {
+    return name === MTC_PROFILE ? violation([path], message, 'rename this profile') : [];
+  });
+}
+
+/** An imposed profile must exist, and must admit the EAB key that it is imposed on. */
+export function imposedProfileErrors(config: Config): readonly Violation[] {
+  const all = profilesIn(config);
+  const names = [...all.map(({ name }) => name), ...(config.mtc.enabled ? [MTC_PROFILE] : [])];
+  return imposedIn(config).flatMap(({ path, name, kid }): readonly Violation[] => {
+    if (!names.includes(name)) {
+      const fix =
+        names.length === 0 ? 'define it under [profiles]' : `use one of: ${names.join(', ')}`;
+      return [{ paths: [path], message: `there is no profile named ${quote(name)}`, fix }];
+    }
+    const { allowedBindings = [], allowedAccounts = [] } =
+      all.find((one) => one.name === name)?.profile ?? {};
+    const isForKeysOnly = allowedBindings.length > 0 && allowedAccounts.length === 0;
+    if (kid === undefined || !isForKeysOnly || allowedBindings.includes(kid)) return [];
+    const message = `the profile ${quote(name)} does not allow the EAB key ${quote(kid)}`;
+    return [{ paths: [path], message, fix: "add the key ID to the profile's allowed_bindings" }];
+  });
+}
+
+/** The errors for a reload that imposes profiles which not every node can enforce. */
+export function unenforceableProfiles(
+  current: Config,
+  loaded: { readonly config: Config; readonly text: string; readonly file?: string | undefined },
+): readonly ConfigError[] {
+  const before = new Set(imposedIn(current).map(({ path }) => JSON.stringify(path)));
+  const added = imposedIn(loaded.config).filter(({ path }) => !before.has(JSON.stringify(path)));
+  const message = 'clients could escape this profile on a node that may not support it';
+  const fix = 'first upgrade the nodes that `akamu cluster status` waits for';
+  return new Places(current.schema, loaded.text, loaded.file ?? '').errorsOf(
+    added.map(({ path }) => ({ path, at: 'key', message, fix })),
+  );
+}
+
+function imposedIn({ policy }: Config): readonly Imposed[] {
+  const sections = [
+    [[], policy] as const,
+    ...[...policy.bindings].map(([kid, rules]) => [['bindings', kid], rules] as const),
+    ...[...policy.accounts].map(([id, rules]) => [['accounts', id], rules] as const),
+  ];
+  return sections.flatMap(([below, { profile: name }]) => {
+    const kid = below[0] === 'bindings' ? below[1] : undefined;
+    return name === undefined ? [] : [{ path: ['policy', ...below, 'profile'], name, kid }];
+  });
+}

@@ -1,0 +1,360 @@
+// The settings of [profiles]: kinds of certificates that clients choose from by name.
+// Invariant: each name refers to exactly one profile, and some CA can issue for it.
+
+import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
+import { quote } from '../../../../io/printable.ts';
+import type { Config } from '../../../config/config.ts';
+import type { Diagnostic } from '../../../config/error.ts';
+import type { Path } from '../../../config/locate.ts';
+import type { SettingTable, Values } from '../../../config/setting/setting.ts';
+import type { Violation } from '../../../config/violation.ts';
+import type { CaConfig } from './cas.ts';
+
+const DAY_SECS = 86_400;
+/** A stolen key stays usable this long without revocation. Public CAs allow no more either. */
+const MAX_UNREVOCABLE_SECS = 7 * DAY_SECS;
+
+/** RFC 5280 §4.2.1.3, the usages an end-entity certificate can carry. */
+const KEY_USAGES = [
+  'digital_signature',
+  'content_commitment',
+  'key_encipherment',
+  'data_encipherment',
+  'key_agreement',
+] as const;
+export type KeyUsage = (typeof KEY_USAGES)[number];
+
+const SUBJECT = {
+  common_name: {
+    type: 'flag',
+    scope: 'cluster',
+    default: true,
+    doc: 'Use the first DNS name as the common name (CN), as in certificates without a profile.',
+    breaks: 'Some older software and certificate lists show no name without it.',
+  },
+  organization: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'operator-name',
+    optional: true,
+    example: 'Example Corp',
+    doc: 'Organization (O).',
+    breaks: 'Software that authorizes by subject may rely on it.',
+  },
+  organizational_unit: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'operator-name',
+    optional: true,
+    example: 'Web',
+    doc: 'Organizational unit (OU).',
+    breaks: 'Software that authorizes by subject may rely on it.',
+  },
+  country: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'country',
+    optional: true,
+    example: 'DE',
+    doc: 'Country (C), as two capital letters.',
+  },
+  state: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'operator-name',
+    optional: true,
+    example: 'Bavaria',
+    doc: 'State or province (ST).',
+  },
+  locality: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'operator-name',
+    optional: true,
+    example: 'Munich',
+    doc: 'Locality (L).',
+  },
+} satisfies SettingTable;
+
+const PROFILE = {
+  description: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'text',
+    required: true,
+    example: 'TLS server certificates',
+    doc: 'Description of the profile, published in the ACME directory.',
+  },
+  ca: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'ca-id',
+    optional: true,
+    example: 'default',
+    doc: 'ID of the [[ca]] that issues these certificates.',
+    breaks: "Clients must trust that CA's root. If unset, the default CA is used.",
+  },
+  validity_days: {
+    type: 'integer',
+    scope: 'cluster',
+    unit: 'days',
+    min: 1,
+    max: 3650,
+    optional: true,
+    example: 90,
+    doc: "Certificate lifetime. If unset, the CA's validity_days applies.",
+  },
+  validity_secs: {
+    type: 'integer',
+    scope: 'cluster',
+    unit: 'seconds',
+    min: 300,
+    max: 315360000,
+    optional: true,
+    example: 576000,
+    doc: 'Certificate lifetime in seconds, for short-lived certificates. Overrides validity_days.',
+    breaks: 'Clients that check for renewal once a day need a lifetime of more than a day.',
+  },
+  revocation: {
+    type: 'flag',
+    scope: 'cluster',
+    default: true,
+    doc:
+      'Include CRL and OCSP URLs in certificates. If false, certificates get the noRevAvail ' +
+      'extension instead (RFC 9608).',
+    breaks:
+      'A stolen key then works until the certificate expires, so disable this only for ' +
+      'short-lived certificates.',
+  },
+  key_usage: {
+    type: 'choices',
+    scope: 'cluster',
+    values: KEY_USAGES,
+    min: 1,
+    default: ['digital_signature'],
+    doc: 'Key usages (RFC 5280 §4.2.1.3).',
+    breaks: 'Software rejects a certificate for any use that is not listed.',
+  },
+  eku: {
+    type: 'texts',
+    scope: 'cluster',
+    format: 'eku',
+    min: 1,
+    max: 16,
+    default: ['server_auth'],
+    doc: 'Extended key usages (EKUs, RFC 5280 §4.2.1.12), as names or OIDs.',
+    breaks: 'Software rejects a certificate for any use that is not listed.',
+  },
+  allowed_key_types: {
+    type: 'choices',
+    scope: 'cluster',
+    values: KEY_TYPES,
+    min: 0,
+    default: [],
+    example: ['ec:P-256', 'ec:P-384'],
+    doc: 'Key types allowed in CSRs. If empty, all are allowed.',
+  },
+  allowed_identifiers: {
+    type: 'texts',
+    scope: 'cluster',
+    format: 'identifier-pattern',
+    min: 0,
+    max: 64,
+    default: [],
+    example: ['dns:.*\\.example\\.com'],
+    doc:
+      'Regular expressions for the names (SANs) that this profile allows. Every name in an ' +
+      'order must match one of them. If empty, all names are allowed.',
+  },
+  allowed_bindings: {
+    type: 'texts',
+    scope: 'cluster',
+    format: 'key-identifier',
+    min: 0,
+    max: 1000,
+    default: [],
+    example: ['kid-1'],
+    doc:
+      'IDs of the EAB keys whose accounts may use this profile. If both this and ' +
+      'allowed_accounts are empty, any account may use it.',
+  },
+  allowed_accounts: {
+    type: 'texts',
+    scope: 'cluster',
+    format: 'key-identifier',
+    min: 0,
+    max: 1000,
+    default: [],
+    example: ['ZUXC9ALsJjXfdzGr4qXXfuwRxv0'],
+    doc:
+      'IDs of other accounts that may use this profile. The ID follows /acme/account/ in the ' +
+      'account URL.',
+  },
+  subject: {
+    type: 'section',
+    doc: 'Subject fields of the certificates.',
+    breaks: 'The subject is left empty if the CA certificate has name constraints on subjects.',
+    keys: SUBJECT,
+  },
+} satisfies SettingTable;
+
+const PROFILES = {
+  providers: {
+    type: 'section-map',
+    nameFormat: 'profile-name',
+    exampleName: 'local',
+    max: 16,
+    doc: 'Profile providers, under names you choose.',
+    breaks: "Without profiles, certificates are issued for TLS and last the CA's validity_days.",
+    keys: {
+      type: {
+        type: 'choice',
+        scope: 'cluster',
+        values: ['builtin'],
+        required: true,
+        example: 'builtin',
+        doc: 'Provider type. Only "builtin" is supported, which reads profiles from this file.',
+      },
+      profiles: {
+        type: 'section-map',
+        nameFormat: 'profile-name',
+        exampleName: 'tlsserver',
+        max: 64,
+        doc: 'A profile, under the name that clients request.',
+        breaks: 'Requests for an unknown profile are rejected.',
+        keys: PROFILE,
+      },
+    },
+  },
+} satisfies SettingTable;
+
+export const PROFILE_SECTIONS = {
+  profiles: {
+    type: 'section',
+    reloadable: true,
+    doc: 'Certificate profiles that clients can request by name.',
+    breaks: 'If you remove a profile, clients that request it are rejected.',
+    keys: PROFILES,
+  },
+} satisfies SettingTable;
+
+export interface ProfileConfig extends Values<typeof PROFILE> {}
+export interface SubjectConfig extends Values<typeof SUBJECT> {}
+
+declare module '../../../config/config.ts' {
+  interface Config extends Values<typeof PROFILE_SECTIONS> {}
+}
+
+export interface NamedProfile {
+  readonly name: string;
+  readonly path: Path;
+  readonly profile: ProfileConfig;
+}
+
+/** The profiles of all providers, in the order of the file. */
+export function profilesIn({ profiles }: Config): readonly NamedProfile[] {
+  return [...profiles.providers].flatMap(([provider, { profiles: own }]) => {
+    return [...own].map(([name, profile]) => {
+      return { name, path: ['profiles', 'providers', provider, 'profiles', name], profile };
+    });
+  });
+}
+
+export function validitySecsOf(
+  { validityDays, validitySecs }: ProfileConfig,
+  caDays: number,
+): number {
+  return validitySecs ?? (validityDays ?? caDays) * DAY_SECS;
+}
+
+/** Whether a CA offers the default certificate. Unless set, a profile for it turns that off. */
+export function issuesWithoutProfile(config: Config, ca: CaConfig): boolean {
+  return ca.isDefault || !(ca.requireProfile ?? hasProfile(config, ca));
+}
+
+/** Whether a CA accepts no orders, and only serves revocation. */
+export function isRetired(config: Config, ca: CaConfig): boolean {
+  return !issuesWithoutProfile(config, ca) && !hasProfile(config, ca);
+}
+
+function hasProfile(config: Config, { id }: CaConfig): boolean {
+  return profilesIn(config).some(({ profile }) => profile.ca === id);
+}
+
+/** Whether a CA other than the default offers the default certificate, and no setting reports so. */
+function isOpenByOmission(config: Config, ca: CaConfig): boolean {
+  return !ca.isDefault && ca.requireProfile === undefined && issuesWithoutProfile(config, ca);
+}
+
+export function requireProfileErrors({ ca }: Config): readonly Violation[] {
+  const index = ca.findIndex(({ isDefault, requireProfile }) => isDefault && requireProfile);
+  if (index < 0) return [];
+  const message = 'require_profile does not apply to the default CA';
+  const fix = 'remove it; to impose a profile on all accounts, set profile in [policy]';
+  return [{ paths: [['ca', index, 'require_profile']], message, fix }];
+}
+
+/** Such a CA may be a retired one, which earlier releases did not let issue. */
+export function openCaWarnings(config: Config): readonly Violation[] {
+  return config.ca.flatMap((ca, index): readonly Violation[] => {
+    if (!isOpenByOmission(config, ca)) return [];
+    const message = `the CA ${quote(ca.id)} issues to all accounts at /acme/${ca.id}/directory`;
+    const fix = 'set require_profile = false to confirm that, or true if the CA is retired';
+    return [
+      {
+        paths: [
+          ['ca', index, 'id'],
+          ['ca', index],
+        ],
+        message,
+        fix,
+      },
+    ];
+  });
+}
+
+/** The CAs that have lost their last profile, or their `require_profile`. */
+export function openedCaErrors(current: Config, next: Config): readonly Diagnostic[] {
+  return next.ca.flatMap((ca, index) => {
+    const before = current.ca.find(({ id }) => id === ca.id);
+    const wasClosed = before !== undefined && !issuesWithoutProfile(current, before);
+    if (!wasClosed || !isOpenByOmission(next, ca)) return [];
+    const message = `the CA ${quote(ca.id)} would issue to all accounts`;
+    const fix = 'set require_profile = true in its [[ca]], or false to confirm the change';
+    return [{ path: ['ca', index], at: 'key', message, fix } as const];
+  });
+}
+
+export function profileErrors(config: Config): readonly Violation[] {
+  const all = profilesIn(config);
+  const ids = config.ca.map(({ id }) => id);
+  return all.flatMap(({ name, path, profile }, index): readonly Violation[] => {
+    const found: Violation[] = [];
+    const report = (paths: readonly Path[], message: string, fix: string): void => {
+      found.push({ paths: [...paths, path], message, fix });
+    };
+    const twin = all.slice(0, index).find((other) => other.name === name);
+    if (twin !== undefined) {
+      report([path, twin.path], `two profiles are named ${quote(name)}`, 'rename one of them');
+    }
+    if (profile.ca !== undefined && !ids.includes(profile.ca)) {
+      const message = `there is no CA with the ID ${quote(profile.ca)}`;
+      report([[...path, 'ca']], message, `use one of: ${ids.join(', ')}`);
+    }
+    return found;
+  });
+}
+
+export function profileWarnings(config: Config): readonly Violation[] {
+  return profilesIn(config).flatMap(({ path, profile }): readonly Violation[] => {
+    const ca = config.ca.find(
+      ({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault),
+    );
+    const secs = validitySecsOf(profile, ca?.validityDays ?? 0);
+    if (profile.revocation || secs <= MAX_UNREVOCABLE_SECS) return [];
+    const days = Math.floor(secs / DAY_SECS);
+    const message = `clients cannot check these certificates for revocation, and they last ${days} days`;
+    const fix = 'set validity_days to at most 7, or remove revocation = false';
+    return [{ paths: [[...path, 'revocation']], message, fix }];
+  });
+}
