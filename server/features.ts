@@ -1,4 +1,4 @@
-// The list of the server's features. A feature imports only those that precede it.
+// The list of the server's features. Each builds on those that precede it.
 
 import { acmeFeature } from './features/acme/feature.ts';
 import { auditFeature } from './features/audit/feature.ts';
@@ -15,8 +15,8 @@ import type { Feature } from './node/feature.ts';
 export const FEATURES: readonly Feature[] = [
   auditFeature,
   operatorsFeature,
-  issuanceLogFeature,
   caFeature,
+  issuanceLogFeature,
   acmeFeature,
   revocationFeature,
   clusterFeature,

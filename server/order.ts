@@ -1,4 +1,4 @@
-// The order in which users see commands, routes and pages. It goes by importance, whereas the list
+// The order in which users see commands. It goes by importance, whereas the list
 // of features goes by dependency. Listing a new entry here is optional: it comes last otherwise.
 
 /** By the first word of the command. */

@@ -6,8 +6,8 @@ import * as assert from 'uvu/assert';
 import { emptyReplica } from '../core/crdt/replica.ts';
 import { type Input, type NodeOptions, SCHEMA } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
-import { createPrimitives } from '../io/crypto/primitives.ts';
 import { readRecordingLine } from '../io/driver/recording.ts';
+import { createPrimitives } from '../io/pki/crypto/primitives.ts';
 import { recordedNode } from './recorder.ts';
 
 const SECRET = new TextEncoder().encode('an HMAC key of thirty-two octets');

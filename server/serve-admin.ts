@@ -2,8 +2,8 @@
 // console. Invariant: every request gets exactly one response, even if its handler fails.
 
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import { responseOf } from '../core/admin-response.ts';
 import type { WebResponse } from '../core/lib/web.ts';
+import { responseOf } from '../core/runtime/admin-response.ts';
 import { refusal } from '../core/runtime/result.ts';
 import type { Log } from '../io/log.ts';
 import type { Metrics } from '../io/metrics.ts';
@@ -29,6 +29,7 @@ import {
 } from './http/health.ts';
 import { createServer, send } from './http/server.ts';
 import type { Engine, OperatorView } from './node/engine.ts';
+import { ROUTES } from './routes.ts';
 
 /** The dependencies of the listener. */
 export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report'> {
@@ -58,7 +59,13 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
   const { report } = views.server.audit;
   const authentication = new Authentication({ ...views, view: views.operator, report });
   const { refusals } = views;
-  const operator = new OperatorRoutes(views.operator, views.server, authentication, refusals);
+  const operator = new OperatorRoutes(
+    ROUTES,
+    views.operator,
+    views.server,
+    authentication,
+    refusals,
+  );
   const answer = async (path: string, message: IncomingMessage): Promise<Answer | undefined> => {
     const name = NAMES.find((each) => GOSSIP_PATHS[each].path === path);
     if (name !== undefined && message.method === 'POST') return endpoints.answer(name, message);

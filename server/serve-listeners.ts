@@ -34,6 +34,7 @@ import { withHealth } from './http/health.ts';
 import { type Listeners, openListeners } from './http/listeners.ts';
 import { createServer } from './http/server.ts';
 import { ListenerTls } from './http/tls.ts';
+import { ROUTES } from './routes.ts';
 import { type AdminHandler, adminHandler, adminServer, peerServer } from './serve-admin.ts';
 import { exposition } from './serve-metrics.ts';
 import type { ServerNode } from './serve-node.ts';
@@ -122,7 +123,7 @@ export class NodeListeners {
       first: this.firstLogin,
       refusals: this.#refusals,
       server: serverSide(this.#node),
-      pages: openConsole(() => ({ caName: caName() })),
+      pages: openConsole(() => ({ caName: caName(), routes: ROUTES })),
       secret: () => this.#node.secret.current,
       settings: () => live.current.admin,
       names,

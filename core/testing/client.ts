@@ -2,7 +2,7 @@
 // Rig. Invariant: what it sends is well-formed unless a test asks otherwise.
 
 import { createHmac, type KeyObject, sign } from 'node:crypto';
-import { newKeyPair } from '../../io/crypto/key-pair.ts';
+import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
 import { accountIdsFor } from '../features/acme/account.ts';
 import type { ChallengeType } from '../features/acme/contract/validation.ts';
 import { toBase64Url, toUtf8 } from '../lib/bytes.ts';

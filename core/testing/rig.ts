@@ -2,9 +2,8 @@
 // signs JSON, and a clock the test turns. Effects are carried out at once and in order.
 // Invariant: deterministic but for the keys clients draw.
 
-import { createPrimitives } from '../../io/crypto/primitives.ts';
+import { createPrimitives } from '../../io/pki/crypto/primitives.ts';
 import { readAttestation } from '../../server/features/acme/validate/device-attest-01.ts';
-import { responseOf } from '../admin-response.ts';
 import type { RangeQuery } from '../crdt/columns.ts';
 import { meets, type Selection } from '../crdt/columns.ts';
 import { changedMetadata, replicaFrom } from '../crdt/metadata.ts';
@@ -24,6 +23,7 @@ import type { Via, WebRequest, WebResponse } from '../lib/web.ts';
 import type { Command, Effect, Input, NodeOptions } from '../modules.ts';
 import { SCHEMA } from '../modules.ts';
 import { Node } from '../node.ts';
+import { responseOf } from '../runtime/admin-response.ts';
 import type { ClusterOptions } from '../runtime/contract.ts';
 
 export const BASE_URL = 'https://ca.test';

@@ -7,7 +7,7 @@ test('a capsule of another format is refused by its number', () => {
   const line = { line: 'node', format: 99, making: {} } as unknown as RecordingLine;
   assert.throws(
     () => readRecordingLine(recordingText(line)),
-    /format 99, but this version reads format 1/,
+    /format 99, but this version reads format 2/,
   );
 });
 

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import type { Now } from '../../core/lib/time.ts';
 
 /** Increment this whenever older recordings can no longer be replayed. */
-export const RECORDING_FORMAT = 1;
+export const RECORDING_FORMAT = 2;
 
 /** `making`: the node's options without the primitives, and with empty keys. */
 export type RecordingLine<Options = unknown, Input = unknown> =

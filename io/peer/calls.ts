@@ -10,8 +10,8 @@ import type { Members } from '../../core/runtime/host/ports.ts';
 import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
 import type { Call, CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
 import type { PeerPort } from '../driver/driver.ts';
-import type { ClientTls } from '../files/client-tls.ts';
 import type { Metrics } from '../metrics.ts';
+import type { ClientTls } from '../pki/client-tls.ts';
 import {
   BOOT_HEADER,
   type Channel,

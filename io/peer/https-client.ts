@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { Agent, buildConnector, type Dispatcher } from 'undici';
 import { connectionError } from '../connection-error.ts';
-import { type ClientTls, hostTls } from '../files/client-tls.ts';
+import { type ClientTls, hostTls } from '../pki/client-tls.ts';
 
 export interface PeerRequest {
   /** Base URL, `http:` or `https:`, without a trailing slash. */

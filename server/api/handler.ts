@@ -1,10 +1,10 @@
 // Handles admin API requests: authenticates the caller, checks the role, validates the input, and
-// runs the route's handler (server/api/routes.ts). Invariant: no handler runs for a caller whose
+// runs the route's handler. Invariant: no handler runs for a caller whose
 // role does not allow it, and every error says what to do.
 
 import type { IncomingMessage } from 'node:http';
-import { statusOf } from '../../core/admin-response.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { statusOf } from '../../core/runtime/admin-response.ts';
 import { notReady, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import type { Authentication, Identified } from '../features/operators/authentication.ts';
@@ -14,8 +14,16 @@ import type { Answer } from './answer.ts';
 import { addressOf, isEncrypted, isForged, isFromHere, searchOf } from './caller.ts';
 import { ALLOWED, TRIAL } from './dry-run.ts';
 import type { Refusals } from './refusals.ts';
-import { type Asked, Beyond, type Caller, NOBODY, refuseRole, type ServerSide } from './route.ts';
-import { type Found, routesAt } from './routes.ts';
+import {
+  type Asked,
+  Beyond,
+  type Caller,
+  NOBODY,
+  type Route,
+  refuseRole,
+  type ServerSide,
+} from './route.ts';
+import { type Found, routesAt } from './router.ts';
 import { Mistake, readBody, readQuery } from './shape.ts';
 
 const MAX_BYTES = 64 * 1024;
@@ -45,6 +53,7 @@ export type Answers =
 class Stopped extends Error {}
 
 export class OperatorRoutes {
+  readonly #routes: readonly Route[];
   readonly #view: () => OperatorView;
   readonly #server: ServerSide;
   readonly #authentication: Authentication;
@@ -52,11 +61,13 @@ export class OperatorRoutes {
   readonly #intake = new Intake();
 
   constructor(
+    routes: readonly Route[],
     view: () => OperatorView,
     server: ServerSide,
     authentication: Authentication,
     refusals: Refusals,
   ) {
+    this.#routes = routes;
     this.#view = view;
     this.#server = server;
     this.#authentication = authentication;
@@ -65,14 +76,16 @@ export class OperatorRoutes {
 
   /** The methods that a path supports. Empty if it is not an API path. */
   methods(path: string): readonly string[] {
-    return routesAt(path).map(({ route }) => route.method);
+    return routesAt(this.#routes, path).map(({ route }) => route.method);
   }
 
   /** Handles an API request. Resolves to undefined if the client has disconnected. */
   async answer(path: string, message: IncomingMessage): Promise<Answer | undefined> {
     const refused = refuseWay(message);
     if (refused !== undefined) return refused;
-    const found = routesAt(path).find(({ route }) => route.method === message.method)!;
+    const found = routesAt(this.#routes, path).find(
+      ({ route }) => route.method === message.method,
+    )!;
     if (message.method !== 'GET' && !/^application\/json\b/.test(typeOf(message))) {
       const fix = 'send Content-Type: application/json, even without a body';
       return refusal('unsupported_media_type', 'the content type must be application/json', fix);
@@ -111,7 +124,7 @@ export class OperatorRoutes {
     const { who } = identified;
     const answer = async (target: string): Promise<Result> => {
       const [path = '', ...search] = target.split('?');
-      const found = routesAt(path).find(({ route }) => route.method === 'GET')!;
+      const found = routesAt(this.#routes, path).find(({ route }) => route.method === 'GET')!;
       const result =
         (await this.#refuse(who, found, message)) ??
         (await this.#run(found, who, message, NOTHING, search.join('?')));

@@ -3,9 +3,9 @@
 // Response schemas allow unknown members, so that generated clients survive an upgrade.
 
 import { done } from '../../core/runtime/result.ts';
+import { ERROR } from './error-schema.ts';
 import { type Route, route } from './route.ts';
 import { map, type Returns, type Schema } from './schema.ts';
-import { ERROR } from './schemas/server.ts';
 import type { Member, Shape } from './shape.ts';
 
 /** Descriptions of the `{names}` in paths. */

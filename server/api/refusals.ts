@@ -1,7 +1,7 @@
 // Reports requests that an operator's role does not allow to the log and the audit log. Invariant:
 // the first denial per operator and route is logged immediately. Repeats are summarized after one
 // minute, then after two, backing off to once an hour. Never here: permissions
-// (server/api/routes.ts), the rate limiter (io/peer/rate-limited-log.ts).
+// (server/api/router.ts), the rate limiter (io/peer/rate-limited-log.ts).
 
 import type { Report } from '../../core/lib/event.ts';
 import { type Pace, Paced } from '../../io/peer/rate-limited-log.ts';

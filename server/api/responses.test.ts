@@ -13,10 +13,10 @@ import { ServerProcess } from '../../tools/rig/server-process.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { Validator } from '../features/acme/validate/validator.ts';
 import { newKey } from '../features/ca/authority/key-bundle.ts';
+import { ROUTES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
-import { ROUTES } from './routes.ts';
 import { ApiClient, Coverage, DOCUMENT, type Loose, violations } from './testing/api-client.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));

@@ -1,4 +1,4 @@
-// The definition of an admin route (see routes.ts) and the arguments of its handler. Invariant: a
+// The definition of an admin route and the arguments of its handler. Invariant: a
 // handler runs only for a caller whose role allows it, and only with validated input.
 
 import { mayAct, type Role } from '../../core/features/operators/role.ts';
@@ -106,7 +106,7 @@ export interface Route {
   readonly tokenless?: 'never' | 'also while joining';
   /** What it does, in one sentence. */
   readonly description: string;
-  /** The body of a 200 response, from schemas/. */
+  /** The body of a 200 response. */
   readonly returns: Returns;
   readonly query: Shape;
   readonly body: Shape;

@@ -2,11 +2,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isJson } from '../../core/crdt/canonical.ts';
 import { UNKNOWN_BOUNDS } from '../../core/crdt/lattice.ts';
+import { joinedConfig } from '../features/cluster/joined-config.ts';
+import { sharedSettings } from '../features/cluster/shared-settings.ts';
 import { readConfig } from '../testing/config.ts';
 import type { Config } from './config.ts';
 import { fingerprints } from './fingerprints.ts';
-import { joinedConfig } from './joined.ts';
-import { sharedSettings } from './shared.ts';
 
 const KEY = new Uint8Array(32).fill(1);
 const [ONE, TWO] = ['A'.repeat(43), `${'B'.repeat(42)}A`];

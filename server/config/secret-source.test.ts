@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { databaseTarget } from '../../io/address.ts';
+import { joinedConfig } from '../features/cluster/joined-config.ts';
+import { sharedSettings } from '../features/cluster/shared-settings.ts';
 import { readConfig } from '../testing/config.ts';
 import type { Config } from './config.ts';
 import { effectiveConfig } from './effective.ts';
 import { renderErrors } from './error.ts';
-import { joinedConfig } from './joined.ts';
 import type { WantedSecrets } from './secret-source.ts';
-import { sharedSettings } from './shared.ts';
 
 const KEY = 'q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA';
 const HOOK = 'https://chat.test/hunter2';

@@ -10,6 +10,7 @@ import * as assert from 'uvu/assert';
 import { certificateQuery } from '../features/acme/console/certificates.ts';
 import type { MemberStatus } from '../features/cluster/console/health.ts';
 import { clusterPage, clusterSummary } from '../features/cluster/console/page.ts';
+import { ROUTES } from '../routes.ts';
 import { Member } from '../testing/member.ts';
 import { openConsole } from './console.ts';
 import { frame, type Viewer } from './frame.ts';
@@ -74,7 +75,7 @@ test('what is no page is not found, and a link of somebody else leads nowhere el
 });
 
 test('nobody is asked for his token in clear over a network', async () => {
-  const pages = openConsole(() => ({ caName: 'CA' }));
+  const pages = openConsole(() => ({ caName: 'CA', routes: ROUTES }));
   const socket = { remoteAddress: '192.0.2.7', localAddress: '192.0.2.1', localPort: 8081 };
   const ask = async (more: object): Promise<string> => {
     const url = `${UI}/login`;
@@ -210,7 +211,7 @@ test('no text of anybody else becomes markup, whatever page shows it', () => {
       const status = all.at(-1);
       const query = new URLSearchParams({ name: t, state: t, serial: t, contact: t, kid: t });
       const who = { name: t, role: 'administrator' } as const;
-      const viewer: Viewer = { who, caName: t, path: '/', query, nowMs: 1 };
+      const viewer: Viewer = { who, caName: t, routes: ROUTES, path: '/', query, nowMs: 1 };
       for (const { title, render } of PAGES) {
         let shown = 0;
         for (const answer of all) {
@@ -239,7 +240,14 @@ test('no text of anybody else becomes markup, whatever page shows it', () => {
 
 test('a certificate of the server itself leads to no account and no order: there are none', () => {
   const who = { name: 'me', role: 'administrator' } as const;
-  const viewer: Viewer = { who, caName: 'CA', path: '/', query: new URLSearchParams(), nowMs: 1 };
+  const viewer: Viewer = {
+    who,
+    caName: 'CA',
+    routes: ROUTES,
+    path: '/',
+    query: new URLSearchParams(),
+    nowMs: 1,
+  };
   const linksOf = (account: string): number => {
     const [, list, one] = answers('x') as { items: object[] }[];
     const rows = PAGES[1]!.render(
@@ -254,7 +262,14 @@ test('a certificate of the server itself leads to no account and no order: there
 
 test('a partial result says so', () => {
   const who = { name: 'me', role: 'administrator' } as const;
-  const viewer: Viewer = { who, caName: 'CA', path: '/', query: new URLSearchParams(), nowMs: 1 };
+  const viewer: Viewer = {
+    who,
+    caName: 'CA',
+    routes: ROUTES,
+    path: '/',
+    query: new URLSearchParams(),
+    nowMs: 1,
+  };
   const render = (path: string, answer: unknown): string => {
     return PAGES.find((page) => page.path === path)!.render([answer], viewer).markup;
   };
@@ -277,7 +292,7 @@ test('a partial result says so', () => {
 test('the list of failed orders shows the cause, and a title shows only the first name', () => {
   const who = { name: 'me', role: 'administrator' } as const;
   const query = new URLSearchParams('state=invalid');
-  const viewer: Viewer = { who, caName: 'CA', path: '/orders', query, nowMs: 1 };
+  const viewer: Viewer = { who, caName: 'CA', routes: ROUTES, path: '/orders', query, nowMs: 1 };
   const detail = 'http://a:80/.well-known/acme-challenge/t-1: connection refused';
   const order = {
     ...{ id: 'o', account: 'x', names: [...'abc'], state: 'invalid', createdMs: 1, expiresMs: 2 },
@@ -337,7 +352,14 @@ test('the cluster page has the ID and the lag of each node, and says which one i
 test("an operator who is limited to some CAs is not shown the default CA's name", () => {
   const page = (limit: { cas?: readonly string[] }): string => {
     const who = { name: 'me', role: 'ca_ra', ...limit } as const;
-    const viewer = { who, caName: 'Secret CA', path: '/', query: new URLSearchParams(), nowMs: 1 };
+    const viewer = {
+      who,
+      caName: 'Secret CA',
+      routes: ROUTES,
+      path: '/',
+      query: new URLSearchParams(),
+      nowMs: 1,
+    };
     return frame(viewer, 'Certificates', clusterSummary(null)).markup;
   };
   assert.match(page({}), 'Secret CA');

@@ -5,8 +5,8 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { statusOf } from '../../core/admin-response.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
+import { statusOf } from '../../core/runtime/admin-response.ts';
 import type { Refusal } from '../../core/runtime/result.ts';
 import { printableData } from '../../io/printable.ts';
 import { isEncrypted, isFromHere, searchOf } from '../api/caller.ts';
@@ -38,10 +38,10 @@ const SCRIPT = new URL('./script/main.js', import.meta.url);
 /** Also served without the console's prefix, as in the link that a new server prints. */
 const LOGIN = '/login';
 
-/** What pages say about the CA. */
-export type CaFacts = Pick<Viewer, 'caName'>;
+/** The part of a page's context that is the same for every viewer. */
+export type Site = Pick<Viewer, 'caName' | 'routes'>;
 
-export function openConsole(ca: () => CaFacts): Console {
+export function openConsole(site: () => Site): Console {
   const files = new Map<string, WebResponse>([
     ['/console.css', file('text/css', CONSOLE_STYLE)],
     ['/console.js', file('text/javascript', readFileSync(SCRIPT, 'utf8'))],
@@ -57,7 +57,7 @@ export function openConsole(ca: () => CaFacts): Console {
     const text = query.get('find');
     if (path === '/certificates' && text !== null) return Promise.resolve(found(text));
     if (pageAt(path) === undefined) return undefined;
-    return render(path, query, message, ask, ca());
+    return render(path, query, message, ask, site());
   };
 }
 
@@ -72,7 +72,7 @@ async function render(
   query: URLSearchParams,
   message: IncomingMessage,
   ask: Ask,
-  ca: CaFacts,
+  site: Site,
 ): Promise<WebResponse> {
   const { page, id } = pageAt(path)!;
   const asked = page.query?.(query) ?? query;
@@ -91,7 +91,7 @@ async function render(
   });
   const [first] = answers.results;
   if (first?.ok === false && data[0] !== null) return refusal(first, message);
-  const viewer: Viewer = { ...ca, who: answers.who, path, query, nowMs: Date.now() };
+  const viewer: Viewer = { ...site, who: answers.who, path, query, nowMs: Date.now() };
   const shown = document(200, frame(viewer, page.title, page.render(data, viewer)));
   const { cookie } = answers;
   if (cookie === undefined) return shown;

@@ -2,8 +2,7 @@
 // Invariant: it links only to pages that the viewer may open.
 
 import { assert } from '../../core/lib/assert.ts';
-import { type Caller, refuseRole } from '../api/route.ts';
-import { ROUTES } from '../api/routes.ts';
+import { type Caller, type Route, refuseRole } from '../api/route.ts';
 import { roleName } from './format.ts';
 import { type Html, html } from './html.ts';
 import { LOGO } from './logo.ts';
@@ -12,6 +11,8 @@ import { UI } from './paths.ts';
 /** The logged-in operator and the context of the page. */
 export interface Viewer {
   readonly who: Caller;
+  /** The admin routes, which say what each role may do. */
+  readonly routes: readonly Route[];
   /** The name of the default CA. */
   readonly caName: string;
   readonly path: string;
@@ -124,8 +125,8 @@ ${lead === undefined ? undefined : html`<p class="lead">${lead}</p>`}
  * Whether to offer a route, such as `POST /admin/revoke`. This only hides controls: the server
  * checks the role again.
  */
-export function may({ who }: Viewer, act: string): boolean {
-  const route = ROUTES.find(({ method, path }) => `${method} ${path}` === act);
+export function may({ who, routes }: Viewer, act: string): boolean {
+  const route = routes.find(({ method, path }) => `${method} ${path}` === act);
   assert(route, `there is no route ${act}`);
   return refuseRole(who, route) === undefined;
 }

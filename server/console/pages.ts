@@ -1,5 +1,5 @@
 // The table of console pages: each one's path, the admin routes that it reads, and its renderer.
-// The routes (server/api/routes.ts) are called with the viewer's role.
+// The routes (server/api/router.ts) are called with the viewer's role.
 // Invariant: a page shows nothing that its viewer could not get from the API.
 
 import type { CertificateList } from '../features/acme/api/certificate-list.ts';

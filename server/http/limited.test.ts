@@ -2,9 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ROUTES } from '../api/routes.ts';
 import { UI } from '../console/paths.ts';
 import { newToken } from '../features/operators/token.ts';
+import { ROUTES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';

@@ -2,6 +2,7 @@
 // Invariant: every command loads every feature's `feature.ts`, so that file imports only types and
 // small tables. Everything else is loaded on demand, through a function that calls `import()`.
 
+import type { Route } from '../api/route.ts';
 import type { Command } from '../cli/command.ts';
 import type { Settings } from '../config/schema.ts';
 import type { JobContext, Task } from './jobs.ts';
@@ -13,6 +14,8 @@ export interface Feature {
   readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
   /** Its `akamu` commands. Wrap each handler in `lazy`. */
   readonly commands?: readonly Command[];
+  /** Its routes of the admin API. */
+  readonly routes?: () => Promise<readonly Route[]>;
   /** Its part of akamu.toml. */
   readonly settings?: () => Promise<Settings>;
 }

@@ -1,10 +1,10 @@
 // Runs background jobs. Each node periodically asks its core whether it holds the jobs lease, and
 // if so runs the cluster-wide jobs. If the holder dies, another node takes over. Invariant: every
 // job is idempotent, and one that fails or is slow does not block the others. Never here: the
-// election (core/features/notifications/singleton.ts), the jobs themselves.
+// election (core/features/cluster/jobs-lease.ts), the jobs themselves.
 
-import type { ClientTls } from '../../io/files/client-tls.ts';
 import type { Log } from '../../io/log.ts';
+import type { ClientTls } from '../../io/pki/client-tls.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
 import type { Destination } from '../config/node/settings.ts';

@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import type { LogPolicy } from '../../core/features/issuance-log/contract.ts';
 import type { Fingerprints } from '../../core/gossip/contract.ts';
-import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { listen } from '../../io/http/listen.ts';
 import { createLog, type Log } from '../../io/log.ts';
 import { createMetrics, type Metrics } from '../../io/metrics.ts';
+import { createPrimitives } from '../../io/pki/crypto/primitives.ts';
 import { readCertificate } from '../../io/pki/x509/certificate.ts';
 import { readCsr } from '../../io/pki/x509/csr.ts';
 import { readPublicKey } from '../../io/pki/x509/public-key.ts';
@@ -20,7 +20,6 @@ import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { Refusals } from '../api/refusals.ts';
 import type { GossipConfig } from '../config/node/gossip.ts';
-import { sharedSettings } from '../config/shared.ts';
 import { openConsole } from '../console/console.ts';
 import type { LogKey } from '../driver.ts';
 import { AdminTls } from '../features/acme/own-certificates/admin-tls.ts';
@@ -33,12 +32,14 @@ import { auditChain } from '../features/audit/queries.ts';
 import { type CertificateAuthority, type OpenedCa, openCa } from '../features/ca/authority/ca.ts';
 import { firstSecret, readSecretFile } from '../features/ca/authority/cluster-secret-file.ts';
 import { NodeSecret } from '../features/cluster/node-secret.ts';
+import { sharedSettings } from '../features/cluster/shared-settings.ts';
 import { VoteFile } from '../features/issuance-log/vote-file.ts';
 import { FirstLogin } from '../features/operators/first-login.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
 import { speakTlsToo } from '../http/dual-protocol.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
+import { ROUTES } from '../routes.ts';
 import { adminHandler, adminServer } from '../serve-admin.ts';
 import { ServerEngine } from '../serve-engine.ts';
 import { exposition, watchCore } from '../serve-metrics.ts';
@@ -216,7 +217,7 @@ export class Member {
         tlsFor: () => () => createSecureContext(),
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
       },
-      pages: openConsole(() => ({ caName: 'Test CA' })),
+      pages: openConsole(() => ({ caName: 'Test CA', routes: ROUTES })),
       secret: () => secret.current,
       settings: () => config.admin,
     };

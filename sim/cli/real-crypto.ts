@@ -6,7 +6,7 @@ import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
 import type { Identifier } from '../../core/lib/names/identifier.ts';
 import type { Primitives } from '../../core/lib/primitives.ts';
-import { createPrimitives } from '../../io/crypto/primitives.ts';
+import { createPrimitives } from '../../io/pki/crypto/primitives.ts';
 import { toPem } from '../../io/pki/pem.ts';
 import { readCertificate, signCertificate } from '../../io/pki/x509/certificate.ts';
 import { buildCrl } from '../../io/pki/x509/crl.ts';

@@ -4,8 +4,8 @@
 
 import { readFileSync } from 'node:fs';
 import { errorMessage } from '../../core/lib/errors.ts';
-import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { digestEffects, type RecordingLine, readRecordingLine } from '../../io/driver/recording.ts';
+import { createPrimitives } from '../../io/pki/crypto/primitives.ts';
 import { readCertificate } from '../../io/pki/x509/certificate.ts';
 import { readCsr } from '../../io/pki/x509/csr.ts';
 import { readPublicKey } from '../../io/pki/x509/public-key.ts';

@@ -6,7 +6,7 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { keyedHash } from '../../core/crdt/digest.ts';
-import { sha256 } from '../../io/crypto/primitives.ts';
+import { sha256 } from '../../io/pki/crypto/primitives.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { fillDatabase, modelsIn } from '../database/fill.ts';
 import { GossipReplica, type Traffic } from '../database/gossip-replica.ts';

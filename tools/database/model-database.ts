@@ -4,7 +4,7 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type KeyedHash, keyedHash } from '../../core/crdt/digest.ts';
-import { sha256 } from '../../io/crypto/primitives.ts';
+import { sha256 } from '../../io/pki/crypto/primitives.ts';
 import { openCa } from '../../server/features/ca/authority/ca.ts';
 import { firstSecret } from '../../server/features/ca/authority/cluster-secret-file.ts';
 import { digestKey } from '../../server/features/cluster/options.ts';

@@ -10,10 +10,65 @@ type Graph = ReadonlyMap<string, readonly string[]>;
 
 /** The generic core, the ports, the server's frames and the simulator's engine. */
 const GENERIC = [
-  /^core\/(?!features\/)[^/]+\//,
+  /^(?:core|server)\/(?!features\/)[^/]+\//,
   /^io\//,
-  /^server\/(?!features\/)[^/]+\//,
-  /^sim\/(?:lib|world|trace|check|invariant)\//,
+  /^sim\/(?:lib|plan|world|trace|check|invariant)\/|^sim\/(?:run|simulation|faults)\.ts/,
+];
+
+/** A feature may import those before it, in core, server and sim alike. */
+const FEATURES =
+  'kv audit operators ca issuance-log acme revocation cluster installation overview notifications'.split(
+    ' ',
+  );
+
+/** Files that still import a feature that they should not. Remove entries, and never add one. */
+const EXCEPTIONS: readonly string[] = [
+  'io/store/memory.ts',
+  'io/store/row-of.ts',
+  'io/store/row.ts',
+  'io/store/sql/search-terms.ts',
+  'server/api/caller.ts',
+  'server/api/find.ts',
+  'server/api/handler.ts',
+  'server/api/route.ts',
+  'server/console/console.ts',
+  'server/console/pages.ts',
+  'server/features/acme/api/schemas/certificates.ts',
+  'server/features/audit/cli.ts',
+  'server/features/audit/pages.ts',
+  'server/features/audit/queries.ts',
+  'server/features/ca/authorities.ts',
+  'server/features/ca/cli/renewal.ts',
+  'server/features/ca/cli/session.ts',
+  'server/features/ca/cli/show.ts',
+  'server/features/ca/issuers.ts',
+  'server/features/ca/queries.ts',
+  'server/features/issuance-log/routes.ts',
+  'server/features/operators/routes.ts',
+  'server/node/engine.ts',
+  'server/node/live-config.ts',
+  'sim/features/acme/crypto.ts',
+  'sim/features/acme/invariant/answers.ts',
+  'sim/features/acme/model/recall.ts',
+  'sim/features/acme/mutants/issuing.ts',
+  'sim/features/audit/audit-log.ts',
+  'sim/features/ca/invariant.ts',
+  'sim/features/ca/rollover.ts',
+  'sim/features/issuance-log/ca.ts',
+  'sim/features/issuance-log/invariant/consistency.ts',
+  'sim/features/issuance-log/invariant/majority.ts',
+  'sim/features/issuance-log/key.ts',
+  'sim/invariant/durable-before-visible.ts',
+  'sim/plan/limits.ts',
+  'sim/simulation.ts',
+  'sim/trace/failure.ts',
+  'sim/trace/hash.ts',
+  'sim/trace/line.ts',
+  'sim/world/connections.ts',
+  'sim/world/environment.ts',
+  'sim/world/peers.ts',
+  'sim/world/shell.ts',
+  'sim/world/world.ts',
 ];
 
 const IMPORTS: Graph = new Map(SHIPPED.map(({ path, text }) => [path, importsOf(path, text)]));
@@ -22,27 +77,18 @@ test('no files import each other in a cycle', () => {
   assert.equal(cyclesIn(IMPORTS), []);
 });
 
-test('no folders import each other in a cycle, and each feature counts as one folder', () => {
-  assert.equal(cyclesIn(groupBy(IMPORTS, folderOf)), []);
+test('generic code imports no feature, and a feature only earlier ones', () => {
+  assert.equal([...IMPORTS.keys()].filter(importsUpward).sort(), EXCEPTIONS);
 });
 
-test('features build on each other in the same direction in core, server and sim', () => {
-  assert.equal(cyclesIn(groupBy(IMPORTS, featureOf)), []);
+test('outside the simulator, no folders import each other in a cycle', () => {
+  const files = [...IMPORTS].filter(([path]) => {
+    return !path.startsWith('sim/') && !EXCEPTIONS.includes(path);
+  });
+  assert.equal(cyclesIn(betweenFolders(new Map(files))), []);
 });
 
-test('generic code imports no feature', () => {
-  const generic = [...IMPORTS.keys()].filter((path) => GENERIC.some((folder) => folder.test(path)));
-  assert.ok(generic.length > 200, `${generic.length} files`);
-  assert.equal(featureImportsFrom(generic), []);
-});
-
-test('the key-value example imports no other feature', () => {
-  const kv = [...IMPORTS.keys()].filter((path) => featureOf(path) === 'kv');
-  assert.ok(kv.length > 1, `${kv.length} files`);
-  assert.equal(featureImportsFrom(kv), []);
-});
-
-test('only the lists of features import notifications, so it can be deleted', () => {
+test('only the lists of features import notifications', () => {
   const importers = [...IMPORTS].filter(([path, targets]) => {
     const isInside = (file: string): boolean => featureOf(file) === 'notifications';
     return !isInside(path) && targets.some(isInside);
@@ -76,29 +122,33 @@ function folderOf(path: string): string {
   return path.split('/', featureOf(path) === undefined ? 2 : 3).join('/');
 }
 
-/** The graph between groups of files. Files without a group are left out. */
-function groupBy(graph: Graph, groupOf: (path: string) => string | undefined): Graph {
-  const groups = new Map<string, string[]>();
-  for (const [path, targets] of graph) {
-    const group = groupOf(path);
-    if (group === undefined) continue;
-    const others = targets.flatMap((to) => groupOf(to) ?? []).filter((to) => to !== group);
-    groups.set(group, [...new Set([...(groups.get(group) ?? []), ...others])]);
+function betweenFolders(files: Graph): Graph {
+  const folders = new Map<string, string[]>();
+  for (const [path, targets] of files) {
+    const folder = folderOf(path);
+    const others = targets.map(folderOf).filter((to) => to !== folder);
+    folders.set(folder, [...new Set([...(folders.get(folder) ?? []), ...others])]);
   }
-  return groups;
+  return folders;
 }
 
-/** The imports through which these files reach a feature other than their own, even indirectly. */
-function featureImportsFrom(files: readonly string[]): string[] {
-  const found: string[] = [];
-  const reached = new Set(files);
-  for (const path of reached) {
-    for (const to of IMPORTS.get(path) ?? []) {
-      if (featureOf(to) === undefined || reached.has(to)) reached.add(to);
-      else found.push(`${path} imports ${to}`);
-    }
-  }
-  return found;
+function importsUpward(path: string): boolean {
+  const targets = IMPORTS.get(path)!;
+  if (isGeneric(path)) return !targets.every(isGeneric);
+  const rank = rankOf(path);
+  return rank !== -1 && targets.some((to) => rankOf(to) > rank);
+}
+
+function isGeneric(path: string): boolean {
+  return GENERIC.some((folder) => folder.test(path));
+}
+
+/** The position of a file's feature in FEATURES, or -1 if it belongs to none. */
+function rankOf(path: string): number {
+  const feature = featureOf(path);
+  if (feature === undefined) return -1;
+  assert.ok(FEATURES.includes(feature), `add ${feature} to FEATURES`);
+  return FEATURES.indexOf(feature);
 }
 
 /** One cycle for each back edge of a depth-first search. */

@@ -18,7 +18,7 @@ const BUILT_AT_RUN_TIME = [
   // Checks the syntax of the same patterns, and never runs them.
   'server/config/setting/format.ts',
   // A choice of fixed words, applied to the shipped unit file.
-  'server/setup/unit.ts',
+  'server/features/installation/systemd/unit.ts',
 ];
 
 const PATTERNS = findInSyntax((node, { path, textOf }) => {

@@ -93,7 +93,7 @@ test('shipped code does not import tests or their tools', () => {
   assert.equal(found, []);
 });
 
-test('a key that may be asked for its JWK or its details comes from io/crypto/key-pair.ts', () => {
+test('a key that may be asked for its JWK or its details comes from io/pki/crypto/key-pair.ts', () => {
   // Node.js 20 can hang otherwise; the header there says why.
   const found = SOURCES.filter(({ text }) => {
     const asks = /\.export\(\{\s*format: 'jwk'|\.asymmetricKeyDetails/.test(text);

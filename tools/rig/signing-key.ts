@@ -3,7 +3,7 @@
 
 import { createHash, type KeyObject, sign } from 'node:crypto';
 import type { Identifier } from '../../core/lib/names/identifier.ts';
-import { newKeyPair } from '../../io/crypto/key-pair.ts';
+import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
 import { type CsrContent, makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { readPublicKey } from '../../io/pki/x509/public-key.ts';
 import { signatureAlgorithmOf } from '../../io/pki/x509/signature-algorithm.ts';

@@ -4,14 +4,15 @@
 // is announced, so the next start finishes a rotation that was interrupted.
 
 import type { NodeDescriptor } from '../../gossip/descriptor.ts';
-import type { Command } from '../../modules.ts';
 import type { Answered } from '../../runtime/host/host.ts';
+import type { CommandOf } from '../../runtime/module.ts';
 import type { Result } from '../../runtime/result.ts';
 import { refusal } from '../../runtime/result.ts';
+import type { cluster } from './module.ts';
 
 /** If `store` or `use` fails, the shell must stop the node and call `abort` instead of `done`. */
 export interface RotationPorts<Keys> {
-  command(command: Command, answered: Answered<Result>, by?: string): void;
+  command(command: CommandOf<typeof cluster>, answered: Answered<Result>, by?: string): void;
   wallMs(): number;
   /** Describes the keys in use. */
   descriptor(): NodeDescriptor;

@@ -1,4 +1,4 @@
-// The cluster module: operators' commands about membership and the cluster secret.
+// The cluster module: operators' commands about membership and the cluster secret, and the jobs lease.
 
 import type { Gossip } from '../../gossip/gossip.ts';
 import { defineModule } from '../../runtime/module.ts';
@@ -6,6 +6,7 @@ import type { Refusal } from '../../runtime/result.ts';
 import type { ClusterApp, Transaction } from './app.ts';
 import { clusterStatus, registerNode, removeNode, SINGLE_NODE } from './commands.ts';
 import { audit } from './events.ts';
+import { acquireJobsLease, JOBS_LEASE } from './jobs-lease.ts';
 import { confirmSecret, rekey, rekeyMembers, rekeyProgress, SECRET_SHARE } from './rekey.ts';
 import { announceRotation, mayRotate } from './rotation.ts';
 
@@ -21,7 +22,10 @@ export const cluster = defineModule<ClusterApp>()({
     rekey: { run: rekey, isAcknowledged: true },
     'confirm-secret': { run: confirmSecret, runsUnready: true },
     'rekey-progress': { run: rekeyProgress, runsUnready: true },
+    'take-duty': { run: acquireJobsLease, runsUnready: true },
   },
+  // An expired lease needs no action: the next node to poll takes it over.
+  leases: { [JOBS_LEASE]: null },
   jobs: {
     'announce-settings': {
       on: ['background', 'configure'],

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { bitString, octetString, sequence } from '../../../io/pki/der.ts';
 import { fromHex, toHex } from '../../lib/bytes.ts';
 import { certificateEntry, encodeEntry, type LogEntry, nullEntry, readEntry } from './entry.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { consistencyProof, hashFromInclusion, inclusionProof, isConsistent } from './proof.ts';
 import { MemoryTiles, numbered } from './testing/memory-tiles.ts';
 import { grown, subtreeHash, type Tiles } from './tiles.ts';

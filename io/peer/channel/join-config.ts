@@ -7,7 +7,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { equalBytes, fromUtf8, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
-import { seal, unseal } from '../../crypto/sealing.ts';
+import { seal, unseal } from '../../pki/crypto/sealing.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
 import { refuse } from './refusal.ts';
 

@@ -8,7 +8,7 @@
 import { compareText } from '../../../core/crdt/canonical.ts';
 import { fromBase64Url, toBase64Url } from '../../../core/lib/bytes.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
-import { hkdfExpand } from '../../crypto/hkdf.ts';
+import { hkdfExpand } from '../../pki/crypto/hkdf.ts';
 
 export const SEED_BYTES = 32;
 

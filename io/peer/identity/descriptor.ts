@@ -4,7 +4,7 @@
 
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
-import { KEM_PUBLIC_BYTES } from '../../crypto/ml-kem.ts';
+import { KEM_PUBLIC_BYTES } from '../../pki/crypto/ml-kem.ts';
 import { nodeIdOf, readNodeCertificate, vouchesFor } from './node-certificate.ts';
 import { NODE_ID } from './node-id.ts';
 

@@ -3,7 +3,7 @@
 // Invariant: one suite is one fixed set of algorithms; nothing is negotiated.
 
 import { hash } from 'node:crypto';
-import { type Kem, ML_KEM_768_OID, mlKem768 } from '../../crypto/ml-kem.ts';
+import { type Kem, ML_KEM_768_OID, mlKem768 } from '../../pki/crypto/ml-kem.ts';
 
 export interface KemSuite {
   readonly kem: Kem;

@@ -7,7 +7,7 @@
 
 import { createPublicKey, hash, type KeyObject, sign, verify } from 'node:crypto';
 import { equalBytes, toBase64Url } from '../../../core/lib/bytes.ts';
-import { kemSpki } from '../../crypto/ml-kem.ts';
+import { kemSpki } from '../../pki/crypto/ml-kem.ts';
 import {
   bitString,
   boolean,

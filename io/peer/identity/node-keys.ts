@@ -14,8 +14,8 @@ import {
 } from 'node:crypto';
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
-import { KEM_SEED_BYTES, mlKem768 } from '../../crypto/ml-kem.ts';
 import { OperatorError } from '../../operator-error.ts';
+import { KEM_SEED_BYTES, mlKem768 } from '../../pki/crypto/ml-kem.ts';
 import { clusterKey } from './cluster-key.ts';
 import { readDescriptor } from './descriptor.ts';
 import { makeNodeCertificate, nodeIdOf } from './node-certificate.ts';

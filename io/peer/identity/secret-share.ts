@@ -9,8 +9,8 @@ import {
   toBase64Url,
   toUtf8,
 } from '../../../core/lib/bytes.ts';
-import { mlKem768 } from '../../crypto/ml-kem.ts';
-import { seal, unsealAny } from '../../crypto/sealing.ts';
+import { mlKem768 } from '../../pki/crypto/ml-kem.ts';
+import { seal, unsealAny } from '../../pki/crypto/sealing.ts';
 import { ClusterSecret } from './cluster-secret.ts';
 import { ML_KEM_768 } from './kem.ts';
 import type { NodeKeys } from './node-keys.ts';

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
-import { seal, unseal } from '../../crypto/sealing.ts';
+import { seal, unseal } from '../crypto/sealing.ts';
 import { decryptWithPassword, encryptWithPassword } from '../pbes2.ts';
 import { withKeyName } from './key-name.ts';
 import { type KeyAccess, passwordFileOf, readPassword } from './password.ts';

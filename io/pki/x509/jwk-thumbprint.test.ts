@@ -2,7 +2,7 @@ import { createPublicKey } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
-import { createPrimitives } from '../../crypto/primitives.ts';
+import { createPrimitives } from '../crypto/primitives.ts';
 import { readCertificate } from './certificate.ts';
 import { readCsr } from './csr.ts';
 import { thumbprintOf } from './jwk-thumbprint.ts';

@@ -1,5 +1,5 @@
 // The JWK thumbprint (RFC 7638) of a public key, used to detect a CSR that reuses an account key.
-// Invariant: it equals what io/crypto computes for the same key as a JWK.
+// Invariant: it equals what io/pki/crypto computes for the same key as a JWK.
 
 import { hash } from 'node:crypto';
 import { toBase64Url } from '../../../core/lib/bytes.ts';

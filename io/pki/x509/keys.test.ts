@@ -3,7 +3,7 @@
 import { createPrivateKey, generateKeyPairSync, sign, verify } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { verifyByNode } from '../../crypto/ml-dsa.ts';
+import { verifyByNode } from '../crypto/ml-dsa.ts';
 import { contextTag, encode, integer, octetString, sequence } from '../der.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { CA_KEY_TYPES, type CaKey, generateCaKey, readCaKey } from './keys.ts';

@@ -4,8 +4,8 @@
 
 import { createHmac, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
 import type { Reading } from '../../../core/lib/json.ts';
-import { newKeyPair } from '../../crypto/key-pair.ts';
-import { signMlDsa } from '../../crypto/ml-dsa.ts';
+import { newKeyPair } from '../crypto/key-pair.ts';
+import { signMlDsa } from '../crypto/ml-dsa.ts';
 import { fromPem, type PemBlock, toPem } from '../pem.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
 import {

@@ -1,7 +1,7 @@
 import { sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { newKeyPair } from '../../crypto/key-pair.ts';
+import { newKeyPair } from '../crypto/key-pair.ts';
 import {
   bitString,
   characterString,

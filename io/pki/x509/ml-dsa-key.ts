@@ -3,7 +3,7 @@
 // Invariant: when both are present, the seed and the expanded key must match (RFC 9881 §8.2).
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
-import { ML_DSA, type MlDsaKind } from '../../crypto/ml-dsa.ts';
+import { ML_DSA, type MlDsaKind } from '../crypto/ml-dsa.ts';
 import { bitString, contextTag, encode, integer, octetString, sequence, TAG } from '../der.ts';
 import { DerReader, readSequence } from '../der-reader.ts';
 import { keyAlgorithm, kindOfAlgorithm } from './public-key.ts';

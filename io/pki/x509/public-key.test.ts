@@ -4,7 +4,7 @@ import { createHash, sign, verify } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { newKeyPair } from '../../crypto/key-pair.ts';
+import { newKeyPair } from '../crypto/key-pair.ts';
 import { bitString, integer, nullValue, objectIdentifier, sequence } from '../der.ts';
 import { type KeyKind, keyAlgorithm, kindOfAlgorithm, readPublicKey } from './public-key.ts';
 

@@ -6,7 +6,7 @@
 import { createPublicKey, hash, type KeyObject } from 'node:crypto';
 import { toHex } from '../../../core/lib/bytes.ts';
 import type { Reading } from '../../../core/lib/json.ts';
-import { isSoundEd25519 } from '../../crypto/jwk.ts';
+import { isSoundEd25519 } from '../crypto/jwk.ts';
 import { nullValue, sequence, TAG } from '../der.ts';
 import { readSequence, unsignedOf, wholeBitsOf } from '../der-reader.ts';
 import { publishedIn } from './known-keys.ts';
@@ -32,7 +32,7 @@ export interface PublicKey {
   readonly spkiHash: string;
   /** Content of the subjectPublicKey BIT STRING. */
   readonly bits: Uint8Array;
-  /** For node:crypto; undefined for ML-DSA, which io/crypto/ml-dsa.ts verifies. */
+  /** For node:crypto; undefined for ML-DSA, which io/pki/crypto/ml-dsa.ts verifies. */
   readonly keyObject: KeyObject | undefined;
 }
 

@@ -3,7 +3,7 @@
 import { checkPrimeSync, generatePrimeSync, randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { newKeyPair } from '../../crypto/key-pair.ts';
+import { newKeyPair } from '../crypto/key-pair.ts';
 import { rsaWeakness } from './rsa-strength.ts';
 
 const big = (bytes: Uint8Array): bigint => BigInt(`0x${Buffer.from(bytes).toString('hex')}`);

@@ -3,7 +3,7 @@
 // Invariant: one row per algorithm; SHA-1, MD5 and unknown OIDs are rejected by name.
 
 import { constants, verify } from 'node:crypto';
-import { type MlDsaKind, verifyMlDsa } from '../../crypto/ml-dsa.ts';
+import { type MlDsaKind, verifyMlDsa } from '../crypto/ml-dsa.ts';
 import { contextTag, nullValue, sequence, TAG } from '../der.ts';
 import {
   DerReader,

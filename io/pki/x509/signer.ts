@@ -2,8 +2,8 @@
 // PKCS#11 token (io/pki/signer).
 // Invariant: code that answers requests uses `signAsync`, so a slow token never stalls the server.
 
-import { hkdfExpand } from '../../crypto/hkdf.ts';
 import { OperatorError } from '../../operator-error.ts';
+import { hkdfExpand } from '../crypto/hkdf.ts';
 import { bitString, sequence } from '../der.ts';
 import type { KeyType } from './key-type.ts';
 import type { PublicKey } from './public-key.ts';

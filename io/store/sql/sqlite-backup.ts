@@ -1,7 +1,7 @@
 // Backups. A backup is a SQLite file with the node's tables, whichever database the node uses.
 // It can be opened with the sqlite3 program, and may also contain an encrypted bundle of files.
 // Invariant: a backup gets its final name only once complete and synced; only its owner can read
-// it. Never here: which files are bundled (server/node/backup.ts).
+// it. Never here: which files are bundled (server/features/installation/backup-file.ts).
 
 import {
   accessSync,

@@ -3,9 +3,10 @@
 
 import * as assert from 'uvu/assert';
 import { type AdminErrorCode, ERROR_STATUS } from '../../../core/lib/error-code.ts';
+import { ROUTES } from '../../routes.ts';
 import { openApi } from '../openapi.ts';
 import type { Method } from '../route.ts';
-import { ROUTES, routesAt } from '../routes.ts';
+import { routesAt } from '../router.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: responses are checked against their schemas instead.
 export type Loose = { readonly [member: string]: any };
@@ -43,7 +44,9 @@ export class ApiClient {
   async ok(method: Method, target: string, body?: object): Promise<Loose> {
     const { status, type, text } = await this.#send(method, target, body);
     assert.is(status, 200, `${method} ${target}: ${text}`);
-    const { route } = routesAt(target.split('?')[0]!).find((at) => at.route.method === method)!;
+    const { route } = routesAt(ROUTES, target.split('?')[0]!).find(
+      (at) => at.route.method === method,
+    )!;
     const { content } = DOCUMENT['paths'][route.path][method.toLowerCase()].responses[200];
     assert.ok(content[type], `${method} ${target}: undocumented media type ${type}`);
     this.#coverage.routes.add(`${method} ${route.path}`);

@@ -7,4 +7,11 @@ export const acmeFeature: Feature = {
   name: 'acme',
   commands: ACME_COMMANDS,
   settings: async () => (await import('./settings/server.ts')).settings,
+  routes: async () => [
+    ...(await import('./api/certificates.ts')).CERTIFICATE_ROUTES,
+    ...(await import('./api/manual.ts')).MANUAL_ROUTES,
+    ...(await import('./api/accounts.ts')).ACCOUNT_ROUTES,
+    ...(await import('./api/orders.ts')).ORDER_ROUTES,
+    ...(await import('./api/mail.ts')).MAIL_ROUTES,
+  ],
 };

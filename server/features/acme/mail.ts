@@ -1,8 +1,8 @@
 // Derives from [email_challenge] how challenge emails are sent and how replies are verified.
 // Invariant: the settings are read again for each email, because they can be reloaded.
 
-import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Config } from '../../config/config.ts';
 import { challengeSmtpUrl } from './settings/challenges.ts';
 import type { MailWay } from './validate/email-reply-00.ts';

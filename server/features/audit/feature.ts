@@ -7,4 +7,5 @@ export const auditFeature: Feature = {
   name: 'audit',
   commands: AUDIT_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
+  routes: async () => (await import('./routes.ts')).AUDIT_ROUTES,
 };

@@ -6,7 +6,7 @@
 
 import type { AuditPassage, AuditPlace } from '../../../core/features/audit/contract.ts';
 import { type AuditPage, lineHash } from '../../../core/features/audit/page.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 
 export interface PlacedLine extends AuditPlace {
   readonly chain: string;

@@ -15,8 +15,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { parseSyslogAddress, type SyslogAddress } from '../../../io/address.ts';
 import { CLIENT_CERTIFICATE_FIX, connectionError } from '../../../io/connection-error.ts';
-import { type ClientTls, hostTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
+import { type ClientTls, hostTls } from '../../../io/pki/client-tls.ts';
 import type { AuditSink, PlacedLine } from './feed.ts';
 
 /** RFC 5424 §6.2.1: facility 13, "log audit", and severity 5, "notice". */

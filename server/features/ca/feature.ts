@@ -7,4 +7,8 @@ export const caFeature: Feature = {
   name: 'ca',
   commands: CA_COMMANDS,
   settings: async () => (await import('./settings/cas.ts')).settings,
+  routes: async () => [
+    ...(await import('./api/authorities.ts')).AUTHORITY_ROUTES,
+    ...(await import('./api/files.ts')).CA_ROUTES,
+  ],
 };

@@ -28,8 +28,8 @@ import type { Intake, Ticket } from '../../../io/peer/intake.ts';
 import { MUX_PATH } from '../../../io/peer/mux-frames.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../io/peer/paths.ts';
 import type { Notices } from '../../../io/peer/peer-log.ts';
-import type { SharedSettings } from '../../config/shared.ts';
 import type { Driver } from '../../driver.ts';
+import type { SharedSettings } from './shared-settings.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 

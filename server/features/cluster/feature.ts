@@ -6,4 +6,5 @@ import { CLUSTER_COMMANDS } from './commands.ts';
 export const clusterFeature: Feature = {
   name: 'cluster',
   commands: CLUSTER_COMMANDS,
+  routes: async () => (await import('./routes.ts')).CLUSTER_ROUTES,
 };

@@ -2,15 +2,15 @@
 // failure if something else responds. The request changes nothing on that node, and the response is
 // used only if it comes from a holder of the cluster secret.
 
-import type { ClientTls } from '../../../io/files/client-tls.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { concludeJoinRequest, makeJoinRequest } from '../../../io/peer/channel/join-config.ts';
 import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
-import type { Told, Way } from '../../config/joined.ts';
 import { checkFormat } from '../../config/setting/format.ts';
+import type { Told, Way } from './joined-config.ts';
 
 const NO_NODE =
   'no Akamu node found; use the URL of its admin listener, as in [gossip] peers, not its ACME URL';

@@ -6,7 +6,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../../core/gossip/gossip.ts';
 import type { Result } from '../../../core/runtime/result.ts';
-import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -21,12 +20,13 @@ import {
   withUrl,
 } from '../../../io/peer/identity/node-keys.ts';
 import { Notices } from '../../../io/peer/peer-log.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { GossipConfig } from '../../config/node/gossip.ts';
-import type { SharedSettings } from '../../config/shared.ts';
 import type { NodeSecret } from './node-secret.ts';
 import { channelLimits, gossipOptions } from './options.ts';
 import type { RotationOptions } from './rotation.ts';
+import type { SharedSettings } from './shared-settings.ts';
 
 declare module '../../node/engine.ts' {
   interface OperatorSide {

@@ -1,5 +1,5 @@
 // `akamu backup` and `akamu restore`. Invariant: no existing file is overwritten without --force.
-// Never here: the contents of a backup (server/node/backup.ts).
+// Never here: the contents of a backup (server/features/installation/backup-file.ts).
 
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -9,8 +9,8 @@ import { type Context, type OptionValues, textOption } from '../../cli/command.t
 import { requireThisHost } from '../../cli/remote.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 import type { Config } from '../../config/config.ts';
-import { backUp, restore } from '../../node/backup.ts';
 import { databasePlace } from '../../node/store.ts';
+import { backUp, restore } from './backup-file.ts';
 
 const BYTES_PER_MIB = 1_048_576;
 

@@ -6,4 +6,5 @@ import { INSTALLATION_COMMANDS } from './commands.ts';
 export const installationFeature: Feature = {
   name: 'installation',
   commands: INSTALLATION_COMMANDS,
+  routes: async () => (await import('./routes.ts')).CONFIG_ROUTES,
 };

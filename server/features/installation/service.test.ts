@@ -12,9 +12,9 @@ import { freeStablePorts } from '../../../tools/rig/ports.ts';
 import { withServiceConfig } from '../../cli/service-config.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { COMMANDS } from '../../commands.ts';
-import type { System } from '../../setup/system.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { installOn } from './service.ts';
+import type { System } from './systemd/system.ts';
 
 const TEMPLATE = readFileSync(new URL('../../../../deploy/akamu.service', import.meta.url), 'utf8');
 const DATA = {

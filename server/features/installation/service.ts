@@ -1,5 +1,5 @@
 // `akamu service install`: finds the node's config file and installs it as a systemd service.
-// Never here: the steps of the installation (server/setup/service.ts).
+// Never here: the steps of the installation (server/features/installation/systemd/service.ts).
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,8 +15,8 @@ import {
 import { renderErrors } from '../../config/error.ts';
 import { DEFAULT_CONFIG_FILE, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
-import { installService } from '../../setup/service.ts';
-import { type System, servicePaths, thisSystem } from '../../setup/system.ts';
+import { installService } from './systemd/service.ts';
+import { type System, servicePaths, thisSystem } from './systemd/system.ts';
 
 export async function installAsService(values: OptionValues, context: Context): Promise<ExitCode> {
   if (process.platform !== 'linux') throw new OperatorError('this needs Linux with systemd');

@@ -7,7 +7,7 @@ import { MemoryTiles, numbered } from '../../../core/features/issuance-log/testi
 import { subtreeHash } from '../../../core/features/issuance-log/tiles.ts';
 import { encodeTrustAnchorId, logIdOf } from '../../../core/features/issuance-log/trust-anchor.ts';
 import { toHex } from '../../../core/lib/bytes.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { type Certificate, parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { basicConstraintsLeaf, subjectAltName } from '../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';

@@ -18,7 +18,7 @@ import type { Interval } from '../../../core/features/issuance-log/subtree.ts';
 import { entryHash } from '../../../core/features/issuance-log/tree-hash.ts';
 import { encodeTrustAnchorId, logIdOf } from '../../../core/features/issuance-log/trust-anchor.ts';
 import { concatBytes, equalBytes } from '../../../core/lib/bytes.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { compareBytes } from '../../../io/pki/der.ts';
 import { type Certificate, parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { refuse } from '../../../io/pki/x509/refusal.ts';

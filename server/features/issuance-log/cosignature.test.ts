@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { emptyHash } from '../../../core/features/issuance-log/tree-hash.ts';
 import { fromBase64, toBase64, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { checkpointText, readCheckpoint } from './checkpoint.ts';
 import {

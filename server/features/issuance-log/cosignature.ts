@@ -8,8 +8,8 @@ import { FieldReader, uint, vector } from '../../../core/features/issuance-log/p
 import type { Interval } from '../../../core/features/issuance-log/subtree.ts';
 import { nameOf } from '../../../core/features/issuance-log/trust-anchor.ts';
 import { concatBytes, equalBytes, toUtf8 } from '../../../core/lib/bytes.ts';
-import { verifyMlDsa } from '../../../io/crypto/ml-dsa.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { verifyMlDsa } from '../../../io/pki/crypto/ml-dsa.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import type { NoteSignature } from './note.ts';
 
 /** A cosigner's public identity. */

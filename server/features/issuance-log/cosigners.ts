@@ -4,11 +4,11 @@
 // (server/features/issuance-log/witness.ts).
 
 import { trimEnd } from '../../../core/lib/text.ts';
-import type { ClientTls } from '../../../io/files/client-tls.ts';
 import { decodeText, readFileBytes } from '../../../io/files/operator-file.ts';
 import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
 import type { Config } from '../../config/config.ts';
 import { readCheckpoint } from './checkpoint.ts';

@@ -4,7 +4,7 @@
 // Invariant: the conversion round-trips byte for byte.
 
 import { concatBytes } from '../../../core/lib/bytes.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { bitString, contextTag, integer, octetString, sequence, TAG } from '../../../io/pki/der.ts';
 import { DerReader, readSequence } from '../../../io/pki/der-reader.ts';
 import {

@@ -7,4 +7,5 @@ export const issuanceLogFeature: Feature = {
   name: 'issuance-log',
   commands: LOG_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
+  routes: async () => (await import('./routes.ts')).LOG_ROUTES,
 };

@@ -5,9 +5,9 @@
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
 import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
-import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Config } from '../../config/config.ts';
 import { callsPeers } from '../../config/node/gossip.ts';
 import type { LogKey as SigningKey } from '../../driver.ts';

@@ -10,7 +10,7 @@ import { entryHash } from '../../../core/features/issuance-log/tree-hash.ts';
 import { toBase64 } from '../../../core/lib/bytes.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Route, route, type ServerSide } from '../../api/route.ts';

@@ -3,7 +3,7 @@
 
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
 import type { Tiles } from '../../../core/features/issuance-log/tiles.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import type { LogReader } from './log-reader.ts';
 
 const { tileWidth, hashBytes } = FORMAT;

@@ -6,8 +6,8 @@
 import { dirname } from 'node:path';
 import type { LogPolicy } from '../../../core/features/issuance-log/contract.ts';
 import { assert } from '../../../core/lib/assert.ts';
-import type { ClientTls } from '../../../io/files/client-tls.ts';
 import type { Log } from '../../../io/log.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
 import { joinLines } from '../../../core/lib/text.ts';
 import { connectionError } from '../../../io/connection-error.ts';
-import type { ClientTls } from '../../../io/files/client-tls.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
 import type { Config } from '../../config/config.ts';
 import type { Destination } from '../../config/node/settings.ts';

@@ -8,4 +8,5 @@ export const notificationsFeature: Feature = {
   jobs: async (context) => (await import('./job.ts')).notificationJobs(context),
   commands: NOTIFICATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
+  routes: async () => (await import('./routes.ts')).NOTIFICATION_ROUTES,
 };

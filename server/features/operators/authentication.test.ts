@@ -18,7 +18,7 @@ import { rendered } from '../../api/answer.ts';
 import { OperatorRoutes } from '../../api/handler.ts';
 import { Refusals } from '../../api/refusals.ts';
 import type { ServerSide } from '../../api/route.ts';
-import { ROUTES } from '../../api/routes.ts';
+import { ROUTES } from '../../routes.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { Member } from '../../testing/member.ts';
 import { Authentication } from './authentication.ts';
@@ -293,7 +293,13 @@ test('from another host nobody is heard in clear, not even with the right token'
   };
   const authentication = new Authentication({ ...options, settings });
   const server = {} as ServerSide;
-  const routes = new OperatorRoutes(engine.operator, server, authentication, new Refusals(report));
+  const routes = new OperatorRoutes(
+    ROUTES,
+    engine.operator,
+    server,
+    authentication,
+    new Refusals(report),
+  );
   const socket = { remoteAddress: '192.0.2.7', localAddress: '192.0.2.1', localPort: 8081 };
   const headers = bearer(tokens.get('administrator')!);
   const message = { method: 'GET', url: '/admin/session', socket, headers };

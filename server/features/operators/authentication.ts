@@ -1,16 +1,16 @@
 // Authenticates requests to the admin listener: by operator token, session cookie, client
 // certificate, or proof that a local caller has the cluster secret. Invariant: credentials sent over a
 // network in plaintext prove nothing, and a node never counts as an operator. Never here:
-// permissions (server/api/routes.ts), operator records (core/features/operators).
+// permissions (server/api/router.ts), operator records (core/features/operators).
 
 import type { IncomingMessage } from 'node:http';
-import { statusOf } from '../../../core/admin-response.ts';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
 import { operatorEvent } from '../../../core/features/operators/events.ts';
 import type { AdminErrorCode } from '../../../core/lib/error-code.ts';
 import type { Report } from '../../../core/lib/event.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Command, ResultOf, ValueOf } from '../../../core/modules.ts';
+import { statusOf } from '../../../core/runtime/admin-response.ts';
 import { done, type Refusal, refusal } from '../../../core/runtime/result.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { LOG_PACE } from '../../../io/peer/peer-log.ts';

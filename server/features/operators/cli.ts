@@ -1,6 +1,6 @@
 // `akamu operator …`: manages the CA's operators and their roles.
 // Invariant: a token is printed once, alone on standard output, and is never stored.
-// Never here: what each role may do (server/api/routes.ts).
+// Never here: what each role may do (server/api/router.ts).
 
 import { isRole, ROLES } from '../../../core/features/operators/role.ts';
 import { FileError } from '../../../io/files/operator-file.ts';

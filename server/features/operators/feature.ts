@@ -7,4 +7,8 @@ export const operatorsFeature: Feature = {
   name: 'operators',
   commands: OPERATOR_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
+  routes: async () => [
+    ...(await import('./session-routes.ts')).SESSION_ROUTES,
+    ...(await import('./routes.ts')).OPERATOR_ROUTES,
+  ],
 };

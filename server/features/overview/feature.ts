@@ -6,4 +6,5 @@ import { OVERVIEW_COMMANDS } from './commands.ts';
 export const overviewFeature: Feature = {
   name: 'overview',
   commands: OVERVIEW_COMMANDS,
+  routes: async () => (await import('./routes.ts')).OVERVIEW_ROUTES,
 };

@@ -8,4 +8,5 @@ export const revocationFeature: Feature = {
   jobs: async ({ reader }) => [(await import('./recall-job.ts')).recallTask(reader)],
   commands: REVOCATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
+  routes: async () => (await import('./routes.ts')).RECALL_ROUTES,
 };

@@ -7,13 +7,13 @@ import {
 } from '../../../core/features/issuance-log/entry.ts';
 import { vector } from '../../../core/features/issuance-log/presentation.ts';
 import { concatBytes, toBase64, toUtf8 } from '../../../core/lib/bytes.ts';
-import { sha256 } from '../../../io/crypto/primitives.ts';
 import { readResponse } from '../../../io/dns/response.ts';
 import { writeAnswer } from '../../../io/dns/testing/dns-message.ts';
 import { decode as decodeCbor, encode as encodePeerCbor } from '../../../io/peer/channel/cbor.ts';
 import { readSigned, signContent } from '../../../io/peer/channel/signed-data.ts';
 import { readNodeCertificate } from '../../../io/peer/identity/node-certificate.ts';
 import { encodeFrame, FrameReader } from '../../../io/peer/mux-frames.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import {
   bitString,
   characterString,

@@ -33,7 +33,7 @@ import { parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { findCsr, readName } from '../../../io/pki/x509/manual-csr.ts';
 import { csvOf } from '../../../server/api/csv.ts';
 import { isLike, readPlace } from '../../../server/api/find.ts';
-import { routesAt } from '../../../server/api/routes.ts';
+import { routesAt } from '../../../server/api/router.ts';
 import { readQuery } from '../../../server/api/shape.ts';
 import { parseCommandLine } from '../../../server/cli/command-line.ts';
 import { COMMANDS } from '../../../server/commands.ts';
@@ -53,6 +53,7 @@ import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
 import { readToken } from '../../../server/features/operators/token.ts';
 import { clientAddress } from '../../../server/http/client-address.ts';
+import { ROUTES } from '../../../server/routes.ts';
 import { readConfig } from '../../../server/testing/config.ts';
 import { built, type Parser, text, utf8 } from './growing-inputs.ts';
 
@@ -111,7 +112,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('redirect', readRedirect, 'http://«a.»test/«../»«%41»?«b»'),
   text('challenge body', (body) => invisibleDifference(Buffer.from(body), 'ab'), '«a»«\u200b»b'),
 
-  text('admin path', routesAt, '/admin/certs/«a»'),
+  text('admin path', (path) => routesAt(ROUTES, path), '/admin/certs/«a»'),
   text('query', readSearch, '«name=a&»name=«%41»'),
   built('unknown query parameters', readSearch, (n) =>
     Array.from({ length: n }, (_, at) => `name${at || ''}=a`).join('&'),

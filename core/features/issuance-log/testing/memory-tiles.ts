@@ -1,6 +1,6 @@
 // Tiles in a map, laid out as in the database.
 
-import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { grown, type Tiles } from '../tiles.ts';
 import { entryHash } from '../tree-hash.ts';
 

@@ -8,7 +8,7 @@ import { toBase64, toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Reading } from '../../../../core/lib/json.ts';
 import type { ValueOf } from '../../../../core/modules.ts';
 import { done, notReady } from '../../../../core/runtime/result.ts';
-import { newPassphrase } from '../../../../io/crypto/random-passphrase.ts';
+import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr, readManualCsr, readName } from '../../../../io/pki/x509/manual-csr.ts';

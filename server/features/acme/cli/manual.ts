@@ -5,7 +5,6 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../../../core/lib/errors.ts';
-import { newPassphrase } from '../../../../io/crypto/random-passphrase.ts';
 import {
   dropPending,
   type NewFile,
@@ -16,6 +15,7 @@ import {
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { readPassphrase } from '../../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';

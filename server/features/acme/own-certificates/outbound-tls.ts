@@ -5,9 +5,9 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { SecureContext } from 'node:tls';
-import { type ClientTls, trustingContext } from '../../../../io/files/client-tls.ts';
 import type { Log } from '../../../../io/log.ts';
 import { accountOf } from '../../../../io/operator-error.ts';
+import { type ClientTls, trustingContext } from '../../../../io/pki/client-tls.ts';
 import { tlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Destination } from '../../../config/node/settings.ts';

@@ -10,7 +10,7 @@ import {
   eabKeyOf,
 } from '../../../../core/features/acme/records/records.ts';
 import { searchTermsOf, TERMS } from '../../../../core/features/acme/records/search-terms.ts';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import {
   all,

@@ -3,7 +3,7 @@
 
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { Look } from '../../../../core/features/acme/records/records.ts';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 
 export function lookAt(records: Iterable<Record>, wallMs: number): Look {
   const known = new Map([...records].map((record) => [`${record.kind}/${record.id}`, record]));

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64 } from '../../../../core/lib/bytes.ts';
 import type { DeviceName } from '../../../../core/lib/names/device.ts';
-import { newKeyPair } from '../../../../io/crypto/key-pair.ts';
+import { newKeyPair } from '../../../../io/pki/crypto/key-pair.ts';
 import { encode, sequence } from '../../../../io/pki/der.ts';
 import { encodeDeviceName } from '../../../../io/pki/device-name.ts';
 import { readAttestation } from './device-attest-01.ts';

@@ -7,7 +7,7 @@ import type { AttestationQuestion } from '../../../../core/lib/attestation.ts';
 import { toBase64, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { DeviceName } from '../../../../core/lib/names/device.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { newKeyPair } from '../../../../io/crypto/key-pair.ts';
+import { newKeyPair } from '../../../../io/pki/crypto/key-pair.ts';
 import { sequence } from '../../../../io/pki/der.ts';
 import { encodeDeviceName } from '../../../../io/pki/device-name.ts';
 import { readAttestation } from './device-attest-01.ts';

@@ -3,8 +3,8 @@
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { newKeyPair } from '../../../../io/crypto/key-pair.ts';
 import { NoSuchRecord } from '../../../../io/dns/resolver.ts';
+import { newKeyPair } from '../../../../io/pki/crypto/key-pair.ts';
 import { doubtOfDkim } from './dkim.ts';
 import { readMail } from './mail-message.ts';
 

@@ -4,8 +4,8 @@
 import type { SendMailOptions } from 'nodemailer';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { connectionError } from '../../../../io/connection-error.ts';
-import type { ClientTls } from '../../../../io/files/client-tls.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
+import type { ClientTls } from '../../../../io/pki/client-tls.ts';
 
 const TIMEOUT_MS = 15_000;
 

@@ -3,8 +3,8 @@
 
 import { hash } from 'node:crypto';
 import { fromBase64Url, toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
-import { seal, unsealAny } from '../../../../io/crypto/sealing.ts';
 import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
+import { seal, unsealAny } from '../../../../io/pki/crypto/sealing.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { type CaKey, readCaKey } from '../../../../io/pki/x509/keys.ts';
 

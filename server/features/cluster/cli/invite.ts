@@ -5,12 +5,12 @@
 import { realpathSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
-import { newPassphrase } from '../../../../io/crypto/random-passphrase.ts';
 import { replaceFile } from '../../../../io/files/durable-files.ts';
 import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
+import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { AdminFailure } from '../../../cli/admin-client.ts';
 import {

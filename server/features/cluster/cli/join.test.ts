@@ -12,9 +12,9 @@ import { answerJoinRequest } from '../../../../io/peer/channel/join-config.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, put } from '../../../cli/testing/node-directory.ts';
-import { sharedSettings } from '../../../config/shared.ts';
 import { loadConfig, readConfig } from '../../../testing/config.ts';
 import { BASE_URL, Member } from '../../../testing/member.ts';
+import { sharedSettings } from '../shared-settings.ts';
 
 const test = suite<{ directory: string; before: string; member: Member }>('cluster join');
 /** Where the others are; this process calls from 127.0.0.1. */

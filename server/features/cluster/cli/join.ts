@@ -1,19 +1,26 @@
 // `akamu cluster join URL`: fetches the settings that a cluster shares from a running node, and writes
 // the configuration for a new machine. Invariant: it does not register this machine with any node
 // or transfer CA keys; for missing files it prints a copy command. Never here: which settings are
-// shared (server/config/shared.ts).
+// shared (server/features/cluster/shared-settings.ts).
 
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
-import { trustingContext } from '../../../../io/files/client-tls.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { trustingContext } from '../../../../io/pki/client-tls.ts';
 import { readAnyPrivateKey } from '../../../../io/pki/credentials.ts';
 import { readTlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import { printable, shellWord } from '../../../../io/printable.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
 import { renderErrors } from '../../../config/error.ts';
+import { readConfig } from '../../../config/read.ts';
+import { describeSource } from '../../../config/secret-source.ts';
+import { checkFormat } from '../../../config/setting/format.ts';
+import { thisMachine } from '../../../host/machine.ts';
+import { firstSecret, readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
+import { keyIdsOf } from '../../ca/authority/database-match.ts';
+import { loadIfPresent } from '../../ca/authority/files.ts';
 import {
   joinedConfig,
   LOG_KEY_HERE,
@@ -23,14 +30,7 @@ import {
   SECRET_HERE,
   type Told,
   UNKNOWN,
-} from '../../../config/joined.ts';
-import { readConfig } from '../../../config/read.ts';
-import { describeSource } from '../../../config/secret-source.ts';
-import { checkFormat } from '../../../config/setting/format.ts';
-import { thisMachine } from '../../../host/machine.ts';
-import { firstSecret, readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
-import { keyIdsOf } from '../../ca/authority/database-match.ts';
-import { loadIfPresent } from '../../ca/authority/files.ts';
+} from '../joined-config.ts';
 import { advertisedUrl } from '../options.ts';
 
 /** The data directory of Akamu's packaged service. */

@@ -3,8 +3,8 @@
 // Invariant: everything, including the expiry time, is authenticated before it is used.
 
 import { hash, randomBytes, scryptSync } from 'node:crypto';
-import { seal, unseal } from '../../../../io/crypto/sealing.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { seal, unseal } from '../../../../io/pki/crypto/sealing.ts';
 
 export interface Invitation {
   readonly expiresMs: number;

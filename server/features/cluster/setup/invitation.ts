@@ -11,13 +11,13 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { setAt, tableOf } from '../../../config/edit.ts';
 import { fileSettings } from '../../../config/file-settings.ts';
-import { LOG_KEY_HERE, placesHere, SECRET_HERE } from '../../../config/joined.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { portableSecretFile } from '../../ca/authority/cluster-secret-file.ts';
 import { caPaths } from '../../ca/authority/config.ts';
 import { loadIfPresent } from '../../ca/authority/files.ts';
 import { clusterSecretFile } from '../../ca/settings/cas.ts';
 import { logKeyFile } from '../../issuance-log/settings.ts';
+import { LOG_KEY_HERE, placesHere, SECRET_HERE } from '../joined-config.ts';
 import type { Invitation } from './invitation-file.ts';
 
 /** Settings that describe one node and mean nothing on another. */

@@ -10,7 +10,7 @@ import { grown, type Tile } from '../../../../core/features/issuance-log/tiles.t
 import { entryHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { logIdOf, nameOf } from '../../../../core/features/issuance-log/trust-anchor.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import type { LogAuthority } from '../authority-certificate.ts';
 import { type Checkpoint, readCheckpoint } from '../checkpoint.ts';
 import { isBy, signedAt } from '../cosignature.ts';

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { WantedEntries } from './entry-search.ts';
 
 test('what was wanted is missing until it is met, also where hashes compete for a place', () => {

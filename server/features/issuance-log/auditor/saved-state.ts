@@ -6,7 +6,6 @@ import type { Tile } from '../../../../core/features/issuance-log/tiles.ts';
 import { subtreeHash } from '../../../../core/features/issuance-log/tiles.ts';
 import { isHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { equalBytes, fromBase64, toBase64 } from '../../../../core/lib/bytes.ts';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
 import {
   dropPending,
   readIfPresent,
@@ -15,6 +14,7 @@ import {
 } from '../../../../io/files/durable-files.ts';
 import { decodeText } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { readCheckpoint } from '../checkpoint.ts';
 import { readNote } from '../note.ts';
 import { widthIn } from '../resources.ts';

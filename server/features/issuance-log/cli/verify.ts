@@ -7,8 +7,8 @@ import type { LogStatus } from '../../../../core/features/issuance-log/status.ts
 import { entryHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { logIdOf, nameOf } from '../../../../core/features/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readBasicConstraints } from '../../../../io/pki/x509/extension-reader.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';

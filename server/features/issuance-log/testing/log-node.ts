@@ -18,9 +18,10 @@ import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { MemoryStore } from '../../../../io/store/memory.ts';
 import { rendered } from '../../../api/answer.ts';
 import type { Asked } from '../../../api/route.ts';
-import { routesAt } from '../../../api/routes.ts';
+import { routesAt } from '../../../api/router.ts';
 import { readQuery } from '../../../api/shape.ts';
 import { send } from '../../../http/server.ts';
+import { ROUTES } from '../../../routes.ts';
 import { entryOf } from '../certificate-proof.ts';
 import { withLog } from '../route.ts';
 import { ServedLog } from './served-log.ts';
@@ -70,7 +71,7 @@ export class LogNode {
     );
     const admin = createServer((message, reply) => {
       const { pathname, searchParams } = new URL(message.url!, 'http://admin');
-      const [found] = routesAt(pathname);
+      const [found] = routesAt(ROUTES, pathname);
       if (found === undefined) return void reply.writeHead(404).end();
       const { route, params } = found;
       const asked = {

@@ -3,7 +3,7 @@
 import type { LoggedEntry } from '../../../../core/features/issuance-log/rows.ts';
 import { MemoryTiles } from '../../../../core/features/issuance-log/testing/memory-tiles.ts';
 import { subtreeHash } from '../../../../core/features/issuance-log/tiles.ts';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { answerTo, LOG_PATH, type LogView } from '../endpoints.ts';
 import { type IssuanceLog, openIssuanceLog } from '../issuance-log.ts';

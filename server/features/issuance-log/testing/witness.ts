@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { isConsistent } from '../../../../core/features/issuance-log/proof.ts';
 import { logIdOf, nameOf } from '../../../../core/features/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64, toBase64 } from '../../../../core/lib/bytes.ts';
-import { sha256 } from '../../../../io/crypto/primitives.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { type Checkpoint, readCheckpoint } from '../checkpoint.ts';
 import {

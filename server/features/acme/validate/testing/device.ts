@@ -3,7 +3,7 @@
 
 import { hash, type KeyObject, sign } from 'node:crypto';
 import { toUtf8 } from '../../../../../core/lib/bytes.ts';
-import { newKeyPair } from '../../../../../io/crypto/key-pair.ts';
+import { newKeyPair } from '../../../../../io/pki/crypto/key-pair.ts';
 import {
   bitString,
   boolean,

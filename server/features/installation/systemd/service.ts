@@ -4,20 +4,20 @@
 
 import { chmodSync, existsSync, lstatSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { parseListenAddress } from '../../io/address.ts';
+import { parseListenAddress } from '../../../../io/address.ts';
 import {
   dropPending,
   pendingPath,
   readIfPresent,
   settle,
   writePending,
-} from '../../io/files/durable-files.ts';
-import { OperatorError } from '../../io/operator-error.ts';
-import { shellWord } from '../../io/printable.ts';
-import type { Config } from '../config/config.ts';
-import type { FileSetting } from '../config/file-settings.ts';
-import type { LoadedConfig } from '../config/load.ts';
-import { requireFree } from '../http/listeners.ts';
+} from '../../../../io/files/durable-files.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { shellWord } from '../../../../io/printable.ts';
+import type { Config } from '../../../config/config.ts';
+import type { FileSetting } from '../../../config/file-settings.ts';
+import type { LoadedConfig } from '../../../config/load.ts';
+import { requireFree } from '../../../http/listeners.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation } from './relocation.ts';
 import {

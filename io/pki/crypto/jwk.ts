@@ -5,10 +5,10 @@
 // Never here: whether an elliptic curve point is on its curve (OpenSSL checks that on import).
 
 import { ed25519 } from '@noble/curves/ed25519.js';
-import { concatBytes, fromBase64Url } from '../../core/lib/bytes.ts';
-import { bad, isJsonObject, type Reading } from '../../core/lib/json.ts';
-import type { Jwk } from '../../core/lib/jws-algorithm.ts';
-import { bitString, integer, nullValue, objectIdentifier, sequence } from '../pki/der.ts';
+import { concatBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
+import { bad, isJsonObject, type Reading } from '../../../core/lib/json.ts';
+import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
+import { bitString, integer, nullValue, objectIdentifier, sequence } from '../der.ts';
 
 export interface KeyMaterial {
   /** Required members only, in the order RFC 7638 §3.2 hashes them. */

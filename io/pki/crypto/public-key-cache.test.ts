@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Jwk } from '../../core/lib/jws-algorithm.ts';
+import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 import { newKeyPair } from './key-pair.ts';
 import { PublicKeyCache } from './public-key-cache.ts';
 

@@ -5,7 +5,7 @@
 
 import { createHash, createPublicKey, type JsonWebKeyInput, verify } from 'node:crypto';
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
-import { toBase64Url } from '../../core/lib/bytes.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
 
 export type MlDsaKind = 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87';
 

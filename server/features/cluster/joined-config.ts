@@ -3,11 +3,11 @@
 // Invariant: the other node cannot choose paths on this machine, except those of external secrets.
 
 import { stringify } from 'smol-toml';
-import { ATTESTATION_FORMATS } from '../../core/lib/attestation.ts';
-import type { JsonObject } from '../../core/lib/json.ts';
-import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../io/address.ts';
-import { SECRET_FILE_NAME } from '../features/ca/settings/cas.ts';
-import type { CaPlaces, SharedSettings } from './shared.ts';
+import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
+import type { JsonObject } from '../../../core/lib/json.ts';
+import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../../io/address.ts';
+import { SECRET_FILE_NAME } from '../ca/settings/cas.ts';
+import type { CaPlaces, SharedSettings } from './shared-settings.ts';
 
 export interface Told extends SharedSettings {
   /** The nodes' gossip URLs: the responding node first, then all others. */

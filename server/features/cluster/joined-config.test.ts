@@ -3,14 +3,14 @@
 import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { logKeyFile } from '../features/issuance-log/settings.ts';
-import { readConfig, SCHEMA } from '../testing/config.ts';
-import type { Config } from './config.ts';
-import { exampleConfig } from './example.ts';
-import { joinedConfig, LOG_KEY_HERE, rootPlaces, type Told } from './joined.ts';
-import { settingNames } from './schema.ts';
-import { fieldName } from './setting/setting.ts';
-import { sharedSettings } from './shared.ts';
+import type { Config } from '../../config/config.ts';
+import { exampleConfig } from '../../config/example.ts';
+import { settingNames } from '../../config/schema.ts';
+import { fieldName } from '../../config/setting/setting.ts';
+import { readConfig, SCHEMA } from '../../testing/config.ts';
+import { logKeyFile } from '../issuance-log/settings.ts';
+import { joinedConfig, LOG_KEY_HERE, rootPlaces, type Told } from './joined-config.ts';
+import { sharedSettings } from './shared-settings.ts';
 
 const WAY = { url: 'http://10.0.0.5:8081', ownAddress: '10.0.0.7' };
 const SECRET = 'q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA';

@@ -7,8 +7,8 @@ import { rootCertificates } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { root } from '../../server/features/acme/validate/testing/device.ts';
-import { toPem } from '../pki/pem.ts';
 import { hostTrust } from './client-tls.ts';
+import { toPem } from './pem.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-client-tls-'));
 const environment = { ...process.env };

@@ -4,8 +4,8 @@ import { p256, p384, p521 } from '@noble/curves/nist.js';
 import { ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fromHex, toHex } from '../../core/lib/bytes.ts';
-import type { KeyFacts } from '../../core/lib/primitives.ts';
+import { fromHex, toHex } from '../../../core/lib/bytes.ts';
+import type { KeyFacts } from '../../../core/lib/primitives.ts';
 import { newKeyPair } from './key-pair.ts';
 import { createPrimitives, type X509Functions } from './primitives.ts';
 
@@ -20,7 +20,7 @@ const x509: X509Functions = {
   readCertificate: (der) => ({ ok: false, reason: `certificate of ${der.length}` }),
 };
 const primitives = createPrimitives(x509);
-const testdata = new URL('../../../io/crypto/testdata/jose.json', import.meta.url);
+const testdata = new URL('../../../../io/pki/crypto/testdata/jose.json', import.meta.url);
 const { thumbprints } = JSON.parse(readFileSync(testdata, 'utf8')) as {
   thumbprints: ThumbprintVector[];
 };

@@ -16,20 +16,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createProcessLog } from '../../io/log.ts';
-import { copyAll } from '../../io/store/copy.ts';
-import { copySqlite, readBackup, writeBackup } from '../../io/store/sql/sqlite-backup.ts';
-import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
-import { batchOf, sampleRecord } from '../../io/store/testing/samples.contract.ts';
-import { MARIADB, POSTGRES, suiteOn } from '../../io/store/testing/test-database.ts';
-import { until } from '../../tools/rig/until.ts';
-import { runCommand } from '../cli/testing/command.ts';
-import type { DatabaseConfig } from '../config/node/settings.ts';
-import { AcmeClient } from '../testing/acme-client.ts';
-import { loadConfig, readConfig } from '../testing/config.ts';
-import { receives, withMembers } from '../testing/members.ts';
-import { backUp } from './backup.ts';
-import { awaitStore, openStore } from './store.ts';
+import { createProcessLog } from '../../../io/log.ts';
+import { copyAll } from '../../../io/store/copy.ts';
+import { copySqlite, readBackup, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
+import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
+import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { until } from '../../../tools/rig/until.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import type { DatabaseConfig } from '../../config/node/settings.ts';
+import { awaitStore, openStore } from '../../node/store.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { loadConfig, readConfig } from '../../testing/config.ts';
+import { receives, withMembers } from '../../testing/members.ts';
+import { backUp } from './backup-file.ts';
 
 /** Restores a member from a backup; `databaseOf` names the database before and after. */
 async function drill(databaseOf: (directory: string, use: string) => string): Promise<void> {

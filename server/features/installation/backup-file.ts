@@ -4,29 +4,26 @@
 
 import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
-import { parseDatabaseUrl } from '../../io/address.ts';
-import { seal, unseal } from '../../io/crypto/sealing.ts';
-import { readIfPresent, settle, writePending } from '../../io/files/durable-files.ts';
-import { OperatorError } from '../../io/operator-error.ts';
-import { encryptedKeyText } from '../../io/pki/signer/key-file.ts';
-import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
-import { copyAll, markOf, UNFINISHED } from '../../io/store/copy.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
+import { readIfPresent, settle, writePending } from '../../../io/files/durable-files.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { seal, unseal } from '../../../io/pki/crypto/sealing.ts';
+import { encryptedKeyText } from '../../../io/pki/signer/key-file.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import { copyAll, markOf, UNFINISHED } from '../../../io/store/copy.ts';
 import {
   copySqlite,
   createBackup,
   readBackup,
   writeBackup,
-} from '../../io/store/sql/sqlite-backup.ts';
-import type { Store } from '../../io/store/store.ts';
-import type { Config } from '../config/config.ts';
-import type { DatabaseConfig } from '../config/node/settings.ts';
-import {
-  encryptedSecretText,
-  portableSecretFile,
-} from '../features/ca/authority/cluster-secret-file.ts';
-import { clusterSecretFile } from '../features/ca/settings/cas.ts';
-import { logKeyFile } from '../features/issuance-log/settings.ts';
-import { databasePlace, openSnapshot, openStore } from './store.ts';
+} from '../../../io/store/sql/sqlite-backup.ts';
+import type { Store } from '../../../io/store/store.ts';
+import type { Config } from '../../config/config.ts';
+import type { DatabaseConfig } from '../../config/node/settings.ts';
+import { databasePlace, openSnapshot, openStore } from '../../node/store.ts';
+import { encryptedSecretText, portableSecretFile } from '../ca/authority/cluster-secret-file.ts';
+import { clusterSecretFile } from '../ca/settings/cas.ts';
+import { logKeyFile } from '../issuance-log/settings.ts';
 
 /** RFC 7914: 128 MiB and some tenths of a second for each guess. */
 const SCRYPT = { N: 131_072, r: 8, p: 1, maxmem: 268_435_456 } as const;

@@ -3,11 +3,12 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ADMIN_ERRORS } from './errors.ts';
-import { openApi } from './openapi.ts';
-import { ROUTES, routesAt } from './routes.ts';
-import { download, flag, type Returns } from './schema.ts';
-import { DOCUMENT, type Loose } from './testing/api-client.ts';
+import { ADMIN_ERRORS } from './api/errors.ts';
+import { openApi } from './api/openapi.ts';
+import { routesAt } from './api/router.ts';
+import { download, flag, type Returns } from './api/schema.ts';
+import { DOCUMENT, type Loose } from './api/testing/api-client.ts';
+import { ROUTES } from './routes.ts';
 
 test('each row says what it does in a sentence, and so does each member of its shapes', () => {
   for (const { method, path, description, query, body } of ROUTES) {
@@ -22,7 +23,7 @@ test('each row says what it does in a sentence, and so does each member of its s
 test('a request is answered by one row at most', () => {
   for (const { method, path } of ROUTES) {
     const asked = path.replace(/\{\w+\}/g, 'x');
-    const rows = routesAt(asked).filter(({ route }) => route.method === method);
+    const rows = routesAt(ROUTES, asked).filter(({ route }) => route.method === method);
     assert.equal(
       rows.map(({ route }) => route.path),
       [path],
@@ -72,7 +73,7 @@ test('a route can return JSON, a download, or either', () => {
 });
 
 test('docs/api.md lists every error code with its status and meaning', () => {
-  const page = readFileSync(new URL('../../../docs/api.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/api.md', import.meta.url), 'utf8');
   const rows = ADMIN_ERRORS.map(({ code, status, meaning }) => {
     return `| \`${code}\` | ${status} | ${meaning} |`;
   });

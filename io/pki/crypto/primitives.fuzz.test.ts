@@ -1,9 +1,9 @@
 import { type KeyObject, sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseOuter, parsePayload, verifyJws } from '../../core/features/acme/web/jws.ts';
-import { Problem, problem } from '../../core/features/acme/web/problem.ts';
-import type { Jwk } from '../../core/lib/jws-algorithm.ts';
+import { parseOuter, parsePayload, verifyJws } from '../../../core/features/acme/web/jws.ts';
+import { Problem, problem } from '../../../core/features/acme/web/problem.ts';
+import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 import { newKeyPair } from './key-pair.ts';
 import { createPrimitives } from './primitives.ts';
 

@@ -14,7 +14,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { OperatorError } from '../../io/operator-error.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
 import {
   isHidden,
   isWithin,

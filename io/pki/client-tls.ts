@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
-import { systemRoots } from '../pki/system-roots.ts';
+import { systemRoots } from './system-roots.ts';
 
 /** Returns the trusted CAs and the client certificate for a new connection. Never throws. */
 export type ClientTls = () => SecureContext;

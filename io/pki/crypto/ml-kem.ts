@@ -12,7 +12,7 @@ import {
   objectIdentifier,
   octetString,
   sequence,
-} from '../pki/der.ts';
+} from '../der.ts';
 
 /** Public keys are raw. Secret keys are opaque; `keygen` derives them from a seed d‖z. */
 export interface Kem {

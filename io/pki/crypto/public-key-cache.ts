@@ -4,7 +4,7 @@
 // time. Never here: keys that OpenSSL 3.0 does not support (ML-DSA), private keys.
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import type { Jwk } from '../../core/lib/jws-algorithm.ts';
+import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 
 /** The capacity, at about 2 KiB per key. Two generations of half this size approximate LRU. */
 export const CACHED_KEYS = 8192;

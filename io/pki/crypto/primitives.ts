@@ -4,10 +4,10 @@
 // Never here: signing, key generation, randomness, X.509 (injected by the server).
 
 import { hash } from 'node:crypto';
-import { assert } from '../../core/lib/assert.ts';
-import { toBase64Url } from '../../core/lib/bytes.ts';
-import type { Reading } from '../../core/lib/json.ts';
-import type { KeyFacts, Primitives } from '../../core/lib/primitives.ts';
+import { assert } from '../../../core/lib/assert.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
+import type { Reading } from '../../../core/lib/json.ts';
+import type { KeyFacts, Primitives } from '../../../core/lib/primitives.ts';
 import { readJwk } from './jwk.ts';
 import { PublicKeyCache } from './public-key-cache.ts';
 import { seal, unsealAny } from './sealing.ts';

@@ -5,7 +5,7 @@ import { p256, p384, p521 } from '@noble/curves/nist.js';
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Jwk, SIGNATURE_ALGORITHM_NAMES } from '../../core/lib/jws-algorithm.ts';
+import { type Jwk, SIGNATURE_ALGORITHM_NAMES } from '../../../core/lib/jws-algorithm.ts';
 import { newKeyPair } from './key-pair.ts';
 import { PublicKeyCache } from './public-key-cache.ts';
 import { verifySignature } from './signature.ts';
@@ -18,7 +18,7 @@ interface Vector {
   readonly signature: string;
 }
 
-const testdata = new URL('../../../io/crypto/testdata/jose.json', import.meta.url);
+const testdata = new URL('../../../../io/pki/crypto/testdata/jose.json', import.meta.url);
 const vectors = (JSON.parse(readFileSync(testdata, 'utf8')) as { signatures: Vector[] }).signatures;
 const cache = new PublicKeyCache();
 const MESSAGE = 'eyJhbGciOiJFUzI1NiJ9.e30';

@@ -6,22 +6,22 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { ATTESTATION_FORMATS } from '../../core/lib/attestation.ts';
-import type { Json, JsonObject } from '../../core/lib/json.ts';
-import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
-import { logKeyFile } from '../features/issuance-log/settings.ts';
-import type { Config, ExternalSecret } from './config.ts';
-import { readConfig } from './read.ts';
-import { settingNames } from './schema.ts';
-import type { FormatName } from './setting/format.ts';
-import type { Fields } from './setting/setting.ts';
+import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
+import type { Json, JsonObject } from '../../../core/lib/json.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import type { Config, ExternalSecret } from '../../config/config.ts';
+import { readConfig } from '../../config/read.ts';
+import { settingNames } from '../../config/schema.ts';
+import type { FormatName } from '../../config/setting/format.ts';
+import type { Fields } from '../../config/setting/setting.ts';
 import {
   asWritten,
   fieldName,
   isSection,
   type Leaf,
   type SettingTable,
-} from './setting/setting.ts';
+} from '../../config/setting/setting.ts';
+import { logKeyFile } from '../issuance-log/settings.ts';
 
 /** The paths of one CA's files on the responding host. */
 export type CaPlaces = {

@@ -3,13 +3,13 @@
 // Invariant: a hostile signature or key makes the answer false; nothing is ever thrown.
 
 import { constants, type KeyObject, verify } from 'node:crypto';
-import { fromBase64Url } from '../../core/lib/bytes.ts';
+import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import {
   type Jwk,
   keyFits,
   type SignatureAlgorithm,
   signatureAlgorithm,
-} from '../../core/lib/jws-algorithm.ts';
+} from '../../../core/lib/jws-algorithm.ts';
 import { type MlDsaKind, verifyMlDsa } from './ml-dsa.ts';
 import type { PublicKeyCache } from './public-key-cache.ts';
 

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { OperatorError } from '../../io/operator-error.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
 
 export interface System {
   /** The directory that holds /etc, /usr and /var. */
@@ -30,7 +30,7 @@ export function thisSystem(): System {
   return {
     root: '/',
     node: process.execPath,
-    package: resolve(fileURLToPath(new URL('../../..', import.meta.url))),
+    package: resolve(fileURLToPath(new URL('../../../../..', import.meta.url))),
     run: (program, ...args) => {
       const how = { cwd: '/', env, encoding: 'utf8', timeout: TIMEOUT_MS } as const;
       const { status, stderr, error } = spawnSync(program, args, how);

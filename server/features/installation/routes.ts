@@ -1,0 +1,70 @@
+// Admin routes that show and reload the configuration. Invariant: they need no running node.
+
+import { done, type Result, refusal } from '../../../core/runtime/result.ts';
+import type { SqliteInfo } from '../../../io/store/store.ts';
+import { type Route, route } from '../../api/route.ts';
+import {
+  flag,
+  map,
+  nullable,
+  object,
+  optional,
+  type Schema,
+  text,
+  texts,
+} from '../../api/schema.ts';
+import { effectiveConfig } from '../../config/effective.ts';
+import type { Reloaded } from '../../node/live-config.ts';
+import { SETTINGS_DRIFT } from '../cluster/schemas.ts';
+
+const SQLITE = object<SqliteInfo>('Sqlite', 'The SQLite driver. Absent with other databases.', {
+  driver: text('Driver name.'),
+  version: text('SQLite version.'),
+  skipped: texts('Preferred drivers that failed to load, each as `name: reason`.'),
+});
+
+const CONFIG: Schema = object('Config', 'The active configuration.', {
+  config: map(true, 'All settings, including defaults, named as in the config file.'),
+  sqlite: optional(SQLITE),
+});
+
+const RELOADED: Schema = object<Extract<Reloaded, { ok: true }>>(
+  'Reloaded',
+  'The config file was reloaded.',
+  {
+    ok: flag('Always true.'),
+    file: nullable(text('Path of the config file. Null if the node runs without one.')),
+    changed: map(true, 'Settings that changed, with their new values.'),
+    needRestart: texts('Changed settings that take effect only after a restart.'),
+    settingsDrift: optional(SETTINGS_DRIFT),
+  },
+);
+
+export const CONFIG_ROUTES: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/admin/config',
+    minRole: 'ca_operations',
+    description: 'Get the active configuration, without secrets.',
+    returns: CONFIG,
+    run: async ({ server: { config, sqlite } }) => {
+      return done({ config: effectiveConfig(config()), ...(sqlite && { sqlite }) });
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/reload',
+    minRole: 'administrator',
+    description: "Reload this node's config file.",
+    returns: RELOADED,
+    run: async ({ server, who }) => answerTo(server.reload(who.name)),
+  }),
+];
+
+/** File excerpts go only to the log: a local caller may not be allowed to read the file. */
+function answerTo(reloaded: Reloaded): Result {
+  if (reloaded.ok) return done(reloaded);
+  const mistakes = reloaded.mistakes.map((mistake) => ({ ...mistake, excerpt: [] }));
+  const error = 'the config file has errors, so the previous configuration stays active';
+  return refusal('invalid_config', error, 'for details, run: akamu config check', { mistakes });
+}

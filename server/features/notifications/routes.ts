@@ -1,0 +1,32 @@
+// The admin route that tests the notification channels. Invariant: it needs no running node.
+
+import { done } from '../../../core/runtime/result.ts';
+import { type Route, route } from '../../api/route.ts';
+import { choice, flag, list, object, type Schema, text } from '../../api/schema.ts';
+import { type ChannelTest, testChannels, testedChannels } from './channels.ts';
+
+const CHANNEL_TEST = object<ChannelTest>('ChannelTest', 'The outcome for one channel.', {
+  channel: choice(['webhook', 'mail', 'syslog'], 'The kind of channel.'),
+  target: text('The receiver, without credentials.'),
+  ok: flag('Whether the receiver accepted the notification for all recipients.'),
+  detail: text("The receiver's response, or why delivery failed."),
+});
+
+const NOTIFICATION_TEST: Schema = object('NotificationTest', 'A test was attempted.', {
+  channels: list(CHANNEL_TEST, 'Empty if no channels are configured.'),
+});
+
+export const NOTIFICATION_ROUTES: readonly Route[] = [
+  route({
+    method: 'POST',
+    path: '/admin/notifications/test',
+    minRole: 'ca_operations',
+    description: 'Send a test notification from this node through every channel.',
+    returns: NOTIFICATION_TEST,
+    run: async ({ server: { tlsFor, config }, who }) => {
+      return done({
+        channels: await testChannels(testedChannels(config(), tlsFor), config().baseUrl, who.name),
+      });
+    },
+  }),
+];
