@@ -1,5 +1,4 @@
 #!/usr/bin/env node
-
 // The entry point of `akamu`: connects the command line to the process, server and simulator.
 // Invariant: a composition root with no logic. The server and the simulator are loaded on demand,
 // because they account for most of the startup time.

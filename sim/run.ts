@@ -10,9 +10,8 @@ import { SECOND } from './lib/clock.ts';
 import { type Decision, type Fault, happens, type Plan, type Planner } from './plan/plan.ts';
 import { Simulation } from './simulation.ts';
 import { Recorder, type TraceSink } from './trace/recorder.ts';
-import type { Application } from './world/application.ts';
 import { withLimits } from './world/limits.ts';
-import type { Build } from './world/machine.ts';
+import type { Application, Build } from './world/machine.ts';
 import type { Cryptography } from './world/types.ts';
 import type { Actor, ActorFactory } from './world/world.ts';
 

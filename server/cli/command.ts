@@ -4,9 +4,8 @@
 
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import type { Config } from '../config/config.ts';
+import type { Config, Schema } from '../config/config.ts';
 import type { LoadResult } from '../config/load.ts';
-import type { Schema } from '../config/schema.ts';
 import type { Prompt } from './terminal.ts';
 
 /** Exit codes that scripts can rely on. The simulator has its own. */

@@ -4,7 +4,7 @@
 // Settings are commented out as `#key`, and prose is written as `# text`.
 
 import { wrap } from '../../io/printable.ts';
-import type { Schema } from './schema.ts';
+import type { Schema } from './config.ts';
 import { isSecret } from './secrets.ts';
 import {
   type Common,

@@ -3,10 +3,9 @@
 // the file and the fix. Never here: what a key means, writing a file (server/features/installation/init.ts).
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
-import type { Config } from './config.ts';
+import type { Config, Schema } from './config.ts';
 import type { ConfigError, Diagnostic } from './error.ts';
 import { readConfig } from './read.ts';
-import type { Schema } from './schema.ts';
 import type { WantedSecrets } from './secret-source.ts';
 import { TRIAL_PORTS } from './starter.ts';
 

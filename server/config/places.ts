@@ -1,9 +1,9 @@
 // Maps configuration errors to positions in the text.
 // Invariant: excerpts never show secrets. A missing key has the position of its section.
 
+import type { Schema } from './config.ts';
 import { type ConfigError, type Diagnostic, pointAt } from './error.ts';
 import { indexToml, type Path, type Span, type TomlIndex } from './locate.ts';
-import type { Schema } from './schema.ts';
 import { visibleOffsets } from './secrets.ts';
 import type { Violation } from './violation.ts';
 

@@ -6,12 +6,11 @@
 import { parse, TomlError } from 'smol-toml';
 import { quote } from '../../io/printable.ts';
 import { checkValue, isTable, kindOf } from './check.ts';
-import type { Config, ExternalSecret } from './config.ts';
+import type { Config, ExternalSecret, Schema } from './config.ts';
 import type { ConfigError, Diagnostic } from './error.ts';
 import { MAX_DEPTH, type Path } from './locate.ts';
 import { Places } from './places.ts';
 import { rustFaults } from './rust-settings.ts';
-import type { Schema } from './schema.ts';
 import { describeSource, parseSource, readSecret, type WantedSecrets } from './secret-source.ts';
 import { isSecret } from './secrets.ts';
 import { checkFormat, type FormatName } from './setting/format.ts';

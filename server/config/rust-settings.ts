@@ -4,19 +4,9 @@
 
 import { quote } from '../../io/printable.ts';
 import { isTable } from './check.ts';
-import type { Config } from './config.ts';
+import type { Config, RustSetting } from './config.ts';
 import type { Diagnostic } from './error.ts';
 import type { Path } from './locate.ts';
-
-interface RustSetting {
-  /** What to use here. */
-  readonly advice: string;
-  /** Whether the file still loads with this value, with a warning. */
-  readonly isIgnorable: (value: unknown, config: Config) => boolean;
-}
-
-/** By section, where `*` is any name. */
-export type RustSettings = { readonly [section: string]: { readonly [key: string]: RustSetting } };
 
 export function ignored(advice: string): RustSetting {
   return { advice, isIgnorable: () => true };

@@ -4,7 +4,7 @@
 
 import type { Route } from '../api/route.ts';
 import type { Command } from '../cli/command.ts';
-import type { Settings } from '../config/schema.ts';
+import type { Settings } from '../config/config.ts';
 import type { JobContext, Task } from './jobs.ts';
 
 export interface Feature {

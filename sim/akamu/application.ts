@@ -17,10 +17,9 @@ import { canGrow, logReplicasOf } from '../features/issuance-log/state.ts';
 import { registryOf } from '../release/modules.ts';
 import { supportedPolicy } from '../release/policy.ts';
 import { RELEASES } from '../release/releases.ts';
-import type { Application } from '../world/application.ts';
 import { BOOT, runtimeOptions } from '../world/build.ts';
 import type { Environment, SimNode } from '../world/environment.ts';
-import type { Machine } from '../world/machine.ts';
+import type { Application, Machine } from '../world/machine.ts';
 
 const NONCE_KEY = new Uint8Array(32).fill(7);
 

@@ -4,7 +4,7 @@
 
 import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
-import type { WireRelease } from '../world/release.ts';
+import type { WireRelease } from '../world/types.ts';
 
 export interface AkamuRelease extends WireRelease {
   /** The admin commands that it has, by their current names. */

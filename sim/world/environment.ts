@@ -8,11 +8,9 @@ import type { Node as Runtime } from '../../core/runtime/node.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
-import type { Application } from './application.ts';
-import type { Build } from './machine.ts';
 import type { Network } from './network.ts';
 import type { Observation, Phase } from './observation.ts';
-import type { Command, Cryptography, Input, SimApp } from './types.ts';
+import type { Command, Cryptography, Input, Parts, Release, SimApp } from './types.ts';
 import type { Internet } from './world.ts';
 
 export type SimNode = Runtime<SimApp, Command>;
@@ -23,8 +21,8 @@ export interface Environment {
   readonly options: Options;
   readonly network: Network;
   readonly phase: Phase;
-  readonly application: Application;
-  readonly build: Build;
+  readonly application: { readonly releases?: readonly Release[] };
+  readonly build: Parts;
   readonly crypto: Cryptography;
   readonly hash: KeyedHash;
   readonly schema: Schema;

@@ -2,12 +2,14 @@
 // crash between events or at any boundary of the executor (core/runtime/executor.ts).
 // Invariant: only the disk and the sidecar file survive a process.
 
+import type { Schema } from '../../core/crdt/schema.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
-import type { CrashDecision } from '../plan/plan.ts';
+import type { Options } from '../plan/options.ts';
+import type { CrashDecision, ReloadDecision } from '../plan/plan.ts';
 import { Disk } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
 import { type Message, refusalOf } from './message.ts';
@@ -17,8 +19,8 @@ import { peersOf } from './peer-urls.ts';
 import { releaseAt } from './release.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
-import type { Input, Parts, Policy, Release } from './types.ts';
-import type { NodeView } from './world.ts';
+import type { Cryptography, Input, Parts, Policy, Release } from './types.ts';
+import type { NodeView, WorldView } from './world.ts';
 
 /** A crash that waits for its boundary. */
 export type ArmedCrash = Required<Pick<CrashDecision, 'boundary' | 'unsynced' | 'downUs'>>;
@@ -32,6 +34,37 @@ export type Build = Parts & {
   /** Creates a node from the contents of the machine's disk. */
   createNode(machine: Machine, env: Environment): SimNode;
 };
+
+/** What the engine needs to know about the software on its nodes, such as sim/akamu/application.ts. */
+export interface Application {
+  readonly schema: Schema;
+  /** Earlier releases, oldest first. The option `olderRelease` counts them from 1. */
+  readonly releases?: readonly Release[];
+  /** Fake cryptography, for runs that do not ask for the real one. */
+  crypto(): Cryptography;
+  /** The build without defects. */
+  build(crypto: Cryptography): Build;
+  /** Fills disks before the first node starts. */
+  prepare?(machines: readonly Machine[], env: Environment): void;
+
+  /** The settings with which a node first starts. */
+  policyOf(index: number, options: Options): Policy;
+  /** The settings as the machine's release applies them now. */
+  inEffect?(policy: Policy, machine: Machine, options: Options): Policy;
+  /** Passes the text of the sidecar file to the core, on start and reload. */
+  withSidecar?(policy: Policy, text: string | undefined): Policy;
+  /** The machine's settings after a planned reload. */
+  reloaded(machine: Machine, changes: ReloadDecision['policy'], options: Options): Policy;
+  /** Faults have stopped: reloads settings that let all work finish. */
+  heal(machine: Machine, options: Options): void;
+  /** Whether earlier faults excuse an actor or checker that has not settled for this reason. */
+  excuses?(world: WorldView, reason: string): boolean;
+}
+
+interface MachineEnvironment extends Environment {
+  readonly application: Application;
+  readonly build: Build;
+}
 
 export class Machine implements NodeView, Platform {
   readonly index: number;
@@ -65,12 +98,12 @@ export class Machine implements NodeView, Platform {
   isDestroyed = false;
   /** Runs when the process dies next. */
   onDeath: (() => void) | undefined;
-  readonly #env: Environment;
+  readonly #env: MachineEnvironment;
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
   #boundariesLeft = 0;
 
-  constructor(env: Environment, index: number, clock: NodeClock, policy: Policy) {
+  constructor(env: MachineEnvironment, index: number, clock: NodeClock, policy: Policy) {
     this.#env = env;
     this.index = index;
     this.disk = new Disk(env.schema);

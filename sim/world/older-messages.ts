@@ -4,8 +4,7 @@
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { Content } from './message.ts';
-import type { Members } from './release.ts';
-import type { Release } from './types.ts';
+import type { Members, Release } from './types.ts';
 
 /** Whether a node makes and answers this kind of call. The current code knows them all. */
 export function knowsCall(release: Release | undefined, kind: string): boolean {

@@ -1,32 +1,10 @@
-// Describes earlier releases, and which node runs one at what time.
+// Which node runs an earlier release at what time, and what that release sees.
 
-import type { Kind } from '../../core/crdt/kind.ts';
-import type { Fields, Record } from '../../core/crdt/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
 import type { Release } from './types.ts';
-
-/** The members of a JSON object. `true` stands for a value that is not looked into. */
-export interface Members {
-  readonly [name: string]: Members | true;
-}
-
-/** An earlier release as far as the engine needs to know it. */
-export interface WireRelease {
-  readonly commit: string;
-  /** Its lattices and validators. It merges other kinds and fields by their form. */
-  readonly kinds: readonly Kind[];
-  /** How it stores what the current code writes as `fields`, where the two differ. */
-  readonly spell?: (fields: Fields) => Fields;
-  /** The calls that it makes and answers, besides syncs, handshakes and nonce checks. */
-  readonly calls: readonly ('relay' | 'poll')[];
-  /** It rejects a sync request or a delta that has any other member. */
-  readonly request: Members;
-  readonly delta: Members;
-  /** Checkers of guarantees that it did not give, each with the reason. */
-  readonly exempt: { readonly [checker: string]: string };
-}
 
 /** The time between the upgrades of two nodes. */
 const UPGRADE_GAP_SECS = 10;

@@ -2,8 +2,9 @@
 // here. An application refines them by adding members to `Declared`, as sim/akamu/types.ts does, so
 // that its actors and checkers see its own inputs and effects without a type parameter on each.
 
+import type { Kind } from '../../core/crdt/kind.ts';
+import type { Fields } from '../../core/crdt/record.ts';
 import type { Options, RuntimeEffect, RuntimeInput } from '../../core/runtime/contract.ts';
-import type { WireRelease } from './release.ts';
 
 // biome-ignore lint/suspicious/noEmptyInterface: applications add members by declaration merging
 export interface Declared {}
@@ -41,6 +42,27 @@ interface PlainApp {
   readonly effect: never;
   readonly response: PlainResponse;
   readonly event: string;
+}
+
+/** The members of a JSON object. `true` stands for a value that is not looked into. */
+export interface Members {
+  readonly [name: string]: Members | true;
+}
+
+/** An earlier release as far as the engine needs to know it. */
+export interface WireRelease {
+  readonly commit: string;
+  /** Its lattices and validators. It merges other kinds and fields by their form. */
+  readonly kinds: readonly Kind[];
+  /** How it stores what the current code writes as `fields`, where the two differ. */
+  readonly spell?: (fields: Fields) => Fields;
+  /** The calls that it makes and answers, besides syncs, handshakes and nonce checks. */
+  readonly calls: readonly ('relay' | 'poll')[];
+  /** It rejects a sync request or a delta that has any other member. */
+  readonly request: Members;
+  readonly delta: Members;
+  /** Checkers of guarantees that it did not give, each with the reason. */
+  readonly exempt: { readonly [checker: string]: string };
 }
 
 export type SimApp = Of<'app', PlainApp>;

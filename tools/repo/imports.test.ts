@@ -88,10 +88,10 @@ test('outside the simulator, no folders import each other in a cycle', () => {
   assert.equal(cyclesIn(betweenFolders(new Map(files))), []);
 });
 
-test('only the lists of features import notifications', () => {
+test('in the product, only the lists of features import notifications', () => {
   const importers = [...IMPORTS].filter(([path, targets]) => {
     const isInside = (file: string): boolean => featureOf(file) === 'notifications';
-    return !isInside(path) && targets.some(isInside);
+    return !path.startsWith('tools/') && !isInside(path) && targets.some(isInside);
   });
   assert.equal(
     importers.map(([path]) => path),

@@ -2,10 +2,9 @@
 
 import { DURABILITIES } from '../../../core/gossip/contract.ts';
 import { isLoopback, isWildcard, parseListenAddress, urlOf } from '../../../io/address.ts';
-import type { Config } from '../config.ts';
+import type { Config, Reload } from '../config.ts';
 import type { Path } from '../locate.ts';
 import { hostOf, sharesAdminPort } from '../peer-address.ts';
-import type { Reload } from '../schema.ts';
 import type { SettingTable, Values } from '../setting/setting.ts';
 import type { Violation } from '../violation.ts';
 import { violation } from '../violation.ts';

@@ -3,10 +3,8 @@
 
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../../io/log.ts';
-import type { Config } from '../config.ts';
-import type { RustSettings } from '../rust-settings.ts';
+import type { Config, RustSettings, Settings } from '../config.ts';
 import { ignored, only, replaced } from '../rust-settings.ts';
-import type { Settings } from '../schema.ts';
 import type { SettingTable, Values } from '../setting/setting.ts';
 import {
   baseUrlWarnings,
@@ -358,9 +356,12 @@ const DIAGNOSTICS = {
   },
 } satisfies SettingTable;
 
-export type NodeConfig = Values<typeof BASICS & typeof NETWORK & typeof DIAGNOSTICS>;
-export type NodeServerConfig = Values<typeof CONNECTIONS & typeof PROXIES>;
-export interface NodeAdminConfig extends Values<typeof ADMIN> {}
+declare module '../config.ts' {
+  interface Config extends Values<typeof BASICS & typeof NETWORK & typeof DIAGNOSTICS> {}
+  interface ServerConfig extends Values<typeof CONNECTIONS & typeof PROXIES> {}
+  interface AdminConfig extends Values<typeof ADMIN> {}
+}
+
 export interface DatabaseConfig extends Omit<Values<typeof DATABASE>, 'password'> {
   readonly password?: string | undefined;
 }

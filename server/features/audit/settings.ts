@@ -1,8 +1,7 @@
 // The settings that copy the audit log to a file or to syslog.
 
-import type { RustSettings } from '../../config/rust-settings.ts';
+import type { RustSettings, Settings } from '../../config/config.ts';
 import { ignored, only } from '../../config/rust-settings.ts';
-import type { Settings } from '../../config/schema.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 
 const SERVER = {

@@ -14,9 +14,9 @@ import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/
 import { ConfigFile } from '../../cli/config-file.ts';
 import { WIDTH } from '../../cli/layout.ts';
 import type { Prompt } from '../../cli/terminal.ts';
+import type { Schema } from '../../config/config.ts';
 import { exampleConfig } from '../../config/example.ts';
 import { readConfig } from '../../config/read.ts';
-import type { Schema } from '../../config/schema.ts';
 import { type Answers, starterConfig } from '../../config/starter.ts';
 import { machineName, thisMachine } from '../../host/machine.ts';
 import { subjectOf } from '../ca/settings/checks.ts';

@@ -6,11 +6,9 @@ import { readTrustAnchorId } from '../../../core/features/issuance-log/trust-anc
 import { keyFolder } from '../../../io/pki/signer/token-uri.ts';
 import { KEY_TYPES } from '../../../io/pki/x509/key-type.ts';
 import { quote } from '../../../io/printable.ts';
-import type { Config } from '../../config/config.ts';
+import type { Config, RustSettings, Settings } from '../../config/config.ts';
 import type { Path } from '../../config/locate.ts';
-import type { RustSettings } from '../../config/rust-settings.ts';
 import { ignored, only } from '../../config/rust-settings.ts';
-import type { Settings } from '../../config/schema.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import type { Violation } from '../../config/violation.ts';
 

@@ -1,7 +1,6 @@
 // The settings of [notices]: email and webhook notifications for operators.
 
-import type { Config } from '../../config/config.ts';
-import type { Settings } from '../../config/schema.ts';
+import type { Config, Settings } from '../../config/config.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import type { Violation } from '../../config/violation.ts';
 import { required, violation } from '../../config/violation.ts';

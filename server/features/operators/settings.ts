@@ -1,9 +1,7 @@
 // The settings for the first operator, sessions and lockouts, in [admin].
 
-import type { Config } from '../../config/config.ts';
-import type { RustSettings } from '../../config/rust-settings.ts';
+import type { Config, RustSettings, Settings } from '../../config/config.ts';
 import { ignored, replaced } from '../../config/rust-settings.ts';
-import type { Settings } from '../../config/schema.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import type { Violation } from '../../config/violation.ts';
 import { together } from '../../config/violation.ts';

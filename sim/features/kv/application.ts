@@ -4,9 +4,8 @@ import { kv } from '../../../core/features/kv/kv.ts';
 import { Node } from '../../../core/runtime/node.ts';
 import { Registry } from '../../../core/runtime/registry.ts';
 import { digestOf } from '../../lib/hash.ts';
-import type { Application } from '../../world/application.ts';
 import { BOOT, runtimeOptions } from '../../world/build.ts';
-import type { Build } from '../../world/machine.ts';
+import type { Application, Build } from '../../world/machine.ts';
 import type { Command, Cryptography, Policy, SimApp } from '../../world/types.ts';
 
 const REGISTRY = new Registry<SimApp>([kv]);

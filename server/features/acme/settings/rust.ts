@@ -1,7 +1,7 @@
 // The ACME settings that only Akamu's Rust implementation has.
 
 import { isTable } from '../../../config/check.ts';
-import type { RustSettings } from '../../../config/rust-settings.ts';
+import type { RustSettings } from '../../../config/config.ts';
 import { ignored, off, only, replaced } from '../../../config/rust-settings.ts';
 
 const ONION = off('.onion names are not supported');

@@ -6,8 +6,7 @@ import { issuerNames } from '../../../../core/features/acme/persistent-record.ts
 import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
 import { adds } from '../../../../io/http/address-policy.ts';
 import { quote } from '../../../../io/printable.ts';
-import type { Config } from '../../../config/config.ts';
-import type { Settings } from '../../../config/schema.ts';
+import type { Config, Settings } from '../../../config/config.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import type { Violation } from '../../../config/violation.ts';
 import { violation } from '../../../config/violation.ts';

@@ -5,8 +5,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { keyFolder } from '../../../../io/pki/signer/token-uri.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
-import type { Config } from '../../../config/config.ts';
-import type { Settings } from '../../../config/schema.ts';
+import type { Config, Settings } from '../../../config/config.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { fileErrors, idErrors, nameWarnings, validityErrors } from './checks.ts';
 import {

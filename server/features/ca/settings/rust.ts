@@ -2,8 +2,7 @@
 
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { isTable } from '../../../config/check.ts';
-import type { Config } from '../../../config/config.ts';
-import type { RustSettings } from '../../../config/rust-settings.ts';
+import type { Config, RustSettings } from '../../../config/config.ts';
 import { ignored, off, only, replaced } from '../../../config/rust-settings.ts';
 import { profilesIn, validitySecsOf } from './profiles.ts';
 

@@ -20,11 +20,10 @@ import {
 } from '../../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
-import type { Config } from '../../../config/config.ts';
+import type { Config, Schema } from '../../../config/config.ts';
 import { setAt, tableOf } from '../../../config/edit.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { readConfig } from '../../../config/read.ts';
-import type { Schema } from '../../../config/schema.ts';
 import { GOSSIP_PORT } from '../../../config/starter.ts';
 import type { Invitation } from './invitation-file.ts';
 
