@@ -4,6 +4,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCommandLine } from '../../cli/run.ts';
 import { hostProof } from '../../commands.ts';
+import { SCHEMA } from '../../testing/config.ts';
 import { entryOf } from './certificate-proof.ts';
 import { isWatched } from './cli/watch.ts';
 import { LOG_COMMANDS } from './commands.ts';
@@ -25,7 +26,7 @@ async function run(
   const write = (more: string): void => {
     text += more;
   };
-  const context = { print: write, stderr: write, env: {}, hostProof };
+  const context = { print: write, stderr: write, env: {}, hostProof, schema: async () => SCHEMA };
   const rest = { hasColors: { print: false, stderr: false }, isRead: () => true };
   const code = await runCommandLine(
     ['log', ...args],
