@@ -1,6 +1,6 @@
 // Compares this node's shared settings with the fingerprints that its members have announced.
 // Invariant: only settings that both nodes know are compared, so a release that adds or drops one
-// raises no alarm. Never here: which settings are shared (server/config/setting/scope.ts).
+// raises no alarm. Never here: which settings are shared (the `scope` of each setting).
 
 import type { Fingerprints } from './contract.ts';
 import type { Effects } from './effects.ts';

@@ -1,6 +1,6 @@
 // The alert rules for Prometheus in deploy/alerts.yaml: what should wake or tell somebody.
 // Invariant: expressions name metrics and labels of io/metrics.ts only; a test sees to it.
-// Never here: what is told without Prometheus (server/jobs).
+// Never here: alerts without Prometheus (server/features/notifications).
 
 interface Alert {
   readonly alert: string;

@@ -1,7 +1,7 @@
 // The index table for operators' searches on values that are not columns (defined in
 // core/features/acme/records/search-terms.ts), and the statements that backfill it from existing records.
 // Invariant: its keys fit every database, and the backfill is idempotent.
-// Never here: choosing the term to search for (server/records).
+// Never here: choosing the term to search for (the features' queries).
 
 import { MAX_TERM_LENGTH, TERMS } from '../../../core/features/acme/records/search-terms.ts';
 import { KEY_LIMITS } from '../row.ts';

@@ -1,4 +1,4 @@
-// Stores the copies that let a CA outlive the replacement of its files (ca/replaced-key.ts).
+// Stores the copies that let a CA outlive the replacement of its files (authority/replaced-key.ts).
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';

@@ -1,6 +1,6 @@
 // `akamu reload`: makes the running server reread its configuration, and reports the result.
 // Invariant: it reports only what the server returned.
-// Never here: which settings can change at run time (server/node/reload.ts).
+// Never here: which settings can change at run time (server/config/reload.ts).
 
 import { plainJson, printableData } from '../../../io/printable.ts';
 import { AdminFailure, requestAdmin } from '../../cli/admin-client.ts';
