@@ -107,10 +107,10 @@ const asHost = (node: Member) => (target: string, method: string) => node.asHost
 
 const NEED_CREDENTIALS = [
   'POST /admin/operators',
+  'POST /admin/ca/{ca}/files',
   'POST /admin/certs/sign',
   'POST /admin/certs/preview',
   'POST /admin/certs/create',
-  'POST /admin/ca/{ca}/files',
   'POST /admin/gossip/register',
   'POST /admin/gossip/secret',
 ];
