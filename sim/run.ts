@@ -206,7 +206,7 @@ function* unsettled(
     if (reason !== undefined && !world.application.excuses?.(world, reason))
       yield { who: actor.name, reason };
   }
-  for (const checker of recorder.checkers) {
+  for (const checker of recorder.eachChecker()) {
     const reason = checker.unsettled?.(world);
     if (reason !== undefined && !world.application.excuses?.(world, reason))
       yield { who: checker.name, reason };
@@ -214,7 +214,7 @@ function* unsettled(
 }
 
 function conclude(world: Simulation, recorder: Recorder): void {
-  for (const checker of recorder.checkers) {
+  for (const checker of recorder.eachChecker()) {
     for (const finding of checker.atEnd?.(world) ?? []) recorder.report(checker.name, finding);
     for (const [name, count] of checker.marks?.() ?? []) recorder.mark(name, count);
   }
@@ -229,6 +229,8 @@ function resultOf(world: Simulation, recorder: Recorder): Result {
     events,
     counts: sortedObject(recorder.counts),
     marks: sortedObject(recorder.marks),
+    judged: sortedObject(recorder.judged),
+    excused: sortedObject(recorder.excused),
     figures: sortedObject(
       new Map(recorder.checkers.flatMap((checker) => [...(checker.figures?.() ?? [])])),
     ),

@@ -6,6 +6,7 @@ import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
 import type { Schema } from '../core/crdt/schema.ts';
 import { assert } from '../core/lib/assert.ts';
 import type { WebRequest } from '../core/lib/web.ts';
+import type { Allowance } from './check/allowances.ts';
 import type { CrashSite } from './check/verdict.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import { Draws, stream } from './lib/prng.ts';
@@ -200,6 +201,15 @@ export class Simulation implements World, Environment {
 
   recent(isWanted: (observation: Observation) => boolean, limit: number): readonly Observation[] {
     return this.#recorder.recent(isWanted, limit);
+  }
+
+  judged(): void {
+    this.#recorder.countJudged();
+  }
+
+  excused(allowance: Allowance, applies = true): boolean {
+    if (applies) this.#recorder.countExcused(allowance);
+    return applies;
   }
 
   observe(observation: Observation): void {

@@ -34,6 +34,9 @@ export interface Result {
   readonly counts: { readonly [name: string]: number };
   /** How often each coverage mark was reached, sorted by name. */
   readonly marks: { readonly [name: string]: number };
+  /** How many cases each checker judged, if any, and how many each allowance excused. */
+  readonly judged: { readonly [checker: string]: number };
+  readonly excused: { readonly [allowance: string]: number };
   /** The minimum of each checker measurement, sorted by name. */
   readonly figures: { readonly [name: string]: number };
   readonly virtualUs: number;

@@ -38,7 +38,14 @@ const madeUpRun =
     const violations = [
       { ...found, explanation: [], atUs: (failing - 1) * SECOND, event: failing },
     ];
-    const empty = { counts: {}, marks: {}, figures: {}, traceHash: hash.hex() };
+    const empty = {
+      counts: {},
+      marks: {},
+      judged: {},
+      excused: {},
+      figures: {},
+      traceHash: hash.hex(),
+    };
     return {
       result: { verdict: 'safety', violations, events, virtualUs: events * SECOND, ...empty },
     };

@@ -47,6 +47,8 @@ export class History {
       },
       hash: keyedHash([1, 2, 3, 4], cheapCrypto().primitives.sha256),
       recent: (isWanted, limit) => history.#seen.filter(isWanted).slice(-limit),
+      judged: () => {},
+      excused: (_, applies = true) => applies,
     };
     for (let node = 0; node < nodes; node++) {
       this.metadata(node, { 'replica/origin': `n${node}.1` });

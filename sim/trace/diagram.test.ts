@@ -20,6 +20,8 @@ const RESULT: Result = {
   events: 0,
   counts: {},
   marks: {},
+  judged: {},
+  excused: {},
   figures: {},
   virtualUs: 10_000,
 };

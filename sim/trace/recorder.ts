@@ -2,6 +2,7 @@
 // checkers that watch its kind, and keeps recent ones to explain violations. The hash covers all
 // observations in order, regardless of which checkers or sinks are attached.
 
+import type { Allowance } from '../check/allowances.ts';
 import type { Checker, CheckerFactory, Finding, Violation } from '../check/checker.ts';
 import { RunningHash } from '../lib/hash.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
@@ -23,6 +24,9 @@ export class Recorder {
   readonly hash: RunningHash = new RunningHash();
   readonly counts: Map<string, number> = new Map();
   readonly marks: Map<string, number> = new Map();
+  /** How many cases each checker has judged, and how many each allowance has excused. */
+  readonly judged: Map<string, number> = new Map();
+  readonly excused: Map<Allowance, number> = new Map();
   readonly violations: Violation[] = [];
   readonly checkers: readonly Checker[];
   readonly tracers: readonly Tracer[];
@@ -32,6 +36,8 @@ export class Recorder {
   readonly #recent: Observation[] = [];
   #world!: WorldView;
   #events = 0;
+  /** The checker that is being called. */
+  #current!: Checker;
 
   readonly #limit: number;
 
@@ -81,9 +87,23 @@ export class Recorder {
     const watching = this.#watching.get(observation.kind);
     if (watching === undefined) return;
     for (const checker of watching) {
+      this.#current = checker;
       const finding = checker.observe(observation, this.#world);
       if (finding !== undefined) this.report(checker.name, finding);
     }
+  }
+
+  /** Yields each checker, and credits it with what is judged until the next. */
+  *eachChecker(): Generator<Checker, void> {
+    for (this.#current of this.checkers) yield this.#current;
+  }
+
+  countJudged(): void {
+    add(this.judged, this.#current.name, 1);
+  }
+
+  countExcused(allowance: Allowance): void {
+    add(this.excused, allowance, 1);
   }
 
   report(checker: string, finding: Finding): void {
@@ -92,11 +112,11 @@ export class Recorder {
   }
 
   count(name: string, by: number = 1): void {
-    this.counts.set(name, (this.counts.get(name) ?? 0) + by);
+    add(this.counts, name, by);
   }
 
   mark(name: string, by: number = 1): void {
-    this.marks.set(name, (this.marks.get(name) ?? 0) + by);
+    add(this.marks, name, by);
   }
 
   recent(isWanted: (observation: Observation) => boolean, limit: number): readonly Observation[] {
@@ -108,4 +128,8 @@ export class Recorder {
     }
     return found.reverse();
   }
+}
+
+export function add<Key>(counts: Map<Key, number>, key: Key, by: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + by);
 }

@@ -6,6 +6,7 @@ import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { WebRequest } from '../../core/lib/web.ts';
+import type { Allowance } from '../check/allowances.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
@@ -54,6 +55,13 @@ export interface WorldView {
   readonly crypto: Cryptography;
   /** The latest matching observations, oldest first. Only a few thousand are kept. */
   recent(isWanted: (observation: Observation) => boolean, limit: number): readonly Observation[];
+  /** Counts a case in which the calling checker's invariant applied, and could have failed. */
+  judged(): void;
+  /**
+   * Returns `applies`, and counts the allowance if so. Call it last, on a case that is otherwise a
+   * violation, so that the count shows whether the allowance is needed.
+   */
+  excused(allowance: Allowance, applies?: boolean): boolean;
 }
 
 /** A request in flight. */
