@@ -1,7 +1,7 @@
 // The four HTTP listeners of `akamu serve` (ACME, admin, CA and gossip), with their routes and TLS
 // certificates.
 
-import type { Server } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import { hostname } from 'node:os';
 import { ACME_LIMITS } from '../core/features/acme/limits.ts';
@@ -13,6 +13,7 @@ import { programVersion } from './cli/run.ts';
 import { sharesAdminPort } from './config/peer-address.ts';
 import { openConsole } from './console/console.ts';
 import { underBasePath } from './features/acme/http/base-path.ts';
+import { describeClient } from './features/acme/http/client.ts';
 import { admitClients, clientTrust } from './features/acme/http/client-certificates.ts';
 import { edge } from './features/acme/http/edge.ts';
 import { answerReader } from './features/acme/mail.ts';
@@ -29,7 +30,7 @@ import { OcspResponses } from './features/revocation/ocsp.ts';
 import { withOcsp } from './features/revocation/ocsp-http.ts';
 import { isWithdrawn } from './features/revocation/own-revocation.ts';
 import { thisMachine } from './host/machine.ts';
-import { clientAddressResolver } from './http/client-address.ts';
+import { acceptProxyProtocol } from './http/client-address.ts';
 import { acceptTlsOnSamePort } from './http/dual-protocol.ts';
 import { withHealth } from './http/health.ts';
 import { type Listeners, openListeners } from './http/listeners.ts';
@@ -70,6 +71,9 @@ export class NodeListeners {
       ca: caServer(config, engine, routes, log),
       gossip: peerServer(engine, admin, log),
     };
+    for (const server of [acme, this.servers.ca]) {
+      acceptProxyProtocol(server, () => node.live.current.server, log);
+    }
     acceptTlsOnSamePort(this.servers.admin, this.#adminTls.server);
     this.#acmeTls?.keep(acme as TlsServer);
     node.onConfigure = ({ server }) => {
@@ -136,7 +140,7 @@ export class NodeListeners {
 /** ACME, OCSP and the issuance log. */
 function publicRoutes(node: ServerNode): Routes {
   const { config, live, authorities, engine, issuanceLog, log } = node;
-  const client = clientAddressResolver(() => live.current);
+  const client = (message: IncomingMessage) => describeClient(message, live.current);
   const observe = observeRequests(node.metrics, log);
   const ocsp = new OcspResponses({
     authorities,

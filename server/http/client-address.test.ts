@@ -4,10 +4,11 @@ import { connect } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../io/http/listen.ts';
+import { describeClient } from '../features/acme/http/client.ts';
 import { edge } from '../features/acme/http/edge.ts';
 import type { RequestHandler } from '../node/engine.ts';
 import { readConfig } from '../testing/config.ts';
-import { clientAddress, clientAddressResolver } from './client-address.ts';
+import { clientAddress, rateLimitKey } from './client-address.ts';
 import { createServer } from './server.ts';
 
 function message(remoteAddress: string | undefined, forwarded?: string): IncomingMessage {
@@ -16,24 +17,25 @@ function message(remoteAddress: string | undefined, forwarded?: string): Incomin
 }
 
 test('a direct client is identified by its connection, whatever its headers say', () => {
-  const address = clientAddress([]);
+  const address = (each: IncomingMessage) => clientAddress(each, []);
   assert.is(address(message('192.0.2.1', '10.0.0.1')), '192.0.2.1');
   assert.is(address(message('::ffff:192.0.2.1', '10.0.0.1')), '192.0.2.1');
-  assert.is(address(message('2001:db8:1:2:3:4:5:6')), '2001:db8:1:2::/64');
+  assert.is(address(message('2001:db8:1:2:3:4:5:6')), '2001:db8:1:2:3:4:5:6');
+  assert.is(rateLimitKey('2001:db8:1:2:3:4:5:6'), '2001:db8:1:2::/64');
 });
 
 test("a trusted proxy can report the client's address, but the client cannot", () => {
-  const address = clientAddress(['10.0.0.0/8', '::1/128']);
+  const address = (each: IncomingMessage) => clientAddress(each, ['10.0.0.0/8', '::1/128']);
   assert.is(address(message('10.0.0.1', '192.0.2.1')), '192.0.2.1');
   assert.is(address(message('10.0.0.1', '198.51.100.7, 192.0.2.1, 10.0.0.2')), '192.0.2.1');
-  assert.is(address(message('::1', '[2001:db8::1]:443')), '2001:db8::/64');
+  assert.is(address(message('::1', '[2001:db8::1]:443')), '2001:db8::1');
   assert.is(address(message('10.0.0.1', '192.0.2.1:5000')), '192.0.2.1');
   assert.is(address(message('10.0.0.1', 'unknown')), '10.0.0.1');
   assert.is(address(message('10.0.0.1')), '10.0.0.1');
 });
 
 test('a connection on a Unix socket always counts as a proxy', () => {
-  const address = clientAddress([]);
+  const address = (each: IncomingMessage) => clientAddress(each, []);
   assert.is(address(message(undefined, '198.51.100.7, 192.0.2.1')), '192.0.2.1');
   assert.is(address(message(undefined)), undefined);
 });
@@ -45,7 +47,7 @@ test('a client that hangs up immediately cannot spoof its address, and is not se
     answered({ status: 200, headers: [], body: '', route: 'none' });
     return () => {};
   };
-  const client = clientAddress([]);
+  const client = (each: IncomingMessage) => ({ client: String(clientAddress(each, [])) });
   const server = createServer(edge({ maxBodyBytes: 1_000, client }, answer, () => {}));
   const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
   const request = 'GET / HTTP/1.1\r\nHost: a\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n';
@@ -65,13 +67,13 @@ test('a client that hangs up immediately cannot spoof its address, and is not se
   assert.equal(received, ['127.0.0.1']);
 });
 
-test('client addresses are not looked up unless a rule needs them', () => {
+test('a request has a rate limit key only if a rule needs one', () => {
   const config = (text: string) => {
     const result = readConfig(text, 'f');
     return result.ok ? result.config : assert.unreachable();
   };
   let current = config('')!;
-  const address = clientAddressResolver(() => current);
+  const address = (each: IncomingMessage) => describeClient(each, current).client;
   assert.is(address(message('192.0.2.1')), undefined);
   current = config('[policy]\norders_per_address = 3\n')!;
   assert.is(address(message('192.0.2.1')), '192.0.2.1');

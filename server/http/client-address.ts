@@ -1,8 +1,9 @@
-// Determines a client's address for rate limiting: that of the connection, or the one a trusted
-// proxy reports in X-Forwarded-For (to which each proxy appends an entry). Invariant: only a
-// trusted proxy can override the address of the connection.
+// Determines a client's address: that of the connection, or the one that a trusted proxy reports in a
+// PROXY protocol header or in X-Forwarded-For (to which each proxy appends an entry).
+// Invariant: only a trusted proxy can override the address of the connection.
 
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
+import type { Socket } from 'node:net';
 import { bytesToIp, ipToBytes } from '../../core/lib/names/ip-address.ts';
 import {
   covers,
@@ -10,67 +11,96 @@ import {
   networkText,
   parseNetwork,
 } from '../../core/lib/names/ip-network.ts';
+import type { Log } from '../../io/log.ts';
+import { PeerLog } from '../../io/peer/peer-log.ts';
 import type { Config } from '../config/config.ts';
+import { intercept } from './intercept.ts';
+import { parseProxyHeader } from './proxy-header.ts';
 
-/** IPv6 clients are grouped by prefix, since one customer has at least a /64. */
+/** Rate limits group IPv6 clients by prefix, since one customer has at least a /64. */
 const IPV6_BITS = 64;
 const MAX_HOPS = 16;
 
-export type ClientAddress = (message: IncomingMessage) => string | undefined;
-
-/** Follows the active configuration. Yields no address unless a per-address limit is set. */
-export function clientAddressResolver(config: () => Config): ClientAddress {
-  let known: Config | undefined;
-  let address: ClientAddress = () => undefined;
-  return (message) => {
-    const current = config();
-    if (current !== known) {
-      known = current;
-      const { ordersPerAddress, accountsPerAddress } = current.policy;
-      const counts = (ordersPerAddress ?? accountsPerAddress) !== undefined;
-      address = counts ? clientAddress(current.server.trustedProxies) : () => undefined;
-    }
-    return address(message);
-  };
-}
+/** The address that each connection's PROXY protocol header reported. */
+const SOURCES = new WeakMap<Socket, Uint8Array>();
+/** Each value of `trusted_proxies`, parsed. */
+const NETWORKS = new WeakMap<readonly string[], readonly IpNetwork[]>();
 
 /** `trusted`: the networks of the trusted proxies. */
-export function clientAddress(trusted: readonly string[]): ClientAddress {
-  const networks = trusted.map((text) => parseNetwork(text)).filter((one) => one !== undefined);
-  return ({ socket, headers }) => {
-    const isSocket = socket.remoteAddress === undefined && socket.localPort === undefined;
-    const own = bytesOf(socket.remoteAddress ?? '');
-    // A Unix socket peer is local and has passed the file permissions, so it is trusted.
-    if (!isSocket && !(own && isTrusted(networks, own))) return own && textOf(own);
-    const forwarded = [headers['x-forwarded-for'] ?? []]
-      .flat()
-      .join(',')
-      .split(',')
-      .slice(-MAX_HOPS);
-    let client = own;
-    for (const entry of forwarded.reverse()) {
+export function clientAddress(
+  { socket, headers }: IncomingMessage,
+  trusted: readonly string[],
+): string | undefined {
+  // Node.js has no public way to get from a TLS socket to the connection under it.
+  const source = SOURCES.get((socket as { _parent?: Socket })._parent ?? socket);
+  let client = source ?? bytesOf(socket.remoteAddress ?? '');
+  if (source ? isTrusted(trusted, source) : isFromProxy(socket, trusted)) {
+    const forwarded = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');
+    for (const entry of forwarded.slice(-MAX_HOPS).reverse()) {
       const bytes = bytesOf(entry.trim());
       if (bytes === undefined) break;
       client = bytes;
-      if (!isTrusted(networks, bytes)) break;
+      if (!isTrusted(trusted, bytes)) break;
     }
-    return client && textOf(client);
-  };
+  }
+  return client && bytesToIp(client);
 }
 
-function isTrusted(networks: readonly IpNetwork[], bytes: Uint8Array): boolean {
+/** The address or network against whose rate limits a client counts. */
+export function rateLimitKey(address: string): string {
+  if (!address.includes(':')) return address;
+  const prefix = ipToBytes(address)!.map((byte, index) => (index * 8 < IPV6_BITS ? byte : 0));
+  return networkText({ prefix, bits: IPV6_BITS });
+}
+
+/** While `proxy_protocol` is on, a connection from a trusted proxy may start with a PROXY header. */
+export function acceptProxyProtocol(
+  server: Server,
+  settings: () => Pick<Config['server'], 'proxyProtocol' | 'trustedProxies'>,
+  log: Log,
+): void {
+  const warnings = new PeerLog(log, undefined, 'node');
+  const reject = (socket: Socket, message: string, fix: string): void => {
+    warnings.log('warn', message, undefined, { from: socket.remoteAddress, fix });
+    socket.destroy();
+  };
+  const isComplete = (start: Buffer): boolean => parseProxyHeader(start) !== 'incomplete';
+  intercept(server, ({ socket, serve, peek }) => {
+    const { proxyProtocol, trustedProxies } = settings();
+    if (!proxyProtocol) return serve(socket);
+    peek(isComplete, (start) => {
+      const header = parseProxyHeader(start);
+      if (header === 'absent') return serve(socket);
+      if (!isFromProxy(socket, trustedProxies)) {
+        const fix = 'if this is your load balancer, add it to [server] trusted_proxies';
+        return reject(socket, 'PROXY protocol header from an untrusted address', fix);
+      }
+      if (typeof header === 'string') {
+        return reject(socket, 'invalid PROXY protocol header', 'send version 1 or 2');
+      }
+      if (header.source) SOURCES.set(socket, header.source);
+      socket.read(header.length);
+      serve(socket);
+    });
+  });
+}
+
+function isFromProxy({ remoteAddress, localPort }: Socket, trusted: readonly string[]): boolean {
+  // A Unix socket peer is local and has passed the file permissions, so it is trusted.
+  if (remoteAddress === undefined) return localPort === undefined;
+  const bytes = trusted.length === 0 ? undefined : bytesOf(remoteAddress);
+  return bytes !== undefined && isTrusted(trusted, bytes);
+}
+
+function isTrusted(trusted: readonly string[], bytes: Uint8Array): boolean {
+  const networks = NETWORKS.get(trusted) ?? trusted.flatMap((text) => parseNetwork(text) ?? []);
+  NETWORKS.set(trusted, networks);
   return networks.some((network) => covers(network, bytes));
 }
 
-/** Treats IPv4-mapped addresses as IPv4, and allows the port or brackets that proxies add. */
+/** Allows the port or brackets that proxies add. */
 function bytesOf(text: string): Uint8Array | undefined {
   const [, bracketed] = /^\[([^\]]+)\](?::\d+)?$/.exec(text) ?? [];
   const [, plain] = /^(?:::ffff:)?(\d+\.\d+\.\d+\.\d+)(?::\d+)?$/i.exec(bracketed ?? text) ?? [];
   return ipToBytes(plain ?? bracketed ?? text.replace(/%.*/, ''));
-}
-
-function textOf(bytes: Uint8Array): string {
-  if (bytes.length === 4) return bytesToIp(bytes);
-  const prefix = bytes.map((byte, index) => (index * 8 < IPV6_BITS ? byte : 0));
-  return networkText({ prefix, bits: IPV6_BITS });
 }

@@ -33,6 +33,14 @@ export function listenerErrors({
   );
 }
 
+export function proxyErrors({ listenAddr, server }: Config): readonly Violation[] {
+  const isUnix = parseListenAddress(listenAddr)?.kind === 'unix';
+  if (!server.proxyProtocol || server.trustedProxies.length > 0 || isUnix) return [];
+  const message = 'proxy_protocol is on, but no proxy is trusted';
+  const fix = "list your load balancer's address in [server] trusted_proxies";
+  return violation([['server', 'proxy_protocol']], message, fix);
+}
+
 export function outboundTlsErrors({
   outbound: { certFile, keyFile },
 }: Config): readonly Violation[] {

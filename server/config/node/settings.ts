@@ -11,6 +11,7 @@ import {
   databaseErrors,
   listenerErrors,
   outboundTlsErrors,
+  proxyErrors,
   serverTlsErrors,
   startLimitWarnings,
 } from './checks.ts';
@@ -105,6 +106,15 @@ const PROXIES = {
     example: ['127.0.0.1/32', '::1/128'],
     doc: "Reverse proxies and load balancers that are trusted to report the client's IP address.",
     breaks: 'Any host in these networks can spoof its address.',
+  },
+  proxy_protocol: {
+    type: 'flag',
+    scope: 'node',
+    reloadable: true,
+    default: false,
+    doc:
+      'Accept the PROXY protocol (version 1 or 2) from trusted_proxies, on listen_addr and ' +
+      'ca_listen_addr. Connections without it still work.',
   },
 } satisfies SettingTable;
 
@@ -390,7 +400,14 @@ export const nodeSettings: Settings = {
     { section: 'server', order: 100, keys: PROXIES },
   ],
   complete,
-  errors: [listenerErrors, serverTlsErrors, outboundTlsErrors, databaseErrors, gossipErrors],
+  errors: [
+    listenerErrors,
+    proxyErrors,
+    serverTlsErrors,
+    outboundTlsErrors,
+    databaseErrors,
+    gossipErrors,
+  ],
   warnings: [baseUrlWarnings, startLimitWarnings],
   reload: reloadGossip,
   rustSettings: RUST_SETTINGS,

@@ -66,6 +66,7 @@ import { readTilePath } from '../../../server/features/issuance-log/resources.ts
 import { parseTrustAnchorId } from '../../../server/features/issuance-log/settings.ts';
 import { readToken } from '../../../server/features/operators/token.ts';
 import { clientAddress } from '../../../server/http/client-address.ts';
+import { parseProxyHeader } from '../../../server/http/proxy-header.ts';
 import { ROUTES } from '../../../server/routes.ts';
 import { readConfig } from '../../../server/testing/config.ts';
 import { built, type Parser, text, utf8 } from './growing-inputs.ts';
@@ -133,6 +134,11 @@ export const TEXT_PARSERS: readonly Parser[] = [
     Array.from({ length: n }, (_, at) => `name${at || ''}=a`).join('&'),
   ),
   text('token', readToken, `akamu_${'a'.repeat(64)}«a»`),
+  text(
+    'parseProxyHeader',
+    (start) => parseProxyHeader(Buffer.from(start)),
+    'PROXY TCP6 «1:»« »\r\n',
+  ),
   text('X-Forwarded-For', readForwarded, '«10.0.0.1, »fe80::1«%»'),
   text(
     'search pattern',
@@ -240,7 +246,7 @@ function readSearch(query: string): unknown {
 
 function readForwarded(header: string): unknown {
   const message = { socket: {}, headers: { 'x-forwarded-for': header } };
-  return clientAddress(['10.0.0.0/8'])(message as unknown as IncomingMessage);
+  return clientAddress(message as unknown as IncomingMessage, ['10.0.0.0/8']);
 }
 
 /** Reporting errors is part of the work. */

@@ -4,14 +4,14 @@
 import type { IncomingMessage, RequestListener } from 'node:http';
 import type { BodyError, WebRequest } from '../../../../core/lib/web.ts';
 import { isDisconnected } from '../../../api/caller.ts';
-import type { ClientAddress } from '../../../http/client-address.ts';
 import { HTTP_LIMITS, type Observer, readBody, STOPPED, send } from '../../../http/server.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
 import { negotiateChainFormat } from '../../issuance-log/chain-format.ts';
+import type { ClientDetails } from './client.ts';
 
 export interface EdgeOptions {
   readonly maxBodyBytes: number;
-  readonly client?: ClientAddress;
+  readonly client?: (message: IncomingMessage) => ClientDetails;
 }
 
 /** A request listener in front of the core. */
@@ -39,7 +39,7 @@ export function edge(
 function toWebRequest(
   message: IncomingMessage,
   body: string | BodyError,
-  client: string | undefined,
+  client: ClientDetails | undefined,
 ): WebRequest {
   const target = message.url ?? '/';
   const contentType = message.headers['content-type'] ?? '';
@@ -48,6 +48,6 @@ function toWebRequest(
     target: target.length > HTTP_LIMITS.targetLength ? '/' : target,
     contentType: contentType.split(';', 1)[0]!.trim().toLowerCase(),
     body,
-    ...(client !== undefined && { client }),
+    ...client,
   };
 }
