@@ -10,6 +10,8 @@ type Swarm = { readonly [name in OptionName]?: readonly number[] };
 export interface Focus {
   readonly name: string;
   readonly swarm: Swarm;
+  /** Options that it does not name keep their defaults, which inject no faults. */
+  readonly isQuiet?: boolean;
 }
 
 const DAY_SECS = 86_400;
@@ -67,7 +69,44 @@ const RESTORES: Focus = {
 
 const EMPTY_DISKS: Focus = {
   name: 'empty disks',
-  swarm: { ...CLUSTER, ...LIGHT, emptiesPerHour: [15, 40], pageRecords: [50, 3] },
+  swarm: {
+    ...CLUSTER,
+    ...LIGHT,
+    emptiesPerHour: [15, 40],
+    rebuilds: [0, 1, 1],
+    pageRecords: [50, 3],
+  },
+};
+
+const CLONES: Focus = {
+  name: 'cloned disks',
+  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [10, 20] },
+};
+
+const WRONG_CLOCKS: Focus = {
+  name: 'wrong clocks',
+  swarm: {
+    ...CLUSTER,
+    ...LIGHT,
+    clockCheck: [1],
+    clockJumpsPerHour: [60, 120],
+    clockToleranceSecs: [604_800, 30],
+  },
+};
+
+/** Nothing excuses an error here, so the checkers are at their strictest. */
+const NO_FAULTS: Focus = {
+  name: 'no faults',
+  isQuiet: true,
+  swarm: {
+    nodes: [2, 3],
+    safetySecs: [60],
+    flowsPerHour: [720],
+    sticky: [0],
+    gossipIntervalMs: [5000],
+    availableFromSecs: [10],
+    realCrypto: [1],
+  },
 };
 
 /** Long transfers that overlap, so that records arrive below the cursors of other transfers. */
@@ -144,7 +183,7 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [RESTORES, 'acme'],
   [DAYS, 'acme'],
   [REORDERING, 'kv'],
-  [MIXED, 'acme'],
+  [CLONES, 'acme'],
   [LOG_WRITERS, 'acme'],
   [GC, 'acme'],
   [RESTORES, 'kv'],
@@ -153,16 +192,18 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [GC, 'kv'],
   [EMPTY_DISKS, 'acme'],
   [LOG_WRITERS, 'acme'],
-  [MIXED, 'acme'],
+  [NO_FAULTS, 'acme'],
   [DAYS, 'acme'],
   [REORDERING, 'acme'],
-  [MIXED, 'acme'],
+  [WRONG_CLOCKS, 'acme'],
   [TAKEOVERS, 'kv'],
 ];
 
-/** A run with a given length or gossip interval gets its GC from short TTLs, not from days. */
 export function focusOf(seed: number, overrides: Partial<Options>): Focus {
   const [focus] = turnOf(seed, overrides);
+  // Any given option may be a fault.
+  if (focus === NO_FAULTS && Object.keys(overrides).length > 0) return MIXED;
+  // A run with a given length or gossip interval gets its GC from short TTLs, not from days.
   const isPaced = (overrides.safetySecs ?? overrides.gossipIntervalMs) !== undefined;
   return focus === DAYS && isPaced ? GC : focus;
 }

@@ -2,6 +2,7 @@
 // change the others.
 
 import { Draws, stream } from '../lib/prng.ts';
+import { aimAtSurvivors } from '../plan/destruction.ts';
 import type { OptionName, Options } from '../plan/options.ts';
 import { type Plan, type Planner, sorted } from '../plan/plan.ts';
 import { focusOf } from './focus.ts';
@@ -24,7 +25,7 @@ export function planOf(
   const options = resolve(seed, overrides);
   const draws = new Draws(seed);
   const decisions = planners.flatMap((planner) => planner(draws, options));
-  return { seed, options, decisions: sorted(decisions) };
+  return { seed, options, decisions: sorted(aimAtSurvivors(decisions)) };
 }
 
 /**
@@ -38,7 +39,8 @@ export function resolve(seed: number, overrides: Partial<Options> = {}): Options
   const valueOf = (name: OptionName): number => {
     const { swarm, variants, default: fallback } = optionSpec(name);
     const isVaried = variants && draws.chance(valueOf('buggifyPpm'), VARY, stream(name), 0);
-    const values = focus.swarm[name] ?? (isVaried ? variants : swarm) ?? [fallback];
+    const usual = isVaried ? variants : swarm;
+    const values = focus.swarm[name] ?? (focus.isQuiet ? undefined : usual) ?? [fallback];
     return overrides[name] ?? values[draws.below(values.length, PICK, stream(name), 0)]!;
   };
   const options = Object.fromEntries(OPTION_NAMES.map((name) => [name, valueOf(name)])) as Options;

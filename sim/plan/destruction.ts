@@ -5,7 +5,7 @@ import { SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import { BOUNDARIES } from './faults.ts';
 import { isByzantine, isJoiner } from './members.ts';
-import type { Planner } from './plan.ts';
+import type { Decision, Planner } from './plan.ts';
 
 const DESTROY = stream('fault.destroy');
 
@@ -26,3 +26,30 @@ export const planDestruction: Planner = (draws, options) => {
     },
   ];
 };
+
+/** Moves what is planned for a machine after its destruction to its neighbour, or else drops it. */
+export function aimAtSurvivors(decisions: readonly Decision[]): readonly Decision[] {
+  const destruction = decisions.find((decision) => decision.kind === 'destroy');
+  if (destruction === undefined) return decisions;
+  const lost = destruction.node;
+  const survives = (node: number): boolean => node !== lost;
+  return decisions.flatMap((decision): readonly Decision[] => {
+    if (decision.atUs <= destruction.atUs) return [decision];
+    const keepIf = (isUseful: boolean) => (isUseful ? [decision] : []);
+    switch (decision.kind) {
+      case 'client':
+        return [decision];
+      case 'partition':
+        return keepIf(decision.from.some(survives) && decision.to.some(survives));
+      case 'link':
+      case 'message':
+        return keepIf(survives(decision.from) && survives(decision.to));
+      case 'clone':
+        return keepIf(survives(decision.node) && survives(decision.source));
+      case 'return':
+        return keepIf(survives(decision.node));
+      default:
+        return [survives(decision.node) ? decision : { ...decision, node: lost - 1 }];
+    }
+  });
+}

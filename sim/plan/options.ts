@@ -50,7 +50,13 @@ export const RUN_OPTIONS = {
     swarm: [0, 0, 0, 1],
     about: 'Keep each client on one node (sticky sessions).',
   },
-  clientTimeoutMs: { default: 15_000, min: 1, max: 600_000, about: 'Client request timeout.' },
+  clientTimeoutMs: {
+    default: 15_000,
+    min: 1,
+    max: 600_000,
+    swarm: [15_000, 15_000, 15_000, 60_000],
+    about: 'Client request timeout.',
+  },
   operatorsPerHour: {
     default: 0,
     min: 0,
@@ -62,6 +68,7 @@ export const RUN_OPTIONS = {
     default: 0,
     min: 0,
     max: 36_000,
+    swarm: [0, 0, 1200],
     about: 'Runs of the recall and notification jobs, per cluster.',
   },
   manualPerHour: {
@@ -89,6 +96,7 @@ export const RUN_OPTIONS = {
     min: 0,
     max: 1,
     default: 0,
+    swarm: [0, 1],
     about: 'Nodes add members to their peers, as with [gossip] discovery.',
   },
   rules: {
@@ -322,6 +330,7 @@ export const RUN_OPTIONS = {
     default: 0,
     min: 0,
     max: 1,
+    swarm: [0, 1],
     about: 'Make a node reject clients while its clock is far from all the others.',
   },
   clockJumpsPerHour: {
@@ -377,6 +386,7 @@ export const RUN_OPTIONS = {
     default: 0,
     min: 0,
     max: 1,
+    swarm: [0, 1],
     about: 'Give a node with an empty disk a new ID, so that it replaces its former self.',
   },
   shortNames: {
