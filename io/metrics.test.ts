@@ -11,7 +11,7 @@ const SAMPLE: ProcessSample = {
 };
 
 function sampled(): ReturnType<typeof createMetrics> {
-  return createMetrics(() => SAMPLE);
+  return createMetrics(METRICS, () => SAMPLE);
 }
 
 /** The sample lines of one metric. */
@@ -31,17 +31,17 @@ test("a label's cardinality is capped", () => {
 
 test('a value outside a closed set counts as other', () => {
   const metrics = sampled();
-  metrics.increment('akamu_validations_total', { type: 'x-01', outcome: 'valid' });
-  assert.equal(samples(metrics.render(), 'akamu_validations_total{'), [
-    'akamu_validations_total{type="other",outcome="valid"} 1',
+  metrics.increment('akamu_gossip_relays_total', { outcome: 'x' });
+  assert.equal(samples(metrics.render(), 'akamu_gossip_relays_total{'), [
+    'akamu_gossip_relays_total{outcome="other"} 1',
   ]);
 });
 
 test('a label value cannot break out of its quotes', () => {
   const metrics = sampled();
-  metrics.increment('akamu_acme_problems_total', { type: 'a"} 1\nb\\' });
-  assert.equal(samples(metrics.render(), 'akamu_acme_problems_total{'), [
-    'akamu_acme_problems_total{type="a\\"} 1\\nb\\\\"} 1',
+  metrics.increment('akamu_gossip_refusals_total', { reason: 'a"} 1\nb\\' });
+  assert.equal(samples(metrics.render(), 'akamu_gossip_refusals_total{'), [
+    'akamu_gossip_refusals_total{reason="a\\"} 1\\nb\\\\"} 1',
   ]);
 });
 
@@ -118,11 +118,11 @@ test('the series of former peers are deleted, and leave room for new ones', () =
     metrics.set(name, 0, { peer: `peer${count % 200}` });
     metrics.retain('peer', new Set([`peer${count % 200}`]));
   }
-  metrics.increment('akamu_validations_total', { type: 'http-01', outcome: 'valid' });
+  metrics.increment('akamu_gossip_relays_total', { outcome: 'lost' });
   metrics.set(name, 1, { peer: 'peer0' });
   metrics.retain('peer', new Set(['peer0']));
   assert.equal(samples(metrics.render(), `${name}{`), [`${name}{peer="peer0"} 1`]);
-  assert.is(samples(metrics.render(), 'akamu_validations_total{').length, 1);
+  assert.is(samples(metrics.render(), 'akamu_gossip_relays_total{').length, 1);
 });
 
 test.run();

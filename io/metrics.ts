@@ -1,5 +1,5 @@
 // Counters, gauges and histograms in the Prometheus text format (version 0.0.4).
-// Invariant: one table names every metric, its labels and the values they may have; a value beyond
+// Invariant: a table names every metric, its labels and the values they may have; a value beyond
 // its bound is counted as "other", so the number of series is bounded whatever clients send.
 
 import { type ProcessSample, processSampler } from './process-sampler.ts';
@@ -11,6 +11,7 @@ interface Metric {
   readonly help: string;
   readonly labels: Readonly<Record<string, LabelValues>>;
 }
+export type MetricTable = Readonly<Record<string, Metric>>;
 
 /** Upper bounds in seconds: from one store commit to a slow DNS lookup. */
 const BUCKETS_SECONDS = [
@@ -19,6 +20,7 @@ const BUCKETS_SECONDS = [
 const OTHER = 'other';
 const MAX_SHORT_CUTS = 2_000;
 
+/** The metrics of the host and the runtime. */
 export const METRICS = {
   akamu_http_requests_total: {
     type: 'counter',
@@ -30,41 +32,10 @@ export const METRICS = {
     help: 'HTTP request latency.',
     labels: {},
   },
-  akamu_acme_problems_total: {
-    type: 'counter',
-    help: 'ACME errors returned to clients, by type (RFC 8555 section 6.7).',
-    labels: { type: 48 },
-  },
-  akamu_certificates_issued_total: {
-    type: 'counter',
-    help: 'Certificates issued by this node.',
-    labels: {},
-  },
-  akamu_certificates_revoked_total: {
-    type: 'counter',
-    help: 'Certificates revoked by this node.',
-    labels: {},
-  },
   akamu_operator_commands_total: {
     type: 'counter',
     help: 'Admin commands received by this node, by command.',
     labels: { command: 64 },
-  },
-  akamu_validations_total: {
-    type: 'counter',
-    help: 'Challenge validations on this node, by type and outcome.',
-    labels: {
-      type: [
-        'http-01',
-        'dns-01',
-        'tls-alpn-01',
-        'dns-account-01',
-        'dns-persist-01',
-        'email-reply-00',
-        'device-attest-01',
-      ],
-      outcome: ['valid', 'invalid', 'retry'],
-    },
   },
   akamu_ready: {
     type: 'gauge',
@@ -221,11 +192,6 @@ export const METRICS = {
     help: 'How much of a capacity limit is used, from 0 to 1.',
     labels: { limit: ['members', 'root_crl', 'secret_rotations', 'eab_key_changes'] },
   },
-  akamu_log_stands_still: {
-    type: 'gauge',
-    help: '1 if the issuance log is stalled on this node; the web console shows why.',
-    labels: {},
-  },
   akamu_event_loop_lag_max_seconds: {
     type: 'gauge',
     help: 'Longest event loop delay since the last scrape.',
@@ -248,12 +214,14 @@ export const METRICS = {
   },
 } as const;
 
-export type MetricName = keyof typeof METRICS;
+/** Features add their tables by declaration merging. */
+export interface DeclaredMetrics extends Readonly<typeof METRICS> {}
+export type MetricName = keyof DeclaredMetrics;
 type NameOf<Type> = {
-  [N in MetricName]: (typeof METRICS)[N]['type'] extends Type ? N : never;
+  [N in MetricName]: DeclaredMetrics[N]['type'] extends Type ? N : never;
 }[MetricName];
 type LabelsOf<N extends MetricName> = {
-  readonly [L in keyof (typeof METRICS)[N]['labels']]: string;
+  readonly [L in keyof DeclaredMetrics[N]['labels']]: string;
 };
 /** Labels are required exactly when the table declares them. */
 type LabelArguments<N extends MetricName> = keyof LabelsOf<N> extends never
@@ -297,8 +265,11 @@ interface Series {
   count: number;
 }
 
-export function createMetrics(sample: () => ProcessSample = processSampler()): Metrics {
-  const registry = new Registry();
+export function createMetrics(
+  table: MetricTable = METRICS,
+  sample: () => ProcessSample = processSampler(),
+): Metrics {
+  const registry = new Registry(table);
   return {
     increment: (name, ...rest) => {
       const { labels, by } = splitArguments(rest);
@@ -327,9 +298,11 @@ class Registry {
   readonly #seen: Map<string, Set<string>> = new Map();
   /** Caches series by name and raw label values, because processing labels is slow. */
   readonly #known: Map<string, Series> = new Map();
+  readonly #table: MetricTable;
 
-  constructor() {
-    for (const [name, metric] of Object.entries(METRICS)) {
+  constructor(table: MetricTable) {
+    this.#table = table;
+    for (const [name, metric] of Object.entries(table)) {
       this.#series.set(name, new Map());
       // A metric without labels is there from the start, at 0.
       if (Object.keys(metric.labels).length === 0) this.series(name as MetricName, undefined);
@@ -349,7 +322,7 @@ class Registry {
   #find(name: MetricName, labels: Labels): Series {
     const parts: string[] = [];
     const bounded: Record<string, string> = {};
-    for (const [label, values] of Object.entries<LabelValues>(METRICS[name].labels)) {
+    for (const [label, values] of Object.entries(this.#table[name]!.labels)) {
       const value = this.#bounded(`${name} ${label}`, values, labels?.[label] ?? OTHER);
       bounded[label] = value;
       parts.push(`${label}="${escapeLabel(value)}"`);
@@ -386,12 +359,13 @@ class Registry {
     const all = this.#series.get(name)!;
     if (all.size === 0) return;
     all.clear();
-    for (const label of Object.keys(METRICS[name].labels)) this.#seen.delete(`${name} ${label}`);
+    for (const label of Object.keys(this.#table[name]!.labels))
+      this.#seen.delete(`${name} ${label}`);
     this.#known.clear();
   }
 
   render(): string {
-    const blocks = Object.entries<Metric>(METRICS).map(([name, { type, help }]) => {
+    const blocks = Object.entries(this.#table).map(([name, { type, help }]) => {
       const all = [...(this.#series.get(name)?.values() ?? [])];
       const samples = all.flatMap((series) =>
         type === 'histogram'

@@ -2,6 +2,7 @@
 // Invariant: every command loads every feature's `feature.ts`, so that file imports only types and
 // small tables. Everything else is loaded on demand, through a function that calls `import()`.
 
+import type { MetricTable } from '../io/metrics.ts';
 import type { Route } from './api/route.ts';
 import type { Command } from './cli/command.ts';
 import type { Settings } from './config/config.ts';
@@ -15,6 +16,8 @@ export interface Feature {
   readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
   /** Its `akamu` commands. Wrap each handler in `lazy`. */
   readonly commands?: readonly Command[];
+  /** Its Prometheus metrics. */
+  readonly metrics?: MetricTable;
   /** Its routes of the admin API. */
   readonly routes?: () => Promise<readonly Route[]>;
   /** Its pages of the web console. */

@@ -5,8 +5,9 @@ import * as assert from 'uvu/assert';
 import { OFFERED_TYPES } from '../core/features/acme/contract/validation.ts';
 import type { Effect, Input } from '../core/modules.ts';
 import { ATTEMPT } from '../core/testing/attempt.ts';
-import { createMetrics, METRICS } from '../io/metrics.ts';
+import { createMetrics } from '../io/metrics.ts';
 import { showSecretRotations, syncAgeOf } from './features/cluster/metrics.ts';
+import { ALL_METRICS } from './metrics.ts';
 import { watchCore } from './serve-metrics.ts';
 
 const NOW = { wallMs: 0, monoMs: 0 };
@@ -26,7 +27,7 @@ function stored(status: string): Effect {
 }
 
 test('a retried challenge counts as invalid once, when it finally fails', () => {
-  const metrics = createMetrics();
+  const metrics = createMetrics(ALL_METRICS);
   const { input, effect } = watchCore(metrics);
   for (let failures = 0; failures < 3; failures++) {
     input(NOW, FAILED);
@@ -49,7 +50,7 @@ test('a retried challenge counts as invalid once, when it finally fails', () => 
 });
 
 test('an attestation has no probe, and is counted when it is verified', () => {
-  const metrics = createMetrics();
+  const metrics = createMetrics(ALL_METRICS);
   const { effect } = watchCore(metrics);
   const line = { kind: 'log', level: 'info', target: 'acme', fields: {} } as const;
   for (const event of [
@@ -71,7 +72,7 @@ test('an attestation has no probe, and is counted when it is verified', () => {
 });
 
 test('rotations of the cluster secret count towards their limit', () => {
-  const metrics = createMetrics();
+  const metrics = createMetrics(ALL_METRICS);
   showSecretRotations(metrics, { generation: 3 });
   assert.match(metrics.render(), 'akamu_limit_usage_ratio{limit="secret_rotations"} 0.005\n');
 });
@@ -87,7 +88,7 @@ test('the time since the last sync is 0 without peers, and grows while the core 
 });
 
 test('every challenge type has its own label value', () => {
-  assert.equal(METRICS.akamu_validations_total.labels.type, OFFERED_TYPES);
+  assert.equal(ALL_METRICS.akamu_validations_total!.labels.type, OFFERED_TYPES);
 });
 
 test.run();

@@ -1,5 +1,5 @@
 // Connects the features' metrics to the core and to each scrape. Invariant: measuring has no side
-// effects. Never here: metric definitions (io/metrics.ts).
+// effects.
 
 import { stoppedLog } from '../core/features/issuance-log/status.ts';
 import type { Input } from '../core/modules.ts';

@@ -49,6 +49,7 @@ import { logReader } from './features/issuance-log/log-signer.ts';
 import { LogUpkeep } from './features/issuance-log/upkeep.ts';
 import { isWithdrawn } from './features/revocation/own-revocation.ts';
 import { ServiceManager } from './host/service-manager.ts';
+import { ALL_METRICS } from './metrics.ts';
 import { LiveConfig, type ReloadCheck, type Reloaded } from './node/live-config.ts';
 import { openReader, openStore } from './node/store.ts';
 import { ServerEngine } from './serve-engine.ts';
@@ -74,7 +75,7 @@ export class ServerNode {
   readonly secret: NodeSecret;
   /** What the CAs were opened with at startup. */
   readonly caSource: CaSource;
-  readonly metrics: Metrics = createMetrics();
+  readonly metrics: Metrics = createMetrics(ALL_METRICS);
   readonly validator: Validator;
   readonly issuanceLog: LogUpkeep;
   readonly engine: ServerEngine;

@@ -91,7 +91,12 @@ export class Simulation implements World, Environment {
     this.build = parts.build;
     this.application = parts.application;
     this.schema = parts.application.schema;
-    this.liars = new ByzantineNodes(options, this.draws, (name, node) => this.mark(name, node));
+    this.liars = new ByzantineNodes(
+      options,
+      this.draws,
+      (name, node) => this.mark(name, node),
+      parts.application.pollLies,
+    );
     this.network = new Network(this);
     this.nodes = Array.from({ length: options.nodes }, (_, index) => {
       return new Machine(

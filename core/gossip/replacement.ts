@@ -1,6 +1,6 @@
 // Records that a rebuilt node has replaced its old identity (rebuild-detector.ts decides that), and
 // undoes it when the former node turns up. A replaced node is not a member: it is not called,
-// waited for, or given a vote in the issuance log.
+// waited for, or counted in a quorum.
 //
 // No evidence proves that a node is gone: it may be partitioned, or its volume may be mounted again
 // tomorrow. So unlike a removal, a replacement is not final. The node's messages are still accepted,

@@ -18,7 +18,7 @@ const MEANINGS: { readonly [code in AdminErrorCode]: string } = {
   unknown_route: 'This version of Akamu has no such path.',
   method_not_allowed: 'The path does not support this method. See the `Allow` header.',
   already_exists: 'The operator name or EAB key ID is taken, or the first operator already exists.',
-  not_enabled: 'The request needs clustering or the issuance log, which is off on this node.',
+  not_enabled: 'The request needs a feature that is off on this node, such as clustering.',
   rotation_pending: 'The previous node key rotation has not finished. Retry shortly.',
   conflict: 'The current state does not allow the change, such as deleting the last administrator.',
   too_large: 'The request exceeds a size limit.',

@@ -52,7 +52,7 @@ const STABLE_MS = 10_000;
 const STALLS: { readonly [operation in StorageOperation]: string } = {
   commit: 'a database commit',
   read: 'a database read',
-  sidecar: "a write to the issuance log's vote file",
+  sidecar: 'a write to the vote file',
 };
 
 export class Supervisor<R extends Run> {

@@ -39,6 +39,7 @@ import { VoteFile } from '../features/issuance-log/vote-file.ts';
 import { FirstLogin } from '../features/operators/first-login.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
 import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';
+import { ALL_METRICS } from '../metrics.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
 import { PAGES, ROUTES } from '../routes.ts';
@@ -169,7 +170,7 @@ export class Member {
     });
     const eabKeys = new Map(Object.entries(options.eabKeys ?? {}));
     const policy = { ...buildPolicy(config, authorities, Date.now()), eabKeys };
-    const metrics = createMetrics(() => ({
+    const metrics = createMetrics(ALL_METRICS, () => ({
       akamu_event_loop_lag_max_seconds: 0,
       process_resident_memory_bytes: 0,
       process_cpu_seconds_total: 0,

@@ -16,6 +16,7 @@ import { watchRollover } from '../features/ca/rollover.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
 import { issueOrLog } from '../features/issuance-log/ca.ts';
 import { signLog } from '../features/issuance-log/key.ts';
+import { LOG_LIES } from '../features/issuance-log/lies.ts';
 import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
 import { canGrow, logReplicasOf } from '../features/issuance-log/state.ts';
 import { buildCrl } from '../features/revocation/build-crl.ts';
@@ -33,6 +34,7 @@ export const APPLICATION: Application = {
   schema: SCHEMA,
   limits: FEATURE_LIMITS,
   releases: RELEASES,
+  pollLies: LOG_LIES,
   crypto: cheapCrypto,
   build: (crypto) => ({
     createNode,

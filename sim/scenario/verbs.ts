@@ -4,8 +4,9 @@
 
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
+import { APPLICATION } from '../akamu/application.ts';
 import { type Decision, FIREWALLS, MESSAGE_FATES } from '../plan/plan.ts';
-import { LIE_NAMES } from '../world/byzantine.ts';
+import { LIES } from '../world/byzantine-messages.ts';
 import type { Content } from '../world/message.ts';
 import {
   CLIENT,
@@ -30,6 +31,9 @@ import {
   WORD,
   type WorldSize,
 } from './notation.ts';
+
+const LIE_NAMES = [...LIES, ...APPLICATION.pollLies!].map(({ name }) => name);
+
 import { refuseOperation } from './operations.ts';
 
 interface Member {

@@ -2,13 +2,13 @@
 // valid keys make peers accept them. When faults stop they are cut off and removed, as operators
 // would do with a node that the logs implicate.
 // Invariant: whether and how a message is mutated is keyed by its link and send time. The mutations
-// are in byzantine-messages.ts and byzantine-log.ts.
+// are in byzantine-messages.ts; the application supplies those of polls.
 
+import { isJsonObject } from '../../core/lib/json.ts';
 import { type Draws, stream } from '../lib/prng.ts';
 import { isByzantine } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
 import type { Endpoint } from '../plan/plan.ts';
-import { isLogAnswer, LOG_LIES } from './byzantine-log.ts';
 import { LIES, type Lie, type Members, type Tools } from './byzantine-messages.ts';
 import type { Content, ContentOf } from './message.ts';
 
@@ -17,9 +17,6 @@ const WHICH = stream('liar.which');
 const HOW = stream('liar.how');
 /** How many sent deltas a Byzantine node remembers. */
 const REMEMBERED = 20;
-
-/** Every name that a `message` decision can give as its `lie`. */
-export const LIE_NAMES: readonly string[] = [...LIES, ...LOG_LIES].map(({ name }) => name);
 
 type SyncContent = ContentOf<'ask' | 'page'>;
 
@@ -33,10 +30,17 @@ export class ByzantineNodes {
   readonly #options: Options;
   readonly #draws: Draws;
   readonly #mark: (name: string, node: number) => void;
+  readonly #pollLies: readonly Lie[];
   readonly #sent: Members[][] = [];
   #areSilent = false;
 
-  constructor(options: Options, draws: Draws, mark: (name: string, node: number) => void) {
+  constructor(
+    options: Options,
+    draws: Draws,
+    mark: (name: string, node: number) => void,
+    pollLies: readonly Lie[] = [],
+  ) {
+    this.#pollLies = pollLies;
     this.#options = options;
     this.#draws = draws;
     this.#mark = mark;
@@ -66,9 +70,10 @@ export class ByzantineNodes {
       return undefined;
     }
     const isPaxos =
-      content.kind === 'poll' || (content.kind === 'page' && isLogAnswer(content.page));
+      content.kind === 'poll' ||
+      (content.kind === 'page' && isJsonObject(content.page) && 'isFork' in content.page);
     const entity = from * this.#options.nodes + to;
-    for (const lie of this.#candidates(isPaxos ? LOG_LIES : LIES, planned, entity, key)) {
+    for (const lie of this.#candidates(isPaxos ? this.#pollLies : LIES, planned, entity, key)) {
       const draw = this.#draws.sequence(HOW, entity ^ key);
       const tools = { draw, sent: this.#sent[from] ?? [], reader: to };
       const altered = alteredBy(lie, content, tools);

@@ -11,6 +11,7 @@ import type { NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
 import type { CrashDecision, ReloadDecision } from '../plan/plan.ts';
+import type { Lie } from './byzantine-messages.ts';
 import { Disk } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
 import { type Message, refusalOf } from './message.ts';
@@ -44,6 +45,8 @@ export interface Application {
   readonly limits: readonly Limits[];
   /** Earlier releases, oldest first. The option `olderRelease` counts them from 1. */
   readonly releases?: readonly Release[];
+  /** How Byzantine nodes alter polls and their answers. */
+  readonly pollLies?: readonly Lie[];
   /** Fake cryptography, for runs that do not ask for the real one. */
   crypto(): Cryptography;
   /** The build without defects. */

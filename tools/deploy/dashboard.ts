@@ -1,7 +1,8 @@
 // The Grafana dashboard in deploy/dashboard.json, with a panel for every metric.
 // Invariant: panels are generated from the metrics table, so every metric has one.
 
-import { METRICS, type MetricName } from '../../io/metrics.ts';
+import { assert } from '../../core/lib/assert.ts';
+import { ALL_METRICS } from '../../server/metrics.ts';
 
 interface Metric {
   readonly type: 'counter' | 'gauge' | 'histogram';
@@ -16,7 +17,7 @@ const ROWS: readonly (readonly [title: string, prefix: RegExp])[] = [
   ['Issuance log', /^akamu_log_/],
   ['Node', /./],
 ];
-const PANEL_TITLES: { readonly [name in MetricName]: string } = {
+const PANEL_TITLES: { readonly [metric: string]: string } = {
   akamu_http_requests_total: 'HTTP requests',
   akamu_http_request_seconds: 'HTTP request latency',
   akamu_acme_problems_total: 'ACME errors',
@@ -69,7 +70,7 @@ const SOURCE = { type: 'prometheus', uid: '$datasource' } as const;
 
 /** The complete dashboard, as Grafana imports it. */
 export function dashboardJson(): string {
-  const left = new Map(Object.entries<Metric>(METRICS));
+  const left = new Map(Object.entries<Metric>(ALL_METRICS));
   const panels: object[] = [];
   let y = 0;
   for (const [title, prefix] of ROWS) {
@@ -127,6 +128,7 @@ const VARIABLES = [
 ] as const;
 
 function panelOf(name: string, { type, help, labels }: Metric): object {
+  assert(name in PANEL_TITLES, `${name} has a panel title`);
   const legend = ['instance', ...Object.keys(labels)].map((label) => `{{${label}}}`).join(' ');
   const isTime = name.endsWith('_timestamp_seconds') || name === 'process_start_time_seconds';
   const series = `${name}{${FILTER}}`;
@@ -140,7 +142,7 @@ function panelOf(name: string, { type, help, labels }: Metric): object {
   }[type];
   return {
     type: 'timeseries',
-    title: PANEL_TITLES[name as MetricName],
+    title: PANEL_TITLES[name],
     description: `${help} (${name})`,
     datasource: SOURCE,
     fieldConfig: { defaults: { unit: unitOf(name, type), min: isTime ? null : 0 }, overrides: [] },

@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
-import { METRICS } from '../../io/metrics.ts';
 import { ownUrl } from '../../server/config/peer-address.ts';
+import { ALL_METRICS } from '../../server/metrics.ts';
 import { readConfig } from '../../server/testing/config.ts';
 import { ALERTS } from './alerts.ts';
 import { DEPLOYED } from './files.ts';
@@ -22,9 +22,9 @@ const OF_ALL = ['job', 'instance', 'le'];
 /** Metrics and labels in an expression that are not in the table. */
 function unknownIn(expr: string): readonly string[] {
   return [...expr.matchAll(/\b(akamu_\w+|process_\w+)(?:\{([^}]*)\})?/g)].flatMap((match) => {
-    const name = match[1]!.replace(/_(?:bucket|sum|count)$/, '') as keyof typeof METRICS;
-    if (METRICS[name] === undefined) return [name];
-    const known = [...OF_ALL, ...Object.keys(METRICS[name].labels)];
+    const name = match[1]!.replace(/_(?:bucket|sum|count)$/, '');
+    if (ALL_METRICS[name] === undefined) return [name];
+    const known = [...OF_ALL, ...Object.keys(ALL_METRICS[name].labels)];
     const labels = [...(match[2] ?? '').matchAll(/(\w+)(?:=~|!~|!=|=)"/g)].map(
       ([, label]) => label!,
     );
@@ -47,7 +47,7 @@ test('alerts and panels query metrics and labels that exist, and every metric ha
   };
   const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
   for (const expr of queries) assert.equal(unknownIn(expr), [], expr);
-  for (const name of Object.keys(METRICS))
+  for (const name of Object.keys(ALL_METRICS))
     assert.ok(
       queries.some((expr) => expr.includes(name)),
       name,

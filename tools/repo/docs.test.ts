@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { ALL_METRICS } from '../../server/metrics.ts';
 import { ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
 const PAGES: readonly string[] = [
@@ -30,9 +31,7 @@ test('the README is at most 120 lines long', () => {
 });
 
 test('the metrics page lists exactly the metrics that exist', () => {
-  const table = readFileSync(join(ROOT, 'io/metrics.ts'), 'utf8');
-  const metrics = [...table.matchAll(/^ {2}(\w+): \{$/gm)].map((match) => match[1]!);
-  assert.ok(metrics.length > 20, 'the table was found');
+  const metrics = Object.keys(ALL_METRICS);
   const page = readFileSync(join(ROOT, 'docs/metrics.md'), 'utf8');
   const documented = [...page.matchAll(/`((?:akamu|process)_\w+)/g)].map((match) => match[1]!);
   assert.equal([...new Set(documented)].sort(), metrics.sort());

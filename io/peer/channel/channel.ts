@@ -69,7 +69,7 @@ export interface OpenedSync {
 export type FastCall =
   /** Asks the peer to redeem nonces. */
   | { readonly kind: 'redeem'; readonly nonces: readonly string[]; readonly ask: Json }
-  /** A request about the issuance log: see the `poll` effect. */
+  /** A step of a consensus round. */
   | { readonly kind: 'poll'; readonly question: Json }
   /** A forwarded client request: see the `relay` effect. */
   | {

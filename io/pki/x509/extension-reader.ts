@@ -20,7 +20,7 @@ import {
 } from '../der-reader.ts';
 import { OTHER_NAME, readDeviceName } from '../device-name.ts';
 import { GENERAL_NAME, KEY_USAGE, type KeyUsage } from './extensions.ts';
-import { OID, type OidName } from './oids.ts';
+import { dottedOid, type Oid } from './oids.ts';
 import { refuse } from './refusal.ts';
 
 export interface Extension {
@@ -55,8 +55,9 @@ export function readExtensions(der: Uint8Array, what: string): Extension[] {
   return extensions;
 }
 
-export function findExtension(list: readonly Extension[], name: OidName): Extension | undefined {
-  return list.find(({ oid }) => oid === OID[name]);
+export function findExtension(list: readonly Extension[], name: Oid): Extension | undefined {
+  const wanted = dottedOid(name);
+  return list.find(({ oid }) => oid === wanted);
 }
 
 /** The names in a subjectAltName extension value, in order. */

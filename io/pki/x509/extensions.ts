@@ -19,7 +19,7 @@ import {
   sequence,
 } from '../der.ts';
 import { encodeDeviceName } from '../device-name.ts';
-import { encodedOid, type OidName } from './oids.ts';
+import { encodedOid, type Oid, type OidName } from './oids.ts';
 
 /** Bit numbers of keyUsage (RFC 5280 §4.2.1.3) that this CA sets. */
 export const KEY_USAGE = {
@@ -38,7 +38,7 @@ export const GENERAL_NAME = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as c
 
 /** Encodes one Extension. DER omits `criticality` when it has its default value, false. */
 export function extension(
-  name: OidName,
+  name: Oid,
   criticality: 'critical' | 'not critical',
   value: Uint8Array,
 ): Uint8Array {

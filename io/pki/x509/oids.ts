@@ -62,16 +62,6 @@ export const OID = {
   ecdsaWithSha256: '1.2.840.10045.4.3.2',
   ecdsaWithSha384: '1.2.840.10045.4.3.3',
   ecdsaWithSha512: '1.2.840.10045.4.3.4',
-  // Unsigned certificates and log proofs (RFC 9925 §3.1; Merkle Tree Certificates).
-  unsigned: '1.3.6.1.5.5.7.6.36',
-  /** MTC, Certificate Format: id-alg-mtcProof, provisional until IANA assigns it. */
-  mtcProof: '1.3.6.1.4.1.44363.47.0',
-  /** MTC, CA Identifiers: id-rdna-trustAnchorID, provisional; until then it holds a UTF8String. */
-  trustAnchorId: '1.3.6.1.4.1.44363.47.1',
-  /** MTC, Representing CAs: id-pe-mtcCertificationAuthority, provisional. */
-  mtcAuthority: '1.3.6.1.4.1.44363.47.2',
-  /** mtc-tlog, Parameters: id-mtcTlogPrefixURL. */
-  mtcPrefixUrl: '1.3.6.1.4.1.64829.2.1',
   // Hashes (RFC 5754 §2); SHA-1 only where OCSP clients name an issuer with it.
   sha1: '1.3.14.3.2.26',
   sha256: '2.16.840.1.101.3.4.2.1',
@@ -79,16 +69,17 @@ export const OID = {
   sha512: '2.16.840.1.101.3.4.2.3',
 } as const;
 export type OidName = keyof typeof OID;
+export type Oid = OidName | DottedOid;
 
 const ENCODED: ReadonlyMap<OidName, Uint8Array> = new Map(
   Object.entries(OID).map(([name, dotted]) => [name as OidName, objectIdentifier(dotted)]),
 );
 
 /** The DER encoding of an object identifier. */
-export function encodedOid(id: OidName | DottedOid): Uint8Array {
+export function encodedOid(id: Oid): Uint8Array {
   return ENCODED.get(id as OidName) ?? objectIdentifier(id);
 }
 
-export function dottedOid(id: OidName | DottedOid): string {
+export function dottedOid(id: Oid): string {
   return Object.hasOwn(OID, id) ? OID[id as OidName] : id;
 }

@@ -83,7 +83,7 @@ export const GOSSIP = {
     max: 86400,
     default: 150,
     doc:
-      "How long a node holds the lease on an order or the issuance log's write slot before " +
+      'How long a node holds the lease on a piece of work, such as an order, before ' +
       'another node may take over.',
     breaks: 'Too short causes duplicate work; too long delays failover.',
   },

@@ -2,10 +2,12 @@
 
 import type { Feature } from '../../feature.ts';
 import { ACME_COMMANDS } from './commands.ts';
+import { ACME_METRICS } from './metric-table.ts';
 
 export const acmeFeature: Feature = {
   name: 'acme',
   commands: ACME_COMMANDS,
+  metrics: ACME_METRICS,
   settings: async () => (await import('./settings/server.ts')).settings,
   routes: async () => [
     ...(await import('./api/certificates.ts')).CERTIFICATE_ROUTES,

@@ -29,6 +29,7 @@ import { encodedOid, OID } from '../../../io/pki/x509/oids.ts';
 import { type PublicKey, readPublicKey } from '../../../io/pki/x509/public-key.ts';
 import { attempt, refuse, unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
 import { signatureAlgorithmOf } from '../../../io/pki/x509/signature-algorithm.ts';
+import { MTC_OID } from './oids.ts';
 
 export interface LogAuthority {
   /** Its trust anchor id, which is also its cosigner's. */
@@ -49,7 +50,7 @@ const VALIDITY = {
   notBeforeMs: Date.UTC(2025, 0, 1),
   notAfterMs: Date.UTC(9999, 11, 31, 23, 59, 59),
 } as const;
-const UNSIGNED = sequence(encodedOid('unsigned'));
+const UNSIGNED = sequence(encodedOid(MTC_OID.unsigned));
 
 /** Returns DER. `url` is the log's base URL. */
 export function logAuthorityCertificate(id: string, publicKey: PublicKey, url: string): Uint8Array {
@@ -65,8 +66,8 @@ export function logAuthorityCertificate(id: string, publicKey: PublicKey, url: s
       keyUsage(['digitalSignature', 'keyCertSign', 'crlSign']),
       basicConstraintsCa(0),
       subjectKeyIdentifier(encodeTrustAnchorId(id)),
-      extension('mtcAuthority', 'critical', authorityValue(publicKey)),
-      extension('mtcPrefixUrl', 'not critical', characterString(TAG.ia5String, url)),
+      extension(MTC_OID.authority, 'critical', authorityValue(publicKey)),
+      extension(MTC_OID.prefixUrl, 'not critical', characterString(TAG.ia5String, url)),
     ],
   };
   return sequence(encodeTbs(plan, UNSIGNED), UNSIGNED, bitString(new Uint8Array(0)));
@@ -75,20 +76,20 @@ export function logAuthorityCertificate(id: string, publicKey: PublicKey, url: s
 /** MTC, CA Identifiers: one attribute, a UTF8String until the attribute has its final number. */
 export function authorityName(id: string): Uint8Array {
   const value = characterString(TAG.utf8String, id);
-  return sequence(setOf(sequence(encodedOid('trustAnchorId'), value)));
+  return sequence(setOf(sequence(encodedOid(MTC_OID.trustAnchorId), value)));
 }
 
 /** Parses such a certificate. Error reasons are written to follow "…: ". */
 export function readLogAuthority(der: Uint8Array): Reading<LogAuthority> {
   return attempt('the certificate', () => {
     const { subject, spki, extensions } = parseCertificate(der);
-    const authority = findExtension(extensions, 'mtcAuthority');
+    const authority = findExtension(extensions, MTC_OID.authority);
     if (authority === undefined) {
       refuse('it is not an issuance log certificate; download that from /ca/log/anchor');
     }
     const publicKey = unwrapOrRefuse(readPublicKey(spki));
     if (publicKey.kind !== 'ml-dsa-44') refuse("an issuance log's key must be ML-DSA-44");
-    const url = findExtension(extensions, 'mtcPrefixUrl');
+    const url = findExtension(extensions, MTC_OID.prefixUrl);
     return {
       id: parseAuthorityName(subject),
       publicKey,

@@ -14,8 +14,9 @@ import {
   parseCertificate,
 } from '../../../io/pki/x509/certificate.ts';
 import { encodedOid } from '../../../io/pki/x509/oids.ts';
+import { MTC_OID } from './oids.ts';
 
-export const PROOF_ALGORITHM: Uint8Array = sequence(encodedOid('mtcProof'));
+export const PROOF_ALGORITHM: Uint8Array = sequence(encodedOid(MTC_OID.proof));
 
 /** The contents octets of a plan's TBSCertificateLogEntry, which has no serial number. */
 export function planLogEntry(plan: Omit<CertificatePlan, 'serial'>): Uint8Array {

@@ -2,10 +2,12 @@
 
 import type { Feature } from '../../feature.ts';
 import { LOG_COMMANDS } from './commands.ts';
+import { LOG_METRICS } from './metric-table.ts';
 
 export const issuanceLogFeature: Feature = {
   name: 'issuance-log',
   commands: LOG_COMMANDS,
+  metrics: LOG_METRICS,
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => (await import('./routes.ts')).LOG_ROUTES,
   pages: async () => (await import('./pages.ts')).LOG_PAGES,

@@ -1,10 +1,10 @@
 // Byzantine messages about the issuance log: denied votes, batches that were never chosen, and one
 // ballot with a different batch for each receiver.
-// The rules in byzantine-messages.ts apply.
+// The rules in sim/world/byzantine-messages.ts apply.
 
-import { toBase64 } from '../../core/lib/bytes.ts';
-import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import type { Lie, Members } from './byzantine-messages.ts';
+import { toBase64 } from '../../../core/lib/bytes.ts';
+import { isJsonObject, type Json } from '../../../core/lib/json.ts';
+import type { Lie, Members } from '../../world/byzantine-messages.ts';
 
 /** The hash of a log that no node has. */
 const OTHER_HEAD = toBase64(new Uint8Array(32));
@@ -57,11 +57,6 @@ export const LOG_LIES: readonly Lie[] = [
     },
   },
 ];
-
-/** Whether a message is a Paxos reply. */
-export function isLogAnswer(page: Json): page is Members {
-  return isJsonObject(page) && 'isFork' in page;
-}
 
 function withBatch(
   message: Members,
