@@ -65,7 +65,10 @@ test('a run fits on one screen, and its replay command gives the same run', () =
   const command = /^Replay +akamu sim (.*)\ntrace hash/ms.exec(printed.text)![1]!;
   const again = simulate(...shellWords(command), '--verbose');
   assert.equal(again.lines.slice(-2), printed.lines.slice(-2));
-  assert.match(again.text, /^seed=42 nodes=2 .*\ncheckers durability .*\ncounts .*\nmarks /);
+  assert.match(
+    again.text,
+    /^seed=42 nodes=2 .*\ncheckers .* durability=\d+ .*\nallowances .*\ncounts .*\nmarks /,
+  );
 });
 
 test('the key-value workload counts its own operations', () => {

@@ -1,7 +1,6 @@
 // Runs one seed and prints its story, followed by a report if it failed. The last two lines are
 // always the trace hash and the verdict. `--verbose` adds every option, count and coverage mark.
 
-import { checksInvariant } from '../check/checker.ts';
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
 import { TRACERS } from '../features.ts';
 import { SECOND } from '../lib/clock.ts';
@@ -10,7 +9,7 @@ import type { Plan } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
 import { failureLines } from '../report/failure-report.ts';
 import { bulletRow, row } from '../report/layout.ts';
-import { run, type Setup } from '../run.ts';
+import { run } from '../run.ts';
 import { checkDeterminism } from '../trace/compare.ts';
 import { failuresOf } from '../trace/failure.ts';
 import { timeText } from '../trace/line.ts';
@@ -63,7 +62,6 @@ export function runAndReport(
   const isComplete = values['max-events'] === undefined;
   const divergence = flags.has('check') ? check(plan, result, isComplete) : undefined;
 
-  const checkers = checkerNames(plan, setup);
   const [head, replay] = [headline(plan), replayLines(session)];
   const closing = [
     ...(values.html === undefined ? [] : row('Diagram', `saved to ${values.html}`)),
@@ -72,9 +70,9 @@ export function runAndReport(
     `trace hash ${result.traceHash}`,
     `verdict ${result.verdict}`,
   ];
-  const ending = { result, checkers: checkers.length, isCutShort: result.events > maxEvents };
+  const ending = { result, isCutShort: result.events > maxEvents };
   const lines = [
-    ...(flags.has('verbose') ? detailLines(result, checkers, hostMs) : []),
+    ...(flags.has('verbose') ? detailLines(result, hostMs) : []),
     ...head,
     ...story.lines(ending, SCREEN_LINES - head.length - replay.length - closing.length),
     ...replay,
@@ -110,16 +108,6 @@ export function check(
   return [`the trace hashes were ${result.traceHash}, ${second}, and twice ${again.hash}`];
 }
 
-/** The checkers that apply to this plan. */
-function checkerNames({ options }: Plan, { checkers }: Setup): readonly string[] {
-  return checkers
-    .map((make) => make())
-    .filter(
-      (checker) => checksInvariant(checker) && !(checker.assumesHonestPeers && options.liars > 0),
-    )
-    .map(({ name }) => name);
-}
-
 function determinismLines(divergence: readonly string[] | undefined): readonly string[] {
   if (divergence === undefined) return row('Rerun', 'identical, so the run is deterministic');
   return [
@@ -128,16 +116,13 @@ function determinismLines(divergence: readonly string[] | undefined): readonly s
   ];
 }
 
-function detailLines(
-  result: Result,
-  checkers: readonly string[],
-  hostMs: number,
-): readonly string[] {
+function detailLines(result: Result, hostMs: number): readonly string[] {
   const virtualSecs = Math.round(result.virtualUs / SECOND);
   const perSecond = Math.round((result.events / hostMs) * 1000);
   const faster = Math.round(result.virtualUs / 1000 / hostMs);
   return [
-    `checkers ${checkers.join(' ')}`,
+    `checkers ${pairs(result.judged)}`,
+    `allowances ${pairs(result.excused)}`,
     `counts ${pairs(result.counts)}`,
     `marks ${pairs(result.marks)}`,
     ...(Object.keys(result.figures).length > 0 ? [`figures ${pairs(result.figures)}`] : []),

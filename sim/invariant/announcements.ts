@@ -15,8 +15,10 @@ export function announcements(): Checker {
     watches: [],
     assumesHonestPeers: true,
     observe: () => undefined,
-    unsettled: ({ cluster, options }) => {
+    unsettled: (world) => {
+      const { cluster, options } = world;
       if (options.nodes === 1) return undefined;
+      world.judged();
       for (const node of cluster) {
         const misled = cluster.find((other) => !isKnownTo(other, node));
         if (misled) return `n${misled.index} has a stale announcement of n${node.index}`;

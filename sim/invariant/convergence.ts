@@ -30,6 +30,7 @@ export function convergence(): Checker {
     unsettled: behind,
     atEnd: (world) => {
       if (world.cluster.length < 2 || behind(world) !== undefined) return [];
+      world.judged();
       return world.cluster.slice(1).flatMap((node) => different(world, node) ?? []);
     },
   };

@@ -54,9 +54,9 @@ export function cutOffByClock(): Checker {
       if (!isJudged || !(isRejected || isServed)) return;
       if (seen.atUs < steadyFromUs + STEADY_INTERVALS * gossipIntervalMs * 1000) return;
       if (world.nodes.some(({ isUp }) => !isUp)) return;
-      return isWrong(seen.node, world) === isServed
-        ? finding(seen.node, isServed, world)
-        : undefined;
+      const mustReject = isWrong(seen.node, world);
+      if (mustReject !== undefined) world.judged();
+      return mustReject === isServed ? finding(seen.node, isServed, world) : undefined;
     },
   };
 }

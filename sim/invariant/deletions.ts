@@ -33,6 +33,7 @@ export function deletions(): Checker {
         for (const key of forget.map(keyText)) {
           const record = own.get(key);
           own.delete(key);
+          if (record !== undefined) world.judged();
           if (record === undefined || deleted.has(key)) continue;
           const end = `n${node} removes ${recordText(record)}, which was never deleted`;
           const invariant = 'only deleted records are removed';

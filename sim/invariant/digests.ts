@@ -2,8 +2,7 @@
 // with equal version vectors hold equal live records.
 // Detects: a write, merge, removal or scrub that miscounts; a divergence, at the commit that makes
 // the vectors equal. Misses: tombstones (convergence.ts); single-node mode, which keeps no digest.
-// Allows: a wrong digest on a damaged disk until it is rebuilt; different records after disk
-// damage or with Byzantine nodes; days before either node's expiry watermark.
+// Nodes are not compared in runs with Byzantine nodes, or on days before an expiry watermark.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText } from '../../core/crdt/record.ts';
@@ -35,7 +34,9 @@ interface Replica {
 export function digests(): Checker {
   const replicas = new Map<number, Replica>();
   const latest = new Map<string, Term>();
-  let mayDiffer = false;
+  const disks: DiskView[] = [];
+  /** The keys of the records that a disk has lost to damage. */
+  const damaged = new Set<string>();
   return {
     name: 'digests',
     watches: ['start', 'disk', 'durable'],
@@ -43,19 +44,20 @@ export function digests(): Checker {
       if (world.options.nodes === 1) return undefined;
       if (seen.kind === 'disk') {
         replicas.delete(seen.node);
-        mayDiffer ||= seen.how === 'damaged';
+        for (const row of seen.how === 'damaged' ? (disks[seen.node]?.records() ?? []) : []) {
+          if (seen.disk.get(row.kind, row.id)?.fields !== row.fields) damaged.add(keyText(row));
+        }
       }
+      if (seen.kind === 'start' || seen.kind === 'disk') disks[seen.node] = seen.disk;
       if (seen.kind === 'start' && !replicas.has(seen.node)) {
         replicas.set(seen.node, replicaOn(seen, new DigestModel(seen.disk, world, latest)));
       }
       if (seen.kind !== 'durable') return undefined;
+      world.judged();
       const replica = replicas.get(seen.node)!;
       const days = follow(replica, seen);
       const wrong = miscounted(replica, days, seen, world);
-      if (wrong !== undefined || mayDiffer || world.options.liars > 0) return wrong;
-      const finding = diverged(replica, replicas, world);
-      mayDiffer = finding !== undefined;
-      return finding;
+      return wrong || world.options.liars > 0 ? wrong : diverged(replica, replicas, damaged, world);
     },
     unsettled: ({ cluster }) => {
       const wrong = cluster.find(({ index }) => replicas.get(index)?.isWrong);
@@ -138,6 +140,7 @@ function miscounted(
 function diverged(
   ours: Replica,
   replicas: ReadonlyMap<number, Replica>,
+  damaged: ReadonlySet<string>,
   world: WorldView,
 ): Finding | undefined {
   if (ours.ahead.size > 0) return undefined;
@@ -149,7 +152,9 @@ function diverged(
       return counts && ours.model.textOf(each) !== theirs.model.textOf(each);
     });
     if (day === undefined || !haveEqualVectors(ours, theirs)) continue;
-    return difference(ours, theirs, day, world) ?? difference(theirs, ours, day, world);
+    return (
+      difference(ours, theirs, day, damaged, world) ?? difference(theirs, ours, day, damaged, world)
+    );
   }
   return undefined;
 }
@@ -165,10 +170,17 @@ function haveEqualVectors(a: Replica, b: Replica): boolean {
   return left.size === right.size && [...left].every(([origin, seq]) => right.get(origin) === seq);
 }
 
-function difference(a: Replica, b: Replica, day: number, world: WorldView): Finding | undefined {
+function difference(
+  a: Replica,
+  b: Replica,
+  day: number,
+  damaged: ReadonlySet<string>,
+  world: WorldView,
+): Finding | undefined {
   for (const [key, term] of a.model.terms) {
     const other = b.model.terms.get(key);
     if (term.day !== day || (other && sameJson(term.record.fields, other.record.fields))) continue;
+    if (world.excused('disk-repair', damaged.has(key))) continue;
     const [left, right] = [a, b].map(({ node, disk }) => {
       const record = disk.get(term.record.kind, term.record.id);
       return `n${node} has ${record === undefined ? 'no such record' : recordText(record)}`;

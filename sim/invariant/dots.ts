@@ -30,6 +30,7 @@ export function dots(): Checker {
       for (const { records, metadata } of observation.changes) {
         const counter = (counters[observation.node] ??= { origin: undefined, seq: 0 });
         for (const record of records) {
+          world.judged();
           finding ??= reused(events, world, observation.node, record);
           finding ??= uncounted(counter, world, observation.node, record);
         }

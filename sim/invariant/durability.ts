@@ -54,6 +54,7 @@ function observe(
     case 'start': {
       const { node, disk } = observation;
       for (const record of rowsOf(node).values()) {
+        world.judged();
         const finding = lossOf(world, node, record, disk);
         if (finding !== undefined) return finding;
       }
@@ -107,6 +108,7 @@ function lostAtEnd(world: WorldView, rows: readonly Map<string, Record>[]): read
     const isBound = world.cluster.some(({ index }) => index === origin);
     if (own === undefined || !isBound) continue;
     for (const record of own.values()) {
+      world.judged();
       for (const { index, isUp, disk } of world.cluster) {
         if (!isUp || disk.get(record.kind, record.id) === record) continue;
         // A node that swept earlier than others is not behind.

@@ -2,10 +2,9 @@
 // all earlier commits, and the contents of responses, sync requests and deltas must be on disk.
 // Requests for the next delta need not wait. These rules are stated apart from the host's.
 // Detects: effects that overtake a commit, responses and deltas emitted before their persist, a
-// vector ahead of the disk. Allows: a delta built before one of its records was removed.
+// vector ahead of the disk.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import type { Schema } from '../../core/crdt/schema.ts';
 import { originalVector, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
@@ -107,6 +106,7 @@ function shows(
   world: WorldView,
 ): Finding | undefined {
   if (!isShown(effect, rules)) return undefined;
+  world.judged();
   const needed = at.waits.get(effect) ?? 0;
   at.waits.delete(effect);
   if (at.durable < needed) {
@@ -117,7 +117,7 @@ function shows(
   const ahead =
     effect.kind === 'respond'
       ? rules?.responseAhead(effect.response, node, world)
-      : effectAhead(effect, { at, disk, schema: world.schema });
+      : effectAhead(effect, { at, disk, world });
   if (ahead === undefined) return undefined;
   const end = `n${node} shows ${ahead.what}, which its disk does not have`;
   return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, ahead.id, end) };
@@ -127,7 +127,7 @@ function shows(
 interface Seen {
   readonly at: AtNode;
   readonly disk: DiskView;
-  readonly schema: Schema;
+  readonly world: WorldView;
 }
 
 export interface Ahead {
@@ -155,16 +155,17 @@ function replyAhead(reply: Members, seen: Seen): Ahead | undefined {
 /** Checks a delta's records and, if it is the last of its sync, its vector. */
 function pageAhead(page: Json, seen: Seen): Ahead | undefined {
   if (wantsInFull(page)) return undefined;
-  const { disk, at, schema } = seen;
+  const { disk, at, world } = seen;
   const { records, complete } = page as Members;
   for (const entry of records as readonly Json[]) {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
-    const held = disk.get(kind, id) ?? lostTombstone(disk, schema, keyText({ kind, id }));
+    const held = disk.get(kind, id) ?? lostTombstone(disk, world.schema, keyText({ kind, id }));
     if (held?.fields === fields) continue;
-    if (held === undefined && at.forgotten.has(keyText({ kind, id }))) continue;
+    if (!held && world.excused('removed-meanwhile', at.forgotten.has(keyText({ kind, id }))))
+      continue;
     if (
       held === undefined ||
-      regressedField(schema, kind, fields as Record['fields'], held.fields) !== undefined
+      regressedField(world.schema, kind, fields as Record['fields'], held.fields) !== undefined
     ) {
       return { id, what: `${kind}/${id} at ${origin}:${seq}` };
     }

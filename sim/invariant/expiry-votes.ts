@@ -70,7 +70,9 @@ function judge(
       for (const [peer, streak] of streaks) {
         const isSteady = now.monoMs - streak.firstMonoMs > SWEEPS * world.options.sweepIntervalMs;
         const earlyMs = dueMs - latestMs.get(peer)!;
-        if (earlyMs <= 0 || !isSteady || !isCurrent(streak, now.monoMs, world)) continue;
+        if (!isSteady || !isCurrent(streak, now.monoMs, world)) continue;
+        world.judged();
+        if (earlyMs <= 0) continue;
         const end = `n${node} removes ${recordText(record!)} ${earlyMs} ms before it is due on ${peer}`;
         return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record!, end) };
       }

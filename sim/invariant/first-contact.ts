@@ -1,7 +1,6 @@
 // Checks that a node with a new database finishes its initial sync before it serves: by then it
 // must hold everything that some peer held when both were first up.
-// Detects: serving partway through the first sync. Misses: nodes without configured peers, and runs
-// with removals or excessive clock skew, where a node may reach only equally new peers.
+// Detects: serving partway through the first sync. Misses: nodes without configured peers.
 // Allows: missing data from disks that have since been replaced.
 
 import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
@@ -47,9 +46,7 @@ function begin(
   const isInformed = world.nodes.some(({ index }) => {
     return index !== node && mayCall(node, index, world.options);
   });
-  const { removals, skewMs, clockToleranceSecs } = world.options;
-  const mayBeRefused = removals > 0 || skewMs > clockToleranceSecs * 1000;
-  if (disk.metadata.has(ESTABLISHED) || !isInformed || mayBeRefused) {
+  if (disk.metadata.has(ESTABLISHED) || !isInformed) {
     had.delete(node);
     return;
   }
@@ -66,11 +63,14 @@ function judge(
   if (others === undefined) return undefined;
   if (!changes.some(({ metadata }) => metadata.get(ESTABLISHED) === '1')) return undefined;
   had.delete(node);
+  world.judged();
   const own = vectorOfDisk(world.nodes[node]!.disk);
   const isCovered = [...others.values()].some((vector) => {
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
+  const { removals, skewMs, clockToleranceSecs } = world.options;
+  if (world.excused('only-new-peers', removals > 0 || skewMs > clockToleranceSecs * 1000)) return;
   const end = `n${node} starts to serve, but its vector is behind the one that each peer had when it started`;
   return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
 }

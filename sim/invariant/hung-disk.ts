@@ -22,7 +22,9 @@ export function hungDisk(): Checker {
         const hangs = diskHangs || index === nodeThatBeginsToHang(seen);
         if (!hangs || !isUp || isPaused) sinceUs.delete(index);
         else if (!sinceUs.has(index)) sinceUs.set(index, seen.atUs);
-        else if (isReady && seen.atUs - sinceUs.get(index)! > LIMIT_SECS * SECOND) {
+        else if (seen.atUs - sinceUs.get(index)! > LIMIT_SECS * SECOND) {
+          world.judged();
+          if (!isReady) continue;
           sinceUs.delete(index);
           const end = `n${index} is ready, although its disk has hung for ${LIMIT_SECS} s`;
           return {

@@ -23,6 +23,7 @@ export function leaseEpochs(): Checker {
         // A swept record that returns with its old lease is left to resurrection.ts.
         if (replaced === undefined && record.kind !== LEASE.name) continue;
         const before = replaced && leaseOf(replaced);
+        world.judged();
         if (isAllowed(before, lease, world.nodes[node]!.id)) continue;
         const end = `n${node} replaces ${leaseText(before)} with ${leaseText(lease)}`;
         return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record, end) };

@@ -2,8 +2,6 @@
 // on its own monotonic clock. Only the holder may start the work or write its result.
 // Detects: early takeovers, work started twice, late results that are accepted.
 // Misses: faulty clocks; a clock jump lets two nodes work at once, which only wastes work.
-// Allows: a lease version that the new holder had not seen; a lease in this node's name received
-// from a peer; a claim by an earlier release that does not know the type of the running challenge.
 // Also reports the run's smallest gap between lease expiry, on the owner's clock, and takeover.
 
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
@@ -38,13 +36,12 @@ interface Known {
   readonly lease: Lease;
   /** When the node first saw this version, on its own clock. */
   readonly sinceMonoMs: number;
-  readonly boot: number;
   /** This version was on the disk when the process started. */
   readonly isInherited?: true;
 }
 
 /** When an owner wrote a version, on its own clock. */
-type Written = Map<string, { readonly monoMs: number; readonly boot: number }>;
+type Written = Map<string, number>;
 
 export function leaseChecker(use: LeaseUse): Checker {
   const nodes: Map<string, Known>[] = [];
@@ -95,13 +92,13 @@ function knownAtStart(
   { node, disk }: Observed<'start'>,
   { nodes }: WorldView,
 ): Map<string, Known> {
-  const { boot, release } = nodes[node]!;
+  const { release } = nodes[node]!;
   const sinceMonoMs = nodes[node]!.now().monoMs;
   const known = new Map<string, Known>();
   for (const record of disk.records()) {
     const lease = leaseOn(use, asSeenBy(release, record));
     if (lease === undefined) continue;
-    known.set(keyText(record), { lease, sinceMonoMs, boot, isInherited: true });
+    known.set(keyText(record), { lease, sinceMonoMs, isInherited: true });
   }
   return known;
 }
@@ -127,21 +124,21 @@ function follow(
     const late = lateResult(world, node, now.monoMs, before, record);
     return late && { finding: late };
   }
-  const { boot } = view;
   if (before !== undefined && LATTICES.lease.leq(lease, before.lease)) return undefined;
-  known.set(key, { lease, sinceMonoMs: now.monoMs, boot });
+  known.set(key, { lease, sinceMonoMs: now.monoMs });
   if (lease.node !== view.id || isForeign(record, world, node)) return undefined;
   // A local dot does not prove a local claim: a join gets one, and a peer can forge one. A restored
   // node also gets its earlier claims back from its peers.
   const version = versionText(key, lease);
   if (received.has(version) || written.has(version)) return undefined;
-  written.set(version, { monoMs: now.monoMs, boot });
+  written.set(version, now.monoMs);
   if (before === undefined || before.lease.node === lease.node) return undefined;
   if (before.lease.released) return undefined;
+  world.judged();
   const gapMs = gapOf(written, world, key, before.lease);
   const quietMs = now.monoMs - before.sinceMonoMs;
   const ttlMs = world.options.ownershipTtlSecs * 1000;
-  if (before.boot !== boot || quietMs >= ttlMs) return gapMs === undefined ? {} : { gapMs };
+  if (quietMs >= ttlMs) return gapMs === undefined ? {} : { gapMs };
   const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, whose TTL is ${ttlMs} ms`;
   const finding = { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record, end) };
   return gapMs === undefined ? { finding } : { gapMs, finding };
@@ -166,6 +163,7 @@ function begun(
   const { kind, id } = key;
   const { lease, isInherited } = known.get(keyText({ kind, id })) ?? {};
   if (lease === undefined) return undefined;
+  world.judged();
   const isOwn = lease.node === world.nodes[node]!.id;
   // A new process cannot tell how old its lease is, so the others may be about to take over.
   if (isOwn && !isInherited) return undefined;
@@ -181,12 +179,12 @@ function lateResult(
   world: WorldView,
   node: number,
   monoMs: number,
-  { lease, sinceMonoMs, boot }: Known,
+  { lease, sinceMonoMs }: Known,
   record: Record,
 ): Finding | undefined {
   const view = world.nodes[node]!;
   const isOver = monoMs - sinceMonoMs >= world.options.ownershipTtlSecs * 1000;
-  if (lease.node === view.id && (boot !== view.boot || !isOver)) return undefined;
+  if (lease.node === view.id && !isOver) return undefined;
   const holder = lease.node === view.id ? 'its own, which has expired' : `that of ${lease.node}`;
   const end = `n${node} writes ${recordText(record)}, but the lease it knows is ${holder}`;
   return { invariant: RESULT, nodes: [node], ...explainRecord(world, record, end) };
@@ -224,10 +222,10 @@ function gapOf(
   key: string,
   lease: Lease,
 ): number | undefined {
-  const version = written.get(versionText(key, lease));
+  const writtenMs = written.get(versionText(key, lease));
   const owner = nodes.find((node: NodeView) => node.id === lease.node);
-  if (version === undefined || owner === undefined) return undefined;
-  return owner.now().monoMs - version.monoMs - options.ownershipTtlSecs * 1000;
+  if (writtenMs === undefined || owner === undefined) return undefined;
+  return owner.now().monoMs - writtenMs - options.ownershipTtlSecs * 1000;
 }
 
 function versionText(key: string, { node, epoch, claimedAt, renewals }: Lease): string {

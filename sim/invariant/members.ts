@@ -2,8 +2,7 @@
 // nodes. The member record's commit may still be pending: admission changes at once, and the reply
 // waits for that commit (durable-before-visible.ts).
 // Detects: a call from an unknown peer that reaches the core; data merged from, or a reply sent to,
-// a removed node. Misses: forged descriptors. Allows: the discarded response to a last call to a
-// removed node, which may wake waiting requests that then write local events.
+// a removed node. Misses: forged descriptors.
 
 import { NODE } from '../../core/gossip/descriptor.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -40,6 +39,7 @@ function judge(
 ): Finding | undefined {
   const from = input.kind === 'request' ? input.via?.from : 'from' in input && input.from;
   if (!from) return undefined;
+  world.judged();
   const { disk } = world.nodes[node]!;
   const status = readField(NODE, disk.get('node', from), 'status');
   const isRequest = input.kind === 'request';

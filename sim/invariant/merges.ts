@@ -47,7 +47,9 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
         if (left.length === 0) offered.delete(key);
         else offered.set(key, left);
         const ours = held(stored);
-        const wrong = ours && versions.length > 0 && errorIn(schema, stored, ours, versions, left);
+        if (ours === undefined || versions.length === 0) continue;
+        world.judged();
+        const wrong = errorIn(schema, stored, ours, versions, left);
         if (!wrong) continue;
         const inputs = `${recordText(versions.at(-1)!)} into ${recordText(ours)}`;
         const end = `n${node} merges ${inputs} and stores ${recordText(stored)}, ${wrong}`;

@@ -30,6 +30,7 @@ export function monotonicityStored(): Checker {
           const before = own.get(key);
           own.set(key, record);
           if (before === undefined) continue;
+          world.judged();
           const field = missingField(world.schema, record, before);
           if (field !== undefined) {
             finding ??= steppedBack(world, observation.node, before, record, field);

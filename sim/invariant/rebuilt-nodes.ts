@@ -1,7 +1,6 @@
 // Checks that, once faults have ended, the members on every disk are exactly the nodes that run.
 // Detects: a rebuilt node whose old identity stays a member; a running node that stays replaced.
-// Misses: runs without `rebuilds`, in which an emptied node keeps its ID. Allows: a former node at
-// the URL of a removed one, where no successor answers.
+// Misses: runs without `rebuilds`, in which an emptied node keeps its ID; URLs where no node runs.
 
 import { descriptorFromRecord, NODE } from '../../core/gossip/descriptor.ts';
 import { replacedBy } from '../../core/gossip/replacement.ts';
@@ -16,6 +15,7 @@ export function succession(): Checker {
     observe: () => undefined,
     unsettled: (world) => {
       if (world.options.rebuilds === 0) return undefined;
+      world.judged();
       return world.cluster.map((node) => faultOf(node, world)).find((fault) => fault !== undefined);
     },
   };

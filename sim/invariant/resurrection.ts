@@ -24,6 +24,7 @@ export function resurrection(): Checker {
       let finding: Finding | undefined;
       for (const { records, forget } of changes) {
         if (own.size > 0 || deleted.size > 0) {
+          if (own.size > 0) world.judged();
           const back = records.find((record) => isBack(record, own, deleted, world));
           if (back !== undefined) finding ??= cameBack(world, node, back);
         }

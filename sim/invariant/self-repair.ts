@@ -1,7 +1,5 @@
 // Checks that a node repairs itself only when a fault has given it a reason. The scrub, the full
 // sync, a new incarnation and the check of each write also hide the effects of bugs.
-// Allows: a digest mismatch or an invalid record after disk damage; lost writes of its own after
-// any disk replacement.
 
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory, timeText } from '../check/explanation.ts';
@@ -9,18 +7,22 @@ import { nodeHistory, timeText } from '../check/explanation.ts';
 const INVARIANT = 'a healthy replica never needs repair';
 const VALID = 'handlers write only valid records';
 
-type Cause = 'damage' | 'replacement';
+type Cause = 'damage' | 'damage of its own' | 'replacement';
 
 /** By coverage mark. */
 export const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]> = new Map([
-  ['a count found other records', ['damage', 'finds in a scrub that its digest was wrong']],
+  [
+    'a count found other records',
+    ['damage of its own', 'finds in a scrub that its digest was wrong'],
+  ],
   ['a divergence was noticed', ['damage', 'finds that a peer with its vector has another digest']],
-  ['an invalid record was set aside', ['damage', 'finds an invalid record on its disk']],
+  ['an invalid record was set aside', ['damage of its own', 'finds an invalid record on its disk']],
   ['a new incarnation was taken', ['replacement', 'finds that it has lost its own writes']],
 ]);
 
 export function selfRepair(): Checker {
-  const causes = new Set<Cause>();
+  const damaged = new Set<number>();
+  let wasReplaced = false;
   /**
    * Reported when its node next sends something. By then the merge that led to the repair is durable,
    * and a checker that can name the record has had its turn.
@@ -34,13 +36,16 @@ export function selfRepair(): Checker {
   return {
     name: 'self-repair',
     assumesHonestPeers: true,
-    watches: ['disk', 'mark', 'sent', 'phase'],
+    watches: ['disk', 'mark', 'sent', 'phase', 'start'],
     observe: (seen, world) => {
       if (seen.kind === 'sent') return seen.message.from === pending?.nodes[0] ? take() : undefined;
       if (seen.kind === 'phase') return take();
+      // Every process scrubs its disk and compares it with its peers.
+      if (seen.kind === 'start') world.judged();
       if (seen.kind === 'disk') {
-        causes.add('replacement');
-        if (seen.how === 'damaged') causes.add('damage');
+        wasReplaced = true;
+        if (seen.how === 'damaged' || (seen.how === 'cloned' && damaged.size > 0))
+          damaged.add(seen.node);
       }
       if (seen.kind !== 'mark') return undefined;
       if (seen.name === 'an invalid write was refused') {
@@ -52,9 +57,15 @@ export function selfRepair(): Checker {
         };
       }
       const repair = REPAIRS.get(seen.name);
-      if (repair === undefined || causes.has(repair[0])) return undefined;
+      if (repair === undefined) return undefined;
       const [{ node }, [cause, what]] = [seen, repair];
-      const end = `${timeText(seen.atUs)} n${node} ${what}, although the run has had no disk ${cause}`;
+      const hasCause = {
+        damage: damaged.size > 0,
+        'damage of its own': damaged.has(node),
+        replacement: wasReplaced,
+      };
+      if (world.excused('disk-repair', hasCause[cause])) return undefined;
+      const end = `${timeText(seen.atUs)} n${node} ${what}, without any disk ${cause}`;
       pending ??= {
         invariant: INVARIANT,
         nodes: [node],

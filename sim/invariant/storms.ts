@@ -2,7 +2,7 @@
 // nothing is committed. Each has a leaky bucket that drains faster than rounds and retries fill it.
 // Detects: two nodes that keep calling each other; a timer or a load that repeats at once, even
 // within one virtual instant. Misses: a loop inside a single step; a storm that keeps committing.
-// Allows: work that a client or a message causes; a full sync or a scrub, one record at a time.
+// Each message that may cause work drains the buckets too.
 
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeHistory, timeText } from '../check/explanation.ts';
@@ -77,12 +77,13 @@ export function storms(): Checker {
   const sent = ({ message, atUs }: Observed<'sent'>, world: WorldView): Finding | undefined => {
     const { from, to, content } = message;
     if (!REQUESTS.has(content.kind)) return undefined;
+    world.judged();
     const { links, commits } = at(from);
     if (!links.has(content.kind)) links.set(content.kind, []);
     const bucket = (links.get(content.kind)![to] ??= new Bucket());
     const rate = LINK.perSecond + LINK.perRound * roundsPerSecond(world);
     const level = bucket.add(atUs, rate, commits + at(to).commits, fromClients);
-    if (level <= LINK.burst || level <= LINK.burst + allowance(world, [from, to])) return undefined;
+    if (level <= LINK.burst || isScan(level - LINK.burst, [from, to], world)) return undefined;
     const end = `n${from} sends ${bucket.count} "${content.kind}" messages to n${to} ${bucket.take()}`;
     return { invariant: INVARIANT, nodes: [from, to], explanation: nodeHistory(world, from, end) };
   };
@@ -91,7 +92,7 @@ export function storms(): Checker {
     const { steps, commits, received } = at(node);
     const rate = NODE.perSecond + NODE.perRound * world.options.nodes * roundsPerSecond(world);
     const level = steps.add(atUs, rate, commits, received);
-    if (level <= NODE.burst || level <= NODE.burst + allowance(world, [node])) return undefined;
+    if (level <= NODE.burst || isScan(level - NODE.burst, [node], world)) return undefined;
     const end = `n${node} takes ${steps.count} steps ${steps.take()}; ${lastInputs(world, node)}`;
     return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
   };
@@ -116,8 +117,9 @@ function roundsPerSecond({ options }: WorldView): number {
   return 1000 / options.gossipIntervalMs;
 }
 
-function allowance({ nodes }: WorldView, of: readonly number[]): number {
-  return PER_RECORD * of.reduce((sum, node) => sum + nodes[node]!.disk.size, 0);
+function isScan(excess: number, nodes: readonly number[], world: WorldView): boolean {
+  const records = nodes.reduce((sum, node) => sum + world.nodes[node]!.disk.size, 0);
+  return world.excused('long-scan', excess <= PER_RECORD * records);
 }
 
 function lastInputs(world: WorldView, node: number): string {

@@ -1,7 +1,7 @@
 // Checks the hybrid logical clock: each new timestamp that a process writes is later than all that
 // it has written or merged before.
 // Detects: a clock that follows the wall clock back, or ignores peers. Misses: a timestamp that is
-// issued twice, which looks like a copy. Allows: restarts; merged timestamps beyond the tolerance.
+// issued twice, which looks like a copy; restarts; merged timestamps beyond the tolerance.
 
 import { timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
@@ -32,6 +32,7 @@ export function timestamps(): Checker {
             }
             if (issued.has(stamp) || timestampNode(stamp) !== id) continue;
             issued.add(stamp);
+            world.judged();
             if (stamp > latest) latest = stamp;
             if (timeOf(stamp) > timeOf(before)) continue;
             const end = `n${node} stamps ${field} of ${recordText(record)} with ${stamp}, after it has seen ${before}`;

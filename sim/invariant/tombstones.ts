@@ -57,6 +57,7 @@ function judge(
     const end = `n${node} purges ${recordText(tombstone)} ${why}`;
     return { invariant, nodes: [node], ...explainRecord(world, tombstone, end) };
   };
+  world.judged();
   const { disk } = world.nodes[node]!;
   const { dot, fields } = tombstone;
   const ageMs = nowMs - deletedMs(tombstone);

@@ -92,6 +92,7 @@ function uncovered(
   for (let seq = after + 1; seq <= through; seq++) {
     const event = events?.get(seq);
     if (event === undefined) continue;
+    world.judged();
     const held = disk.get(event.kind, event.id);
     if (held === event) continue;
     // A peer that has swept a record cannot send its last version, so an older one may remain here.

@@ -42,6 +42,7 @@ export function watermarks(): Checker {
         nodes.set(seen.node, reached);
       }
       if (seen.kind !== 'durable') return undefined;
+      world.judged();
       const { node, changes } = seen;
       const { disk } = world.nodes[node]!;
       for (const { metadata } of changes) {

@@ -37,6 +37,7 @@ export function wrongClock(): Checker {
 }
 
 function rejected(node: number, world: WorldView): Finding | undefined {
+  world.judged();
   const skews = gapsMs(node, world);
   const limitMs = Math.min(LIMIT_MS - SLACK_MS, (world.options.clockToleranceSecs * 1000) / 2);
   const far = (sign: number) => skews.filter((ms) => sign * ms > limitMs).length;
@@ -50,6 +51,7 @@ function rejected(node: number, world: WorldView): Finding | undefined {
 }
 
 function served(node: number, world: WorldView): Finding | undefined {
+  world.judged();
   const skews = gapsMs(node, world);
   const peersAgree = Math.max(...skews) - Math.min(...skews) < LIMIT_MS - SLACK_MS;
   if (!peersAgree || skews.some((ms) => Math.abs(ms) < LIMIT_MS + SLACK_MS)) return undefined;

@@ -3,7 +3,7 @@
 
 import { pluralize } from '../../core/lib/time.ts';
 import { BUGS } from '../bugs.ts';
-import { checksInvariant, type Violation } from '../check/checker.ts';
+import type { Violation } from '../check/checker.ts';
 import { TRACERS } from '../features.ts';
 import { endpointName } from '../plan/plan.ts';
 import { escapeHtml } from '../trace/html.ts';
@@ -61,13 +61,13 @@ export function renderHint({ play }: View): string {
 }
 
 export function renderChecks({ play }: View): string {
-  const { checkers, violations } = play.run.recorder;
+  const { judged, violations } = play.run.recorder;
   if (play.run.world.failure !== undefined)
     return '<span class="badge bad">A node threw an error</span>';
   const [first] = violations;
   if (first !== undefined)
     return `<span class="badge bad">Violated: ${escapeHtml(first.invariant)}</span>`;
-  return `<span class="badge good">✓ ${checkers.filter(checksInvariant).length} checkers, no violations</span>`;
+  return `<span class="badge good">✓ ${judged.size} checkers, no violations</span>`;
 }
 
 /** While paused, describes the message that the last step delivered or dropped. */

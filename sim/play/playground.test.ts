@@ -59,9 +59,11 @@ function replay({ scenario, result }: Outcome, setup = ACME): void {
   assert.is(judged.result.traceHash, result.traceHash);
 }
 
-test('the count of checkers omits the one that only counts coverage marks', () => {
+test('the count of checkers omits those that have judged nothing', () => {
   const view = { play: start(), selected: 0, isPaused: false };
-  assert.match(panels.renderChecks(view), `✓ ${ACME.checkers.length - 1} checkers`);
+  const { judged } = view.play.run.recorder;
+  assert.not.ok(judged.has('crl'));
+  assert.match(panels.renderChecks(view), `✓ ${judged.size} checkers`);
 });
 
 test('a cut link curves around the clients only if they are in its way', () => {

@@ -16,8 +16,6 @@ import { roughDuration, Timeline } from './timeline.ts';
 
 export interface Ending {
   readonly result: Result;
-  /** How many checkers watched the run. */
-  readonly checkers: number;
   /** An event limit ended the run early. */
   readonly isCutShort: boolean;
 }
@@ -117,7 +115,8 @@ function settingsOf({ options }: Plan): readonly string[] {
   ];
 }
 
-function checkedText({ result, checkers, isCutShort }: Ending): string {
+function checkedText({ result, isCutShort }: Ending): string {
+  const checkers = Object.keys(result.judged).length;
   const { length } = failuresOf(result);
   const found = length === 0 ? 'no violations' : countText(length, 'violation');
   const events = `${isCutShort ? 'the first ' : ''}${countText(result.events, 'event')}`;

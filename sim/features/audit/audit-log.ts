@@ -1,8 +1,7 @@
 // Checks that each audit line follows the previous one across crashes: it has the next number and
 // the hash of the last visible line.
-// Detects: lost lines and reused numbers. Misses: lines with false content. Allows: lines that a
-// process stored just before it died; a node whose disk was replaced or cloned, because its peers
-// may hold another branch of its chain.
+// Detects: lost lines and reused numbers. Misses: lines with false content. Allows: a node whose disk
+// was replaced or cloned, because its peers may hold another branch of its chain.
 
 import type { AuditPassage } from '../../../core/features/audit/contract.ts';
 import { lineHash } from '../../../core/features/audit/page.ts';
@@ -53,9 +52,10 @@ function follow(
   const hash = lines.reduce((last, text) => lineHash(primitives, last, text), before);
   const { boot } = world.nodes[node]!;
   ends.set(key, { next: first + lines.length, hash, boot });
-  if (end === undefined || (first > end.next && boot > end.boot)) return undefined;
-  const isNext = first === end.next && before === end.hash;
-  if (isNext) return undefined;
+  if (end === undefined) return undefined;
+  world.judged();
+  if (first === end.next && before === end.hash) return undefined;
+  if (world.excused('unprinted-audit-lines', first > end.next && boot > end.boot)) return undefined;
   const text = `n${node} writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
   const explanation = nodeHistory(world, node, text);
   return {

@@ -107,8 +107,12 @@ export function auditedActions(): Checker {
       for (const effect of effects) {
         if (effect.kind !== 'persist') continue;
         for (const record of effect.records) {
-          const event = newIn(record).find((each) => !hasLine(effect, each, now.wallMs));
-          if (event === undefined || isExempt(world.nodes[node]!, 'audited-actions')) continue;
+          const events = newIn(record);
+          if (events.length > 0) world.judged();
+          const event = events.find((each) => !hasLine(effect, each, now.wallMs));
+          if (event === undefined) continue;
+          if (world.excused('earlier-release', isExempt(world.nodes[node]!, 'audited-actions')))
+            continue;
           const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
           return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record, end) };
         }

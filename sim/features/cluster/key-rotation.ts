@@ -15,6 +15,7 @@ export function keyRotation(): Checker {
       ({ disk }) => ({ keys: keysOn(disk.metadata) }),
       (state, { node, input }, world) => {
         if (input.kind !== 'command' || input.command.kind !== 'rotated') return undefined;
+        world.judged();
         const { descriptor } = input.command;
         const stored = keysOn(world.nodes[node]!.disk.metadata);
         const error = errorIn(descriptor, stored, state.keys);

@@ -1,6 +1,6 @@
 // Checks that two nodes do not both keep holding a lease. They may overlap until each has received
 // the other's claim, so only an overlap that lasts for a whole TTL is a violation.
-// Excuses: the time around a fault or a lost message; a TTL that is too short for the gossip interval.
+// Misses: the time around a fault or a lost message; a TTL that is too short for the gossip interval.
 
 import type { Checker } from '../../check/checker.ts';
 import { CommandAnswers } from '../../check/command-answers.ts';
@@ -25,7 +25,8 @@ export function kvHolders(): Checker {
   return {
     name: 'kv-holders',
     watches: ['start', 'step', 'visible', 'fault', 'dropped', 'mark'],
-    observe: (observation, { options, nowUs }) => {
+    observe: (observation, world) => {
+      const { options, nowUs } = world;
       disturbedUs = Math.max(disturbedUs, disturbsUntilUs(observation));
       const answered = answers.see(observation);
       if (observation.kind !== 'visible' || !answered || !bodyOf(answered.response)['isHeld'])
@@ -33,6 +34,7 @@ export function kvHolders(): Checker {
       const ttlUs = options.ownershipTtlSecs * SECOND;
       const spreadUs = options.nodes * options.gossipIntervalMs * MS;
       if (2 * spreadUs > ttlUs || nowUs < disturbedUs + options.exchangeTimeoutMs * MS) return;
+      world.judged();
       const { node } = observation;
       const { key } = answered.command as unknown as KvCommand;
       const last = holders.get(key);

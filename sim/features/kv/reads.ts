@@ -1,9 +1,10 @@
 // Checks the results of gets: the value was put under that key, and a node's own acknowledged put or
 // delete stays visible there until another write supersedes it.
-// Excuses: a replaced disk; a put that ran twice because the network duplicated it.
+// Allows: a replaced disk.
 
 import type { Checker, Finding, Observed } from '../../check/checker.ts';
 import { bodyOf } from '../../check/response-body.ts';
+import type { WorldView } from '../../world/world.ts';
 import type { KvCommand } from './clients.ts';
 
 /** A command at a node. Its times are positions in the sequence of checked events. */
@@ -27,10 +28,10 @@ export function kvReads(): Checker {
   return {
     name: 'kv-reads',
     watches: ['step', 'visible', 'disk'],
-    observe: (observation) => {
+    observe: (observation, world) => {
       if (observation.kind === 'step') history.step(observation);
       if (observation.kind === 'disk') history.shown[observation.node] = new Map();
-      return observation.kind === 'visible' ? history.respond(observation) : undefined;
+      return observation.kind === 'visible' ? history.respond(observation, world) : undefined;
     },
   };
 }
@@ -64,7 +65,7 @@ class History {
     }
   }
 
-  respond({ node, effect }: Observed<'visible'>): Finding | undefined {
+  respond({ node, effect }: Observed<'visible'>, world: WorldView): Finding | undefined {
     if (effect.kind !== 'respond' || effect.response.status !== 200) return undefined;
     const call = this.#calls.get(`${node} ${effect.request}`)!;
     const { command } = call;
@@ -72,7 +73,7 @@ class History {
     if (call.committed !== undefined) shown.write = call;
     const value = command.kind === 'kv-put' ? command.value : bodyOf(effect.response)['value'];
     if (!shown.values.has(value)) shown.values.set(value, ++this.#now);
-    const invariant = command.kind === 'kv-get' && this.#violated(call, value, shown);
+    const invariant = command.kind === 'kv-get' && this.#violated(call, value, shown, world);
     if (!invariant) return undefined;
     const write = call.after === undefined ? 'none' : Object.values(call.after.command).join(' ');
     const explanation = [
@@ -81,14 +82,20 @@ class History {
     return { invariant, nodes: [node], explanation };
   }
 
-  #violated({ command: { key }, after }: Call, value: unknown, shown: Shown): string | undefined {
+  #violated(
+    { command: { key }, after }: Call,
+    value: unknown,
+    shown: Shown,
+    world: WorldView,
+  ): string | undefined {
+    world.judged();
     const puts = this.#puts.get(`${key}=${value}`) ?? 0;
     if (value !== null && puts === 0) return 'a get returns a value that was put';
     if (after === undefined) return undefined;
     const isStale =
       value === null
         ? after.command.kind === 'kv-put' && this.#written.get(key) === after.committed
-        : puts === 1 && shown.values.get(value)! < after.started;
+        : shown.values.get(value)! < after.started && !world.excused('duplicated-put', puts > 1);
     return isStale ? 'an acknowledged write is visible until it is superseded' : undefined;
   }
 

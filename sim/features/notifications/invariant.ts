@@ -1,6 +1,5 @@
-// Is a problem reported once, and again only after it was over, whichever node runs the job?
-// Cannot see: the readings and the delivery, which are the server's. Excuses: a node that has not
-// received the record of a notification yet sends it again.
+// Checks that a node reports a problem unless it knows that it was reported and is not over yet.
+// Misses: the readings and the delivery, which are the server's.
 
 import type { Reading } from '../../../core/features/notifications/due.ts';
 import type { Checker } from '../../check/checker.ts';

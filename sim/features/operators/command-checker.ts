@@ -41,7 +41,7 @@ export function commandChecker<K extends Command['kind']>(
       for (const record of disk.records()) store(rows, record);
       return { rows, open: new Map<number, Call<K>['command']>() };
     },
-    ({ rows, open }, { node, input, effects, now }) => {
+    ({ rows, open }, { node, input, effects, now }, world) => {
       if (input.kind === 'command' && input.command.kind === kind) {
         open.set(input.request, input.command as Call<K>['command']);
       }
@@ -57,6 +57,7 @@ export function commandChecker<K extends Command['kind']>(
         const command = open.get(effect.request);
         open.delete(effect.request);
         if (command !== undefined && effect.response.status === 200) {
+          world.judged();
           const value = bodyOf(effect.response) as ValueOf<K>;
           const [before, after] = [lookupIn(previous), lookupIn(rows)];
           const wrong = judge({ command, value, wallMs: now.wallMs, before, after });

@@ -1,6 +1,5 @@
 // Checks that a node rejects a disabled operator, or an ended session, as soon as it learns of it.
 // Detects: logins accepted from stale state, with any kind of credential.
-// Allows: logins on nodes that the change has not reached yet; replaced disks.
 
 import { storedStatus } from '../../../core/crdt/fields.ts';
 import type { Record } from '../../../core/crdt/record.ts';
@@ -53,6 +52,7 @@ function judge(
     const isLogin = logins.has(effect.request);
     const refused = logins.get(effect.request);
     logins.delete(effect.request);
+    if (isLogin) world.judged();
     if (!isLogin || effect.response.status !== 200) continue;
     // A certificate proof does not name its operator, but the response does.
     const id = String(bodyOf(effect.response)['id']);

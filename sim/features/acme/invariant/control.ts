@@ -54,6 +54,7 @@ function judge(
   }
   for (const effect of effects) {
     if (effect.kind === 'persist') {
+      if (effect.records.some(({ kind }) => kind === 'authorization')) world.judged();
       const record = effect.records.find((candidate) => isUnproven(proven, candidate));
       if (record !== undefined) {
         const end = `n${node} writes ${recordText(record)}, but no probe had shown it`;

@@ -1,6 +1,5 @@
 // Extends the check that nothing leaves a node before it is durable to the objects in ACME responses.
 // Misses: clock-dependent statuses (answers.ts).
-// Allows: a valid order whose certificate is durable on another node and has not arrived yet.
 
 import type { Schema } from '../../../../core/crdt/schema.ts';
 import { ORDER } from '../../../../core/features/acme/records/kinds.ts';
@@ -36,9 +35,11 @@ export function durableBeforeVisible(): Checker {
   const certificates = new Map<string, Set<number>>();
   const checker = durableBeforeVisibleChecker({
     goesAhead,
-    responseAhead: (response, node, { nodes, schema }) => {
+    responseAhead: (response, node, world) => {
+      const { nodes, schema } = world;
       const isFromElsewhere = (serial: string): boolean => {
-        return [...(certificates.get(serial) ?? [])].some((at) => at !== node);
+        const holders = [...(certificates.get(serial) ?? [])];
+        return holders.some((at) => at !== node) && world.excused('certificate-in-transit');
       };
       return answerAhead(response, { disk: nodes[node]!.disk, schema, isFromElsewhere });
     },
@@ -107,7 +108,8 @@ function orderAhead(id: string, body: JsonObject, seen: Seen): Ahead | undefined
   const isShown = status === 'valid' && body['star-certificate'] === undefined;
   if (ahead !== undefined || !isShown) return ahead;
   const serial = idOf(body['certificate']);
-  return isFromElsewhere(serial) ? undefined : behind(seen, 'certificate', serial, undefined);
+  const missing = behind(seen, 'certificate', serial, undefined);
+  return missing && isFromElsewhere(serial) ? undefined : missing;
 }
 
 /** Reports an object that the disk lacks, or holds with a lower status than the one shown. */

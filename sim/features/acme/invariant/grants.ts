@@ -1,7 +1,7 @@
 // Checks that an authorization skips its challenge only if the account's EAB key grants the name, and
 // that a node stops granting and signing once it has stored the key's revocation.
 // Detects: grants for other names or other accounts; new authorizations, finalizations and STAR
-// renewals after a revocation. Allows: both on a node that the revocation has not reached yet.
+// renewals after a revocation.
 
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
@@ -45,6 +45,7 @@ export function grants(): Checker {
           if (effect.kind !== 'issue') continue;
           const { order } = effect.request;
           const kid = written.grantedBy.get(order);
+          if (kid !== undefined) world.judged();
           if (kid !== undefined && revoked.has(kid)) {
             return found(order, `n${node} signs for order ${order}, but ${kid} is revoked`);
           }

@@ -16,11 +16,12 @@ export function liveness(): Checker {
   return {
     name: 'liveness',
     watches: ['start', 'step'],
-    observe: (observation) => {
+    observe: (observation, world) => {
       if (observation.kind === 'start') nodes[observation.node] = new Map();
       if (observation.kind !== 'step') return undefined;
       const { node, input, effects, atUs } = observation;
       const open = nodes[node]!;
+      if (input.kind === 'request') world.judged();
       take(open, input, atUs);
       for (const effect of effects) emit(open, effect, atUs);
       return undefined;

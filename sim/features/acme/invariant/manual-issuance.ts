@@ -14,6 +14,7 @@ import type { Effect } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
+import type { WorldView } from '../../../world/world.ts';
 import type { ManualCommand } from '../manual.ts';
 import { mayOrder } from '../model/rules.ts';
 import { KEYED } from '../profiles.ts';
@@ -26,6 +27,8 @@ interface Open {
   readonly command: ManualCommand;
   /** The policies in force since it arrived. As for an order, an early one fixes the terms. */
   readonly policies: Policy[];
+  /** The signer or a CAA check has refused a certificate since it arrived. */
+  wasRefused?: true;
 }
 
 /** One process. */
@@ -33,8 +36,6 @@ interface AtNode {
   policy: Policy;
   readonly open: Map<number, Open>;
   readonly reported: Set<string>;
-  /** The reasons that the signer or a CAA check has given for a refusal. */
-  readonly excuses: Set<string>;
 }
 
 export function manualIssuance(): Checker {
@@ -47,10 +48,10 @@ export function manualIssuance(): Checker {
       ({ node, disk }, world): AtNode => {
         const reports = disk.select({ kind: 'compromised-key', limit: Infinity });
         const reported = new Set(reports.map(({ id }) => id));
-        return { policy: world.nodes[node]!.policy, open: new Map(), reported, excuses: new Set() };
+        return { policy: world.nodes[node]!.policy, open: new Map(), reported };
       },
       (at, step, world) => {
-        const wrong = follow(at, known, step);
+        const wrong = follow(at, known, step, world);
         if (wrong === undefined) return undefined;
         const { node } = step;
         const explanation = nodeHistory(world, node, `n${node} ${wrong}`);
@@ -60,12 +61,19 @@ export function manualIssuance(): Checker {
   };
 }
 
-function follow(at: AtNode, known: Set<string>, { input, effects }: Observed<'step'>) {
+function follow(
+  at: AtNode,
+  known: Set<string>,
+  { input, effects }: Observed<'step'>,
+  world: WorldView,
+) {
   if (input.kind === 'configure') {
     at.policy = input.policy;
     for (const { policies } of at.open.values()) policies.push(input.policy);
   }
-  if (input.kind === 'issued' && !input.result.ok) at.excuses.add(input.result.detail);
+  if (input.kind === 'issued' && !input.result.ok) {
+    for (const open of at.open.values()) open.wasRefused = true;
+  }
   if (input.kind === 'command' && input.command.kind === 'issue-manually') {
     at.open.set(input.request, { command: input.command, policies: [at.policy] });
   }
@@ -81,6 +89,7 @@ function follow(at: AtNode, known: Set<string>, { input, effects }: Observed<'st
     const open = effect.kind === 'respond' ? at.open.get(effect.request) : undefined;
     if (effect.kind !== 'respond' || open === undefined) continue;
     at.open.delete(effect.request);
+    world.judged();
     const wrong = wrongAnswer(at, open, effect.response, fresh);
     if (wrong !== undefined) return wrong;
     fresh = undefined;
@@ -90,7 +99,7 @@ function follow(at: AtNode, known: Set<string>, { input, effects }: Observed<'st
 
 function wrongAnswer(
   at: AtNode,
-  { command, policies }: Open,
+  { command, policies, wasRefused }: Open,
   response: WebResponse,
   stored: Record | undefined,
 ): string | undefined {
@@ -99,10 +108,9 @@ function wrongAnswer(
   const hadTerms = policies.map((policy) => hasTerms(policy, command));
   if (response.status !== 200) {
     if (stored !== undefined) return `answers ${code}, but stores the certificate ${stored.id}`;
-    // An earlier release has no such command.
+    // availability.ts judges the first. An earlier release has no such command.
     if (code === 'unavailable' || code === 'unknown_route') return undefined;
-    const isJustified =
-      denial !== undefined || hadTerms.includes(false) || at.excuses.has(String(error));
+    const isJustified = denial !== undefined || hadTerms.includes(false) || wasRefused;
     return code === 'issuance_denied' && isJustified ? undefined : `refuses with "${error}"`;
   }
   if (stored === undefined || stored.id !== serial) return `hands out ${serial} without storing it`;

@@ -4,8 +4,6 @@
 // A request forwarded to its object's creator carries a spent nonce. That nonce is good once on the
 // creator, and once more on the forwarding node if the creator does not respond.
 // Misses: which error was meant when a request has several; whether a peer could have been asked.
-// Allows: rejecting a nonce that another request also carries, that comes from an earlier process
-// or another node, or that is forged, expired or outside the window.
 
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { Now } from '../../../../core/lib/time.ts';
@@ -140,6 +138,7 @@ function wrongWith(
   now: Now,
   world: WorldView,
 ): string | undefined {
+  world.judged();
   const problem = problemOf(response);
   if (problem === undefined || OF_HANDLERS.has(problem)) {
     const isForeign = issuers.has(nonce) && issuers.get(nonce) !== node;
@@ -149,8 +148,8 @@ function wrongWith(
     before.add(nonce);
     return undefined;
   }
-  if (problem !== 'badNonce' || issued === undefined) return undefined;
-  if ((used.get(nonce) ?? 0) > 1) return undefined;
+  if (problem !== 'badNonce' || !issuers.has(nonce) || (used.get(nonce) ?? 0) > 1) return undefined;
+  if (issued === undefined) return void world.excused('foreign-nonce');
   const isOut = issued.number + world.options.nonceWindow <= book.issued;
   const isOld = now.monoMs - issued.monoMs + SECOND_MS > ACME_LIMITS.nonceLifetimeMs;
   return isOut || isOld ? undefined : 'was refused, although it is fresh and was never used';

@@ -2,8 +2,7 @@
 // same on every node and at every time, each serial identifies one certificate, and clients see one
 // serial per order.
 // Detects: issuance that depends on the node or the time; two serials shown for one order.
-// Allows: two signatures over the same certificate; an order finalized with different CSRs on two
-// sides of a partition, until it heals; losing data that existed only on a replaced disk.
+// Allows: losing data that existed only on a replaced disk.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
@@ -21,20 +20,15 @@ const INVARIANT = 'one order, one certificate';
 interface Seen {
   /** By order and CSR: the issue request, and the node that made it. */
   readonly requests: Map<string, { readonly request: IssueRequest; readonly node: number }>;
-  /** CSRs by order. */
-  readonly csrs: Map<string, string>;
-  readonly contested: Set<string>;
   /** Certificates by serial. */
   readonly certificates: Map<string, { readonly record: Record; readonly node: number }>;
-  /** The serial that clients were shown, by order. */
-  readonly shownSerials: Map<string, { readonly serial: string; readonly node: number }>;
+  /** By order: the serials that clients were shown, and the node that showed the first. */
+  readonly shownSerials: Map<string, { readonly serials: Set<string>; readonly node: number }>;
 }
 
 export function oneCertificate(): Checker {
   const seen: Seen = {
     requests: new Map(),
-    csrs: new Map(),
-    contested: new Set(),
     certificates: new Map(),
     shownSerials: new Map(),
   };
@@ -78,15 +72,13 @@ export function oneCertificate(): Checker {
 }
 
 function onIssueRequest(
-  { requests, csrs, contested }: Seen,
+  { requests }: Seen,
   world: WorldView,
   node: number,
   request: IssueRequest,
 ): Finding | undefined {
   const { order, csr } = request;
-  const known = csrs.get(order);
-  if (known === undefined) csrs.set(order, csr);
-  else if (known !== csr) contested.add(order);
+  world.judged();
   const key = `${order} ${csr}`;
   const before = requests.get(key);
   if (before === undefined) requests.set(key, { request, node });
@@ -129,7 +121,7 @@ function makes(
 }
 
 function onResponse(
-  { shownSerials, contested }: Seen,
+  { shownSerials, requests }: Seen,
   world: WorldView,
   node: number,
   body: ReturnType<typeof bodyOf>,
@@ -138,9 +130,12 @@ function onResponse(
   const serial = idOf(body['certificate']);
   const order = idOf(body['finalize']);
   const before = shownSerials.get(order);
-  if (before === undefined) shownSerials.set(order, { serial, node });
-  if (before === undefined || before.serial === serial || contested.has(order)) return undefined;
-  const end = `n${before.node} showed certificate ${before.serial}, n${node} shows ${serial}`;
+  if (before === undefined) shownSerials.set(order, { serials: new Set([serial]), node });
+  if (before === undefined || before.serials.has(serial)) return undefined;
+  const [first] = before.serials.add(serial);
+  const csrs = [...requests.values()].filter(({ request }) => request.order === order).length;
+  if (world.excused('two-csrs', before.serials.size <= csrs)) return undefined;
+  const end = `n${before.node} showed certificate ${first}, n${node} shows ${serial}`;
   return {
     invariant: INVARIANT,
     nodes: [before.node, node],
@@ -149,17 +144,12 @@ function onResponse(
 }
 
 /** Drops everything that is no longer on any disk. */
-function forgetLost(
-  { requests, csrs, certificates, shownSerials }: Seen,
-  { nodes }: WorldView,
-): void {
+function forgetLost({ requests, certificates, shownSerials }: Seen, { nodes }: WorldView): void {
   const isKnown = (kind: string, id: string, field: string): boolean => {
     return nodes.some(({ disk }) => disk.get(kind, id)?.fields[field] !== undefined);
   };
   for (const [key, { request }] of requests) {
-    if (isKnown('order', request.order, 'csr')) continue;
-    requests.delete(key);
-    csrs.delete(request.order);
+    if (!isKnown('order', request.order, 'csr')) requests.delete(key);
   }
   for (const order of shownSerials.keys()) {
     if (!isKnown('order', order, 'certificate')) shownSerials.delete(order);

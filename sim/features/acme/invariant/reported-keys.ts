@@ -1,6 +1,5 @@
 // Checks that a node never certifies a key once it knows that the key was reported compromised,
 // even if issuance was requested before the report.
-// Allows: issuance on nodes that the report has not reached yet.
 
 import type { Record } from '../../../../core/crdt/record.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
@@ -31,7 +30,6 @@ function judge(
   { node, effects }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
-  if (isExempt(world.nodes[node]!, 'reported-keys')) return undefined;
   const own = originOf(world.nodes[node]!.disk);
   let finding: Finding | undefined;
   for (const record of effects.flatMap((effect) =>
@@ -41,7 +39,12 @@ function judge(
       isIssuedCertificate(record) &&
       !known.certificates.has(record.id) &&
       record.dot.origin === own;
-    if (isNew && known.reported.has(certificateSpec(record).spkiHash)) {
+    if (isNew && known.reported.size > 0) world.judged();
+    const isReported = isNew && known.reported.has(certificateSpec(record).spkiHash);
+    if (
+      isReported &&
+      !world.excused('earlier-release', isExempt(world.nodes[node]!, 'reported-keys'))
+    ) {
       const end = `n${node} makes ${recordText(record)} for a key that was reported`;
       finding ??= {
         invariant: 'a reported key is certified never again',

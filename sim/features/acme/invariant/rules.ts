@@ -2,9 +2,8 @@
 // created. No order is created or certificate signed for a forbidden name, and hourly limits are
 // neither exceeded nor applied early.
 // Detects: orders and signatures for forbidden names; one order, account or email too many; rate
-// limit errors below the limit. Misses: usage on nodes that have not synced yet.
-// Allows: usage from before the process started, which does not count; orders that replace a
-// certificate, which may be exempt.
+// limit errors below the limit. Misses: usage on nodes that have not synced yet, or from before the
+// process started; the limits of orders that replace a certificate, which may be exempt.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { registerValue } from '../../../../core/crdt/lattice.ts';
@@ -123,6 +122,7 @@ function faultOf(
   world: WorldView,
   node: number,
 ): string | undefined {
+  world.judged();
   if (record.kind === 'order') {
     const { disk } = world.nodes[node]!;
     const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };

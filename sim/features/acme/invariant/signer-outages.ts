@@ -14,6 +14,7 @@ export function signerOutages(): Checker {
     watches: ['step'],
     observe: (seen, world) => {
       if (seen.kind !== 'step' || seen.input.kind !== 'unsigned') return undefined;
+      world.judged();
       const { order } = seen.input;
       const records = seen.effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
       const record = records.find(({ kind, id }) => kind === 'order' && id === order);

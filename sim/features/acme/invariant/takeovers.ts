@@ -6,8 +6,7 @@
 // Misses: a wrong rank, because every node may take as long as the last; the write slot and named
 // leases, which are taken over only on demand; leases first seen while the watch list is full, or
 // after the rescan that follows.
-// Allows: waiting for loads or for earlier batches of takeovers; an order for an issuance log that
-// this node does not run; orders shortly after its signer failed; Byzantine or removed nodes.
+// The deadline includes the time for pending loads and earlier batches of takeovers.
 
 import { LATTICES } from '../../../../core/crdt/lattice.ts';
 import { keyText, type Record } from '../../../../core/crdt/record.ts';
@@ -80,8 +79,11 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
   follow(watcher, seen, world);
   if (input.kind !== 'tick' && input.kind !== 'loaded') return undefined;
   for (const [key, watched] of watcher.work) {
+    world.judged();
     const lacksSigner = watched.record.kind === 'order' && now.monoMs < watcher.backoffEndMonoMs;
     if (lacksSigner || lacksLog(watcher.policy, watched.record, now.wallMs)) {
+      const waitedMs = now.monoMs - (watched.sinceMonoMs ?? now.monoMs);
+      world.excused('cannot-sign', waitedMs > limitMs(watcher, watched.record, world));
       // The node tries again after every step.
       watched.nextMonoMs = now.monoMs + stepMs(world);
       watched.batchesLeft = undefined;

@@ -1,6 +1,6 @@
 // Checks that every certificate reaches every node's issuance log once faults have stopped.
 // Detects: a certificate that is never appended, a lagging replica, a stalled log.
-// Misses: delays before then. Allows: a stall because too many voters have lost their votes.
+// Misses: delays before then.
 
 import type { Checker } from '../../../check/checker.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -15,7 +15,8 @@ export function logCompleteness(): Checker {
     observe: () => undefined,
     unsettled: (world) => {
       isStuck = logReplicasOf(world).length > 0 && !canGrow(world);
-      return isStuck ? undefined : lacking(world);
+      const reason = lacking(world);
+      return reason && world.excused('stalled-log', isStuck) ? undefined : reason;
     },
     marks: () =>
       new Map(isStuck ? [['too many voters of the log had forgotten their votes', 1]] : []),
@@ -27,6 +28,7 @@ function lacking(world: WorldView): string | undefined {
   for (const { index, disk } of replicas) {
     for (const { kind, id, fields } of disk.records()) {
       if (kind !== 'certificate' || fields['made'] === undefined) continue;
+      world.judged();
       const behind = replicas.find((replica) => !replica.disk.get('log.place', `${LOG}/${id}`));
       if (behind === undefined) continue;
       const size = votesOn(behind.disk)?.place ?? 0;

@@ -48,6 +48,7 @@ function agree(world: WorldView, a: Published, b: Published): boolean {
   const holder = world.nodes.find(({ disk }) => (votesOn(disk)?.place ?? 0) >= more.size);
   // Every disk that held the larger tree has been lost.
   if (holder === undefined) return true;
+  world.judged();
   const { sha256 } = world.crypto.primitives;
   const part = { start: 0, end: less.size };
   const proof = consistencyProof(tilesOn(holder.disk, sha256), part, more.size);

@@ -1,7 +1,6 @@
 // Checks that each index of the issuance log has one value, on all nodes and at all times.
 // Detects: different batches appended at one index, by two nodes or by one node twice.
-// Does not check what auditors see, which follows from this. Allows: with a Byzantine voter, honest
-// nodes may diverge, but each must keep its own entries for as long as its disk lasts.
+// With a Byzantine voter, it only checks that each disk keeps its own entries.
 
 import { keyText } from '../../../../core/crdt/record.ts';
 import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
@@ -27,6 +26,7 @@ export function logContent(): Checker {
         const text = batchText(batch);
         const before = contents.get(`${owner}${place}`);
         if (before === undefined) contents.set(`${owner}${place}`, { text, node });
+        else world.judged();
         if (before === undefined || before.text === text) continue;
         const end = `n${node} appends ${text} at ${place}, where n${before.node} has ${before.text}`;
         const invariant = 'no place of the log has two contents';

@@ -1,6 +1,6 @@
 // Checks that everything the log key signs was first durable on a majority of voters.
 // Detects: a writer that counts votes that were never cast or not yet durable.
-// Misses: later disk loss. Allows: one of two voters, if the other was removed.
+// Misses: later disk loss.
 
 import { keyText } from '../../../../core/crdt/record.ts';
 import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
@@ -31,7 +31,9 @@ export function logMajority(): Checker {
       const own = all.filter((voter) => by.has(voter));
       checked += next.batch.entries.length;
       voters = next.batch.voters;
-      if (own.length * 2 > all.length || isLeftAlone(world.nodes[node]!, all, own)) continue;
+      world.judged();
+      if (own.length * 2 > all.length) continue;
+      if (world.excused('last-of-two-voters', isLeftAlone(world.nodes[node]!, all, own))) continue;
       const end = `n${node} signs a log of size ${size}, but of the voters ${all.join()} only ${own.join()} had the batch at ${next.place}`;
       const invariant = 'what the log signs is on the disks of a majority';
       const record = keyText(batchKey(LOG, next.place));

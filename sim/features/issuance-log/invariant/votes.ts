@@ -57,6 +57,7 @@ export function logVotes(): Checker {
       const { node, changes } = seen;
       let broken: Broken | undefined;
       for (const votes of votesIn(changes)) {
+        world.judged();
         if (!instances.has(votes.place)) instances.set(votes.place, { rounds: new Map() });
         const counted = count(instances.get(votes.place)!, votes, world.nodes[node]!.id);
         broken ??= takenBack(stored[node], votes) ?? counted;

@@ -40,6 +40,7 @@ function follow(
     if (effect.kind !== 'respond') continue;
     const command = open.get(effect.request);
     open.delete(effect.request);
+    if (command !== undefined) world.judged();
     const wrong = command && wrongRecallAnswer(command, effect.response, model, now.wallMs);
     if (command !== undefined && wrong !== undefined) {
       const serial = command.serials[0]!;

@@ -40,6 +40,7 @@ export function crlEntries(): Checker {
       const ordered = pending.get(key);
       pending.delete(key);
       const crl = readCrl(input.der);
+      if (ordered && crl) world.judged();
       const error = ordered && crl && errorIn(crl.revoked, ordered);
       if (error === undefined) return undefined;
       const [serial, what] = error;

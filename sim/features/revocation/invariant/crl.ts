@@ -2,8 +2,7 @@
 // CRL lists every revocation that was durable when it was requested. An acknowledged revocation is
 // in every later CRL from the node that wrote it (for a forwarded request, the target node).
 // Detects: CRLs built too early, repeated numbers, stale CRLs. Misses: real DER CRLs, and the CRL
-// of the log's CA. Allows: replaced disks, and an older CRL between a failed signature and the
-// next signed CRL.
+// of the log's CA. Allows: replaced disks.
 
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
@@ -120,6 +119,7 @@ function orders(
   world: WorldView,
 ): Finding | undefined {
   if (effect.kind !== 'build-crl') return undefined;
+  world.judged();
   const { ca, number } = effect;
   const before = numbers.get(ca) ?? 0;
   numbers.set(ca, number);
@@ -199,10 +199,11 @@ function onResponse(
   const listed = typeof body === 'string' ? undefined : readCrl(body);
   if (response.status !== 200 || listed === undefined) return undefined;
   const { acknowledged, failures } = at(node);
-  if (failures > waits.failures || waits.recovered?.has(listed.ca) === false) return undefined;
   // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
   if (waits.acknowledged !== acknowledged) return undefined;
-  return missing(acknowledged, waits.count, listed, node, 'the list it shows', world);
+  const finding = missing(acknowledged, waits.count, listed, node, 'the list it shows', world);
+  const lacksSigner = failures > waits.failures || waits.recovered?.has(listed.ca) === false;
+  return finding && world.excused('stale-crl', lacksSigner) ? undefined : finding;
 }
 
 /** Reports the first of the leading `count` serials that the CRL omits. */
