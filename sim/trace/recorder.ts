@@ -2,9 +2,9 @@
 // checkers that watch its kind, and keeps recent ones to explain violations. The hash covers all
 // observations in order, regardless of which checkers or sinks are attached.
 
-import type { Allowance } from '../check/allowances.ts';
 import type { Checker, CheckerFactory, Finding, Violation } from '../check/checker.ts';
 import { RunningHash } from '../lib/hash.ts';
+import type { Allowance } from '../world/allowances.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import { foldObservation } from './hash.ts';

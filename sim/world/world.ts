@@ -6,11 +6,11 @@ import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { WebRequest } from '../../core/lib/web.ts';
-import type { Allowance } from '../check/allowances.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
+import type { Allowance } from './allowances.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 import type { Command, Cryptography, Policy, Release } from './types.ts';
 
