@@ -37,6 +37,7 @@ import { auditChain } from './features/audit/queries.ts';
 import { Syslog } from './features/audit/syslog.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from './features/ca/authorities.ts';
 import type { CertificateAuthority, OpenedCa } from './features/ca/authority/ca.ts';
+import { rootMetadata } from './features/ca/held-roots.ts';
 import { issuingFrom } from './features/ca/issuers.ts';
 import { localCopies, shareCopies } from './features/ca/key-copies.ts';
 import { warnOfProfiles } from './features/ca/profiles.ts';
@@ -153,8 +154,8 @@ export class ServerNode {
     await this.engine.start(beforeWait);
     await rememberAuthorities(this.store, this.authorities);
     await this.secret.remember(this.store, this.log);
-    const ids = this.config.ca.map(({ id }) => id);
-    const meta = localCopies(ids, this.authorities, this.secret.current);
+    const copies = localCopies(this.config.ca, this.authorities, this.secret.current);
+    const meta = new Map([...copies, ...rootMetadata(this.authorities)]);
     await this.store.commit({ records: [], forget: [], meta });
     await this.shareCopies();
   }

@@ -37,6 +37,18 @@ export function issuingCertificate(call: Call): Outcome {
   return certificate(certificatesIn(chainPem + rootPem)[0]);
 }
 
+/**
+ * GET /ca/ID/parent.cer: the caIssuers target of an intermediate under a new root. It prefers the
+ * cross-certificate, because a client that trusts the new root has no need to fetch anything.
+ */
+export function parentCertificate(call: Call): Outcome {
+  const { chainPem, rootPem, alternate } = requestedCa(call);
+  const [issuing, parent] = certificatesIn(chainPem);
+  const [other, otherParent] = certificatesIn(alternate?.chainPem ?? '');
+  const cross = other === issuing ? otherParent : undefined;
+  return certificate(parent ?? cross ?? certificatesIn(rootPem).at(-1));
+}
+
 /** GET /ca/root.cer: the trust anchor, or the highest certificate that is known here. */
 export function rootCertificate(call: Call): Outcome {
   return certificate(certificatesIn(rootOwner(call).rootPem).at(-1));

@@ -15,6 +15,7 @@ const OPEN = [
   '/ca/default/crl',
   '/ca/issuer.cer',
   '/ca/default/issuer.cer',
+  '/ca/default/parent.cer',
   '/ca/root',
   '/ca/root.cer',
   '/ca/default/root.cer',

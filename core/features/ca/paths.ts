@@ -12,6 +12,8 @@ export const CA_PATHS = {
   /** The issuing certificate, DER. */
   issuer: 'ca/issuer.cer',
   'issuer-of': 'ca/*/issuer.cer',
+  /** The certificate of the issuing certificate's issuer, DER. */
+  'parent-of': 'ca/*/parent.cer',
   /** The trust anchor, PEM and DER. */
   root: 'ca/root',
   /** Every root that the default CA's chains lead to, PEM. */

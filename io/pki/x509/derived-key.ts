@@ -3,7 +3,7 @@
 // Invariant: no randomness.
 
 import { checkPrimeSync, createECDH, createPrivateKey, hkdfSync } from 'node:crypto';
-import { p256, p384 } from '@noble/curves/nist.js';
+import { p256, p384, p521 } from '@noble/curves/nist.js';
 import { toPem } from '../pem.ts';
 import { type CaKey, type CaKeyType, isInMemory, readCaKey } from './keys.ts';
 import { isMlDsa, mlDsaKeyOfSeed, writeMlDsaKey } from './ml-dsa-key.ts';
@@ -13,6 +13,7 @@ import type { Signer } from './signer.ts';
 const CURVES = {
   'ec:P-256': { name: 'prime256v1', crv: 'P-256', noble: p256 },
   'ec:P-384': { name: 'secp384r1', crv: 'P-384', noble: p384 },
+  'ec:P-521': { name: 'secp521r1', crv: 'P-521', noble: p521 },
 } as const;
 type Curve = keyof typeof CURVES;
 

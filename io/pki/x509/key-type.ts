@@ -3,6 +3,7 @@
 export const KEY_TYPES = [
   'ec:P-256',
   'ec:P-384',
+  'ec:P-521',
   'rsa:2048',
   'rsa:3072',
   'rsa:4096',

@@ -41,10 +41,10 @@ test('a key file with broken content is refused', () => {
 });
 
 test('keys of other types are refused by name', () => {
-  const curve = generateKeyPairSync('ec', { namedCurve: 'P-521' }).privateKey;
+  const curve = generateKeyPairSync('ec', { namedCurve: 'secp256k1' }).privateKey;
   refuses(
     curve.export({ type: 'pkcs8', format: 'pem' }) as string,
-    /cannot be of type ec:secp521r1/,
+    /cannot be of type ec:secp256k1/,
   );
   const edwards = generateKeyPairSync('ed448').privateKey;
   refuses(edwards.export({ type: 'pkcs8', format: 'pem' }) as string, /cannot be of type ed448/);

@@ -111,7 +111,11 @@ function importPrivateKey(block: PemBlock): KeyObject {
 
 function typeOf(key: KeyObject): CaKeyType {
   const { namedCurve, modulusLength } = key.asymmetricKeyDetails ?? {};
-  const curves: { readonly [name: string]: string } = { prime256v1: 'P-256', secp384r1: 'P-384' };
+  const curves: { readonly [name: string]: string } = {
+    prime256v1: 'P-256',
+    secp384r1: 'P-384',
+    secp521r1: 'P-521',
+  };
   const names: { readonly [family: string]: string } = {
     ec: `ec:${curves[namedCurve ?? ''] ?? namedCurve}`,
     rsa: `rsa:${modulusLength}`,

@@ -18,12 +18,10 @@ import { refuse } from './refusal.ts';
 /** The maximum length of a common name or organization, in characters (RFC 5280 appendix A.1). */
 export const MAX_NAME_PART = 64;
 
+export type NameParts = { readonly [part in SubjectPart | 'commonName']?: string | undefined };
+
 /** DER of a name with the parts that are given, the common name last. */
-export function encodeName(
-  parts: {
-    readonly [part in SubjectPart | 'commonName']?: string;
-  },
-): Uint8Array {
+export function encodeName(parts: NameParts): Uint8Array {
   const attributes = ([...SUBJECT_PARTS, 'commonName'] as const)
     .filter((type) => parts[type] !== undefined)
     .map((type) => {

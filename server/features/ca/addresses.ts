@@ -37,13 +37,14 @@ export function successorAddresses(
   config: Config,
   { crlUrl }: CaConfig,
   id: string,
-): Pick<CaAddresses, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> {
+): Pick<CaAddresses, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> & { readonly parentUrl?: string } {
   const base = baseOf(crlUrl) ?? listenerOf(config);
   if (base === undefined) return {};
   return {
     crlUrl: caUrl(base, 'crl-of', id),
     issuerUrl: caUrl(base, 'issuer-of', id),
     rootCrlUrl: caUrl(base, 'root-crl-of', id),
+    parentUrl: caUrl(base, 'parent-of', id),
   };
 }
 

@@ -10,6 +10,8 @@ import { readableCertificates } from './authority/chain-record.ts';
 import type { KeyCopy } from './authority/create.ts';
 import { copyOf } from './authority/replaced-key.ts';
 import type { Authorities } from './issuers.ts';
+import { weakerProtection } from './key-protection.ts';
+import type { CaConfig } from './settings/cas.ts';
 
 /** The metadata entry `ca-key/ID` holds this node's copy, as JSON. */
 const LOCAL = 'ca-key/';
@@ -27,13 +29,16 @@ export function localCopy(id: string, meta: ReadonlyMap<string, string>): KeyCop
   return text === undefined ? undefined : JSON.parse(text);
 }
 
-/** The metadata with this node's copies. The copy of a key that has moved to a token is dropped. */
+/** The metadata with this node's copies. It omits a key that is in a token, or that a copy would weaken. */
 export function localCopies(
-  ids: readonly string[],
+  cas: readonly CaConfig[],
   authorities: Authorities,
   secret: ClusterSecret,
 ): Map<string, string> {
-  const copies = ids.map((id) => [id, copyOf(authorities.get(id)!.issuer, secret)] as const);
+  const copies = cas.map(({ id }) => {
+    const copy = copyOf(authorities.get(id)!.issuer, secret);
+    return [id, weakerProtection(cas, id, secret) ? { pem: copy.pem } : copy] as const;
+  });
   return new Map(copies.map(([id, copy]) => [LOCAL + id, JSON.stringify(copy)]));
 }
 

@@ -108,7 +108,7 @@ const revoked = { status: 'revoked', since: formatTime(Date.now() - 60_000), rea
 const ca = opened('first');
 const leaf = issued(ca);
 
-for (const type of ['ec:P-256', 'ec:P-384', 'rsa:2048', 'ed25519'] as const) {
+for (const type of ['ec:P-256', 'ec:P-384', 'ec:P-521', 'rsa:2048', 'ed25519'] as const) {
   test(`openssl trusts the responder of a CA with a key of type ${type}`, async () => {
     const own = opened(type.replace(':', '-'), type);
     const { file, serial } = issued(own);

@@ -12,6 +12,7 @@ import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
 import { deriveSecret } from '../../../../io/pki/x509/signer.ts';
+import { alternateChain } from './chain.ts';
 import { type ChainLimits, chainLimits } from './chain-limits.ts';
 import type { ChainWarning } from './chain-warnings.ts';
 import type { CaConfig } from './config.ts';
@@ -99,7 +100,8 @@ export function openCa(config: CaConfig, caContext: CaContext): OpenedCa {
 
 /** Builds a CA from its loaded files. */
 export function buildAuthority(config: CaConfig, files: CaFiles): CertificateAuthority {
-  const { issuer, parents, alternate, rootList, created } = files;
+  const { issuer, parents, rootList, created } = files;
+  const alternate = alternateChain(issuer.certificate, files);
   const all = [issuer.certificate, ...parents];
   const top = all.at(-1)!;
   const spkiHashes = new Set(
@@ -116,9 +118,7 @@ export function buildAuthority(config: CaConfig, files: CaFiles): CertificateAut
     chainPem: chainOf(all).map(certificatePem).join(''),
     rootPem: isSelfIssued(top) ? certificatePem(top) : undefined,
     alternate: alternate && {
-      chainPem: chainOf([issuer.certificate, ...alternate])
-        .map(certificatePem)
-        .join(''),
+      chainPem: chainOf(alternate).map(certificatePem).join(''),
       rootPem: certificatePem(alternate.at(-1)!),
       expiresMs: Math.min(...alternate.map(({ notAfterMs }) => notAfterMs)),
     },

@@ -13,6 +13,7 @@ import {
   readSubjectKeyIdentifier,
 } from '../../../../io/pki/x509/extension-reader.ts';
 import { readPublicKey } from '../../../../io/pki/x509/public-key.ts';
+import { formatDate } from '../../../../io/printable.ts';
 import { requiredPolicies } from './chain-policies.ts';
 import { pinnedSerial } from './reissue.ts';
 
@@ -37,6 +38,14 @@ export function chainWarnings(
     ...chainErrors(chain, nowMs),
     ...applied([extensionWarning, keyWarning, nameWarning], chain),
   ];
+}
+
+/** The same for a chain that is being installed, and which parents expire before the intermediate. */
+export function newChainWarnings(
+  chain: readonly Certificate[],
+  nowMs: number,
+): readonly ChainWarning[] {
+  return [...chainWarnings(chain, nowMs), ...applied([earlyExpiryWarning], chain)];
 }
 
 /** What fails path validation (RFC 5280 §6.1) in any client. Throws Refusal or DerError. */
@@ -90,6 +99,16 @@ function timeWarning(
   return { message: `is not valid until ${new Date(notBeforeMs).toISOString()}`, fix };
 }
 
+function earlyExpiryWarning(
+  { notAfterMs }: Certificate,
+  _: number,
+  [issuing]: readonly Certificate[],
+): ChainWarning | undefined {
+  if (notAfterMs >= issuing!.notAfterMs) return undefined;
+  const message = `expires on ${formatDate(notAfterMs)}, before the intermediate`;
+  return { message, fix: 'have it renewed, or switch to another root by then' };
+}
+
 function extensionWarning({ extensions, issuer, subject }: Certificate): ChainWarning | undefined {
   const isRoot = equalBytes(issuer, subject);
   const wanted = [
@@ -106,12 +125,17 @@ function extensionWarning({ extensions, issuer, subject }: Certificate): ChainWa
   return { message, fix: 'reissue it with the missing extensions' };
 }
 
-function lengthWarning({ extensions }: Certificate, below: number): ChainWarning | undefined {
+/** How many intermediate CAs may follow this certificate. */
+export function pathLengthLimit({ extensions }: Certificate): number {
   const constraints = findExtension(extensions, 'basicConstraints');
-  const maxPathLength = constraints && readBasicConstraints(constraints.value).pathLength;
-  if (maxPathLength === undefined || maxPathLength >= below) return undefined;
+  return (constraints && readBasicConstraints(constraints.value).pathLength) ?? Infinity;
+}
+
+function lengthWarning(certificate: Certificate, below: number): ChainWarning | undefined {
+  const maxPathLength = pathLengthLimit(certificate);
+  if (maxPathLength >= below) return undefined;
   const message = `allows ${maxPathLength} intermediate CAs below it but has ${below}, so clients reject the chain`;
-  return { message, fix: 'reissue it with a larger pathLenConstraint' };
+  return { message, fix: 'have the intermediate signed by a CA higher in the chain' };
 }
 
 function policyWarning(

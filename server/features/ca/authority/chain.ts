@@ -25,7 +25,7 @@ import { CaError, type CaPaths, rootBeside } from './config.ts';
 export interface Chain {
   /** The known parent certificates, nearest first. */
   readonly parents: readonly Certificate[];
-  /** The parents on a second path, to another root. */
+  /** The parents on a second path, to another root. See also `crossSignedIntermediate`. */
   readonly alternate: readonly Certificate[] | undefined;
   /** Problems that clients would have with the chain at this time. */
   readonly warnings: (nowMs: number) => readonly ChainWarning[];
@@ -76,19 +76,54 @@ export function findParentChains(
     const forks = known.filter((each) => each !== parents[at] && isSignedBy(lower, each));
     return forks.map((fork) => [...parents.slice(0, at), fork, ...findParents(fork, known)]);
   });
-  const alternate = others.find((path) => {
+  const crossSigned = known
+    .filter(
+      ({ spki, subject }) => equalBytes(spki, issuing.spki) && isSameName(subject, issuing.subject),
+    )
+    .map((each) => [each, ...findParents(each, known)])
+    .filter((path) => parents.length > 0 && path.length > 1);
+  const alternate = [...others, ...crossSigned].find((path) => {
     const root = path.at(-1)!;
     return isSelfIssued(root) && !isSignedBy(top, root);
   });
   return { parents, alternate };
 }
 
-/** The certificates of an intermediate's parent, a self-signed one first. */
-export function parentsOf({
-  parents: ancestors,
-  alternate = [],
-}: Partial<Chain>): readonly Certificate[] {
-  const parents = [ancestors?.[0], alternate[0]].filter((each) => each !== undefined);
+/**
+ * If two CAs have certified the issuing key, `alternate` starts with that second certificate. It
+ * takes the place of the issuing certificate in the alternate chain.
+ */
+export function crossSignedIntermediate({
+  parents,
+  alternate,
+}: Partial<Chain>): Certificate | undefined {
+  const [parent, first] = [parents?.[0], alternate?.[0]];
+  return parent && first && !equalBytes(parent.spki, first.spki) ? first : undefined;
+}
+
+/** The complete alternate chain, from a certificate for the issuing key up to the root. */
+export function alternateChain(
+  issuing: Certificate,
+  chains: Partial<Chain>,
+): readonly Certificate[] | undefined {
+  const { alternate } = chains;
+  return alternate && (crossSignedIntermediate(chains) ? alternate : [issuing, ...alternate]);
+}
+
+/** Whether the default chain leads to the older of two roots: it is longer, or its root is older. */
+export function leadsToOldRoot(chains: Partial<Chain>): boolean {
+  const { parents = [], alternate } = chains;
+  if (alternate === undefined) return false;
+  const longerBy = parents.length - alternate.length + (crossSignedIntermediate(chains) ? 1 : 0);
+  return (longerBy || alternate.at(-1)!.notBeforeMs - parents.at(-1)!.notBeforeMs) > 0;
+}
+
+/** The certificates of an intermediate's parent, a self-signed one first. Of two parents, the newer counts. */
+export function parentsOf(chains: Partial<Chain>): readonly Certificate[] {
+  const { parents: ancestors = [], alternate = [] } = chains;
+  if (crossSignedIntermediate(chains))
+    return [leadsToOldRoot(chains) ? alternate[1]! : ancestors[0]!];
+  const parents = [ancestors[0], alternate[0]].filter((each) => each !== undefined);
   return parents.sort((a, b) => Number(isSelfIssued(b)) - Number(isSelfIssued(a)));
 }
 

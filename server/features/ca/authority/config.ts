@@ -6,9 +6,10 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import type { KeyAccess } from '../../../../io/pki/signer/password.ts';
 import { keyFolder } from '../../../../io/pki/signer/token-uri.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
+import type { NameParts } from '../../../../io/pki/x509/name.ts';
 
 /** One `[[ca]]` entry. */
-export interface CaConfig extends KeyAccess {
+export interface CaConfig extends KeyAccess, NameParts {
   readonly id: string;
   /** The issuing key: a file or a PKCS#11 URI. */
   readonly keyFile: string;
@@ -23,7 +24,6 @@ export interface CaConfig extends KeyAccess {
   readonly validityDays: number;
   readonly caValidityYears: number;
   readonly commonName: string;
-  readonly organization?: string;
   /** For a new CA: the only domains and networks that it may certify. */
   readonly nameConstraints?: readonly string[];
   readonly crlUrl?: string;
@@ -36,7 +36,7 @@ export interface CaConfig extends KeyAccess {
   /** The URLs of a successor CA (issuers.ts), by its id. */
   readonly successorAddresses?: (
     id: string,
-  ) => Pick<CaConfig, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'>;
+  ) => Pick<CaConfig, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> & { readonly parentUrl?: string };
 }
 
 export interface CaPaths extends KeyAccess {

@@ -244,14 +244,10 @@ function caParts(
   commonName: string,
   key: Signer,
 ): CaPlanParts {
-  const { organization } = config;
   const notBeforeMs = floorToSecond(caContext.nowMs - CLOCK_GRACE_MS);
   return {
     serial: positiveSerial(caContext.random(16)),
-    subject: encodeName({
-      ...(organization !== undefined && organization !== '' && { organization }),
-      commonName,
-    }),
+    subject: encodeName({ ...config, commonName }),
     notBeforeMs,
     notAfterMs: notBeforeMs + lifetimeMs(config),
     publicKey: key.publicKey,

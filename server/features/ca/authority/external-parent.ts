@@ -3,6 +3,7 @@
 // Invariant: the key of a pending request leaves this process only sealed.
 
 import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { SUBJECT_PARTS } from '../../../../core/lib/x509.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import {
   type Certificate,
@@ -16,7 +17,7 @@ import {
 } from '../../../../io/pki/x509/extensions.ts';
 import { keyIdOf } from '../../../../io/pki/x509/issuer.ts';
 import { signCsr } from '../../../../io/pki/x509/make-csr.ts';
-import { encodeName } from '../../../../io/pki/x509/name.ts';
+import { commonNamesOf, encodeName } from '../../../../io/pki/x509/name.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { findParentChains, isSignedBy } from './chain.ts';
 import type { CertFile } from './checks.ts';
@@ -35,8 +36,7 @@ export const CSR_LABEL = 'CERTIFICATE REQUEST';
 
 /** A request in PEM for a CA that has no certificate yet. */
 export function firstRequest(config: CaConfig, key: Signer): string {
-  const { commonName, organization } = config;
-  return request(key, encodeName({ ...(organization && { organization }), commonName }), [
+  return request(key, encodeName(config), [
     basicConstraintsCa(0),
     keyUsage(CA_KEY_USAGES),
     subjectKeyIdentifier(keyIdOf(key.publicKey.bits)),
@@ -56,7 +56,11 @@ export function nextRequest(
     return request(key, certificate.subject, successorExtensions(certificate, keyId));
   }
   const { subject } = successorParts(history, newKey, config, caContext);
-  return request(newKey, subject, successorExtensions(certificate, keyIdOf(newKey.publicKey.bits)));
+  // A new parent may demand fields that the CA's name lacks. Its organization has a default value.
+  const isConfigured = SUBJECT_PARTS.some((part) => part !== 'organization' && config[part]);
+  const commonName = commonNamesOf(subject, 'the name').at(-1);
+  const name = isConfigured ? encodeName({ ...config, commonName }) : subject;
+  return request(newKey, name, successorExtensions(certificate, keyIdOf(newKey.publicKey.bits)));
 }
 
 /** The keys for which a certificate can be imported: pending ones, then the CA's. Throws CaError. */

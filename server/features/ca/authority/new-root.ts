@@ -1,7 +1,9 @@
 // Moves a CA to a new root. The old root cross-signs the new one, so an intermediate under the new
 // root has two chains. The cross-signed chain is the default until the operator switches.
-// Invariant: until that switch, the default chain verifies for clients that trust either root.
+// If a path length constraint rules that out, the old root cross-signs the intermediate instead.
+// Invariant: until the switch, the default chain verifies for clients that trust the old root.
 
+import { equalBytes } from '../../../../core/lib/bytes.ts';
 import {
   type Certificate,
   formatSubject,
@@ -9,10 +11,12 @@ import {
 } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { authorityKeyIdentifier, certificatePolicies } from '../../../../io/pki/x509/extensions.ts';
-import { keyIdOf, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { type Issuer, keyIdOf, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import { alternateChain, leadsToOldRoot } from './chain.ts';
+import { pathLengthLimit } from './chain-warnings.ts';
 import { type CaConfig, CaError } from './config.ts';
 import { type CaContext, type CaFiles, lifetimeMs } from './create.ts';
 import { generationsOf, tagOf } from './issuers.ts';
@@ -30,16 +34,23 @@ export function newRoot(
   config: CaConfig,
   caContext: CaContext,
   { rootKey, key }: { readonly rootKey: Signer; readonly key: CaKey },
+  heldRoots: readonly Certificate[] = [],
 ): Proposal {
   const previous = files.issuer.certificate;
   const parts = successorParts(history, key, config, caContext);
   const taken = generationsOf(history).flatMap(({ parents }) =>
     parents.map(({ subject }) => subject),
   );
+  const oldChain = isSelfIssued(previous) ? [previous] : files.parents;
+  const crossSignsRoot = allowsCrossSignedRoot(oldChain, heldRoots);
   const rootPlan = planRoot({
     ...parts,
     serial: positiveSerial(caContext.random(16)),
     subject: datedName(old.certificate.subject, [...taken, parts.subject], caContext.nowMs),
+    // Of two chains with the same length, only the roots' dates show which is the new one.
+    notBeforeMs: crossSignsRoot
+      ? parts.notBeforeMs
+      : Math.max(parts.notBeforeMs, old.certificate.notBeforeMs + 1000),
     notAfterMs: parts.notAfterMs + lifetimeMs(config),
     publicKey: rootKey.publicKey,
   });
@@ -49,6 +60,31 @@ export function newRoot(
     configured.length > 0 ? configured : inheritedConstraints(previous, old.certificate);
   const plan = { ...rootPlan, extensions: [...rootPlan.extensions, ...constraints] };
   const root = makeIssuer(rootKey, signed(plan, { key: rootKey }).der);
+  const id = `${config.id}.${tagOf(keyIdOf(key.publicKey.bits))}`;
+  const { rootCrlUrl: crlUrl, parentUrl: issuerUrl } = config.successorAddresses?.(id) ?? {};
+  const urls = urlExtensions({ ...(crlUrl && { crlUrl }), ...(issuerUrl && { issuerUrl }) });
+  const oldUrls = extensionsOf(previous, URL_EXTENSIONS);
+  const extensions = previous.extensions.filter(({ oid }) => oid !== OID.nameConstraints);
+  const certifyKey = (parent: Issuer, parentUrls: readonly Uint8Array[]): Certificate => {
+    const own = { ...parts, serial: positiveSerial(caContext.random(16)) };
+    return signed(
+      planSuccessor({ ...previous, extensions }, parent, own, [...parentUrls, ...constraints]),
+      parent,
+    );
+  };
+  const issuing = certifyKey(root, urls);
+  const lists = [signRootCrl(root, caContext.nowMs)];
+  // Once the old root has expired, its cross-signature helps no client.
+  if (old.certificate.notAfterMs <= caContext.nowMs) {
+    return { key, lists, certificates: [issuing, root.certificate], changesRoot: true };
+  }
+  if (!crossSignsRoot) {
+    return {
+      key,
+      lists,
+      certificates: [certifyKey(old, oldUrls), ...oldChain, issuing, root.certificate],
+    };
+  }
   const cross = signed(
     {
       ...plan,
@@ -59,54 +95,47 @@ export function newRoot(
         ...plan.extensions,
         authorityKeyIdentifier(old.keyId),
         certificatePolicies('anyPolicy'),
-        ...extensionsOf(previous, URL_EXTENSIONS),
+        ...oldUrls,
       ],
     },
     old,
   );
-  const id = `${config.id}.${tagOf(keyIdOf(key.publicKey.bits))}`;
-  const crlUrl = config.successorAddresses?.(id).rootCrlUrl;
-  const extensions = previous.extensions.filter(({ oid }) => oid !== OID.nameConstraints);
-  const own = [...urlExtensions(crlUrl === undefined ? {} : { crlUrl }), ...constraints];
-  const issuing = signed(planSuccessor({ ...previous, extensions }, root, parts, own), root);
-  const oldChain = isSelfIssued(previous) ? [previous] : files.parents;
-  // Once the old root has expired, its cross-signature helps no client.
-  const bridge = cross.notAfterMs > caContext.nowMs ? [cross, ...oldChain] : [];
-  return {
-    key,
-    certificates: [issuing, ...bridge, root.certificate],
-    lists: [signRootCrl(root, caContext.nowMs)],
-    changesRoot: bridge.length === 0,
-  };
+  return { key, lists, certificates: [issuing, cross, ...oldChain, root.certificate] };
 }
 
 /** Makes the chain to the new root the default, or with `isBack` the cross-signed one. */
 export function switchRoot(files: CaFiles, isBack: boolean): Proposal {
-  const { issuer, parents: ancestors, alternate } = files;
+  const { issuer, parents } = files;
+  const alternate = alternateChain(issuer.certificate, files);
   if (alternate === undefined) {
     throw new CaError(
       'this CA has only one root; add another with akamu ca new-root or akamu ca import',
     );
   }
-  const parents = isCrossSigned(files) === isBack ? [ancestors, alternate] : [alternate, ancestors];
-  const certificates = [issuer.certificate, ...parents.flat()] as const;
-  return { key: issuer.key, certificates, lists: [], changesRoot: true };
+  const current = [issuer.certificate, ...parents];
+  const chains = leadsToOldRoot(files) === isBack ? [current, alternate] : [alternate, current];
+  const [issuing, ...rest] = new Set(chains.flat());
+  return { key: issuer.key, certificates: [issuing!, ...rest], lists: [], changesRoot: true };
 }
 
 /** Throws CaError while an earlier change of root is unfinished, as a CA has at most two chains. */
 export function requireSwitched(files: CaFiles): void {
-  if (!isCrossSigned(files)) return;
+  if (!leadsToOldRoot(files)) return;
   const next = formatSubject(files.alternate!.at(-1)!);
   throw new CaError(
     `this CA is still moving to the root ${next}; finish with akamu ca switch-root`,
   );
 }
 
-/** Whether the default chain leads to the older of two roots: it is longer, or its root is older. */
-function isCrossSigned({ parents, alternate }: CaFiles): boolean {
-  if (alternate === undefined) return false;
-  const olderByMs = alternate.at(-1)!.notBeforeMs - parents.at(-1)!.notBeforeMs;
-  return (parents.length - alternate.length || olderByMs) > 0;
+/** Whether one more CA fits below these parents, also for clients with an earlier root certificate. */
+function allowsCrossSignedRoot(
+  parents: readonly Certificate[],
+  heldRoots: readonly Certificate[],
+): boolean {
+  return parents.every((parent, index) => {
+    const earlier = heldRoots.filter(({ spki }) => equalBytes(spki, parent.spki));
+    return [parent, ...earlier].every((each) => pathLengthLimit(each) >= index + 2);
+  });
 }
 
 function inheritedConstraints(...certificates: readonly Certificate[]): readonly Uint8Array[] {

@@ -37,7 +37,7 @@ function request(options: readonly string[]): Uint8Array {
 }
 
 function defineTests(): void {
-  for (const type of ['ec:P-256', 'ec:P-384', 'rsa:2048', 'ed25519'] as const) {
+  for (const type of ['ec:P-256', 'ec:P-384', 'ec:P-521', 'rsa:2048', 'ed25519'] as const) {
     test(`openssl accepts chain, leaf and CRL of a CA with an ${type} key`, () =>
       interoperates(type));
   }

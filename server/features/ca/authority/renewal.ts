@@ -20,7 +20,7 @@ import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { commonNamesOf, MAX_NAME_PART, withCommonName } from '../../../../io/pki/x509/name.ts';
 import { formatDate } from '../../../../io/printable.ts';
-import { parentsOf } from './chain.ts';
+import { crossSignedIntermediate, leadsToOldRoot, parentsOf } from './chain.ts';
 import { openKey } from './checks.ts';
 import { type CaConfig, CaError } from './config.ts';
 import { type CaContext, type CaFiles, lifetimeMs, rootAddresses } from './create.ts';
@@ -77,7 +77,7 @@ export function beginCeremony(
   }
   throw new CaError(
     `${rootKeyFile}: this key does not belong to the intermediate CA's issuer, ` +
-      `${formatIssuer(certificate)}; pass that key with --root-key FILE`,
+      `${formatSubject(parentsOf(latest)[0]!)}; pass that key with --root-key FILE`,
   );
 }
 
@@ -89,6 +89,13 @@ export function renew(
   { newKey, renewsRoot = false }: RenewalOptions = {},
 ): Proposal {
   const { files } = ceremony;
+  const isCrossSigned = crossSignedIntermediate(files) !== undefined;
+  if (isCrossSigned && leadsToOldRoot(files)) {
+    throw new CaError(
+      'both roots have signed this intermediate; finish with akamu ca switch-root first, or go ' +
+        'back to the old root alone with akamu ca csr and akamu ca import',
+    );
+  }
   const old = files.issuer.certificate;
   const serial = positiveSerial(caContext.random(16));
   const wantedMs = floorToSecond(caContext.nowMs) + lifetimeMs(config);
@@ -115,7 +122,9 @@ export function renew(
           { ...successorParts(ceremony.history, newKey, config, caContext), notAfterMs },
           parentPointers(ceremony, config),
         );
-  const parents = isSelfIssued(old) ? [old] : [...files.parents, ...(files.alternate ?? [])];
+  // The old root's certificate for the intermediate cannot be renewed with the new root's key.
+  const alternate = isCrossSigned ? [] : (files.alternate ?? []);
+  const parents = isSelfIssued(old) ? [old] : [...files.parents, ...alternate];
   const replaced = (each: Certificate): Certificate =>
     equalBytes(each.der, ceremony.root.certificate.der) ? root.certificate : each;
   const hasList = !isSelfIssued(old) && (isOwnRoot(root) || files.rootList !== undefined);

@@ -40,7 +40,10 @@ export function withHistory(
   const key =
     secret && first.key !== undefined ? unsealKey(secret, original, first.key) : undefined;
   if (secret === undefined || key === undefined) {
-    throw refusal(paths, 'the previous key is in a token, or the cluster secret is missing');
+    throw refusal(
+      paths,
+      'the previous key is in a token or has its own password, or the cluster secret is missing',
+    );
   }
   const copy = copyOf(files.issuer, secret);
   const next = later.some(({ pem }) => pem.includes(copy.pem)) ? undefined : copy;

@@ -11,6 +11,7 @@ import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { chainConstraintError } from '../../../../core/lib/names/name-constraints.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { buildAuthority, type CertificateAuthority } from './ca.ts';
@@ -22,6 +23,8 @@ export interface Change {
   readonly next: CaFiles;
   /** The operator has asked for a root that clients may not trust yet. */
   readonly changesRoot: boolean;
+  /** Root certificates that clients may have installed earlier. */
+  readonly heldRoots: readonly Certificate[];
   /** The name in the server's own certificate, if this CA issues it. */
   readonly ownName: Identifier | undefined;
 }
@@ -61,6 +64,15 @@ export async function tryLeaves(
     throw new CaError(
       `with the new chain, clients would reject ${which} certificates for ${name.value} ` +
         `(${reason}); check its name constraints, key usages and critical extensions`,
+    );
+  }
+  for (const { der, serial } of change.changesRoot ? [] : change.heldRoots) {
+    const held = toPem('CERTIFICATE', der);
+    const reason = await rejection(after, after.chainPem, held);
+    if (reason === undefined || (await rejection(before, before.chainPem, held))) continue;
+    throw new CaError(
+      `clients that still have the earlier root certificate ${serial} would reject the new chain ` +
+        `(${reason}); once they all have the current one, use akamu ca import --new-root`,
     );
   }
 }

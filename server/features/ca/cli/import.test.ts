@@ -13,13 +13,18 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toHex } from '../../../../core/lib/bytes.ts';
+import { SCHEMA } from '../../../../core/modules.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { parseCertificate, signCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
+import { basicConstraintsCa } from '../../../../io/pki/x509/extensions.ts';
 import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { OID } from '../../../../io/pki/x509/oids.ts';
+import { openSqlite } from '../../../../io/store/sql/sqlite.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
@@ -30,6 +35,7 @@ import type { LaterFile } from '../authority/create.ts';
 import { importableKeys } from '../authority/external-parent.ts';
 import { planRenewal } from '../authority/reissue.ts';
 import { leafOf } from '../authority/testing/leaf.ts';
+import { rootMetadata } from '../held-roots.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-import-'));
 const members: Member[] = [];
@@ -42,6 +48,8 @@ const CONSTRAINED = [
   '1.3.6.1.4.1.32473.9=DER:05:00',
 ];
 
+const PATH_LENGTH_1 = { extensions: ['basicConstraints=critical,CA:TRUE,pathlen:1'] };
+
 test.after(async () => {
   for (const member of members) await member.close();
   rmSync(directory, { recursive: true });
@@ -51,6 +59,8 @@ test.after(async () => {
 class Host {
   readonly pki: OpensslPki;
   root = '';
+  /** More lines for [ca]. */
+  settings = '';
   keyUri: string | undefined;
   #port: number | undefined;
 
@@ -92,7 +102,7 @@ class Host {
     const admin = this.#port ? `127.0.0.1:${this.#port}` : `unix:${pki.path('none.sock')}`;
     const files = `key_file = "${this.keyUri ?? pki.path('ca/key.pem')}"\ncert_file = "${pki.path('ca/cert.pem')}"`;
     const node = `base_url = "https://ca.test"\n[database]\nurl = "sqlite://${pki.path('a.db')}"`;
-    const text = `${node}\n[admin]\nlisten_addr = "${admin}"\n[ca]\n${files}\n`;
+    const text = `${node}\n[admin]\nlisten_addr = "${admin}"\n[ca]\n${files}\n${this.settings}\n`;
     writeFileSync(pki.path('akamu.toml'), text);
     const words = line.split(' ').map((word) => word.replace(/^@/, `${pki.directory}/`));
     return runCommand(['ca', ...words, '--config', pki.path('akamu.toml')]);
@@ -379,6 +389,64 @@ test('a new root serves clients of either root, before and after the switch', as
   await host.succeeds('renew --root-key @next.key --new-key');
   const rekeyed = await host.latest();
   assert.ok(rekeyed.id !== bridged.id && host.accepts(rekeyed) && host.accepts(rekeyed, root));
+});
+
+test('a root with pathlen:1 cross-signs the intermediate, and both roots verify', async () => {
+  const host = Host.under('pathlen', PATH_LENGTH_1);
+  await host.start();
+  // The new root starts a second after the old one.
+  await setTimeout(1000);
+  const { out: root } = await host.succeeds(
+    'new-root --root-key @root.key --new-root-key @next.key',
+  );
+  const moving = await host.latest();
+  assert.ok(host.accepts(moving) && host.accepts(moving, root, moving.alternate!.chainPem));
+  assert.ok(isCrlSignedBy(moving.rootList!, parseCertificate(fromPem(root)[0]!.der)));
+  await host.refuses('renew --root-key @next.key --new-key', /switch-root first/);
+
+  for (const _ of [1, 2]) await host.succeeds('switch-root');
+  const switched = await host.latest();
+  assert.ok(host.accepts(switched, root) && host.accepts(moving, root, switched.chainPem));
+  assert.is(switched.alternate!.chainPem, moving.chainPem);
+  await host.succeeds('switch-root --back');
+  assert.is((await host.latest()).chainPem, moving.chainPem);
+  await host.succeeds('switch-root');
+  await host.succeeds('renew --root-key @next.key --new-key');
+  assert.ok(host.accepts(await host.latest(), root));
+});
+
+test('a new chain must suit the root that clients hold, even after it was reissued', async () => {
+  const host = Host.under('reissued', PATH_LENGTH_1);
+  const store = await openSqlite(SCHEMA, host.pki.path('a.db'));
+  const meta = rootMetadata(new Map([['default', { ...(await host.latest()), successors: [] }]]));
+  await store.commit({ records: [], forget: [], meta });
+  await store.close();
+  const old = parseCertificate(fromPem(host.root)[0]!.der);
+  const extensions = old.extensions.map(({ oid, bytes }) =>
+    oid === OID.basicConstraints ? basicConstraintsCa(2) : bytes,
+  );
+  const plan = { ...old, serial: Uint8Array.of(2), extensions };
+  const reissued = signCertificate(plan, readKeyFile('key', host.pki.path('root.key'))!);
+  writeFileSync(host.pki.path('ca/root.pem'), toPem('CERTIFICATE', reissued));
+  await host.start();
+
+  host.pki.certify('policy', { by: 'root' });
+  await host.request('', { by: 'policy' });
+  await host.refuses('import @signed.pem --chain @policy.pem', /earlier root .*path length/s);
+  await host.succeeds('new-root --root-key @root.key --new-root-key @next.key');
+  assert.ok(host.accepts(await host.latest()));
+});
+
+test('a request for a first or a new key has the configured subject fields', async () => {
+  const [first, running] = [new Host('subject'), Host.under('new-subject', {})];
+  first.pki.certify('root');
+  await running.start();
+  for (const host of [first, running]) {
+    host.settings = 'country = "DE"\nstate = "S"\nlocality = "L"\norganizational_unit = "U"';
+    await host.request(' --new-key', {});
+    const { subject } = new X509Certificate(host.read('signed.pem'));
+    assert.match(subject, /^C=DE\nST=S\nL=L\nO=ACME Server\nOU=U\nCN=/);
+  }
 });
 
 test.run();

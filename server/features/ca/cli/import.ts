@@ -8,6 +8,7 @@ import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { show, warn } from '../../../cli/server-command.ts';
+import { newChainWarnings } from '../authority/chain-warnings.ts';
 import { type CertFile, openKey, readCertFile } from '../authority/checks.ts';
 import { CaError, caPaths } from '../authority/config.ts';
 import {
@@ -75,7 +76,7 @@ async function request(session: CaSession): Promise<string> {
   return pem;
 }
 
-function importFirst({ ca, caContext, values }: CaCommand, file: CertFile): Installed {
+function importFirst({ ca, caContext, values, context }: CaCommand, file: CertFile): Installed {
   const key = openKey('key_file', ca.keyFile, ca);
   if (key === undefined || values.has('key')) {
     throw new CaError(
@@ -84,7 +85,14 @@ function importFirst({ ca, caContext, values }: CaCommand, file: CertFile): Inst
   }
   const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
   const proposal = importChain(file, [key], [], roots);
-  const { notAfterMs } = verify(proposal, undefined, caContext.nowMs).issuer.certificate;
+  const { issuer, parents } = verify(proposal, undefined, caContext.nowMs);
+  for (const { message, fix } of newChainWarnings(
+    [issuer.certificate, ...parents],
+    caContext.nowMs,
+  )) {
+    warn(context, `${message}; ${fix}`);
+  }
+  const { notAfterMs } = issuer.certificate;
   const output = textOption(values, 'output') ?? ca.certFile;
   saveChain(output, proposal);
   return { ca: ca.id, notAfterMs, hasNewKey: false, file: output };

@@ -33,6 +33,7 @@ import { SERIAL_DIGITS, serialOf } from './serial.ts';
 import {
   type CaSession,
   canReplicate,
+  heldRoots,
   type Installed,
   install,
   installedText,
@@ -127,7 +128,13 @@ export async function createRoot(values: OptionValues, context: Context): Promis
   const key = newIntermediateKey(session);
   const ceremony = ceremonyOf(session);
   const rootKey = newRootKey(session, location);
-  const proposal = newRoot(ceremony, session.ca, session.caContext, { rootKey, key });
+  const proposal = newRoot(
+    ceremony,
+    session.ca,
+    session.caContext,
+    { rootKey, key },
+    await heldRoots(session),
+  );
   const installed = await install(session, proposal);
   const root = proposal.certificates.at(-1)!;
   const rootPem = toPem('CERTIFICATE', root.der);

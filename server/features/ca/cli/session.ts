@@ -10,6 +10,7 @@ import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.
 import { toPem } from '../../../../io/pki/pem.ts';
 import { keyName } from '../../../../io/pki/signer/key-name.ts';
 import { createSigner } from '../../../../io/pki/signer/open.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
 import { type CaKey, generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
@@ -24,7 +25,7 @@ import { hostOf } from '../addresses.ts';
 import { certifiedUrl, peekCaFiles, plainConfig } from '../authorities.ts';
 import { saveCertificates, saveKey } from '../authority/cert-file.ts';
 import { rootCrlSigner } from '../authority/chain.ts';
-import { chainWarnings } from '../authority/chain-warnings.ts';
+import { newChainWarnings } from '../authority/chain-warnings.ts';
 import { openKey } from '../authority/checks.ts';
 import { firstSecret } from '../authority/cluster-secret-file.ts';
 import { type CaConfig, CaError, caPaths } from '../authority/config.ts';
@@ -42,7 +43,9 @@ import {
 import { withRevocations } from '../authority/revoked-key.ts';
 import { CRL_LABEL } from '../authority/root-list.ts';
 import { tryLeaves } from '../authority/trial-leaves.ts';
+import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';
+import { weakerProtection } from '../key-protection.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 
 /** One command's view of a CA's settings. */
@@ -131,14 +134,25 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   const ownName = url === undefined ? undefined : hostOf(url);
   const { changesRoot = false } = proposal;
   await tryLeaves(
-    { current: latestGeneration(history), next, changesRoot, ownName },
+    {
+      current: latestGeneration(history),
+      next,
+      changesRoot,
+      ownName,
+      heldRoots: await heldRoots(session),
+    },
     ca,
     caContext,
   );
   const { certificate } = next.issuer;
-  for (const { message, fix } of chainWarnings([certificate, ...next.parents], caContext.nowMs)) {
+  for (const { message, fix } of newChainWarnings(
+    [certificate, ...next.parents],
+    caContext.nowMs,
+  )) {
     warn(context, `${message}; ${fix}`);
   }
+  const weaker = hasNewKey && weakerProtection(config.ca, ca.id, session.secret);
+  if (weaker) warn(context, `${weaker.message}; ${weaker.fix}`);
   const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
   const output = textOption(values, 'output');
   if (later !== undefined && output === undefined) {
@@ -199,7 +213,7 @@ export function installedText({ ca, notAfterMs, hasNewKey, delayMs, file }: Inst
 }
 
 /** A new key replicates through the database and has its own CRL, which must be served somewhere. */
-function requireSuccessors({ ca, later, history }: CaSession): void {
+function requireSuccessors({ config, ca, later, history, secret }: CaSession): void {
   if (later === undefined) throw new CaError('a new key needs a running server; start it first');
   if (!isInMemory(history.files.issuer.key)) {
     throw new CaError(
@@ -207,6 +221,8 @@ function requireSuccessors({ ca, later, history }: CaSession): void {
         '[[ca]] with a new key in the token instead (see docs/rollover.md)',
     );
   }
+  const weaker = weakerProtection(config.ca, ca.id, secret);
+  if (weaker?.isPlain) throw new CaError(`${weaker.message}; first ${weaker.fix}`);
   if (ca.crlUrl === undefined || ca.successorAddresses?.('').crlUrl !== undefined) return;
   throw new CaError(
     'crl_url points to another server, which would need a second CRL for the new key; keep the ' +
@@ -239,6 +255,17 @@ export async function laterFiles({
   } catch (error) {
     if (error instanceof AdminFailure && error.isDown) return undefined;
     throw error;
+  }
+}
+
+/** The root certificates that clients may have installed. */
+export async function heldRoots({ config, context }: CaCommand): Promise<readonly Certificate[]> {
+  try {
+    return await readHeldRoots(config.database);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    warn(context, `cannot check the chain against earlier root certificates: ${error.message}`);
+    return [];
   }
 }
 
