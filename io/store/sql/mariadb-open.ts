@@ -207,6 +207,11 @@ async function linkWith(server: DatabaseServer, tls: TlsSettings | undefined): P
   }
 }
 
+/** Reads a server's switch. MariaDB 12 reports read_only as a word, such as OFF or NO_LOCK. */
+export function isOn(value: unknown): boolean {
+  return !['0', 'OFF'].includes(String(value));
+}
+
 async function setUp(
   connection: Connection,
   server: DatabaseServer,
@@ -220,7 +225,7 @@ async function setUp(
   if (isOld || !/mariadb/i.test(version)) {
     throw unsuitableServer(server, `the server is ${version}`, 'use MariaDB 10.5 or newer');
   }
-  if (Number(flush) !== 1 || (Number(binlog) === 1 && Number(sync) !== 1)) {
+  if (Number(flush) !== 1 || (isOn(binlog) && Number(sync) !== 1)) {
     const remedy =
       'set innodb_flush_log_at_trx_commit = 1 on the server, and sync_binlog = 1 if log_bin is on';
     throw unsuitableServer(server, 'the server does not sync commits to disk', remedy);
@@ -232,7 +237,7 @@ async function setUp(
       'set it to 16M or more on the server',
     );
   }
-  if (Number(readOnly) === 1) {
+  if (isOn(readOnly)) {
     throw unsuitableServer(
       server,
       'the server is read-only',

@@ -1,13 +1,19 @@
 // The contract for the store in MariaDB, against the server that AKAMU_TEST_MARIADB_URL names.
 
+import * as assert from 'uvu/assert';
 import { labelOf } from '../database-url.ts';
 import { contractCases } from '../testing/store.contract.ts';
 import { MARIADB, suiteOn } from '../testing/test-database.ts';
-import { connectMariadb, lockName } from './mariadb-open.ts';
+import { connectMariadb, isOn, lockName } from './mariadb-open.ts';
 import { rememberCut } from './session.ts';
 
 suiteOn(MARIADB, 'contract of the store', (test) => {
   for (const [title, run] of contractCases(MARIADB.create)) test(title, run);
+
+  test('read_only is understood as a number and as a word', () => {
+    const on = [1, 1n, 'ON', 'NO_LOCK', 'NO_LOCK_NO_ADMIN'];
+    assert.equal([0, 0n, 'OFF', ...on].filter(isOn), on);
+  });
 
   test('a lock that the server releases during a takeover causes no failure', async () => {
     const database = await MARIADB.create();

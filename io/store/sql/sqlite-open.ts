@@ -208,6 +208,8 @@ function configure(database: SqliteConnection, { maxPages }: SqliteOptions): voi
   database.exec('PRAGMA journal_mode = WAL');
   // FULL syncs the WAL at every commit, so that no acknowledged write is lost.
   database.exec('PRAGMA synchronous = FULL');
+  // On macOS, a plain fsync leaves the data in the drive's cache. Other systems ignore this.
+  database.exec('PRAGMA fullfsync = ON');
   // The adapter checkpoints after responding, so that no commit waits for a checkpoint.
   database.exec('PRAGMA wal_autocheckpoint = 0');
   database.exec(`PRAGMA journal_size_limit = ${MAX_WAL_BYTES_KEPT}`);

@@ -313,6 +313,7 @@ testEachDriver(
     const FULL = 2;
     assert.equal(database.prepare('PRAGMA journal_mode').get(), ['wal']);
     assert.equal(database.prepare('PRAGMA synchronous').get(), [FULL]);
+    assert.equal(database.prepare('PRAGMA fullfsync').get(), [1]);
     release();
   },
 );
