@@ -13,6 +13,17 @@ tests:
         exp_samples: [{ labels: '{alertname="AkamuNotReady",instance="stuck"}', value: 1 }]
       - { expr: ALERTS, eval_time: 35m, exp_samples: [] }
 
+  - name: unrenewed certificates fire one alert for the cluster, until they are renewed
+    interval: 1m
+    input_series:
+      - { series: 'akamu_certificates_renewal_overdue{instance="a"}', values: "2x10 0x5" }
+      - { series: 'akamu_certificates_renewal_overdue{instance="b"}', values: "2x10 0x5" }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 8m
+        exp_samples: [{ labels: '{alertname="AkamuCertificatesNotRenewed"}', value: 1 }]
+      - { expr: ALERTS, eval_time: 14m, exp_samples: [] }
+
   - name: a limit that is over half used fires an alert
     interval: 1m
     input_series:

@@ -26,6 +26,14 @@ groups:
         annotations:
           summary: 'The {{ $labels.certificate }} certificate of CA {{ $labels.ca }} expires within 30 days'
           description: 'Renew it with `akamu ca renew`.'
+      - alert: AkamuCertificatesNotRenewed
+        expr: 'max without (instance) (akamu_certificates_renewal_overdue) > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Certificates that expire soon and have not been renewed: {{ $value }}'
+          description: 'Run `akamu cert list --not-renewed --within 14`, and check the ACME clients on those hosts.'
       - alert: AkamuServerErrors
         expr: 'rate(akamu_acme_problems_total{type="serverInternal"}[10m]) > 0.1'
         for: 10m

@@ -182,6 +182,11 @@ export const METRICS = {
     help: 'Latency of nonce checks sent to nodes that run an older version.',
     labels: {},
   },
+  akamu_certificates_renewal_overdue: {
+    type: 'gauge',
+    help: 'Certificates that are about to expire and have not been renewed.',
+    labels: {},
+  },
   akamu_ca_expiry_timestamp_seconds: {
     type: 'gauge',
     help: "Expiry of a CA's intermediate (issuing) and root certificates, in Unix time.",

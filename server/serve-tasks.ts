@@ -37,7 +37,7 @@ export class BackgroundTasks {
     if (path !== undefined) this.#stops.push(watchDisk(path, metrics, log));
     const diskSpace = () => (path === undefined ? undefined : readDiskSpace(path));
     const { reader, tlsFor } = this.#node;
-    const context = { config, authorities, reader, tlsFor, diskSpace, log };
+    const context = { config, authorities, reader, tlsFor, diskSpace, log, metrics };
     const jobs = await Promise.all(FEATURES.map((feature) => feature.jobs?.(context) ?? []));
     this.#stops.push(runSingletonJobs(engine.operator, holdsJobsLease, jobs.flat(), log));
   }

@@ -1,5 +1,5 @@
 // Reaches a host through an HTTP proxy, with CONNECT (RFC 9110 §9.3.6).
-// Invariant: the proxy is given an address that the policy has approved, never a name to resolve.
+// Validation gives the proxy an address that the policy has approved, never a name to resolve.
 // That rules out a proxied GET, where the proxy replaces the Host header with the URL's address.
 
 import type { Socket } from 'node:net';
@@ -36,7 +36,7 @@ export function proxyFor(address: string, proxy: HttpProxy | undefined): HttpPro
 }
 
 /**
- * Asks the proxy on `socket` for a tunnel to `peer` (`address:port`). Rejects with a ProxyError
+ * Asks the proxy on `socket` for a tunnel to `peer` (`host:port`). Rejects with a ProxyError
  * if the proxy is unusable, and with an Error if another address may work.
  */
 export function openTunnel(

@@ -5,6 +5,7 @@
 
 import { errorMessage } from '../../core/lib/errors.ts';
 import type { Log } from '../../io/log.ts';
+import type { Metrics } from '../../io/metrics.ts';
 import type { ClientTls } from '../../io/pki/client-tls.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
@@ -22,6 +23,7 @@ export interface JobContext {
   /** Free space on the database's disk; undefined if the database is on another host. */
   readonly diskSpace: () => Promise<DiskSpace> | undefined;
   readonly log: Log;
+  readonly metrics: Metrics;
 }
 
 export interface Task {

@@ -40,6 +40,15 @@ export const ALERTS: readonly Alert[] = [
     fix: 'Renew it with `akamu ca renew`.',
   },
   {
+    alert: 'AkamuCertificatesNotRenewed',
+    // Every node counts the certificates of the whole cluster.
+    expr: 'max without (instance) (akamu_certificates_renewal_overdue) > 0',
+    for: '5m',
+    severity: 'warning',
+    summary: 'Certificates that expire soon and have not been renewed: {{ $value }}',
+    fix: 'Run `akamu cert list --not-renewed --within 14`, and check the ACME clients on those hosts.',
+  },
+  {
     alert: 'AkamuServerErrors',
     expr: 'rate(akamu_acme_problems_total{type="serverInternal"}[10m]) > 0.1',
     for: '10m',

@@ -7,18 +7,15 @@ import type { LogStatus } from '../../../core/features/issuance-log/status.ts';
 import {
   CERTIFICATES,
   caWarningDays,
-  isNewlyExpiring,
-  MAX_LEFT_MS,
   type Reading,
 } from '../../../core/features/notifications/due.ts';
 import { formatDate, truncateList } from '../../../io/printable.ts';
-import type { Reader } from '../../../io/store/reader.ts';
-import { type Position, parseCursor } from '../../api/find.ts';
 import type { DiskSpace } from '../../host/disk.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { type CertificateItem, findCertificates } from '../acme/queries/certificates.ts';
+import type { CertificateItem } from '../acme/queries/certificates.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { rootAdvice } from '../ca/watch.ts';
+import { findOverdue } from './overdue.ts';
 
 export interface Finding {
   /** Identifies the problem, and is the same on every node. */
@@ -33,37 +30,16 @@ export interface Alert extends Finding {
 }
 
 const MAX_VOTERS = 20;
-/** Maximum certificates listed in one message. The rest are only counted. */
-const MAX_LINES = 50;
 const MAX_NAMES = 3;
-const PAGE = 2_000;
 
-/**
- * Finds unrenewed certificates that became overdue for renewal between `sinceMs` and `nowMs`, and
- * that expire within `withinMs`.
- */
+/** The notification for what `findOverdue` finds. */
 export async function expiringCertificates(
-  reader: Reader,
-  sinceMs: number,
-  nowMs: number,
-  withinMs: number = MAX_LEFT_MS,
+  ...search: Parameters<typeof findOverdue>
 ): Promise<Finding | undefined> {
-  const search = {
-    ...({ state: 'valid', notRenewed: true, soonest: true, limit: PAGE } as const),
-    ...{ endsAfterMs: nowMs, endsBeforeMs: nowMs + withinMs },
-  };
-  const lines: string[] = [];
-  let count = 0;
-  let after: Position | undefined;
-  do {
-    const { items, next } = await findCertificates(reader, { ...search, after }, nowMs);
-    const ending = items.filter((item) => isNewlyExpiring(item, sinceMs, nowMs));
-    count += ending.length;
-    lines.push(...ending.slice(0, MAX_LINES - lines.length).map(lineOf));
-    after = next === null ? undefined : parseCursor(next);
-  } while (after !== undefined);
+  const { count, soonest } = await findOverdue(...search);
+  const lines = soonest.map(lineOf);
   if (count === 0) return undefined;
-  const rest = count > MAX_LINES ? [`and ${count - MAX_LINES} more`] : [];
+  const rest = count > lines.length ? [`and ${count - lines.length} more`] : [];
   const which = count === 1 ? '1 certificate expires' : `${count} certificates expire`;
   return {
     id: CERTIFICATES,

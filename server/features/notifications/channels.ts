@@ -2,20 +2,17 @@
 // Invariant: errors and targets never contain credentials or the path of a webhook URL. Never here:
 // what a message says (message.ts, webhook-formats.ts).
 
-import { type IncomingMessage, request as plainRequest } from 'node:http';
-import { request as tlsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
 import { joinLines } from '../../../core/lib/text.ts';
-import { connectionError } from '../../../io/connection-error.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
-import { printable } from '../../../io/printable.ts';
 import type { Config } from '../../config/config.ts';
 import type { Destination } from '../../config/node/settings.ts';
 import { type SmtpServer, sendMail } from '../acme/validate/mailer.ts';
 import { sendOnce } from '../audit/syslog.ts';
 import { type Message, subjectOf, testMessage, textOf } from './message.ts';
 import type { NoticesConfig } from './settings.ts';
+import { postWebhook } from './webhook.ts';
 import { webhookBodies } from './webhook-formats.ts';
 
 export interface Channel {
@@ -43,7 +40,6 @@ const TIMEOUT_MS = 15_000;
 const TEST_TIMEOUT_MS = 12_000;
 /** Chat services allow about one post a second. */
 const BETWEEN_POSTS_MS = 1_000;
-const MAX_QUOTED = 200;
 
 /** The configured channels. */
 export function createChannels(config: NoticesConfig, tlsFor: TlsFor): readonly Channel[] {
@@ -93,7 +89,7 @@ export function testChannels(
 }
 
 function webhook(config: NoticesConfig, address: string, tls: ClientTls): Channel {
-  const { webhookFormat: format, webhookToken: token } = config;
+  const { webhookFormat: format, webhookToken: token, webhookProxy: proxy } = config;
   const url = new URL(address);
   // Otherwise Discord also reports success for a message that it drops.
   if (format === 'discord') url.searchParams.set('wait', 'true');
@@ -101,66 +97,12 @@ function webhook(config: NoticesConfig, address: string, tls: ClientTls): Channe
     let status = 0;
     for (const body of webhookBodies(format, message, Date.now())) {
       if (status !== 0) await sleep(BETWEEN_POSTS_MS);
-      const response = await post(url, token, tls, JSON.stringify(body));
-      status = response.status;
-      if (status >= 300) throw new Error(rejection(response, url));
+      status = await postWebhook({ url, token, proxy, tls }, JSON.stringify(body), TIMEOUT_MS);
     }
     return { ok: true, detail: `HTTP ${status}` };
   };
   const target = `${url.origin} (${format})`;
   return { name: 'webhook', target, needsRepeats: format === 'alertmanager', send };
-}
-
-interface Response {
-  readonly status: number;
-  /** The start of the body. */
-  readonly text: string;
-}
-
-/** Node.js sends a user name and password in the URL as basic authentication. */
-function post(url: URL, token: string | undefined, tls: ClientTls, body: string) {
-  const headers = {
-    'Content-Type': 'application/json',
-    'User-Agent': 'akamu',
-    ...(token !== undefined && { Authorization: `Bearer ${token}` }),
-  };
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const isTls = url.protocol === 'https:';
-  const options = { method: 'POST', headers, signal, agent: false };
-  return new Promise<Response>((resolve, reject) => {
-    const fail = (error: Error): void => {
-      const timeout = `timed out after ${TIMEOUT_MS / 1000} s`;
-      const isAbsent = ['ECONNREFUSED', 'ENOTFOUND'].includes(errorCode(error) ?? '');
-      const fix = isAbsent ? '; check webhook_url and that the receiver is running' : '';
-      reject(new Error(signal.aborted ? timeout : `${connectionError(error)}${fix}`));
-    };
-    const read = (response: IncomingMessage): void => {
-      let text = '';
-      response.setEncoding('utf8').on('data', (chunk: string) => {
-        text += chunk;
-        if (text.length >= MAX_QUOTED) response.destroy();
-      });
-      response.on('close', () => resolve({ status: response.statusCode!, text }));
-    };
-    (isTls ? tlsRequest : plainRequest)(url, { ...options, ...(isTls && { secureContext: tls() }) })
-      .on('response', read)
-      .on('error', fail)
-      .end(body);
-  });
-}
-
-function rejection({ status, text }: Response, { pathname }: URL): string {
-  // An error page may repeat the path, which is a credential.
-  const isQuotable = [400, 422].includes(status) && text !== '' && !text.includes(pathname);
-  const quoted = isQuotable ? ` (${printable(text.slice(0, MAX_QUOTED), ' ').trim()})` : '';
-  return `the webhook returned HTTP ${status}${quoted}${adviceFor(status)}`;
-}
-
-function adviceFor(status: number): string {
-  if (status < 400) return '; redirects are not followed, so set webhook_url to the final URL';
-  if (status === 400 || status === 422) return '; check webhook_format';
-  if (status === 401 || status === 403) return '; check webhook_url and webhook_token';
-  return status === 404 || status === 405 ? '; check webhook_url' : '';
 }
 
 function mail({ mailFrom, mailTo }: NoticesConfig, server: SmtpServer): Channel {

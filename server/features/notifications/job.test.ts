@@ -35,6 +35,7 @@ let reader: Reader;
 /** Bodies that the webhook accepted; it rejects them while `isAway`. */
 const hooked: { id: string; text: string; findings: { id: string }[] }[] = [];
 let isAway = false;
+let retryAfter = '';
 
 const hook = createHttpServer((message, reply) => {
   let body = '';
@@ -43,7 +44,7 @@ const hook = createHttpServer((message, reply) => {
   });
   message.on('end', () => {
     if (!isAway) hooked.push(JSON.parse(body));
-    reply.writeHead(isAway ? 503 : 200).end();
+    reply.writeHead(isAway ? 503 : 200, { 'Retry-After': retryAfter }).end();
   });
 });
 
@@ -273,6 +274,28 @@ test('untrusted text in an email cannot inject a header, a recipient or markup',
     }),
     { numRuns: 40 },
   );
+});
+
+test('Retry-After is respected as seconds or as a date, for a day at most', async () => {
+  const config = configure(
+    `webhook_url = "${byHook.notices.webhookUrl}"\nwebhook_format = "alertmanager"`,
+  );
+  const start = Date.now();
+  for (const [header, minutes] of [
+    ['600', 10],
+    [new Date(start + 30 * MINUTE_MS).toUTCString(), 30],
+    ['99999999999', 1440],
+    ['soon', 1],
+  ] as const) {
+    const run = node(config, { ...DISK_SPACE, freeBytes: 1 });
+    [isAway, retryAfter, hooked.length] = [true, header, 0];
+    await run(start);
+    [isAway, retryAfter] = [false, ''];
+    await run(start + minutes * MINUTE_MS * 0.8);
+    assert.is(hooked.length, 0, header);
+    await run(start + minutes * MINUTE_MS);
+    assert.ok(hooked.length > 0, header);
+  }
 });
 
 test.run();

@@ -5,6 +5,7 @@
 
 import { NOTICES_PAGE } from '../../../core/features/acme/notices.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { JobContext, Task } from '../../node/jobs.ts';
 import {
@@ -20,8 +21,10 @@ import {
 } from './alerts.ts';
 import { type Channel, createChannels } from './channels.ts';
 import { buildMessage, type Message } from './message.ts';
+import { overdueMetricTask } from './overdue.ts';
+import { WebhookRejection } from './webhook.ts';
 
-export interface NoticeOptions extends Omit<JobContext, 'tlsFor'> {
+export interface NoticeOptions extends Omit<JobContext, 'tlsFor' | 'metrics'> {
   readonly channels: () => readonly Channel[];
   readonly nowMs?: () => number;
 }
@@ -34,6 +37,8 @@ const OVERDUE_EVERY_MS = 5 * MINUTE_MS;
 const MAX_PAUSE_MS = 60 * MINUTE_MS;
 /** A receiver that is back must be sent a problem again before it considers it resolved. */
 const MAX_REPEAT_PAUSE_MS = 4 * MINUTE_MS;
+/** A wrong Retry-After must not silence a channel for good. */
+const MAX_RETRY_AFTER_MS = 24 * 60 * MINUTE_MS;
 
 interface BackOff {
   readonly failures: number;
@@ -42,7 +47,11 @@ interface BackOff {
 
 export function notificationJobs(context: JobContext): readonly Task[] {
   const channels = () => createChannels(context.config().notices, context.tlsFor);
-  return noticeTasks({ ...context, channels });
+  const isSearchable = parseDatabaseUrl(context.config().database.url)?.kind !== 'memory';
+  return [
+    ...noticeTasks({ ...context, channels }),
+    ...(isSearchable ? [overdueMetricTask(context)] : []),
+  ];
 }
 
 /** Two jobs: cluster-wide notifications, and those that each node sends about itself. */
@@ -135,7 +144,7 @@ class NotificationService {
     const overdue = isForAll ? await this.#overdueCertificates(nowMs) : undefined;
     if (overdue !== undefined) findings.push(overdue);
     if (findings.length === 0) return;
-    await this.#send(channel, buildMessage(this.#options.config().baseUrl, findings), nowMs);
+    await this.#send(channel, buildMessage(this.#options.config().baseUrl, findings));
   }
 
   async #overdueCertificates(nowMs: number): Promise<Finding | undefined> {
@@ -182,7 +191,7 @@ class NotificationService {
     if (batch.length > 0) {
       const overMs = batch.map(({ id }) => overMsOf.get(id) ?? 0);
       const message = buildMessage(this.#options.config().baseUrl, batch, overMs);
-      if (!(await this.#send(channel, message, nowMs))) return;
+      if (!(await this.#send(channel, message))) return;
     }
     for (const { id } of batch) this.#unnoted.set(idOf(id), nowMs);
     await this.#recordSent(node);
@@ -200,7 +209,7 @@ class NotificationService {
   }
 
   /** Returns false if delivery failed, and then backs off from the channel exponentially. */
-  async #send(channel: Channel, message: Message, nowMs: number): Promise<boolean> {
+  async #send(channel: Channel, message: Message): Promise<boolean> {
     const { log } = this.#options;
     try {
       const { ok, detail } = await channel.send(message);
@@ -212,8 +221,10 @@ class NotificationService {
     } catch (error) {
       const failures = (this.#backOff.get(channel.name)?.failures ?? 0) + 1;
       const maxMs = channel.needsRepeats ? MAX_REPEAT_PAUSE_MS : MAX_PAUSE_MS;
-      const pauseMs = Math.min(maxMs, MINUTE_MS * 2 ** (failures - 1));
-      this.#backOff.set(channel.name, { failures, untilMs: nowMs + pauseMs });
+      const backOffMs = Math.min(maxMs, MINUTE_MS * 2 ** (failures - 1));
+      const requestedMs = error instanceof WebhookRejection ? error.retryAfterMs : 0;
+      const pauseMs = Math.max(backOffMs, Math.min(requestedMs, MAX_RETRY_AFTER_MS));
+      this.#backOff.set(channel.name, { failures, untilMs: this.#nowMs() + pauseMs });
       const reason = errorMessage(error);
       const again_in_secs = pauseMs / 1000;
       log.warn('node', 'cannot send notification', { way: channel.name, reason, again_in_secs });

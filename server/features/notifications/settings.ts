@@ -33,6 +33,15 @@ const NOTICES = {
     example: 'a-token',
     doc: 'Bearer token for the webhook. Overrides a password in webhook_url.',
   },
+  webhook_proxy: {
+    type: 'text',
+    scope: 'node',
+    format: 'proxy-url',
+    optional: true,
+    example: 'http://proxy.example.com:3128',
+    doc: 'HTTP proxy for the webhook. The URL may include a user name and password.',
+    breaks: 'It must allow CONNECT to the port of webhook_url.',
+  },
   smtp_url: {
     type: 'text',
     scope: 'node',
