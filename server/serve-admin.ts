@@ -18,14 +18,7 @@ import type { ServerSide } from './api/route.ts';
 import { Endpoints, type PeerView } from './features/cluster/endpoints.ts';
 import { acceptMux, MuxMessage } from './features/cluster/mux-server.ts';
 import { Authentication, type AuthenticationOptions } from './features/operators/authentication.ts';
-import {
-  healthPages,
-  NOT_FOUND,
-  type Page,
-  pathOf,
-  renderPage,
-  withHealth,
-} from './http/health.ts';
+import { healthPages, type Page, pathOf, renderPage, withHealth } from './http/health.ts';
 import { createServer, send } from './http/server.ts';
 import type { Engine } from './node/engine.ts';
 import { ROUTES } from './routes.ts';
@@ -115,7 +108,7 @@ const UNKNOWN_ROUTE = toResponse(
 
 /**
  * Creates the server for the admin listener. `isShared`: it is bound to all addresses only for the
- * sake of peers, so everything but gossip is served over loopback only.
+ * sake of peers, so everything but gossip and `peerMetrics` is served over loopback only.
  */
 export function adminServer(
   engine: Engine,
@@ -123,11 +116,12 @@ export function adminServer(
   admin: AdminHandler,
   log: Log,
   isShared: boolean = false,
+  peerMetrics?: () => string,
 ): Server {
-  const peers = peersOnly(admin);
+  const peers = peersOnly(admin, peerMetrics);
   const pages: ReadonlyMap<string, () => Page> = new Map([
     ...healthPages(engine, () => engine.reason),
-    ['/metrics', () => ({ status: 200, type: METRICS_CONTENT_TYPE, body: metrics() })],
+    ['/metrics', metricsPage(metrics)],
   ]);
   return withMux(admin, log, (message, reply) => {
     if (isShared && !isOverLoopback(message.socket)) {
@@ -141,9 +135,18 @@ export function adminServer(
   });
 }
 
-/** Creates a server for peer traffic only. */
-export function peerServer(engine: Engine, admin: AdminHandler, log: Log): Server {
-  return withMux(admin, log, withHealth(engine, peersOnly(admin)));
+/** Creates a server for peer traffic, and for `metrics` if they are given. */
+export function peerServer(
+  engine: Engine,
+  admin: AdminHandler,
+  log: Log,
+  metrics?: () => string,
+): Server {
+  return withMux(admin, log, withHealth(engine, peersOnly(admin, metrics)));
+}
+
+function metricsPage(metrics: () => string): () => Page {
+  return () => ({ status: 200, type: METRICS_CONTENT_TYPE, body: metrics() });
 }
 
 /** The upgrade leads only to a peer endpoint, so it needs no check for loopback. */
@@ -152,10 +155,12 @@ function withMux({ endpoints }: AdminHandler, log: Log, handler: RequestListener
 }
 
 /** Peers only POST. With another method, a peer path can be a route of the admin API. */
-function peersOnly(admin: AdminHandler): RequestListener {
+function peersOnly(admin: AdminHandler, metrics: (() => string) | undefined): RequestListener {
   return (message, reply) => {
     const path = pathOf(message.url);
     const isGossip = message.method === 'POST' && isPeerPath(path);
-    if (!isGossip || !admin.serve(path, message, reply)) send(message, reply, NOT_FOUND);
+    if (isGossip && admin.serve(path, message, reply)) return;
+    const page = metrics && path === '/metrics' ? metricsPage(metrics) : undefined;
+    send(message, reply, renderPage(message.method, page));
   };
 }

@@ -65,11 +65,13 @@ export class NodeListeners {
     const names = ownNames(config, hostname());
     const admin = this.#adminRoutes(names);
     this.#adminTls = adminTls(node, names);
+    const scrape = exposition(metrics, engine);
+    const peerMetrics = config.gossip?.serveMetrics ? scrape : undefined;
     this.servers = {
       acme,
-      admin: adminServer(engine, exposition(metrics, engine), admin, log, sharesAdminPort(config)),
+      admin: adminServer(engine, scrape, admin, log, sharesAdminPort(config), peerMetrics),
       ca: caServer(config, engine, routes, log),
-      gossip: peerServer(engine, admin, log),
+      gossip: peerServer(engine, admin, log, peerMetrics),
     };
     for (const server of [acme, this.servers.ca]) {
       acceptProxyProtocol(server, () => node.live.current.server, log);

@@ -16,6 +16,7 @@ const answers: fc.Arbitrary<Answers> = fc.record(
       fc.domain(),
       fc.oneof(fc.ipV4(), fc.ipV6()).map((address) => canonicalIp(address)!),
     ),
+    port: fc.constantFrom(443, 8443, 9000),
     caName: fc.string({ minLength: 1, maxLength: 64 }),
     organization: fc.string({ unit: 'grapheme-composite', minLength: 1, maxLength: 20 }),
     networks: fc.subarray(['10.0.0.0/8', '192.168.1.0/24', 'fd00::/8', '127.0.1.1']),
@@ -55,7 +56,7 @@ test('any answers give a config that loads without warnings, and its commented s
 
 test('a trial listens on loopback only, and needs no root', () => {
   const trial = { host: 'localhost', caName: 'A', organization: 'B', networks: ['127.0.0.1'] };
-  const text = starterConfig({ ...trial, everywhere: '::' });
+  const text = starterConfig({ ...trial, port: 8443, everywhere: '::' });
   assert.match(text, '\nlisten_addr = "127.0.0.1:8443"\n');
   assert.match(text, '\nhttp_validation_port = 5002\n');
   assert.not.match(text, /ca_listen_addr|crl_url/);

@@ -9,6 +9,8 @@ import { isLoopbackHost } from '../../io/own-addresses.ts';
 export interface Answers {
   /** A DNS name or an IP address by which clients reach the server. */
   readonly host: string;
+  /** The port that clients use, which in a cluster is the load balancer's. */
+  readonly port: number;
   readonly caName: string;
   readonly organization: string;
   /** The only domains and networks that the CA can certify; any if absent or empty. */
@@ -23,7 +25,9 @@ export interface Answers {
   readonly nodeAddress?: string;
 }
 
-/** Unprivileged ports. Port 80 stays free so that local clients can answer http-01 on it. */
+export const HTTPS_PORT = 443;
+const HTTP_PORT = 80;
+/** Unprivileged ports. */
 const ACME_PORT = 8443;
 const PLAIN_PORT = 8080;
 const TRIAL_BALANCER_PORT = 9443;
@@ -32,26 +36,36 @@ export const GOSSIP_PORT = 8082;
 /** Unprivileged validation ports, for trying Akamu on a single machine. */
 export const TRIAL_PORTS = 'http_validation_port = 5002\ntls_alpn_validation_port = 5001\n';
 
+/** The ports of the other listeners. */
+export const RESERVED_PORTS: readonly number[] = [HTTP_PORT, PLAIN_PORT, ADMIN_PORT, GOSSIP_PORT];
+
+/** The port for clients if the operator chooses none. No node needs root for it. */
+export function defaultPort(host: string, isCluster: boolean): number {
+  if (!isCluster) return ACME_PORT;
+  return isLoopbackHost(host) ? TRIAL_BALANCER_PORT : HTTPS_PORT;
+}
+
 export function starterConfig(answers: Answers): string {
-  const { host, caName, organization, networks, nodeAddress } = answers;
+  const { host, port, caName, organization, networks, nodeAddress } = answers;
   const isTrial = isLoopbackHost(host);
   const name = host.includes(':') ? `[${host}]` : host;
   const address = isTrial ? (nodeAddress ?? '127.0.0.1') : answers.everywhere;
-  // A load balancer serves the standard ports.
-  const balanced = [isTrial ? `:${TRIAL_BALANCER_PORT}` : '', ''];
-  const [acmePort, plainPort] = nodeAddress ? balanced : [`:${ACME_PORT}`, `:${PLAIN_PORT}`];
+  const plainPort = port === HTTPS_PORT ? HTTP_PORT : PLAIN_PORT;
+  const [acmeSuffix, plainSuffix] = port === HTTPS_PORT ? ['', ''] : [`:${port}`, `:${plainPort}`];
+  // In a cluster, the load balancer serves the ports in the URLs.
+  const [ownPort, ownPlainPort] = nodeAddress ? [ACME_PORT, PLAIN_PORT] : [port, plainPort];
   const listener = address.includes(':') ? `[${address}]` : address;
   return `# Settings not listed here use their defaults. To see all of them, run:
 # akamu init --full --config full.toml
 
-listen_addr = ${toml(`${listener}:${ACME_PORT}`)}
-base_url = ${toml(`https://${name}${acmePort}`)}
-${isTrial ? '' : plainListener(listener)}
+listen_addr = ${toml(`${listener}:${ownPort}`)}
+base_url = ${toml(`https://${name}${acmeSuffix}`)}
+${isTrial ? '' : plainListener(`${listener}:${ownPlainPort}`)}
 [[ca]]
 # The CA is created on the first start. Its name cannot be changed afterwards.
 common_name = ${toml(caName)}
 organization = ${toml(organization)}
-${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/default/crl`)}\n`}
+${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainSuffix}/ca/default/crl`)}\n`}
 # Certificate lifetime. ACME clients renew automatically.
 #validity_days = 90
 
@@ -87,7 +101,7 @@ require_encrypted_key = true
 function plainListener(listener: string): string {
   return `
 # Plain HTTP listener for CRLs, OCSP and CA certificates.
-ca_listen_addr = ${toml(`${listener}:${PLAIN_PORT}`)}
+ca_listen_addr = ${toml(listener)}
 `;
 }
 
@@ -99,6 +113,8 @@ function clusterSections(address: string): string {
 # Other nodes connect to this address. To add one, run: akamu cluster invite
 listen_addr = ${toml(listenText(address, GOSSIP_PORT))}
 discovery = true
+# Prometheus can scrape /metrics at the same address.
+serve_metrics = true
 `;
 }
 

@@ -78,6 +78,7 @@ const GOSSIP: GossipConfig = {
   tombstoneTtlSecs: 3600,
   ownershipTtlSecs: 5,
   discovery: false,
+  serveMetrics: false,
   fanOut: 0,
   durability: 'replicated',
   clockSkewToleranceSecs: 30,

@@ -44,6 +44,13 @@ export const GOSSIP = {
       "Use this port in the other nodes' peers. If unset, gossip uses the admin port. If that is " +
       'on loopback and a peer is on another host, it accepts gossip, and only gossip, from other hosts.',
   },
+  serve_metrics: {
+    type: 'flag',
+    scope: 'node',
+    default: false,
+    doc: 'Also serve /metrics on the gossip port, so that the admin API can stay on loopback.',
+    breaks: 'Any host that can reach that port can read the metrics.',
+  },
   advertise_url: {
     type: 'text',
     scope: 'node',

@@ -16,7 +16,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     words: ['init'],
     summary: 'Create a config file.',
     details: [
-      'Asks whether this is the first node of a cluster, and for the hostname that clients use, the',
+      'Asks whether this is the first node of a cluster, and for the hostname and port, the',
       'CA name, name constraints, the private networks to validate in, and whether to encrypt the CA',
       'keys. Then writes a config file.',
       'Options answer these questions in advance. Without a terminal or any such option, it behaves',
@@ -29,6 +29,11 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         name: 'host',
         value: 'NAME',
         doc: "Hostname that clients use. In a cluster, this is the load balancer's name.",
+      },
+      {
+        name: 'port',
+        value: 'PORT',
+        doc: 'Port that clients use. Without a prompt, the default is 8443, or 443 for a cluster.',
       },
       { name: 'ca-name', value: 'NAME', doc: 'Name of the CA. It cannot be changed later.' },
       {
@@ -47,7 +52,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         doc: 'Encrypt the CA keys with the password in FILE, which is created if it is missing.',
       },
       addressOption("this host's first address"),
-      { name: 'yes', short: 'y', doc: 'Accept the suggested answers without prompting.' },
+      { name: 'yes', short: 'y', doc: 'Accept the defaults without prompting.' },
       {
         name: 'full',
         doc: 'Write every setting with its default and an explanation, without prompting.',

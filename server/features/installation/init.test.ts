@@ -10,7 +10,9 @@ import type { Config } from '../../config/config.ts';
 import { exampleConfig } from '../../config/example.ts';
 import { HOUSE_CA } from '../../config/testing/house-ca.ts';
 import { collectWarnings } from '../../config/warnings.ts';
+import { thisMachine } from '../../host/machine.ts';
 import { loadConfig, SCHEMA } from '../../testing/config.ts';
+import { greeting } from '../acme/welcome/greeting.ts';
 
 const test = suite<{ directory: string; before: string }>('init');
 
@@ -50,6 +52,7 @@ test('an invalid answer repeats the question with the reason', async () => {
     'maybe',
     'no',
     ...hosts,
+    ...['0', '65536', '8081', '8443'],
     ...names,
     ...limits,
     ...networks,
@@ -57,8 +60,8 @@ test('an invalid answer repeats the question with the reason', async () => {
     'none',
   ]);
   assert.is(code, 0, err);
-  assert.is(asked.length, 18);
-  assert.is(err.match(/^fix: /gm)?.length, 12);
+  assert.is(asked.length, 22);
+  assert.is(err.match(/^fix: /gm)?.length, 15);
   assert.match(err, "clients would reject the CA's own certificate for ca.corp.test");
   assert.equal(written().ca[0]!.nameConstraints, ['corp.test', '10.0.0.0/8']);
   const { baseUrl, ca, server } = written();
@@ -90,8 +93,8 @@ test('--yes accepts the defaults, with or without a terminal', async () => {
   assert.ok(written().ca[0]!.commonName.endsWith(' CA'));
   assert.is((await runCommand(['init', '--yes', '--force'])).code, 0);
   assert.is(readFileSync('akamu.toml', 'utf8'), first);
-  assert.is((await initWith(['', '', '', '', '', ''], '--force')).code, 0);
-  assert.is(readFileSync('akamu.toml', 'utf8'), first, 'Enter every time is the same');
+  assert.is((await initWith(['', '', '', '', '', ''], '--force', '--port', '8443')).code, 0);
+  assert.is(readFileSync('akamu.toml', 'utf8'), first, 'but for the port, Enter does the same');
 });
 
 test('--full writes every setting and asks nothing', async () => {
@@ -109,8 +112,8 @@ test('a trial for localhost proposes loopback', async () => {
 test('an existing CA keeps its name, and init does not ask for another', async () => {
   mkdirSync('data/ca', { recursive: true });
   writeFileSync('data/ca/cert.pem', HOUSE_CA);
-  const { err, asked } = await initWith(['', 'ca.test', '']);
-  assert.is(asked.length, 3);
+  const { err, asked } = await initWith(['', 'ca.test', '', '']);
+  assert.is(asked.length, 4);
   assert.match(err, 'This directory already contains a CA: "House CA"');
   assert.equal([written().ca[0]!.commonName, written().ca[0]!.organization], ['House CA', 'House']);
 });
@@ -129,7 +132,9 @@ test("a cluster needs the load balancer's name, and its first node starts withou
   ]);
   assert.is(code, 0, err);
   assert.match(asked[1]!, /load balancer's name, not this machine's\.\n> $/);
+  assert.match(err, 'other nodes will connect to 10.1.2.3');
   const { baseUrl, ca, gossip } = written();
+  assert.ok(gossip?.serveMetrics);
   assert.equal(
     [baseUrl, ca[0]!.crlUrl, gossip?.listenAddr, gossip?.discovery],
     ['https://ca.corp.test', 'http://ca.corp.test/ca/default/crl', '10.1.2.3:8082', true],
@@ -166,6 +171,14 @@ test('an invalid option is reported, and nothing is written', async () => {
     assert.match(err, message);
     assert.not(existsSync('akamu.toml'));
   }
+});
+
+test('the prompt offers port 443, which leaves ports out of the URLs', async () => {
+  assert.is((await initWith(['', 'ca.test', '', '', '', '', ''])).code, 0);
+  const { baseUrl, ca, listenAddr, caListenAddr } = written();
+  assert.equal([baseUrl, ca[0]!.crlUrl], ['https://ca.test', 'http://ca.test/ca/default/crl']);
+  assert.match(`${listenAddr} ${caListenAddr}`, /:443 .*:80$/);
+  assert.match(greeting(written(), thisMachine({})), 'follow the setup guide on another host');
 });
 
 test.run();

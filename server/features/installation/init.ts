@@ -17,7 +17,7 @@ import type { Prompt } from '../../cli/terminal.ts';
 import type { Schema } from '../../config/config.ts';
 import { exampleConfig } from '../../config/example.ts';
 import { readConfig } from '../../config/read.ts';
-import { type Answers, starterConfig } from '../../config/starter.ts';
+import { type Answers, defaultPort, HTTPS_PORT, starterConfig } from '../../config/starter.ts';
 import { machineName, thisMachine } from '../../host/machine.ts';
 import { readSubject } from '../ca/settings/checks.ts';
 import {
@@ -29,16 +29,19 @@ import {
   networksQuestion,
   organizationDomain,
   PASSWORD_QUESTION,
+  portQuestion,
   type Question,
   requireAnswer,
 } from '../cluster/cli/questions.ts';
 
 type CaName = Pick<Answers, 'caName' | 'organization'>;
 
+const FIRST_UNPRIVILEGED_PORT = 1024;
 /** The options that answer a question. */
 const ANSWERS = [
   'cluster',
   'host',
+  'port',
   'ca-name',
   'name-constraints',
   'networks',
@@ -65,10 +68,16 @@ export async function initialize(values: OptionValues, context: Context): Promis
   const prompt = values.has('yes') ? undefined : context.prompt;
   const answers = await interview(values, prompt, existing, context);
   if (answers.keyPasswordFile) providePassword(answers.keyPasswordFile, context);
+  if (answers.nodeAddress && !values.has('address')) {
+    context.stderr(
+      `other nodes will connect to ${answers.nodeAddress}; --address chooses another address\n`,
+    );
+  }
   const { program } = thisMachine();
+  const needsRoot = !answers.nodeAddress && answers.port < FIRST_UNPRIVILEGED_PORT;
   const next = [
     'review it; the CA name cannot be changed after the first start',
-    `then: ${program} serve${file.option}`,
+    `then${needsRoot ? ', as root' : ''}: ${program} serve${file.option}`,
     `or, as root: ${program} service install${file.option}`,
     ...(answers.nodeAddress ? [`to add nodes once it runs: ${program} cluster invite`] : []),
   ];
@@ -91,6 +100,11 @@ async function interview(
   const isCluster =
     values.has('cluster') || values.has('address') || (await answer(CLUSTER_QUESTION, 'cluster'));
   const host = await answer(hostQuestion(machineName(), isCluster), 'host');
+  // A load balancer already gets 443, and a trial should not need root.
+  const port =
+    prompt && !isCluster && !isLoopbackHost(host)
+      ? await answer(portQuestion(HTTPS_PORT), 'port')
+      : requireAnswer(portQuestion(defaultPort(host, isCluster)), 'port', values);
   if (existing) reportExistingCa(existing.caName, context);
   const caName = existing?.caName ?? (await answer(nameQuestion(host), 'ca-name'));
   if (existing && values.has('name-constraints')) {
@@ -108,6 +122,7 @@ async function interview(
   const everywhere = machine.addresses.some((each) => each.includes(':')) ? '::' : '0.0.0.0';
   const answers = {
     host,
+    port,
     caName,
     organization,
     nameConstraints,

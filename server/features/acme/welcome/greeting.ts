@@ -53,6 +53,13 @@ function firstCertificate(
       `  validation_networks = ${JSON.stringify(privateNetworks).replaceAll(',', ', ')}`,
     ];
   }
+  const plain = parseListenAddress(config.caListenAddr ?? '');
+  if (plain?.kind === 'tcp' && plain.port === config.server.httpValidationPort) {
+    return [
+      'To get a certificate, follow the setup guide on another host. Here, CRLs use',
+      `port ${plain.port}, which a client would need for http-01.`,
+    ];
+  }
   const name = readDnsName(hostname).ok ? hostname : 'NAME';
   // Under data/, so that deleting it to start over also removes the client's stale state.
   const folder = resolve('data/certbot');

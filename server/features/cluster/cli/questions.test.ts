@@ -34,7 +34,7 @@ test('the suggested defaults are valid for any hostname', () => {
         networks: accepted(networksQuestion(host, { ...MACHINE, privateNetworks })),
         everywhere: '0.0.0.0',
       };
-      const read = readConfig(starterConfig(answers), 'test');
+      const read = readConfig(starterConfig({ ...answers, port: 443 }), 'test');
       assert.ok(read.ok, JSON.stringify(read));
     }),
   );

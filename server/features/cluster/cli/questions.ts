@@ -12,6 +12,7 @@ import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { printable } from '../../../../io/printable.ts';
 import { type OptionValues, textOption } from '../../../cli/command.ts';
 import { checkFormat, type FormatError } from '../../../config/setting/format.ts';
+import { RESERVED_PORTS } from '../../../config/starter.ts';
 import type { Machine } from '../../../host/machine.ts';
 
 export interface Question<T> {
@@ -56,6 +57,23 @@ export function hostQuestion(name: string, isCluster: boolean = false): Question
       const { value } = read.value;
       return value.startsWith('*')
         ? { message: 'the hostname cannot be a wildcard', fix }
+        : { value };
+    },
+  };
+}
+
+export function portQuestion(proposal: number): Question<number> {
+  return {
+    text:
+      'Which port will clients use? With 443, the CRL URL in every certificate uses\n' +
+      'port 80, and Akamu must run as a service or as root. Otherwise it uses 8080.',
+    proposal: String(proposal),
+    read: (answer) => {
+      const [value, fix] = [Number(answer), 'enter a port such as 443 or 8443'];
+      if (!/^[1-9]\d*$/.test(answer) || value > 65_535)
+        return { message: 'that is not a port number', fix };
+      return RESERVED_PORTS.includes(value)
+        ? { message: `port ${value} is reserved for another listener`, fix }
         : { value };
     },
   };
