@@ -6,6 +6,7 @@ import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
 import type { Schema } from '../core/crdt/schema.ts';
 import { assert } from '../core/lib/assert.ts';
 import type { WebRequest } from '../core/lib/web.ts';
+import { Ledger } from './check/ledger.ts';
 import type { CrashSite } from './check/verdict.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import { Draws, stream } from './lib/prng.ts';
@@ -24,7 +25,6 @@ import type { Content, Message } from './world/message.ts';
 import { Network } from './world/network.ts';
 import type { Observation, Phase, Reply } from './world/observation.ts';
 import { upgradeUs } from './world/release.ts';
-import { SustainedClocks } from './world/sustained-clocks.ts';
 import type { Command, Cryptography, Input } from './world/types.ts';
 import type { Actor, OpenRequest, World } from './world/world.ts';
 
@@ -54,6 +54,7 @@ export class Simulation implements World, Environment {
   readonly digestKey = [1, 2, 3, 4] as const;
   readonly hash: KeyedHash;
   readonly nodes: readonly Machine[];
+  readonly ledger: Ledger;
   phase: Phase = 'safety';
   /** Set if the core threw. */
   failure:
@@ -66,7 +67,6 @@ export class Simulation implements World, Environment {
     | undefined;
   #actors: readonly Actor[] = [];
   readonly #recorder: Recorder;
-  readonly #clocks: SustainedClocks;
   readonly #calls = new Map<number, OpenCall>();
   readonly #commands = new Map<number, (reply: Reply) => void>();
   /** The pending start of each machine. The latest request wins. */
@@ -85,7 +85,7 @@ export class Simulation implements World, Environment {
     this.options = options;
     this.draws = new Draws(seed);
     this.#recorder = recorder;
-    this.#clocks = new SustainedClocks(options.sweepCautionMs);
+    this.ledger = new Ledger(this);
     this.crypto = parts.crypto;
     this.hash = keyedHash(this.digestKey, this.crypto.primitives.sha256);
     this.build = parts.build;
@@ -111,10 +111,6 @@ export class Simulation implements World, Environment {
 
   get nowUs(): number {
     return this.queue.nowUs;
-  }
-
-  get sustainedMs(): number {
-    return this.#clocks.latestMs;
   }
 
   get cluster(): readonly Machine[] {
@@ -218,7 +214,7 @@ export class Simulation implements World, Environment {
   }
 
   observe(observation: Observation): void {
-    this.#clocks.observe(observation);
+    this.ledger.observe(observation);
     this.#recorder.observe(observation);
   }
 

@@ -2,7 +2,8 @@
 // created for each run, keeps its state incrementally, and explains each violation it reports.
 // Invariant: a checker never changes the simulation or draws random numbers.
 
-import type { Observation, ObservationKind } from '../world/observation.ts';
+import type { RowChange, Volume } from '../world/ledger-view.ts';
+import type { DiskView, Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K }>;
@@ -74,5 +75,30 @@ export function perProcess<State>(
       if (observation.kind !== 'step') return undefined;
       return step(states[observation.node]!, observation, world);
     },
+  };
+}
+
+/** The hooks of a checker that judges each row that a commit changes. */
+export function perRow(
+  judge: (change: RowChange, commit: Observed<'durable'>, world: WorldView) => Finding | undefined,
+): Pick<Checker, 'watches' | 'observe'> {
+  return {
+    watches: ['durable'],
+    observe: (seen, world) => {
+      if (seen.kind !== 'durable') return undefined;
+      return world.ledger.lastCommit.map((change) => judge(change, seen, world)).find(Boolean);
+    },
+  };
+}
+
+/** State that lasts as long as a machine's disk. It is created on first use. */
+export function perDisk<State>(
+  create: (disk: DiskView) => State,
+): (node: number, world: WorldView) => State {
+  const states = new Map<Volume, State>();
+  return (node, { ledger, nodes }) => {
+    const volume = ledger.volume(node);
+    if (!states.has(volume)) states.set(volume, create(nodes[node]!.disk));
+    return states.get(volume)!;
   };
 }

@@ -1,5 +1,4 @@
-// Record predicates that checkers share: whether one version is at least another, and whether a
-// record may have been swept.
+// Record predicates that checkers share, such as whether one version is at least another.
 // Invariant: versions are compared by lattice-model.ts, independently of the merge code.
 
 import { timestampMs } from '../../core/crdt/hlc.ts';
@@ -7,9 +6,7 @@ import type { First } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { LIMITS } from '../../core/lib/limits.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
-import type { WorldView } from '../world/world.ts';
 import { isAtMost } from './lattice-model.ts';
 
 type Fields = Record['fields'];
@@ -32,14 +29,13 @@ export function regressedField(
   return undefined;
 }
 
-/** Whether a record may have been swept by now: in true time, or by a clock that stayed ahead. */
-export function mayBeSwept(record: Record, world: WorldView): boolean {
-  return sweepDueMs(record, world) <= Math.max(trueMs(world.nowUs), world.sustainedMs);
-}
-
-/** When a record's retention ends, Unix ms; infinite if it never expires. */
-export function sweepDueMs(record: Record, { schema }: WorldView): number {
-  return (schema.expiresMsOf(record) ?? Number.POSITIVE_INFINITY) + LIMITS.expiredRetentionMs;
+/** Whether `held` is this version of the record, or a later one. */
+export function includes(
+  schema: Schema,
+  held: Record | undefined,
+  { kind, fields }: Record,
+): boolean {
+  return held !== undefined && regressedField(schema, kind, fields, held.fields) === undefined;
 }
 
 /** Like `regressedField`, but it also compares tombstones, which keep only two fields. */

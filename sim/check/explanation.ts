@@ -39,6 +39,17 @@ export function explainRecord(
   return key === undefined ? { explanation } : { record: keyText(key), explanation };
 }
 
+/** A finding that a node does `what` with a record. */
+export function recordFinding(
+  world: WorldView,
+  invariant: string,
+  node: number,
+  subject: RecordKey | string,
+  what: string,
+): Finding {
+  return { invariant, nodes: [node], ...explainRecord(world, subject, `n${node} ${what}`) };
+}
+
 function storedWithId({ nodes, schema }: WorldView, id: string): Record | undefined {
   const found = nodes.flatMap(({ disk }) => schema.kinds.map(({ name }) => disk.get(name, id)));
   return found.find((record) => record !== undefined);

@@ -1,42 +1,34 @@
 // Checks that all nodes converge: version vectors become equal in the liveness phase, and at the
 // end all nodes hold the same records, including tombstones and records repaired after damage.
 // Detects: a lagging node, different records under equal vectors. Misses: the order
-// of events. Allows: records that may have been swept; deletion times that a Byzantine node forged,
+// of events. Allows: deletion times that a Byzantine node forged,
 // or whose TTL has ended, since digests exclude tombstones.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { deletedMs, mayBeSwept, trueMs } from '../check/content.ts';
+import { deletedMs, trueMs } from '../check/content.ts';
 import { explainRecord, recordText, vectorOfDisk } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 const INVARIANT = 'everybody ends up the same';
 
 export function convergence(): Checker {
-  /** A damaged disk, like a Byzantine node, can make records differ under equal vectors. */
-  let mayBeApart = false;
-  const behind = (world: WorldView): string | undefined => {
-    return waitsFor(world, mayBeApart || world.options.liars > 0);
-  };
   return {
     name: 'convergence',
-    watches: ['disk'],
-    observe: (observation) => {
-      if (observation.kind === 'disk' && observation.how === 'damaged') mayBeApart = true;
-      return undefined;
-    },
-    unsettled: behind,
+    watches: [],
+    observe: () => undefined,
+    unsettled: waitsFor,
     atEnd: (world) => {
-      if (world.cluster.length < 2 || behind(world) !== undefined) return [];
+      if (world.cluster.length < 2 || waitsFor(world) !== undefined) return [];
       world.judged();
       return world.cluster.slice(1).flatMap((node) => different(world, node) ?? []);
     },
   };
 }
 
-function waitsFor(world: WorldView, mayBeApart: boolean): string | undefined {
+function waitsFor(world: WorldView): string | undefined {
   const nodes = world.cluster;
   const [first, ...others] = nodes;
   if (others.length === 0) return undefined;
@@ -47,7 +39,8 @@ function waitsFor(world: WorldView, mayBeApart: boolean): string | undefined {
   if (odd !== undefined) {
     return `the vectors of n${first!.index} and n${odd.index} differ: ${difference(first!, odd)}`;
   }
-  // Nodes detect and repair such divergence only after their vectors are equal.
+  // Damage and Byzantine nodes cause a divergence that is repaired only once the vectors are equal.
+  const mayBeApart = world.ledger.replacements.has('damaged') || world.options.liars > 0;
   const apart = mayBeApart ? others.find((node) => isApart(first!, node, world)) : undefined;
   return apart && `n${first!.index} and n${apart.index} have not noticed that they differ`;
 }
@@ -58,8 +51,8 @@ function isApart(a: NodeView, b: NodeView, world: WorldView): boolean {
     return (
       other === record ||
       world.schema.isTombstone(record) ||
-      mayBeSwept(record, world) ||
-      (other !== undefined && sameJson(record.fields, other.fields))
+      (other !== undefined && sameJson(record.fields, other.fields)) ||
+      world.ledger.mayLack(by.index, record, { isOnDisk: true })
     );
   };
   return (
@@ -101,11 +94,9 @@ function oneWay(
 ): readonly [Record, Record | undefined] | undefined {
   for (const record of from.disk.records()) {
     const other = to.disk.get(record.kind, record.id);
-    if (other === record) continue;
-    if (mayBeSwept(record, world) || (other === undefined && world.schema.isTombstone(record)))
-      continue;
+    if (other ? sameJson(record.fields, other.fields) : world.schema.isTombstone(record)) continue;
     if (other !== undefined && mayDiffer(world, record, other)) continue;
-    if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];
+    if (!world.ledger.mayLack(to.index, record, { isOnDisk: true })) return [record, other];
   }
   return undefined;
 }

@@ -2,45 +2,19 @@
 // lost it. Detects: the removal of an operator or policy for which no node ever stored a tombstone.
 // Misses: the early removal of other kinds (durability.ts).
 
-import { keyText, type Record } from '../../core/crdt/record.ts';
-import type { Checker, Finding } from '../check/checker.ts';
-import { explainRecord, recordText } from '../check/explanation.ts';
+import { type Checker, perRow } from '../check/checker.ts';
+import { recordFinding, recordText } from '../check/explanation.ts';
 
 export function deletions(): Checker {
-  /** By node, the deletable records on its disk. */
-  const held: Map<string, Record>[] = [];
-  const deleted = new Set<string>();
   return {
     name: 'deletions',
     assumesHonestPeers: true,
-    watches: ['durable', 'disk'],
-    observe: (observation, world) => {
-      if (observation.kind === 'disk') {
-        const rows = [...observation.disk.records()].filter(({ kind }) =>
-          world.schema.isDeletable(kind),
-        );
-        held[observation.node] = new Map(rows.map((row) => [keyText(row), row]));
-      }
-      if (observation.kind !== 'durable') return undefined;
-      const { node, changes } = observation;
-      const own = (held[node] ??= new Map());
-      let finding: Finding | undefined;
-      for (const { records, forget } of changes) {
-        for (const record of records) {
-          if (world.schema.isDeletable(record.kind)) own.set(keyText(record), record);
-          if (world.schema.isTombstone(record)) deleted.add(keyText(record));
-        }
-        for (const key of forget.map(keyText)) {
-          const record = own.get(key);
-          own.delete(key);
-          if (record !== undefined) world.judged();
-          if (record === undefined || deleted.has(key)) continue;
-          const end = `n${node} removes ${recordText(record)}, which was never deleted`;
-          const invariant = 'only deleted records are removed';
-          finding ??= { invariant, nodes: [node], ...explainRecord(world, record, end) };
-        }
-      }
-      return finding;
-    },
+    ...perRow(({ key, before, after }, { node }, world) => {
+      if (!before || after || !world.schema.isDeletable(key.kind)) return undefined;
+      world.judged();
+      if (world.ledger.tombstonesOf(key).length > 0) return undefined;
+      const what = `removes ${recordText(before)}, which was never deleted`;
+      return recordFinding(world, 'only deleted records are removed', node, key, what);
+    }),
   };
 }

@@ -34,21 +34,12 @@ interface Replica {
 export function digests(): Checker {
   const replicas = new Map<number, Replica>();
   const latest = new Map<string, Term>();
-  const disks: DiskView[] = [];
-  /** The keys of the records that a disk has lost to damage. */
-  const damaged = new Set<string>();
   return {
     name: 'digests',
     watches: ['start', 'disk', 'durable'],
     observe: (seen, world) => {
       if (world.options.nodes === 1) return undefined;
-      if (seen.kind === 'disk') {
-        replicas.delete(seen.node);
-        for (const row of seen.how === 'damaged' ? (disks[seen.node]?.records() ?? []) : []) {
-          if (seen.disk.get(row.kind, row.id)?.fields !== row.fields) damaged.add(keyText(row));
-        }
-      }
-      if (seen.kind === 'start' || seen.kind === 'disk') disks[seen.node] = seen.disk;
+      if (seen.kind === 'disk') replicas.delete(seen.node);
       if (seen.kind === 'start' && !replicas.has(seen.node)) {
         replicas.set(seen.node, replicaOn(seen, new DigestModel(seen.disk, world, latest)));
       }
@@ -57,7 +48,7 @@ export function digests(): Checker {
       const replica = replicas.get(seen.node)!;
       const days = follow(replica, seen);
       const wrong = miscounted(replica, days, seen, world);
-      return wrong || world.options.liars > 0 ? wrong : diverged(replica, replicas, damaged, world);
+      return wrong || world.options.liars > 0 ? wrong : diverged(replica, replicas, world);
     },
     unsettled: ({ cluster }) => {
       const wrong = cluster.find(({ index }) => replicas.get(index)?.isWrong);
@@ -140,7 +131,6 @@ function miscounted(
 function diverged(
   ours: Replica,
   replicas: ReadonlyMap<number, Replica>,
-  damaged: ReadonlySet<string>,
   world: WorldView,
 ): Finding | undefined {
   if (ours.ahead.size > 0) return undefined;
@@ -152,9 +142,7 @@ function diverged(
       return counts && ours.model.textOf(each) !== theirs.model.textOf(each);
     });
     if (day === undefined || !haveEqualVectors(ours, theirs)) continue;
-    return (
-      difference(ours, theirs, day, damaged, world) ?? difference(theirs, ours, day, damaged, world)
-    );
+    return difference(ours, theirs, day, world) ?? difference(theirs, ours, day, world);
   }
   return undefined;
 }
@@ -170,17 +158,11 @@ function haveEqualVectors(a: Replica, b: Replica): boolean {
   return left.size === right.size && [...left].every(([origin, seq]) => right.get(origin) === seq);
 }
 
-function difference(
-  a: Replica,
-  b: Replica,
-  day: number,
-  damaged: ReadonlySet<string>,
-  world: WorldView,
-): Finding | undefined {
+function difference(a: Replica, b: Replica, day: number, world: WorldView): Finding | undefined {
   for (const [key, term] of a.model.terms) {
     const other = b.model.terms.get(key);
     if (term.day !== day || (other && sameJson(term.record.fields, other.record.fields))) continue;
-    if (world.excused('disk-repair', damaged.has(key))) continue;
+    if (world.excused('disk-repair', world.ledger.damagedKeys.has(key))) continue;
     const [left, right] = [a, b].map(({ node, disk }) => {
       const record = disk.get(term.record.kind, term.record.id);
       return `n${node} has ${record === undefined ? 'no such record' : recordText(record)}`;

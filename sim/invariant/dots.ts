@@ -1,37 +1,37 @@
 // Checks that each dot identifies one record version, and that each origin counts without gaps.
 // Detects: a restored, emptied or cloned node that reuses sequence numbers already seen elsewhere;
 // skipped or repeated numbers. Ignores dots that never became durable, which may be reused.
-// Allows: after a disk is replaced, reuse of dots beyond the last one that any disk knows.
 
-import { sameJson } from '../../core/crdt/canonical.ts';
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { explainRecord, highestSeq, originOf, recordText, seenSeq } from '../check/explanation.ts';
+import {
+  explainRecord,
+  originOf,
+  recordFinding,
+  recordText,
+  seenSeq,
+} from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function dots(): Checker {
-  /** By origin, then by sequence number. */
-  const events = new Map<string, Map<number, Record>>();
   /** By node: its origin and its last durable sequence number. */
   const counters: { origin: string | undefined; seq: number }[] = [];
   return {
     name: 'dots',
     assumesHonestPeers: true,
-    watches: ['durable', 'disk', 'start'],
+    watches: ['durable', 'start'],
     observe: (observation, world) => {
-      if (observation.kind === 'disk') forgetUnseen(events, world);
-      if (observation.kind === 'disk' || observation.kind === 'start') {
+      if (observation.kind === 'start') {
         const { disk } = observation;
         const origin = originOf(disk);
         counters[observation.node] = { origin, seq: origin ? seenSeq(disk, origin) : 0 };
       }
       if (observation.kind !== 'durable') return undefined;
-      let finding: Finding | undefined;
+      let finding = reused(world, observation.node);
       for (const { records, metadata } of observation.changes) {
         const counter = (counters[observation.node] ??= { origin: undefined, seq: 0 });
         for (const record of records) {
           world.judged();
-          finding ??= reused(events, world, observation.node, record);
           finding ??= uncounted(counter, world, observation.node, record);
         }
         const origin = metadata.get('replica/origin');
@@ -42,29 +42,11 @@ export function dots(): Checker {
   };
 }
 
-function reused(
-  events: Map<string, Map<number, Record>>,
-  world: WorldView,
-  node: number,
-  record: Record,
-): Finding | undefined {
-  const { origin, seq } = record.dot;
-  let own = events.get(origin);
-  if (own === undefined) events.set(origin, (own = new Map()));
-  const before = own.get(seq);
-  if (before === undefined) own.set(seq, record);
-  if (before === undefined || before === record) return undefined;
-  if (keyText(before) === keyText(record) && sameContent(before, record)) return undefined;
-  const end = `n${node} has ${recordText(record)}, but that event was ${recordText(before)}`;
-  return {
-    invariant: 'no dot is used twice',
-    nodes: [node],
-    ...explainRecord(world, record, end),
-  };
-}
-
-function sameContent(a: Record, b: Record): boolean {
-  return a.fields === b.fields || sameJson(a.fields, b.fields);
+function reused(world: WorldView, node: number): Finding | undefined {
+  const { after, clash } = world.ledger.lastCommit.find(({ clash }) => clash) ?? {};
+  if (after === undefined || clash === undefined) return undefined;
+  const what = `has ${recordText(after)}, but that event was ${recordText(clash)}`;
+  return recordFinding(world, 'no dot is used twice', node, after, what);
 }
 
 /** Reports a gap: local events must become durable in sequence. */
@@ -90,12 +72,4 @@ function uncounted(
     nodes: [node],
     ...explainRecord(world, record, end),
   };
-}
-
-/** Drops events that were lost with a disk before any other node saw them. */
-function forgetUnseen(events: Map<string, Map<number, Record>>, world: WorldView): void {
-  for (const [origin, own] of events) {
-    const reach = Math.max(...world.nodes.map(({ disk }) => highestSeq(disk, origin)));
-    for (const seq of own.keys()) if (seq > reach) own.delete(seq);
-  }
 }

@@ -6,7 +6,7 @@
 import type { Record } from '../../core/crdt/record.ts';
 import { isJsonObject } from '../../core/lib/json.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
-import { deletedMs, sweepDueMs } from '../check/content.ts';
+import { deletedMs } from '../check/content.ts';
 import { explainRecord, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -86,5 +86,5 @@ function dueMsOf(record: Record, world: WorldView): number | undefined {
   const { schema, options } = world;
   if (schema.malformed(record.kind, record.id, record.fields) !== undefined) return undefined;
   if (schema.isTombstone(record)) return deletedMs(record) + options.tombstoneTtlSecs * 1000;
-  return schema.isDeletable(record.kind) ? undefined : sweepDueMs(record, world);
+  return schema.isDeletable(record.kind) ? undefined : world.ledger.sweepDueMs(record);
 }

@@ -21,8 +21,6 @@ export const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]>
 ]);
 
 export function selfRepair(): Checker {
-  const damaged = new Set<number>();
-  let wasReplaced = false;
   /**
    * Reported when its node next sends something. By then the merge that led to the repair is durable,
    * and a checker that can name the record has had its turn.
@@ -36,17 +34,12 @@ export function selfRepair(): Checker {
   return {
     name: 'self-repair',
     assumesHonestPeers: true,
-    watches: ['disk', 'mark', 'sent', 'phase', 'start'],
+    watches: ['mark', 'sent', 'phase', 'start'],
     observe: (seen, world) => {
       if (seen.kind === 'sent') return seen.message.from === pending?.nodes[0] ? take() : undefined;
       if (seen.kind === 'phase') return take();
       // Every process scrubs its disk and compares it with its peers.
       if (seen.kind === 'start') world.judged();
-      if (seen.kind === 'disk') {
-        wasReplaced = true;
-        if (seen.how === 'damaged' || (seen.how === 'cloned' && damaged.size > 0))
-          damaged.add(seen.node);
-      }
       if (seen.kind !== 'mark') return undefined;
       if (seen.name === 'an invalid write was refused') {
         const end = `${timeText(seen.atUs)} n${seen.node} refuses a write of one of its handlers`;
@@ -59,10 +52,12 @@ export function selfRepair(): Checker {
       const repair = REPAIRS.get(seen.name);
       if (repair === undefined) return undefined;
       const [{ node }, [cause, what]] = [seen, repair];
+      const [{ replacements }, { past }] = [world.ledger, world.ledger.volume(node)];
+      const damage = replacements.has('damaged');
       const hasCause = {
-        damage: damaged.size > 0,
-        'damage of its own': damaged.has(node),
-        replacement: wasReplaced,
+        damage,
+        'damage of its own': past.includes('damaged') || (damage && past.includes('cloned')),
+        replacement: replacements.size > 0,
       };
       if (world.excused('disk-repair', hasCause[cause])) return undefined;
       const end = `${timeText(seen.atUs)} n${node} ${what}, without any disk ${cause}`;

@@ -4,45 +4,27 @@
 // after which the record would look new. Misses: a clock that is ahead on this node only; the
 // removal of live records (deletions.ts).
 
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { dotFromText } from '../../core/crdt/version-vector.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, perRow } from '../check/checker.ts';
 import { deletedMs } from '../check/content.ts';
 import { explainRecord, recordText, seenSeq, watermarkSeq } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function tombstones(): Checker {
-  /** By node, the tombstones on its disk. */
-  const held: Map<string, Record>[] = [];
   /** By node, the latest time that its clock has shown. */
   const latestMs: number[] = [];
+  const purges = perRow(({ before, after }, { node }, world) => {
+    if (!before || after || !world.schema.isTombstone(before)) return undefined;
+    return judge(before, node, latestMs[node] ?? 0, world);
+  });
   return {
     name: 'tombstones',
-    watches: ['step', 'disk', 'durable'],
+    watches: ['step', 'durable'],
     observe: (seen, world) => {
-      const { schema } = world;
-      if (seen.kind === 'step') {
+      if (seen.kind === 'step')
         latestMs[seen.node] = Math.max(latestMs[seen.node] ?? 0, seen.now.wallMs);
-      } else if (seen.kind === 'disk') {
-        const rows = [...seen.disk.records()].filter((row) => schema.isTombstone(row));
-        held[seen.node] = new Map(rows.map((row) => [keyText(row), row]));
-      }
-      if (seen.kind !== 'durable') return undefined;
-      const { node, changes } = seen;
-      const own = (held[node] ??= new Map());
-      let finding: Finding | undefined;
-      for (const { records, forget } of changes) {
-        for (const record of records) {
-          if (schema.isTombstone(record)) own.set(keyText(record), record);
-        }
-        for (const key of forget.map(keyText)) {
-          const tombstone = own.get(key);
-          own.delete(key);
-          if (tombstone !== undefined)
-            finding ??= judge(tombstone, node, latestMs[node] ?? 0, world);
-        }
-      }
-      return finding;
+      return purges.observe(seen, world);
     },
   };
 }

@@ -8,7 +8,7 @@ import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts'
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { mayBeSwept, regressedField } from '../check/content.ts';
+import { regressedField } from '../check/content.ts';
 import { nodeHistory, recordText, relatedEvents, seenSeq } from '../check/explanation.ts';
 import { durabilityOf } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
@@ -151,14 +151,14 @@ function holds(disk: DiskView, record: Record, world: WorldView): boolean {
   // It was deleted since, and the tombstone has been purged.
   const isPurged =
     world.schema.isDeletable(record.kind) && seenSeq(disk, record.dot.origin) >= record.dot.seq;
-  return isPurged || mayBeSwept(record, world);
+  return isPurged || world.ledger.mayLack(0, record, { isOnDisk: true });
 }
 
 function lost({ node, record, disks }: Acknowledged, world: WorldView): readonly Finding[] {
   const { cluster, schema } = world;
   if (!cluster.some(({ disk }) => disks.includes(disk))) return [];
   // A node that was away keeps its older version if the others swept the record meanwhile.
-  if (mayBeSwept(record, world)) return [];
+  if (world.ledger.mayLack(0, record, { isOnDisk: true })) return [];
   const lacking = cluster.find(({ disk }) => {
     // A later deletion may have been purged.
     const isDeleted = schema.isDeletable(record.kind) && !disk.get(record.kind, record.id);

@@ -1,9 +1,9 @@
 // Checks the replication metadata of each commit: the version vector, the GC watermark and the
 // expiry watermark never go back, and no record has a dot beyond both the vector and `ahead`, where
 // neither a delta nor the scrub would find it.
-// Misses: whether the records behind a vector are there (vector.ts). Allows: replaced disks.
+// Misses: whether the records behind a vector are there (vector.ts).
 
-import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perDisk } from '../check/checker.ts';
 import {
   explainRecord,
   highestSeq,
@@ -30,23 +30,22 @@ interface Reached {
 }
 
 export function watermarks(): Checker {
-  const nodes = new Map<number, Reached>();
+  const reachedOn = perDisk((disk): Reached => {
+    const reached = { vector: new Map(), watermarks: new Map(), origin: originOf(disk) };
+    raise(reached, disk, disk.metadata.keys());
+    return reached;
+  });
   return {
     name: 'watermarks',
-    watches: ['start', 'disk', 'durable'],
+    watches: ['start', 'durable'],
     observe: (seen, world) => {
-      if (seen.kind === 'disk') nodes.delete(seen.node);
-      if (seen.kind === 'start' && !nodes.has(seen.node)) {
-        const reached = { vector: new Map(), watermarks: new Map(), origin: originOf(seen.disk) };
-        raise(reached, seen.disk, seen.disk.metadata.keys());
-        nodes.set(seen.node, reached);
-      }
+      if (seen.kind === 'start') reachedOn(seen.node, world);
       if (seen.kind !== 'durable') return undefined;
       world.judged();
       const { node, changes } = seen;
       const { disk } = world.nodes[node]!;
       for (const { metadata } of changes) {
-        const lowered = raise(nodes.get(node)!, disk, metadata.keys());
+        const lowered = raise(reachedOn(node, world), disk, metadata.keys());
         if (lowered === undefined) continue;
         const explanation = nodeHistory(world, node, `n${node} lowers ${lowered}`);
         return { invariant: 'vectors and watermarks never go back', nodes: [node], explanation };

@@ -8,6 +8,7 @@ import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Effect, Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
+import { Ledger } from '../check/ledger.ts';
 import { cheapCrypto } from '../features/acme/crypto.ts';
 import { POLICY } from '../features/acme/policy.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
@@ -21,6 +22,7 @@ export class History {
   readonly findings: Finding[] = [];
   readonly world: WorldView;
   readonly #checker: Checker;
+  readonly #ledger: Ledger;
   readonly #seen: Observation[] = [];
   #atUs = 0;
   #calls = 0;
@@ -34,7 +36,9 @@ export class History {
       crypto: cheapCrypto(),
       seed: 1,
       schema: SCHEMA,
-      sustainedMs: 0,
+      get ledger(): Ledger {
+        return history.#ledger;
+      },
       get nowUs(): number {
         return history.#atUs;
       },
@@ -50,6 +54,7 @@ export class History {
       judged: () => {},
       excused: (_, applies = true) => applies,
     };
+    this.#ledger = new Ledger(this.world);
     for (let node = 0; node < nodes; node++) {
       this.metadata(node, { 'replica/origin': `n${node}.1` });
       this.start(node);
@@ -80,14 +85,15 @@ export class History {
 
   see(observation: Observation): void {
     this.#seen.push(observation);
+    this.#ledger.observe(observation);
     if (!this.#checker.watches.includes(observation.kind)) return;
     const finding = this.#checker.observe(observation, this.world);
     if (finding !== undefined) this.findings.push(finding);
   }
 
-  start(node: number): void {
+  start(node: number, id: string = `n${node}`): void {
     const disk = this.disks[node]!;
-    this.see({ kind: 'start', atUs: this.#atUs, node, boot: 1, id: `n${node}`, disk });
+    this.see({ kind: 'start', atUs: this.#atUs, node, boot: 1, id, disk });
   }
 
   /** Puts metadata on the disk without an observed commit. */

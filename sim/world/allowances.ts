@@ -2,6 +2,9 @@
 // docs/simulator.md explains each.
 
 export const ALLOWANCES = [
+  'swept',
+  'purged',
+  'lost-disk',
   'cannot-sign',
   'certificate-in-transit',
   'disk-repair',

@@ -11,6 +11,7 @@ import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Allowance } from './allowances.ts';
+import type { LedgerView } from './ledger-view.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 import type { Command, Cryptography, Policy, Release } from './types.ts';
 
@@ -44,8 +45,7 @@ export interface WorldView {
   readonly options: Options;
   readonly seed: number;
   readonly nowUs: number;
-  /** The latest time that some node's clock has been past for long enough to sweep by it, Unix ms. */
-  readonly sustainedMs: number;
+  readonly ledger: LedgerView;
   readonly phase: Phase;
   readonly nodes: readonly NodeView[];
   /** The nodes bound by the invariants: not Byzantine, not removed, and not waiting to join. */

@@ -20,20 +20,12 @@ interface End {
 
 export function auditLog(): Checker {
   const ends = new Map<string, End>();
-  /** Nodes whose disk was replaced. */
-  const replaced = new Set<number>();
-  let isCloned = false;
   return {
     name: 'audit-log',
-    watches: ['visible', 'disk'],
+    watches: ['visible'],
     assumesHonestPeers: true,
     observe: (observation, world) => {
-      if (observation.kind === 'disk') {
-        replaced.add(observation.node);
-        isCloned ||= observation.how === 'cloned';
-      }
       if (observation.kind !== 'visible' || observation.effect.kind !== 'audited') return undefined;
-      if (isCloned || replaced.has(observation.node)) return undefined;
       if (isExempt(world.nodes[observation.node]!, 'audit-log')) return undefined;
       return follow(ends, observation.effect.passage, world, observation.node);
     },
@@ -56,6 +48,9 @@ function follow(
   world.judged();
   if (first === end.next && before === end.hash) return undefined;
   if (world.excused('unprinted-audit-lines', first > end.next && boot > end.boot)) return undefined;
+  const mayFork =
+    world.ledger.volume(node).past.length > 0 || world.ledger.replacements.has('cloned');
+  if (world.excused('lost-disk', mayFork)) return undefined;
   const text = `n${node} writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
   const explanation = nodeHistory(world, node, text);
   return {

@@ -2,7 +2,7 @@
 // delete stays visible there until another write supersedes it.
 // Allows: a replaced disk.
 
-import type { Checker, Finding, Observed } from '../../check/checker.ts';
+import { type Checker, type Finding, type Observed, perDisk } from '../../check/checker.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import type { WorldView } from '../../world/world.ts';
 import type { KvCommand } from './clients.ts';
@@ -27,18 +27,17 @@ export function kvReads(): Checker {
   const history = new History();
   return {
     name: 'kv-reads',
-    watches: ['step', 'visible', 'disk'],
+    watches: ['step', 'visible'],
     observe: (observation, world) => {
-      if (observation.kind === 'step') history.step(observation);
-      if (observation.kind === 'disk') history.shown[observation.node] = new Map();
+      if (observation.kind === 'step') history.step(observation, world);
       return observation.kind === 'visible' ? history.respond(observation, world) : undefined;
     },
   };
 }
 
 class History {
-  /** By node and key. */
-  readonly shown: Map<string, Shown>[] = [];
+  /** By key. */
+  readonly #shownOn = perDisk(() => new Map<string, Shown>());
   /** By node and request. A new process overwrites the entries of the last one. */
   readonly #calls = new Map<string, Call>();
   /** How often each `key=value` was put. */
@@ -47,10 +46,11 @@ class History {
   readonly #written = new Map<string, number>();
   #now = 0;
 
-  step({ node, input, effects }: Observed<'step'>): void {
+  step({ node, input, effects }: Observed<'step'>, world: WorldView): void {
     if (input.kind === 'command') {
       const command = input.command as unknown as KvCommand;
-      const after = command.kind === 'kv-get' ? this.#shownAt(node, command.key).write : undefined;
+      const after =
+        command.kind === 'kv-get' ? this.#shownAt(node, command.key, world).write : undefined;
       this.#calls.set(`${node} ${input.request}`, { command, started: ++this.#now, after });
     }
     for (const effect of effects) {
@@ -69,7 +69,7 @@ class History {
     if (effect.kind !== 'respond' || effect.response.status !== 200) return undefined;
     const call = this.#calls.get(`${node} ${effect.request}`)!;
     const { command } = call;
-    const shown = this.#shownAt(node, command.key);
+    const shown = this.#shownAt(node, command.key, world);
     if (call.committed !== undefined) shown.write = call;
     const value = command.kind === 'kv-put' ? command.value : bodyOf(effect.response)['value'];
     if (!shown.values.has(value)) shown.values.set(value, ++this.#now);
@@ -99,8 +99,8 @@ class History {
     return isStale ? 'an acknowledged write is visible until it is superseded' : undefined;
   }
 
-  #shownAt(node: number, key: string): Shown {
-    const keys = (this.shown[node] ??= new Map());
+  #shownAt(node: number, key: string, world: WorldView): Shown {
+    const keys = this.#shownOn(node, world);
     if (!keys.has(key)) keys.set(key, { values: new Map() });
     return keys.get(key)!;
   }

@@ -5,7 +5,7 @@ import type { Schema } from '../../../../core/crdt/schema.ts';
 import { ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
-import type { Checker, Observed } from '../../../check/checker.ts';
+import type { Checker } from '../../../check/checker.ts';
 import { regressedField } from '../../../check/content.ts';
 import { readField } from '../../../check/read-field.ts';
 import { bodyOf } from '../../../check/response-body.ts';
@@ -28,33 +28,18 @@ interface Seen {
   readonly isFromElsewhere: (serial: string) => boolean;
 }
 
-/** A pseudo node index for a replaced disk, whose orders other nodes may still hold. */
-const FORMER_DISK = -1;
-
 export function durableBeforeVisible(): Checker {
-  const certificates = new Map<string, Set<number>>();
-  const checker = durableBeforeVisibleChecker({
+  return durableBeforeVisibleChecker({
     goesAhead,
-    responseAhead: (response, node, world) => {
-      const { nodes, schema } = world;
-      const isFromElsewhere = (serial: string): boolean => {
-        const holders = [...(certificates.get(serial) ?? [])];
-        return holders.some((at) => at !== node) && world.excused('certificate-in-transit');
+    responseAhead: (response, node, { nodes, schema, ledger }) => {
+      const isFromElsewhere = (id: string): boolean => {
+        return ledger.writesOf({ kind: 'certificate', id }).some(({ copies }) => {
+          return [...copies.keys()].some((volume) => volume !== ledger.volume(node));
+        });
       };
       return answerAhead(response, { disk: nodes[node]!.disk, schema, isFromElsewhere });
     },
   });
-  return {
-    ...checker,
-    watches: [...checker.watches, 'disk'],
-    observe: (observation, world) => {
-      if (observation.kind === 'durable') noteCertificates(certificates, observation);
-      if (observation.kind === 'disk') {
-        for (const at of certificates.values()) if (at.has(observation.node)) at.add(FORMER_DISK);
-      }
-      return checker.observe(observation, world);
-    },
-  };
 }
 
 /** Probes, signatures, and the calls and responses of forwarded requests need not wait. */
@@ -63,16 +48,6 @@ export function goesAhead(effect: Effect): boolean {
   if (effect.kind === 'respond') return effect.response.from !== undefined;
   if (effect.kind === 'validate') return effect.request.type !== 'email-reply-00';
   return effect.kind === 'issue';
-}
-
-function noteCertificates(
-  certificates: Map<string, Set<number>>,
-  { node, changes }: Observed<'durable'>,
-): void {
-  for (const { kind, id } of changes.flatMap(({ records }) => records)) {
-    if (kind !== 'certificate') continue;
-    certificates.set(id, (certificates.get(id) ?? new Set<number>()).add(node));
-  }
 }
 
 /** Checks the objects in a response, and their statuses, against the disk. */

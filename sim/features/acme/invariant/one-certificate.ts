@@ -5,7 +5,7 @@
 // Allows: losing data that existed only on a replaced disk.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { Record, RecordKey } from '../../../../core/crdt/record.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import type { Json } from '../../../../core/lib/json.ts';
@@ -34,12 +34,9 @@ export function oneCertificate(): Checker {
   };
   return {
     name: 'one-certificate',
-    watches: ['step', 'durable', 'reply', 'disk'],
+    watches: ['step', 'durable', 'reply'],
     observe: (observation, world) => {
       switch (observation.kind) {
-        case 'disk':
-          forgetLost(seen, world);
-          return undefined;
         case 'step':
           for (const effect of observation.effects) {
             if (effect.kind !== 'issue') continue;
@@ -83,6 +80,7 @@ function onIssueRequest(
   const before = requests.get(key);
   if (before === undefined) requests.set(key, { request, node });
   if (before === undefined || sameJson(plain(before.request), plain(request))) return undefined;
+  if (mayRedo(world, node, { kind: 'order', id: order }, 'csr')) return undefined;
   const end =
     `n${before.node} issued it for ${periodOf(before.request)}, ` +
     `n${node} for ${periodOf(request)}`;
@@ -111,7 +109,7 @@ function makes(
     a.notBeforeMs === b.notBeforeMs &&
     a.notAfterMs === b.notAfterMs &&
     sameJson(a.identifiers as unknown as Json, b.identifiers as unknown as Json);
-  if (isSame) return undefined;
+  if (isSame || mayRedo(world, node, record, 'made')) return undefined;
   const end = `serial ${record.id} names one certificate on n${before.node}, another on n${node}`;
   return {
     invariant: INVARIANT,
@@ -135,6 +133,7 @@ function onResponse(
   const [first] = before.serials.add(serial);
   const csrs = [...requests.values()].filter(({ request }) => request.order === order).length;
   if (world.excused('two-csrs', before.serials.size <= csrs)) return undefined;
+  if (mayRedo(world, node, { kind: 'order', id: order }, 'certificate')) return undefined;
   const end = `n${before.node} showed certificate ${first}, n${node} shows ${serial}`;
   return {
     invariant: INVARIANT,
@@ -143,19 +142,10 @@ function onResponse(
   };
 }
 
-/** Drops everything that is no longer on any disk. */
-function forgetLost({ requests, certificates, shownSerials }: Seen, { nodes }: WorldView): void {
-  const isKnown = (kind: string, id: string, field: string): boolean => {
-    return nodes.some(({ disk }) => disk.get(kind, id)?.fields[field] !== undefined);
-  };
-  for (const [key, { request }] of requests) {
-    if (!isKnown('order', request.order, 'csr')) requests.delete(key);
-  }
-  for (const order of shownSerials.keys()) {
-    if (!isKnown('order', order, 'certificate')) shownSerials.delete(order);
-  }
-  for (const serial of certificates.keys())
-    if (!isKnown('certificate', serial, 'made')) certificates.delete(serial);
+/** Whether the write that first set a field may be gone, so that the node could decide it again. */
+function mayRedo({ ledger }: WorldView, node: number, key: RecordKey, field: string): boolean {
+  const first = ledger.writesOf(key).find(({ record }) => field in record.fields);
+  return first?.isLost === true && ledger.mayLack(node, first.record);
 }
 
 /** Omits the proof: nodes may prove the same entry against different subtrees of the log. */

@@ -6,10 +6,8 @@
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { Json } from '../../../../core/lib/json.ts';
-import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
-import { trueMs } from '../../../check/content.ts';
 import { explainRecord } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -102,8 +100,8 @@ function nothing(): Shown {
 function onRequest(
   shown: Shown,
   open: Map<number, Expectations>,
-  { call, web, atUs }: Observed<'call'>,
-  { sustainedMs }: WorldView,
+  { call, web, node }: Observed<'call'>,
+  { ledger }: WorldView,
 ): void {
   const { route, ids, payload, defect, account } = metadataOf(web);
   const kind = KIND_OF[route];
@@ -120,9 +118,9 @@ function onRequest(
   const isRead = route === 'account' && payload === undefined && !shown.unclear.has(id);
   const contact = isRead ? shown.contacts.get(id) : undefined;
   const shownUs = shown.objects.get(object);
-  const isLasting = kind === 'account' || kind === 'certificate';
-  const sweptByMs = Math.max(trueMs(atUs), sustainedMs);
-  const isKnown = shownUs !== undefined && (isLasting || sweptByMs - trueMs(shownUs) < DAY_MS);
+  const [write] = ledger.writesOf({ kind, id });
+  const isKnown =
+    shownUs !== undefined && !(write && ledger.mayLack(node, write.record, { isOnDisk: true }));
   // A client that has since created another account signs as that one.
   const isOwn = account === id;
   open.set(call, { shown, object, id, isKnown, isOwn, contact, isWrite });

@@ -7,7 +7,7 @@
 import type { Record } from '../../../../core/crdt/record.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
-import { mayBeSwept, regressedField } from '../../../check/content.ts';
+import { regressedField } from '../../../check/content.ts';
 import { explainRecord, originOf, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
@@ -111,7 +111,7 @@ function judge(
   acknowledged.delete(request.nonce);
   for (const record of came.records) {
     const held = disk.get(record.kind, record.id);
-    if (held === record || mayBeSwept(record, world)) continue;
+    if (held === record || world.ledger.mayLack(0, record, { isOnDisk: true })) continue;
     if (
       held !== undefined &&
       regressedField(world.schema, record.kind, record.fields, held.fields) === undefined

@@ -1,4 +1,4 @@
-// Checks CRLs (RFC 5280 §5). CRL numbers increase per node and CA, and no two nodes share one. A
+// Checks CRLs (RFC 5280 §5). CRL numbers increase per disk and CA, and no two nodes share one. A
 // CRL lists every revocation that was durable when it was requested. An acknowledged revocation is
 // in every later CRL from the node that wrote it (for a forwarded request, the target node).
 // Detects: CRLs built too early, repeated numbers, stale CRLs. Misses: real DER CRLs, and the CRL
@@ -7,10 +7,11 @@
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
-import type { Checker, Finding, Observed } from '../../../check/checker.ts';
+import { type Checker, type Finding, type Observed, perDisk } from '../../../check/checker.ts';
 import { CommandAnswers } from '../../../check/command-answers.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
+import type { DiskView } from '../../../world/observation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
 import type { ListOrder } from '../../acme/crypto.ts';
@@ -41,16 +42,16 @@ type Awaited = { readonly acknowledged: Set<string> } & (
 );
 
 export function crl(): Checker {
-  const nodes: AtNode[] = [];
+  const stateOn = perDisk(initialState);
   const awaited = new Map<number, Awaited>();
   /** The node that built each CRL, by CA, number and tag. */
   const creators = new Map<string, number>();
   const operators = new CommandAnswers();
-  const at = (node: number): AtNode => (nodes[node] ??= nothingKnown());
   return {
     name: 'crl',
-    watches: ['start', 'step', 'visible', 'durable', 'disk', 'call', 'reply'],
+    watches: ['start', 'step', 'visible', 'durable', 'call', 'reply'],
     observe: (observation, world) => {
+      const at = (node: number): AtNode => stateOn(node, world);
       const answered = operators.see(observation);
       // If the recall was canceled in the meantime, nothing was revoked.
       if (
@@ -62,12 +63,6 @@ export function crl(): Checker {
         if (!isLogged(serial)) at(node).acknowledged.add(serial);
       }
       switch (observation.kind) {
-        case 'disk':
-          nodes[observation.node] = nothingKnown();
-          for (const record of observation.disk.records()) {
-            if (isRevoked(record)) at(observation.node).revoked.add(record.id);
-          }
-          return undefined;
         case 'durable':
           for (const { records } of observation.changes) {
             for (const record of records) {
@@ -92,10 +87,10 @@ export function crl(): Checker {
   };
 }
 
-function nothingKnown(): AtNode {
+function initialState(disk: DiskView): AtNode {
   return {
     numbers: new Map(),
-    revoked: new Set(),
+    revoked: new Set([...disk.records()].filter(isRevoked).map(({ id }) => id)),
     ordered: new Map(),
     acknowledged: new Set(),
     failures: 0,

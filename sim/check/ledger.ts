@@ -1,0 +1,163 @@
+// The ledger of a run: each durable write, the disks that held it, and since when. It alone decides
+// whether a write may be gone, so no checker has its own rule for lost disks or garbage collection.
+// Invariant: it sees each observation before the checkers do, and reads a disk's rows only when that
+// disk is installed. From then on it follows the commits, so it knows what the disk should hold.
+
+import { sameJson } from '../../core/crdt/canonical.ts';
+import { type Dot, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.ts';
+import type { DiskExchange, DiskView, Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+import type { Observed } from './checker.ts';
+import { includes, trueMs } from './content.ts';
+import { highestSeq, watermarkSeq } from './explanation.ts';
+import { SustainedClocks } from './sustained-clocks.ts';
+
+export class Ledger implements LedgerView {
+  lastCommit: readonly RowChange[] = [];
+  readonly replacements = new Set<DiskExchange>();
+  readonly damagedKeys = new Set<string>();
+  readonly #world: WorldView;
+  readonly #clocks: SustainedClocks;
+  readonly #volumes: Volume[] = [];
+  readonly #byKey = new Map<string, Write[]>();
+  /** By origin, then by sequence number. */
+  readonly #byDot = new Map<string, Map<number, Write>>();
+  readonly #displacedIds = new Set<string>();
+
+  constructor(world: WorldView) {
+    this.#world = world;
+    this.#clocks = new SustainedClocks(world.options.sweepCautionMs);
+  }
+
+  observe(seen: Observation): void {
+    this.#clocks.observe(seen);
+    if (seen.kind === 'durable') this.#commit(seen);
+    else if (seen.kind === 'disk') this.#replace(seen);
+    else if (seen.kind === 'start') {
+      const volume = this.volume(seen.node);
+      if (volume.id !== undefined && volume.id !== seen.id) this.#displacedIds.add(volume.id);
+      volume.id = seen.id;
+    }
+  }
+
+  volume(node: number): Volume {
+    return this.#volumes[node] ?? this.#install(node, this.#world.nodes[node]!.disk);
+  }
+
+  writesOf(key: RecordKey): readonly Write[] {
+    return this.#byKey.get(keyText(key)) ?? [];
+  }
+
+  writeAt({ origin, seq }: Dot): Write | undefined {
+    return this.#byDot.get(origin)?.get(seq);
+  }
+
+  holders(record: Record, atUs: number = this.#world.nowUs): readonly Volume[] {
+    const volumes = new Set<Volume>();
+    for (const write of this.writesOf(record)) {
+      if (!includes(this.#world.schema, write.record, record)) continue;
+      for (const [volume, sinceUs] of write.copies) if (sinceUs <= atUs) volumes.add(volume);
+    }
+    return [...volumes];
+  }
+
+  tombstonesOf(key: RecordKey): readonly Write[] {
+    return this.writesOf(key).filter(({ record }) => this.#world.schema.isTombstone(record));
+  }
+
+  wasDisplaced(id: string): boolean {
+    return this.#displacedIds.has(id);
+  }
+
+  sweepDueMs(record: Record): number {
+    return (this.#world.schema.expiresMsOf(record) ?? Infinity) + LIMITS.expiredRetentionMs;
+  }
+
+  mayLack(node: number, record: Record, { isOnDisk = false } = {}): boolean {
+    const world = this.#world;
+    const { disk } = world.nodes[node]!;
+    const nowMs = Math.max(trueMs(world.nowUs), this.#clocks.latestMs);
+    if (world.excused('swept', this.sweepDueMs(record) <= nowMs)) return true;
+    if (isOnDisk) return false;
+    const isPurged = this.tombstonesOf(record).some(({ record: { dot } }) => {
+      return watermarkSeq(disk, dot.origin) >= dot.seq;
+    });
+    if (world.excused('purged', isPurged && !disk.get(record.kind, record.id))) return true;
+    // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
+    const isDamaged = this.damagedKeys.has(keyText(record));
+    const isLost = this.writesOf(record).some((write) => write.isLost && isSame(write, record));
+    return world.excused('lost-disk', isDamaged || isLost);
+  }
+
+  #commit({ node, changes }: Observed<'durable'>): void {
+    const volume = this.volume(node);
+    const rows: RowChange[] = [];
+    for (const { records, forget } of changes) {
+      for (const record of records) rows.push(this.#store(volume, record));
+      for (const key of forget) {
+        rows.push({ key, before: volume.rows.get(keyText(key)), after: undefined });
+        volume.rows.delete(keyText(key));
+      }
+    }
+    this.lastCommit = rows;
+  }
+
+  #store(volume: Volume, record: Record): RowChange {
+    const [key, { origin, seq }] = [keyText(record), record.dot];
+    const known = this.writeAt(record.dot);
+    let write = known;
+    if (write === undefined || !isSame(write, record)) {
+      write = { record, copies: new Map(), isLost: false };
+      this.#byDot.set(origin, (this.#byDot.get(origin) ?? new Map()).set(seq, write));
+      if (!this.#byKey.get(key)?.push(write)) this.#byKey.set(key, [write]);
+    }
+    if (!write.copies.has(volume)) write.copies.set(volume, this.#world.nowUs);
+    const before = volume.rows.get(key);
+    volume.rows.set(key, record);
+    const clash = write === known ? undefined : known?.record;
+    return { key: record, before, after: record, clash };
+  }
+
+  #install(node: number, disk: DiskView, how?: DiskExchange): Volume {
+    const old = this.#volumes[node];
+    const past = (old?.past ?? []).concat(how ?? []);
+    const volume = { node, rows: new Map(), id: old?.id, past, isReplaced: false };
+    this.#volumes[node] = volume;
+    for (const record of disk.records()) {
+      // Damage can leave a malformed row. It is not a write, and the node sets it aside.
+      const { kind, id, fields } = record;
+      if (!this.replacements.has('damaged') || !this.#world.schema.malformed(kind, id, fields))
+        this.#store(volume, record);
+    }
+    return volume;
+  }
+
+  #replace({ node, disk, how }: Observed<'disk'>): void {
+    const { nodes, schema } = this.#world;
+    this.replacements.add(how);
+    const old = this.#volumes[node];
+    const { rows } = this.#install(node, disk, how);
+    if (old === undefined) return;
+    old.isReplaced = true;
+    for (const [key, row] of old.rows) {
+      if (how === 'damaged' && !rows.has(key)) this.damagedKeys.add(key);
+      const survives = (record: Record): boolean => {
+        return this.#volumes.some((volume) => includes(schema, volume.rows.get(key), record));
+      };
+      if (survives(row)) continue;
+      for (const write of this.writesOf(row)) write.isLost ||= !survives(write.record);
+    }
+    old.rows.clear();
+    // A dot that no remaining disk knows is free again.
+    for (const [origin, writes] of this.#byDot) {
+      const lastSeq = Math.max(...nodes.map(({ disk }) => highestSeq(disk, origin)));
+      for (const seq of writes.keys()) if (seq > lastSeq) writes.delete(seq);
+    }
+  }
+}
+
+function isSame({ record: a }: Write, b: Record): boolean {
+  return a === b || (a.id === b.id && a.kind === b.kind && sameJson(a.fields, b.fields));
+}

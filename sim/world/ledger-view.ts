@@ -1,0 +1,60 @@
+// What checkers can ask the ledger of a run (sim/check/ledger.ts).
+
+import type { Dot, Record, RecordKey } from '../../core/crdt/record.ts';
+import type { DiskExchange } from './observation.ts';
+
+/** One disk of one machine. A restore, a wipe, a clone or damage replaces it with another. */
+export interface Volume {
+  readonly node: number;
+  readonly rows: Map<string, Record>;
+  /** The ID of the node that runs on it. */
+  id?: string | undefined;
+  /** How the machine's earlier disks were replaced, oldest first. */
+  readonly past: readonly DiskExchange[];
+  isReplaced: boolean;
+}
+
+/** One version of a record. */
+export interface Write {
+  readonly record: Record;
+  /** When each disk first stored it. */
+  readonly copies: Map<Volume, number>;
+  /** At some time, a replaced disk was the last one to hold it. */
+  isLost: boolean;
+}
+
+/** What a commit did to one row. */
+export interface RowChange {
+  readonly key: RecordKey;
+  readonly before: Record | undefined;
+  /** Undefined if the row was removed. */
+  readonly after: Record | undefined;
+  /** A different write that already had the dot of `after`. */
+  readonly clash?: Record | undefined;
+}
+
+export interface LedgerView {
+  readonly lastCommit: readonly RowChange[];
+  /** The ways in which disks have been replaced so far. */
+  readonly replacements: ReadonlySet<DiskExchange>;
+  /** The rows that some disk has lost to damage. */
+  readonly damagedKeys: ReadonlySet<string>;
+  /** A machine's current disk. */
+  volume(node: number): Volume;
+  /** Oldest first. */
+  writesOf(key: RecordKey): readonly Write[];
+  writeAt(dot: Dot): Write | undefined;
+  tombstonesOf(key: RecordKey): readonly Write[];
+  /** The disks that had stored this version or a later one by `atUs`, including replaced disks. */
+  holders(record: Record, atUs?: number): readonly Volume[];
+  /** Whether a machine that ran under this node ID has since started under another. */
+  wasDisplaced(id: string): boolean;
+  /** When a record's retention ends, Unix ms; infinite if it never expires. */
+  sweepDueMs(record: Record): number;
+  /**
+   * Whether a node may lack a write that it would otherwise have to hold. Counts the allowance.
+   * A node that swept a record cannot send its last version, so its peers may keep an older one.
+   * With `isOnDisk`, the caller has found the write on a disk in use, so only a sweep is an excuse.
+   */
+  mayLack(node: number, record: Record, known?: { readonly isOnDisk: boolean }): boolean;
+}
