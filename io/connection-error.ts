@@ -21,6 +21,10 @@ export const CLIENT_CERTIFICATE_FIX =
 /** Matched against the message, because the SMTP client replaces error codes with its own. */
 const TLS_FIXES: readonly (readonly [symptom: RegExp, fix: string])[] = [
   [
+    /certificate rejected|certificate purpose/,
+    "its CA was revoked, or it lacks serverAuth; replace the server's certificate",
+  ],
+  [
     /alert (?:.{0,40}certificate|unknown ca|handshake failure|access denied)/,
     CLIENT_CERTIFICATE_FIX,
   ],

@@ -28,7 +28,7 @@ import { FirstLogin } from './features/operators/first-login.ts';
 import { caServer } from './features/revocation/listener.ts';
 import { OcspResponses } from './features/revocation/ocsp.ts';
 import { withOcsp } from './features/revocation/ocsp-http.ts';
-import { isWithdrawn } from './features/revocation/own-revocation.ts';
+import { isRevoked, isWithdrawn } from './features/revocation/own-revocation.ts';
 import { thisMachine } from './host/machine.ts';
 import { acceptProxyProtocol } from './http/client-address.ts';
 import { acceptTlsOnSamePort } from './http/dual-protocol.ts';
@@ -164,7 +164,13 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     routes,
   );
   const server = createServer(underBasePath(config, withHealth(engine, front)), log, tls?.options);
-  admitClients(server, config, () => node.authorities.values(), log);
+  admitClients(
+    server,
+    config,
+    () => node.authorities.values(),
+    (serial) => isRevoked(engine.operator(), serial),
+    log,
+  );
   server.keepAliveTimeout = config.server.keepAliveSecs * 1000;
   return server;
 }
@@ -173,8 +179,8 @@ function acmeTls(node: ServerNode): ListenerTls {
   const { config, engine, log } = node;
   const source = identitySource(config, () => node.issuer(), engine.record);
   const trust = clientTrust(config, () => node.authorities.values());
-  const isRevoked = (serial: string) => isWithdrawn(engine.operator(), serial);
-  return new ListenerTls(config, source, log, trust, isRevoked);
+  const isDue = (serial: string) => isWithdrawn(engine.operator(), serial);
+  return new ListenerTls(config, source, log, trust, isDue);
 }
 
 function adminTls(node: ServerNode, names: readonly string[]): AdminTls {

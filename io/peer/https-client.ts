@@ -64,7 +64,7 @@ export class PeerClient {
       headersTimeout: 0,
       bodyTimeout: 0,
       connect: (options, done) => {
-        const secure = options.protocol === 'https:' && { secureContext: tls() };
+        const secure = options.protocol === 'https:' && tls();
         buildConnector({ ...limits, ...secure })(options, (...outcome) => {
           const [, socket] = outcome;
           if (socket) this.#addresses = { own: socket.localAddress, peer: socket.remoteAddress };

@@ -2,21 +2,26 @@
 // Never here: which CAs and client certificate a running node adds (server/features/acme/own-certificates/outbound-tls.ts).
 
 import { readFileSync } from 'node:fs';
-import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import {
+  type ConnectionOptions,
+  createSecureContext,
+  rootCertificates,
+  type SecureContext,
+} from 'node:tls';
 import { systemRoots } from './system-roots.ts';
 
 /** Returns the trusted CAs and the client certificate for a new connection. Never throws. */
-export type ClientTls = () => SecureContext;
+export type ClientTls = () => Pick<ConnectionOptions, 'secureContext' | 'checkServerIdentity'>;
 
 /** Trusts the host's CAs, and presents no certificate. */
-export const hostTls: ClientTls = () => trustingContext('');
+export const hostTls: ClientTls = () => ({ secureContext: trustingContext('') });
 
 /** Trusts the host's CAs and `ownCas` (PEM). `identity` is the client certificate and its key. */
 export function trustingContext(
   ownCas: string,
   identity?: { readonly cert: string; readonly key: string },
 ): SecureContext {
-  return createSecureContext({ ca: [...hostTrust(), ownCas], ...identity });
+  return createSecureContext({ ca: [ownCas, ...hostTrust()], ...identity });
 }
 
 /**

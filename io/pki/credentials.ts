@@ -70,9 +70,26 @@ const REFUSED: ReadonlyMap<DerKind, readonly [complaint: string, conversion: Con
 /** All certificates and CRLs in a file as PEM, without duplicates. Throws FileError. */
 export function readCertificates(file: string): string {
   const blocks = itemsIn(file, 'certificate')
-    .filter(({ kind }) => kind === 'certificate' || kind === 'CRL')
+    .filter(isCertificateOrCrl)
     .map(({ label, der }) => toPem(label, der));
   return [...new Set(blocks)].join('');
+}
+
+/**
+ * What to copy of a certificate file, given with one character per byte. A private key in it stays
+ * behind. Throws FileError.
+ */
+export function certificatesOnly(file: string, content: string): string {
+  const { items } = contentsOf(file, Buffer.from(content, 'latin1'));
+  if (items.every(isCertificateOrCrl)) return content;
+  return items
+    .filter(isCertificateOrCrl)
+    .map(({ label, der }) => toPem(label, der))
+    .join('');
+}
+
+function isCertificateOrCrl({ kind }: Item): boolean {
+  return kind === 'certificate' || kind === 'CRL';
 }
 
 /** The certificates in a file, parsed; at least one. Throws FileError. */
@@ -114,8 +131,10 @@ function itemsIn(file: string, wanted: Wanted): readonly Item[] {
   throw withoutWanted(file, wanted, text, items, isPem);
 }
 
-function contentsOf(file: string): { text: string; items: readonly Item[]; isPem: boolean } {
-  const bytes = readFileBytes(file);
+function contentsOf(
+  file: string,
+  bytes: Uint8Array = readFileBytes(file),
+): { text: string; items: readonly Item[]; isPem: boolean } {
   // Notes between the blocks may be in any encoding.
   const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
   const blocks = fromPem(text);

@@ -5,11 +5,13 @@
 import type { X509Certificate } from 'node:crypto';
 import { concatBytes } from '../../core/lib/bytes.ts';
 import { readX509Certificates } from './credentials.ts';
-import { objectIdentifier, sequence } from './der.ts';
+import { explicit, objectIdentifier, sequence } from './der.ts';
 import { toPem } from './pem.ts';
 
-/** OpenSSL's trust settings (X509_CERT_AUX), which here allow anyExtendedKeyUsage. */
-const TRUSTED = sequence(sequence(objectIdentifier('2.5.29.37.0')));
+const ANY_PURPOSE = objectIdentifier('2.5.29.37.0');
+/** OpenSSL's trust settings (X509_CERT_AUX). */
+const TRUSTED = sequence(sequence(ANY_PURPOSE));
+const REJECTED = sequence(explicit(0, ANY_PURPOSE));
 
 /** The `ca` option of a TLS client or server that trusts the CAs in a file. Throws FileError. */
 export function readTlsTrust(file: string): string {
@@ -44,6 +46,11 @@ export function tlsTrust(anchors: readonly X509Certificate[], nowMs: number = Da
       : toPem('CERTIFICATE', anchor.raw);
   };
   return anchors.map(pemOf).join('');
+}
+
+/** Entries for the `ca` option that make OpenSSL reject any path through these CAs. They go first. */
+export function tlsDistrust(cas: readonly X509Certificate[]): string {
+  return cas.map(({ raw }) => toPem('TRUSTED CERTIFICATE', concatBytes(raw, REJECTED))).join('');
 }
 
 function isSelfIssued({ subject, issuer }: X509Certificate): boolean {

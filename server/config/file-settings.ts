@@ -35,6 +35,13 @@ export function fileSettings(config: Config): readonly FileSetting[] {
   return [{ path: ['database', 'url'], file: database.path, use: 'state' }, ...found];
 }
 
+/** Whether a setting names files from which only certificates are read. */
+export function isCertificateSetting(path: Path): boolean {
+  return /(?:cert_file|cert_pem|ca_files|_roots)$/.test(
+    path.findLast((part) => typeof part === 'string') ?? '',
+  );
+}
+
 function inSection(keys: SettingTable, fields: Fields, parent: Path): readonly FileSetting[] {
   return Object.entries(keys).flatMap(([key, setting]) => {
     const isPath = 'format' in setting && ['path', 'key-location'].includes(setting.format);

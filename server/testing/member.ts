@@ -218,7 +218,7 @@ export class Member {
         ...{ reload, audit, config: () => config, reader, statistics, cosigners: () => [] },
         ...{ authorities, version: '1.2.3', secret: () => secret.current },
         unreadyReason: () => engine.unreadyReason,
-        tlsFor: () => () => createSecureContext(),
+        tlsFor: () => () => ({ secureContext: createSecureContext() }),
         certificates: certificateSource(reader),
         caIds: () => [...authorities.keys()],
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,

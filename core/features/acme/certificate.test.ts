@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromBase64Url, toBase64Url, toUtf8 } from '../../lib/bytes.ts';
+import { pemBlock } from '../../lib/pem.ts';
 import { Client, derOf, path, serialIn } from '../../testing/client.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, POLICY, PRIMITIVES, Rig } from '../../testing/rig.ts';
@@ -87,6 +88,30 @@ test('RFC 8555 §7.4.2: a chain to a second root is linked too, and /ca/roots ha
     body: '',
   });
   assert.is(roots.response!.body, ca.rootPem + alternate.rootPem);
+});
+
+test('RFC 5280 §4.2.2.1: parent.cer is the cross-certificate for as long as there is one', () => {
+  const { rig } = createFixture();
+  const pem = (...names: string[]) =>
+    names.map((name) => pemBlock('CERTIFICATE', btoa(name))).join('');
+  const short = { chainPem: pem('issuing'), rootPem: pem('new') };
+  const long = { chainPem: pem('issuing', 'cross'), rootPem: pem('old') };
+  const served = [{ ...long, alternate: short }, { ...short, alternate: long }, short].map(
+    (chains) => {
+      rig.submit({
+        kind: 'configure',
+        policy: { ...POLICY, cas: [{ ...POLICY.cas[0], ...chains }] },
+      });
+      const request = {
+        method: 'GET',
+        target: '/ca/default/parent.cer',
+        contentType: '',
+        body: '',
+      };
+      return Buffer.from(rig.request(request).response!.body).toString();
+    },
+  );
+  assert.equal(served, ['cross', 'cross', 'new']);
 });
 
 test('a certificate from a CA that is no longer configured is served with the current chain', () => {

@@ -99,6 +99,25 @@ if (openssl('version').ok) {
       assert.equal(openSigner(path('theirs.pem'), access)!.seed(), key.seed());
     }
   });
+
+  test('a password file works as it does for OpenSSL and step-ca, and an old cipher is named', () => {
+    const files = ['-in', stored('plain.pem', key.toPem()), '-out', path('theirs.pem')];
+    const open = (keyPasswordFile: string) => openSigner(path('theirs.pem'), { keyPasswordFile })!;
+    for (const text of ['secret\r\n', '\ufeffsecret\r\n', 'x'.repeat(1500), 'secret\n']) {
+      succeeds('pkey', '-aes256', ...files, '-passout', `file:${stored('line', text)}`);
+      assert.equal(open(path('line')).seed(), key.seed());
+    }
+    assert.equal(open(stored('spaced', 'secret \t\n')).seed(), key.seed());
+    const legacy = ['-provider', 'legacy', '-provider', 'default', '-passout', 'pass:secret'];
+    for (const command of ['pkcs8 -topk8 -v1 PBE-MD5-DES', 'pkcs8 -topk8 -v2 rc2', 'ec -des']) {
+      succeeds(...command.split(' '), ...legacy, ...files);
+      assert.throws(
+        () => open(path('line')),
+        /unsupported .*convert it with: openssl pkey/,
+        command,
+      );
+    }
+  });
 } else skip(test, 'exchanging encrypted keys with OpenSSL', 'openssl is not installed');
 
 test.run();

@@ -2,10 +2,12 @@
 // Invariant: where a password is configured, a key is never written unencrypted.
 
 import { createPrivateKey } from 'node:crypto';
+import { errorCode } from '../../../core/lib/errors.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
 import { FileError } from '../../files/operator-file.ts';
 import { requireLength } from '../../files/passphrase.ts';
 import { OperatorError } from '../../operator-error.ts';
+import { shellWord } from '../../printable.ts';
 import { readAnyPrivateKey } from '../credentials.ts';
 import { knownDer, splitDerValues } from '../der-kind.ts';
 import { decryptWithPassword, encryptWithPassword } from '../pbes2.ts';
@@ -16,6 +18,9 @@ import { type KeyAccess, passwordFileOf, readPassword, SET_PASSWORD } from './pa
 
 const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
 const PLAIN = ['PRIVATE KEY', 'EC PRIVATE KEY', 'RSA PRIVATE KEY'];
+
+/** What kept a key from being decrypted. One wrong password in 256 shows as bad `content`. */
+type Failure = 'password' | 'cipher' | 'content';
 
 export const WRONG_PASSWORD = 'cannot be decrypted with the password in';
 
@@ -75,25 +80,53 @@ function decrypt(file: string, pem: string, access: KeyAccess): string {
   const passwordFile = passwordFileOf(access);
   // The code tells `config check` that the service may have a credential that this user lacks.
   if (passwordFile === undefined) throw new FileError(file, 'is encrypted', SET_PASSWORD, 'ENOKEY');
-  const plain = decrypted(
-    pem,
-    withKeyName(file, () => readPassword(passwordFile)),
-  );
-  if (plain !== undefined) return plain;
+  const failures = new Set<Failure>();
+  for (const password of passwordVariants(withKeyName(file, () => readPassword(passwordFile)))) {
+    const result = decrypted(pem, password);
+    if (typeof result === 'object') return result.pem;
+    failures.add(result);
+  }
+  const convert =
+    'convert it with: openssl pkey -provider legacy -provider default -aes256 ' +
+    `-in ${shellWord(file)} -out ${shellWord(`${file}.converted`)}`;
+  if (failures.has('cipher'))
+    throw new FileError(file, 'is encrypted with an unsupported cipher', convert);
+  if (failures.has('content')) {
+    const complaint = 'has an unsupported key type or encryption, or a different password';
+    throw new FileError(file, complaint, `if OpenSSL opens it, ${convert}`);
+  }
   const complaint = `${WRONG_PASSWORD} ${passwordFile}`;
   throw new FileError(file, complaint, 'put the right password on the first line of that file');
 }
 
-function decrypted(pem: string, passphrase: string): string | undefined {
+/**
+ * What other tools read from the same password file. step-ca drops trailing white space. OpenSSL
+ * keeps a carriage return and a byte order mark, and stops after 1,023 bytes.
+ */
+function passwordVariants(line: string): ReadonlySet<string> {
+  return new Set([
+    line,
+    line.trimEnd(),
+    `${line}\r`,
+    `\ufeff${line}`,
+    `\ufeff${line}\r`,
+    line.slice(0, 1023),
+  ]);
+}
+
+function decrypted(pem: string, passphrase: string): { readonly pem: string } | Failure {
   const content = decryptWithPassword(fromPem(pem)[0]!.der, passphrase);
-  if (content === 'wrong password') return undefined;
-  if (content !== 'other format') return pemOfKey(content);
+  if (content === 'wrong password') return 'password';
+  if (content !== 'other format') {
+    const plain = pemOfKey(content);
+    return plain === undefined ? 'password' : { pem: plain };
+  }
   try {
-    return createPrivateKey({ key: pem, passphrase }).export({
-      type: 'pkcs8',
-      format: 'pem',
-    }) as string;
-  } catch {
-    return undefined;
+    const key = createPrivateKey({ key: pem, passphrase });
+    return { pem: key.export({ type: 'pkcs8', format: 'pem' }) as string };
+  } catch (error) {
+    const code = errorCode(error) ?? '';
+    if (code.endsWith('BAD_DECRYPT')) return 'password';
+    return code === 'ERR_OSSL_EVP_UNSUPPORTED' ? 'cipher' : 'content';
   }
 }

@@ -219,8 +219,7 @@ function openStream(target: SyslogAddress, tls: ClientTls): Writable {
       const to = { host, port };
       // RFC 6066 §3: SNI must not be an IP address.
       const sni = isIP(host) === 0 && { servername: host };
-      const socket =
-        transport === 'tcp' ? connect(to) : connectTls({ ...to, ...sni, secureContext: tls() });
+      const socket = transport === 'tcp' ? connect(to) : connectTls({ ...to, ...sni, ...tls() });
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
       // No data is expected, but a close by the other end is only noticed when reading.
       return socket.resume().unref();

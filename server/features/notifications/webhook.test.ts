@@ -36,7 +36,7 @@ test('a proxy gets the login and the name, and TLS is verified end to end', asyn
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const post = (url: string, password: string) => {
     const proxy = `http://me:${password}@127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const tls = () => createSecureContext({ ca: cert });
+    const tls = () => ({ secureContext: createSecureContext({ ca: cert }) });
     return postWebhook({ url: new URL(url), token: undefined, proxy, tls }, '{}', 60_000).then(
       String,
       errorMessage,

@@ -66,17 +66,17 @@ async function openConnection(
 ): Promise<Socket> {
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port || defaultPort(url));
-  const secureContext = url.protocol === 'https:' ? tls() : undefined;
+  const trust = url.protocol === 'https:' ? tls() : undefined;
   const socket =
     proxy === undefined
       ? undefined
       : await tunnel(proxy, `${url.hostname}:${port}`, signal, timeoutMs);
-  if (secureContext === undefined) return socket ?? connect({ host, port });
+  if (trust === undefined) return socket ?? connect({ host, port });
   return connectTls({
     host,
     port,
     socket,
-    secureContext,
+    ...trust,
     ...(!isIP(host) && { servername: host }),
   });
 }

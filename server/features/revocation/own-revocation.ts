@@ -1,4 +1,4 @@
-// Checks the status of the server's own certificates, which no ACME client watches for it.
+// Checks the status of the certificates that the server presents, and of those that clients present.
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { recallOf } from '../../../core/features/acme/records/recall.ts';
@@ -11,4 +11,11 @@ export async function isWithdrawn(view: OperatorView, serial: string): Promise<b
   return (
     record !== undefined && (CERTIFICATE.read(record, 'status') === 'revoked' || !!recallOf(record))
   );
+}
+
+/** Rejects while the database is unavailable. A recalled certificate is still valid. */
+export async function isRevoked(view: OperatorView, serial: string): Promise<boolean> {
+  if (view === 'stopped') throw new Error('the database is unavailable');
+  const [record] = await view.records.load([{ kind: 'certificate', id: serial }]);
+  return record !== undefined && CERTIFICATE.read(record, 'status') === 'revoked';
 }

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { get, type Server } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../../../io/http/listen.ts';
@@ -67,6 +68,7 @@ async function withListener(
   keys: string,
   run: (attempt: Try, tls: ListenerTls, lines: readonly string[]) => Promise<void>,
   ours: OpenedCa = own,
+  isRevoked = async (_serial: string) => false,
 ): Promise<void> {
   const text = `base_url = "https://localhost"\n[tls.client_auth]\n${keys}`;
   const read = readConfig(text, 'test');
@@ -82,7 +84,7 @@ async function withListener(
     trust,
   );
   const server = createServer((_, reply) => void reply.end('hello'), log, tls.options);
-  admitClients(server, read.config, () => [ours], log);
+  admitClients(server, read.config, () => [ours], isRevoked, log);
   tls.keep(server as Server);
   const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
   const attempt: Try = (identity) => {
@@ -166,6 +168,40 @@ test('CAs from files are trusted, including after the files change', () => {
     assert.is(await attempt(ofOwn), 200, 'what was read last stays in force');
     assert.match(lines.join(''), /cannot read the client CA certificates/);
   });
+});
+
+test('a revoked intermediate admits no client, even if its root is in ca_files', async () => {
+  const file = join(directory, 'own-root.pem');
+  writeFileSync(file, own.rootPem!);
+  const { certificate } = own.issuer;
+  const revocation = { serial: certificate.serial, atMs: NOW_MS, reason: 2, certificate };
+  const refused = async (attempt: Try, _: ListenerTls, lines: readonly string[]): Promise<void> => {
+    assert.is(await attempt(ofOwn), 'refused');
+    assert.match(lines.join(''), `revoked CA certificate ${certificate.serial}`);
+  };
+  for (const keys of ['', `ca_files = ["${file}"]`])
+    await withListener(keys, refused, { ...own, revocation });
+  const sibling = {
+    ...own,
+    issuer: others.issuer,
+    rootList: { ...own.rootList!, revoked: [revocation] },
+  };
+  await withListener(`ca_files = ["${file}"]`, refused, sibling);
+});
+
+test('a client certificate is rejected if it was revoked, or if that cannot be checked', () => {
+  const { serial } = parseCertificate(fromPem(ofOwn.cert)[0]!.der);
+  const revoked = ['another', serial];
+  const isRevoked = async (given: string): Promise<boolean> => {
+    // The request arrives meanwhile.
+    await setTimeout(20);
+    if (revoked.length === 0) throw new Error('no database');
+    return revoked.shift() === given;
+  };
+  const run = async (attempt: Try): Promise<void> => {
+    for (const expected of [200, 'refused', 'refused']) assert.is(await attempt(ofOwn), expected);
+  };
+  return withListener('', run, own, isRevoked);
 });
 
 test.run();

@@ -6,11 +6,16 @@ import { X509Certificate } from 'node:crypto';
 import type { Server } from 'node:http';
 import type { ServerOptions } from 'node:https';
 import type { TLSSocket } from 'node:tls';
+import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Log } from '../../../../io/log.ts';
 import { PeerLog } from '../../../../io/peer/peer-log.ts';
 import { readTrustAnchors, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
 import type { OpenedCa } from '../../ca/authority/ca.ts';
+import { isSignedWith, revokedChainError } from '../../ca/distrust.ts';
+
+/** Whether our certificate with this serial number was revoked. Rejects if that is unknown. */
+type IsRevoked = (serial: string) => Promise<boolean>;
 
 /** TLS options for client authentication. `own`: our CAs. Throws if a CA file is unusable. */
 export function clientTrust(
@@ -32,6 +37,7 @@ export function admitClients(
   server: Server,
   { tls }: Pick<Config, 'tls'>,
   own: () => Iterable<OpenedCa>,
+  isRevoked: IsRevoked,
   log: Log,
 ): void {
   const { clientAuth } = tls;
@@ -39,8 +45,13 @@ export function admitClients(
   const notices = new PeerLog(log, undefined, 'tls');
   const [serve] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[];
   server.removeAllListeners('secureConnection');
-  server.on('secureConnection', (socket: TLSSocket) => {
-    const reason = refusalOf(socket, clientAuth, own);
+  server.on('secureConnection', async (socket: TLSSocket) => {
+    // The client may disconnect during the lookup.
+    socket.on('error', () => {});
+    const reason = await refusalOf(socket, clientAuth, [...own()], isRevoked).catch(
+      (error: unknown) => `cannot check whether it was revoked: ${errorMessage(error)}`,
+    );
+    if (socket.destroyed) return;
     if (reason === undefined) {
       serve!.call(server, socket);
       return;
@@ -56,11 +67,12 @@ function issuersOf(ca: OpenedCa): readonly X509Certificate[] {
   return [ca, ...ca.successors].map(({ issuer }) => new X509Certificate(issuer.certificate.der));
 }
 
-function refusalOf(
+async function refusalOf(
   socket: TLSSocket,
   { required, caFiles }: NonNullable<Config['tls']['clientAuth']>,
-  own: () => Iterable<OpenedCa>,
-): string | undefined {
+  own: readonly OpenedCa[],
+  isRevoked: IsRevoked,
+): Promise<string | undefined> {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
     return required
@@ -68,10 +80,16 @@ function refusalOf(
       : undefined;
   }
   if (!socket.authorized) return String(socket.authorizationError);
-  if (caFiles.length > 0) return undefined;
+  const chain = new Set([certificate]);
+  for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
+  const chainError = revokedChainError([...chain], own);
+  if (chainError !== undefined) return chainError;
+  if (own.flatMap(issuersOf).some((issuer) => isSignedWith(certificate, issuer))) {
+    const serial = certificate.serialNumber.toLowerCase();
+    return (await isRevoked(serial)) ? `certificate ${serial} was revoked` : undefined;
+  }
   // An imported CA, such as a company's root, may also have signed other CAs.
-  const isOurs = [...own()]
-    .flatMap(issuersOf)
-    .some(({ publicKey }) => certificate.verify(publicKey));
-  return isOurs ? undefined : 'the certificate is from a subordinate CA; list that CA in ca_files';
+  return caFiles.length > 0
+    ? undefined
+    : 'the certificate is from a subordinate CA; list that CA in ca_files';
 }

@@ -68,8 +68,8 @@ function handshakeOf(socket: TLSSocket): string {
 }
 
 /** Posts to the webhook as peers and cosigners do. Resolves to the handshake or the error. */
-function call(outbound: OutboundTls): Promise<string> {
-  const client = new PeerClient(outbound.to('peers'));
+function call(outbound: OutboundTls, to: 'peers' | 'cosigners' = 'peers'): Promise<string> {
+  const client = new PeerClient(outbound.to(to));
   const request = {
     path: '/',
     headers: {},
@@ -119,6 +119,21 @@ test("the node's own CAs are trusted, also without their root, and another CA is
   assert.match(await call(trusting(ca)), /^localhost anonymous /);
   assert.match(await call(trusting({ ...ca, rootPem: undefined })), /^localhost anonymous /);
   assert.match(await call(trusting(open('other'))), /certificate.*; add the server's CA/);
+});
+
+test('a server under a revoked intermediate is rejected, unless it is a peer', async () => {
+  const { certificate } = ca.issuer;
+  const revocation = { serial: certificate.serial, atMs: 0, reason: 2, certificate };
+  const authorities = new Map([['default', ca]]);
+  const outbound = outboundOf('', { authorities });
+  assert.match(await call(outbound, 'cosigners'), /^localhost /);
+  authorities.set('default', { ...ca, rootList: { ...ca.rootList!, revoked: [revocation] } });
+  assert.match(await call(outbound, 'cosigners'), 'revoked CA certificate');
+  authorities.set('default', { ...ca, revocation });
+  assert.match(await call(outbound, 'cosigners'), 'revoked CA certificate');
+  outbound.reload();
+  assert.match(await call(outbound, 'cosigners'), 'its CA was revoked');
+  assert.match(await call(outbound, 'peers'), /^localhost /);
 });
 
 test('its own client certificate is issued once, and replaced when it is revoked', async () => {

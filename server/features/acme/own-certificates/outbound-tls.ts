@@ -4,11 +4,16 @@
 // stays in use. Never here: validation, which trusts no CA (server/features/acme/validate/connect.ts).
 
 import { X509Certificate } from 'node:crypto';
-import type { SecureContext } from 'node:tls';
+import {
+  checkServerIdentity,
+  type DetailedPeerCertificate,
+  type PeerCertificate,
+  type SecureContext,
+} from 'node:tls';
 import type { Log } from '../../../../io/log.ts';
 import { describeError } from '../../../../io/operator-error.ts';
 import { type ClientTls, trustingContext } from '../../../../io/pki/client-tls.ts';
-import { tlsTrust } from '../../../../io/pki/trust-anchors.ts';
+import { tlsDistrust, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Destination } from '../../../config/node/settings.ts';
 import {
@@ -18,6 +23,7 @@ import {
   type Withdrawn,
 } from '../../../http/tls.ts';
 import type { CertificateAuthority, OpenedCa } from '../../ca/authority/ca.ts';
+import { revokedChainError, revokedIssuers } from '../../ca/distrust.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 
@@ -38,7 +44,7 @@ export class OutboundTls {
   readonly #options: OutboundOptions;
   readonly #source: IdentitySource;
   /** Built on first use, because parsing a trust store takes tens of milliseconds. */
-  readonly #contexts = new Map<TlsIdentity | undefined, SecureContext>();
+  readonly #contexts = new Map<Destination, SecureContext>();
   readonly #timer: NodeJS.Timeout;
   #identity: TlsIdentity | undefined;
   #revoked: TlsIdentity | undefined;
@@ -62,7 +68,20 @@ export class OutboundTls {
 
   to(destination: Destination): ClientTls {
     const isPresented = this.#options.config.outbound.clientCertFor.includes(destination);
-    return () => this.#context(isPresented ? this.#currentIdentity() : undefined);
+    return () => {
+      const identity = isPresented ? this.#currentIdentity() : undefined;
+      // Gossip authenticates peers by itself, and must bring them the key that replaces a revoked one.
+      const cas = destination === 'peers' ? [] : [...this.#options.authorities.values()];
+      const secureContext =
+        this.#contexts.get(destination) ??
+        trustingContext(tlsDistrust(revokedIssuers(cas)) + this.#ownTrust(), identity);
+      this.#contexts.set(destination, secureContext);
+      return {
+        secureContext,
+        checkServerIdentity: (host, leaf) =>
+          checkServerIdentity(host, leaf) ?? checkChain(leaf, cas),
+      };
+    };
   }
 
   /** Makes new connections reread the system trust store and the node's CAs. */
@@ -73,12 +92,6 @@ export class OutboundTls {
 
   close(): void {
     clearInterval(this.#timer);
-  }
-
-  #context(identity: TlsIdentity | undefined): SecureContext {
-    const context = this.#contexts.get(identity) ?? trustingContext(this.#ownTrust(), identity);
-    this.#contexts.set(identity, context);
-    return context;
   }
 
   /** The root of each CA, or its intermediate if this node does not have the root. */
@@ -121,4 +134,16 @@ export class OutboundTls {
       () => {},
     );
   }
+}
+
+/** Finds what the trust store cannot list: other certificates for a revoked key, and other CAs. */
+function checkChain(leaf: PeerCertificate, cas: readonly OpenedCa[]): Error | undefined {
+  // A root is its own issuer, which ends the loop.
+  const chain = new Set([leaf as DetailedPeerCertificate]);
+  for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
+  const reason = revokedChainError(
+    [...chain].map(({ raw }) => new X509Certificate(raw)),
+    cas,
+  );
+  return reason === undefined ? undefined : new Error(`${reason}; renew the server's certificate`);
 }

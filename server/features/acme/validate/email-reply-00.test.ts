@@ -35,7 +35,7 @@ test.after(() => {
 
 function send(replyTo?: string): Promise<ValidationResult> {
   validator.sendBy({
-    server: { url: smtpUrl, tls: () => createSecureContext({ ca: [] }) },
+    server: { url: smtpUrl, tls: () => ({ secureContext: createSecureContext({ ca: [] }) }) },
     report: (reason) => void reported.push(reason),
     from: 'acme@ca.test',
     ...(replyTo !== undefined && { replyTo }),

@@ -13,7 +13,7 @@ const SELF_SIGNED = makeChallengeCertificate({ names: [{ type: 'dns', value: 'ma
 /** `edit` changes the server's URL. Resolves to the outcome. */
 async function send(server: MailServer, edit = (url: string) => url): Promise<string> {
   const url = edit(await server.listen());
-  return sendMail({ url, tls: () => createSecureContext({ ca: [] }) }, MAIL)
+  return sendMail({ url, tls: () => ({ secureContext: createSecureContext({ ca: [] }) }) }, MAIL)
     .then(
       () => `sent ${server.mails.length}`,
       ({ kind, message }: MailError) => `${kind}: ${message}`,

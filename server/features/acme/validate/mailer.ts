@@ -59,7 +59,7 @@ export async function sendMail(
     url: isLocal ? url.href : server.url,
     ...{ connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS },
     requireTLS: isStartTls && url.username !== '' && !isLocal,
-    tls: { secureContext: server.tls(), rejectUnauthorized: !isLocal },
+    tls: { ...server.tls(), rejectUnauthorized: !isLocal },
     ...{ disableFileAccess: true, disableUrlAccess: true },
   });
   started({ destroy: () => transport.close() });

@@ -51,7 +51,7 @@ export async function joinCluster(
   // Imported lazily: its HTTP client takes longer to load than other commands take to run.
   const { fetchJoinConfig } = await import('../fetch-settings.ts');
   const ownCas = existsSync(DEFAULT_CA.root) ? readTlsTrust(DEFAULT_CA.root) : '';
-  const tls = () => trustingContext(ownCas);
+  const tls = () => ({ secureContext: trustingContext(ownCas) });
   const { settings, ...route } = await fetchJoinConfig(url, clusterSecret(url), tls);
   if (settings) requireFiles(url, settings);
   const text = joinedConfig(settings ?? UNKNOWN, route);

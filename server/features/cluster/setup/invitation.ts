@@ -8,9 +8,10 @@ import { basename } from 'node:path';
 import { stringify } from 'smol-toml';
 import { readFileBytes } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { certificatesOnly } from '../../../../io/pki/credentials.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { parseTable, setAt } from '../../../config/edit.ts';
-import { fileSettings } from '../../../config/file-settings.ts';
+import { fileSettings, isCertificateSetting } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { portableSecretFile } from '../../ca/authority/cluster-secret-file.ts';
 import { caPaths } from '../../ca/authority/config.ts';
@@ -36,17 +37,24 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
   const { config } = loaded;
   const table = parseTable(loaded.text);
   const files: Invitation['files'][number][] = [];
-  const carry = (source: string, path: string): string => {
-    files.push({ path, content: Buffer.from(readFileBytes(source)).toString('base64') });
+  const carry = (source: string, path: string, { isCertificate = false } = {}): string => {
+    const content = Buffer.from(readFileBytes(source)).toString('latin1');
+    files.push({
+      path,
+      content: btoa(isCertificate ? certificatesOnly(source, content) : content),
+    });
     return path;
   };
   for (const [index, { path, file, use }] of fileSettings(config).entries()) {
     if (use === 'state' || path[0] === 'database') continue;
+    const isCertificate = isCertificateSetting(path);
     const name = basename(file).replace(/[^\w.-]/g, '_');
     setAt(
       table,
       path,
-      use === 'input' ? carry(file, `data/files/${index}-${name}`) : `data/${name}`,
+      use === 'input'
+        ? carry(file, `data/files/${index}-${name}`, { isCertificate })
+        : `data/${name}`,
     );
   }
   for (const [index, ca] of config.ca.entries()) {
@@ -59,10 +67,10 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
     const { key, cert, root } = localCaPaths(ca);
     // The new node needs its own access to the token.
     if (!isTokenUri(ca.keyFile)) setAt(table, ['ca', index, 'key_file'], carry(ca.keyFile, key));
-    setAt(table, ['ca', index, 'cert_file'], carry(ca.certFile, cert));
+    setAt(table, ['ca', index, 'cert_file'], carry(ca.certFile, cert, { isCertificate: true }));
     setAt(table, ['ca', index, 'root_key_file'], undefined);
     setAt(table, ['ca', index, 'root_cert_file'], undefined);
-    if (existsSync(ca.rootCertFile)) carry(ca.rootCertFile, root);
+    if (existsSync(ca.rootCertFile)) carry(ca.rootCertFile, root, { isCertificate: true });
   }
   const secret = clusterSecretFile(config);
   const content = portableSecretFile(secret, config.ca);
