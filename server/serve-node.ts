@@ -38,7 +38,7 @@ import { Syslog } from './features/audit/syslog.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from './features/ca/authorities.ts';
 import type { CertificateAuthority, OpenedCa } from './features/ca/authority/ca.ts';
 import { rootMetadata } from './features/ca/held-roots.ts';
-import { issuingFrom } from './features/ca/issuers.ts';
+import { issuingFrom, serialFingerprints } from './features/ca/issuers.ts';
 import { localCopies, shareCopies } from './features/ca/key-copies.ts';
 import { warnOfProfiles } from './features/ca/profiles.ts';
 import { warnOfExpiry } from './features/ca/watch.ts';
@@ -205,7 +205,10 @@ export class ServerNode {
       ...buildPolicy(config, this.authorities, Date.now(), this.issuanceLog.policy),
       ...(roots && { attestation: attestationPolicy(roots, config.attestation) }),
       ...(config.gossip && {
-        fingerprints: sharedFingerprints(config, roots, this.secret.current),
+        fingerprints: {
+          ...sharedFingerprints(config, roots, this.secret.current),
+          ...serialFingerprints(this.authorities),
+        },
       }),
     };
     warnOfProfiles(config, issuingFrom(this.authorities, Date.now()), this.log);

@@ -2,9 +2,9 @@
 // Invariant: only the token process (token-process.ts) loads this, because every call blocks and a
 // faulty module can crash its process. Handles are passed back exactly as they came.
 
-import { createRequire } from 'node:module';
-import { endianness } from 'node:os';
 import { trimEnd } from '../../../core/lib/text.ts';
+import { CKA, CKF, CKR, CKU } from './cryptoki-constants.ts';
+import { loadKoffi, loadLibrary, type NativeFunction } from './native-library.ts';
 import { TOKEN_FIELDS, type TokenUri } from './token-uri.ts';
 
 /** An object's attributes, by CKA_ number. A number is a CK_ULONG and a string is UTF-8. */
@@ -13,125 +13,135 @@ export type Template = readonly (readonly [number, boolean | number | string | U
 /** The token rejected the PIN. Trying it again could lock the token. */
 export class PinRejected extends Error {}
 
-type Call = (...values: unknown[]) => number | bigint;
+type ErrorName = keyof typeof CKR;
 
-/** The part of koffi that is used. Its own types are absent where it is not installed. */
-interface Koffi {
-  load(
-    path: string,
-    options: object,
-  ): { func(name: string, result: string, takes: unknown[]): Call };
-  struct(members: object): unknown;
-  pointer(type: unknown): unknown;
-  inout(type: unknown): unknown;
-  array(type: unknown, length: number): unknown;
-  proto(result: string, takes: unknown[]): unknown;
-  decode(pointer: unknown, ...where: unknown[]): unknown;
+export class CryptokiError extends Error {
+  readonly #code: number;
+
+  constructor(functionName: string, code: number) {
+    const name = Object.entries(CKR).find(([, each]) => each === code)?.[0];
+    super(`C_${functionName}: CKR_${name ?? `0x${code.toString(16)}`}`);
+    this.#code = code;
+  }
+
+  is(...names: readonly ErrorName[]): boolean {
+    return names.some((name) => CKR[name] === this.#code);
+  }
 }
 
 const [ULONG, POINTER] = ['unsigned long', 'void *'];
 const MAX_SLOTS = 1024;
 const MAX_SIGNATURE_BYTES = 1024;
-const MAX_ATTRIBUTE_BYTES = 4096;
+const MAX_ATTRIBUTE_BYTES = 16_384;
+const MAX_OBJECTS = 10_000;
+const OBJECTS_PER_CALL = 32;
 /** Where each selector is in CK_TOKEN_INFO. The flags follow them. */
 const INFO = { token: [0, 32], manufacturer: [32, 64], model: [64, 80], serial: [80, 96] } as const;
-const CKF = {
-  rwSession: 2,
-  serialSession: 4,
-  osLocking: 2,
-  loginRequired: 4,
-  tokenInitialized: 0x400,
-  pinPad: 0x100,
-  pinFinalTry: 0x20000,
-  pinLocked: 0x40000,
-};
-const CKU_USER = 1;
-const ERRORS: { readonly [code: number]: string } = {
-  2: 'HOST_MEMORY',
-  3: 'SLOT_ID_INVALID',
-  5: 'GENERAL_ERROR',
-  6: 'FUNCTION_FAILED',
-  7: 'ARGUMENTS_BAD',
-  18: 'ATTRIBUTE_TYPE_INVALID',
-  19: 'ATTRIBUTE_VALUE_INVALID',
-  33: 'DATA_LEN_RANGE',
-  48: 'DEVICE_ERROR',
-  49: 'DEVICE_MEMORY',
-  50: 'DEVICE_REMOVED',
-  84: 'FUNCTION_NOT_SUPPORTED',
-  104: 'KEY_FUNCTION_NOT_PERMITTED',
-  112: 'MECHANISM_INVALID',
-  130: 'OBJECT_HANDLE_INVALID',
-  160: 'PIN_INCORRECT',
-  161: 'PIN_INVALID',
-  162: 'PIN_LEN_RANGE',
-  163: 'PIN_EXPIRED',
-  164: 'PIN_LOCKED',
-  179: 'SESSION_HANDLE_INVALID',
-  208: 'TEMPLATE_INCOMPLETE',
-  209: 'TEMPLATE_INCONSISTENT',
-  224: 'TOKEN_NOT_PRESENT',
-  226: 'TOKEN_WRITE_PROTECTED',
-  256: 'USER_ALREADY_LOGGED_IN',
-  257: 'USER_NOT_LOGGED_IN',
-};
+/** The errors with which modules decline a request that they do not support or permit. */
+const REFUSALS: readonly ErrorName[] = [
+  'ACTION_PROHIBITED',
+  'ARGUMENTS_BAD',
+  'ATTRIBUTE_READ_ONLY',
+  'ATTRIBUTE_SENSITIVE',
+  'ATTRIBUTE_TYPE_INVALID',
+  'ATTRIBUTE_VALUE_INVALID',
+  'FUNCTION_NOT_SUPPORTED',
+  'FUNCTION_REJECTED',
+  'SESSION_READ_ONLY',
+  'TEMPLATE_INCOMPLETE',
+  'TEMPLATE_INCONSISTENT',
+  'TOKEN_WRITE_PROTECTED',
+  'USER_NOT_LOGGED_IN',
+  'USER_TYPE_INVALID',
+];
 
-/** koffi unloads a library once it is garbage-collected, even while its functions are in use. */
-const libraries: object[] = [];
+/** Undefined if the module declines the action. A failure, such as a lost connection, throws. */
+export function unlessRefused<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch (error) {
+    if (error instanceof CryptokiError && error.is(...REFUSALS)) return undefined;
+    throw error;
+  }
+}
 
 export class Session {
   readonly #c: ReturnType<typeof bind>;
   readonly #handle: bigint;
+  readonly #pin: Buffer | null;
+  /** CKA_ALWAYS_AUTHENTICATE, by key. */
+  readonly #needsLogin = new Map<bigint, boolean>();
 
   /** Throws an Error whose message is for the operator. */
   constructor(uri: TokenUri, pin: string | undefined, isWriting: boolean) {
     this.#c = bind(uri.modulePath);
     this.#c.Initialize(words(0, 0, 0, 0, CKF.osLocking, 0));
     const { slot, flags } = this.#findToken(uri);
-    const handle = words(0);
-    this.#c.OpenSession(
-      slot,
-      CKF.serialSession | (isWriting ? CKF.rwSession : 0),
-      null,
-      null,
-      handle,
-    );
-    this.#handle = wordAt(handle);
-    if (pin !== undefined || flags & CKF.loginRequired) this.#logIn(pin, flags);
+    const open = (mode: number): bigint => {
+      const handle = words(0);
+      this.#c.OpenSession(slot, CKF.serialSession | mode, null, null, handle);
+      return wordAt(handle);
+    };
+    // A write-protected token then refuses each write, like any token that can only sign.
+    this.#handle = (isWriting ? unlessRefused(() => open(CKF.rwSession)) : undefined) ?? open(0);
+    this.#pin = pin === undefined ? null : Buffer.from(pin);
+    if (pin === undefined && !(flags & CKF.loginRequired)) return;
+    checkLogin(pin, flags);
+    this.#logIn(CKU.user);
   }
 
-  /** Up to two matching objects, which is enough to tell whether a match is unique. */
   find(template: Template): readonly bigint[] {
-    const [found, count] = [words(0, 0), words(0)];
+    const [batch, count] = [Buffer.alloc(8 * OBJECTS_PER_CALL), words(0)];
+    const found: bigint[] = [];
     this.#c.FindObjectsInit(this.#handle, attributes(template), template.length);
-    this.#c.FindObjects(this.#handle, found, 2, count);
+    do {
+      if (found.length > MAX_OBJECTS)
+        throw new Error(`the token has over ${MAX_OBJECTS} objects; give Akamu a token of its own`);
+      this.#c.FindObjects(this.#handle, batch, OBJECTS_PER_CALL, count);
+      found.push(...wordsIn(batch, count));
+    } while (wordAt(count) > 0);
     this.#c.FindObjectsFinal(this.#handle);
-    return wordsIn(found, count);
+    return found;
   }
 
+  /** Empty if the object has no such attribute. */
   read(object: bigint, type: number): Buffer {
     const value = Buffer.alloc(MAX_ATTRIBUTE_BYTES);
     const attribute = { type, value, length: value.length };
-    this.#c.GetAttributeValue(this.#handle, object, attribute, 1);
-    return value.subarray(0, Number(attribute.length));
+    const length = unlessRefused(() => {
+      this.#c.GetAttributeValue(this.#handle, object, attribute, 1);
+      return Number(attribute.length);
+    });
+    return value.subarray(0, length !== undefined && length <= value.length ? length : 0);
   }
 
   readNumber(object: bigint, type: number): number {
     return Number(wordAt(this.read(object, type)));
   }
 
-  create(template: Template): void {
-    this.#c.CreateObject(this.#handle, attributes(template), template.length, words(0));
+  create(template: Template): bigint {
+    const object = words(0);
+    this.#c.CreateObject(this.#handle, attributes(template), template.length, object);
+    return wordAt(object);
   }
 
-  generate(mechanism: number, publicKey: Template, privateKey: Template): void {
+  destroy(object: bigint): void {
+    this.#c.DestroyObject(this.#handle, object);
+  }
+
+  generate(mechanism: number, publicKey: Template, privateKey: Template): readonly bigint[] {
     const templates = [publicKey, privateKey].flatMap((each) => [attributes(each), each.length]);
-    this.#c.GenerateKeyPair(this.#handle, words(mechanism, 0, 0), ...templates, words(0), words(0));
+    const pair = [words(0), words(0)];
+    this.#c.GenerateKeyPair(this.#handle, words(mechanism, 0, 0), ...templates, ...pair);
+    return pair.map((object) => wordAt(object));
   }
 
   sign(key: bigint, mechanism: number, input: Uint8Array): Buffer {
     const [signature, length] = [Buffer.alloc(MAX_SIGNATURE_BYTES), words(MAX_SIGNATURE_BYTES)];
+    if (!this.#needsLogin.has(key))
+      this.#needsLogin.set(key, Boolean(this.read(key, CKA.alwaysAuthenticate)[0]));
     this.#c.SignInit(this.#handle, words(mechanism, 0, 0), key);
+    if (this.#needsLogin.get(key)) this.#logIn(CKU.contextSpecific);
     this.#c.Sign(this.#handle, input, input.length, signature, length);
     return signature.subarray(0, Number(wordAt(length)));
   }
@@ -169,27 +179,26 @@ export class Session {
     );
   }
 
-  #logIn(pin: string | undefined, flags: number): void {
-    if (pin === undefined && !(flags & CKF.pinPad)) {
-      throw new Error('the token needs a PIN; add pin-source=/PATH/PIN to the URI');
-    }
-    // A service that restarts with a wrong PIN must not use up the last attempt.
-    if (flags & (CKF.pinFinalTry | CKF.pinLocked)) {
-      throw new Error(
-        "the PIN is locked or has one attempt left; log in with the token's own tools to reset it",
-      );
-    }
-    const bytes = pin === undefined ? null : Buffer.from(pin);
+  #logIn(userType: number): void {
     try {
-      this.#c.Login(this.#handle, CKU_USER, bytes, bytes?.length ?? 0);
+      this.#c.Login(this.#handle, userType, this.#pin, this.#pin?.length ?? 0);
     } catch (error) {
-      const { message } = error as Error;
-      if (message.includes('CKR_PIN_'))
-        throw new PinRejected(
-          `the token rejected the PIN (${message}); correct the pin-source file`,
-        );
-      if (!message.includes('CKR_USER_ALREADY_LOGGED_IN')) throw error;
+      if (!(error instanceof CryptokiError)) throw error;
+      if (error.is('PIN_INCORRECT', 'PIN_INVALID', 'PIN_LEN_RANGE', 'PIN_EXPIRED', 'PIN_LOCKED'))
+        throw new PinRejected(error.message);
+      if (!error.is('USER_ALREADY_LOGGED_IN')) throw error;
     }
+  }
+}
+
+function checkLogin(pin: string | undefined, flags: number): void {
+  if (pin === undefined && !(flags & CKF.pinPad)) {
+    throw new Error('the token needs a PIN; add pin-source=/PATH/PIN to the URI');
+  }
+  if (flags & (CKF.pinFinalTry | CKF.pinLocked)) {
+    throw new Error(
+      "the PIN is locked or has one attempt left; log in with the token's own tools to reset it",
+    );
   }
 }
 
@@ -198,9 +207,7 @@ function bind(modulePath: string) {
   const koffi = loadKoffi();
   const list = [null];
   try {
-    // Without `deep`, the module would bind to the OpenSSL inside Node.js instead of its own.
-    const library = koffi.load(modulePath, { deep: true });
-    libraries.push(library);
+    const library = loadLibrary(koffi, modulePath);
     library.func('C_GetFunctionList', ULONG, [koffi.inout(koffi.pointer(POINTER))])(list);
   } catch (error) {
     throw new Error(
@@ -210,10 +217,10 @@ function bind(modulePath: string) {
   const table = koffi.decode(list[0], 8, koffi.array(POINTER, 60)) as unknown[];
   const template = koffi.pointer(koffi.struct({ type: ULONG, value: POINTER, length: ULONG }));
   const at = (name: string, index: number, ...takes: unknown[]) => {
-    const call = koffi.decode(table[index], koffi.proto(ULONG, takes)) as Call;
+    const call = koffi.decode(table[index], koffi.proto(ULONG, takes)) as NativeFunction;
     return (...values: unknown[]): void => {
       const code = Number(call(...values));
-      if (code !== 0) throw new Error(`C_${name}: CKR_${ERRORS[code] ?? `0x${code.toString(16)}`}`);
+      if (code !== 0) throw new CryptokiError(name, code);
     };
   };
   return {
@@ -224,6 +231,7 @@ function bind(modulePath: string) {
     OpenSession: at('OpenSession', 12, ULONG, ULONG, POINTER, POINTER, POINTER),
     Login: at('Login', 18, ULONG, ULONG, POINTER, ULONG),
     CreateObject: at('CreateObject', 20, ULONG, template, ULONG, POINTER),
+    DestroyObject: at('DestroyObject', 22, ULONG, ULONG),
     GetAttributeValue: at('GetAttributeValue', 24, ULONG, ULONG, koffi.inout(template), ULONG),
     FindObjectsInit: at('FindObjectsInit', 26, ULONG, template, ULONG),
     FindObjects: at('FindObjects', 27, ULONG, POINTER, ULONG, POINTER),
@@ -243,20 +251,6 @@ function bind(modulePath: string) {
       POINTER,
     ),
   };
-}
-
-function loadKoffi(): Koffi {
-  // The structures here assume 8-byte little-endian words without packing.
-  if (process.platform === 'win32' || !process.arch.includes('64') || endianness() !== 'LE') {
-    throw new Error('PKCS#11 needs a 64-bit little-endian Unix system; use an encrypted key file');
-  }
-  try {
-    return createRequire(import.meta.url)('koffi');
-  } catch {
-    throw new Error(
-      'PKCS#11 needs the optional package koffi; reinstall Akamu without --omit=optional',
-    );
-  }
 }
 
 function attributes(template: Template): readonly object[] {

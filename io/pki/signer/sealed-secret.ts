@@ -20,11 +20,11 @@ export type Protection = 'token' | 'password' | 'none';
 const LABEL = 'akamu sealing key';
 
 /** By URI, so that a running server does not need the token to save its secret. */
-const sealingKeys = new Map<string, Uint8Array>();
+const sealingKeys = new Map<string, Uint8Array | undefined>();
 
-/** The strongest protection that any CA has. */
+/** The strongest protection that any CA has. Throws an OperatorError. */
 export function protectionOf(cas: KeySettings): Protection {
-  if (tokensOf(cas).length > 0) return 'token';
+  if (sealingToken(cas) !== undefined) return 'token';
   return passwordFilesOf(cas).length > 0 ? 'password' : 'none';
 }
 
@@ -35,7 +35,7 @@ export function withoutTokens(cas: KeySettings): KeySettings {
 
 /** Seals with `protectionOf(cas)`. Throws an OperatorError. */
 export function sealSecret(content: Uint8Array, cas: KeySettings): Uint8Array {
-  const [[token], [passwordFile]] = [tokensOf(cas), passwordFilesOf(cas)];
+  const [token, [passwordFile]] = [sealingToken(cas), passwordFilesOf(cas)];
   if (token !== undefined) return seal(sealingKey(token, 'create')!, LABEL, content);
   return passwordFile === undefined
     ? content
@@ -62,6 +62,11 @@ export function unsealSecret<T>(
   return undefined;
 }
 
+/** The first token that can store the sealing key. */
+function sealingToken(cas: KeySettings): string | undefined {
+  return tokensOf(cas).find((uri) => sealingKey(uri, 'create') !== undefined);
+}
+
 function sealingKey(uri: string, mode: 'create' | 'read'): Uint8Array | undefined {
   if (sealingKeys.has(uri)) return sealingKeys.get(uri);
   const stored = withKeyName(uri, () => {
@@ -70,6 +75,7 @@ function sealingKey(uri: string, mode: 'create' | 'read'): Uint8Array | undefine
     return token.callSync('keepSecret', LABEL, toBase64Url(randomBytes(32)));
   });
   if (stored !== null) sealingKeys.set(uri, Buffer.from(stored, 'base64url'));
+  else if (mode === 'create') sealingKeys.set(uri, undefined);
   return sealingKeys.get(uri);
 }
 

@@ -1,5 +1,6 @@
 // A signer whose key is in a PKCS#11 token. The key's seed (x509/signer.ts) cannot be computed from
 // a key that never leaves the token, so it is stored next to it as a private data object.
+// A token that only signs cannot store it: see `hasStableSeed`.
 // Invariant: every signature is verified before it is used. After a failure, signing fails at once
 // until `probe` succeeds, so that requests never queue up behind a dead token.
 
@@ -18,8 +19,10 @@ export interface TokenKey extends Signer {
   lastError(): string | undefined;
   /** Tries a signature, which sets or clears the fault. Never rejects. */
   probe(): Promise<void>;
-  /** Stores the seed, unless the token has one for this key. Returns the one that is stored. */
-  keepSeed(seed: Uint8Array): Uint8Array;
+  /** Stores the seed, unless the token has one for this key. Returns the stored one, if any. */
+  keepSeed(seed: Uint8Array): Uint8Array | undefined;
+  /** Undefined if the token only signs. Throws an OperatorError if it could have one, but does not. */
+  storedSeed(): Uint8Array | undefined;
 }
 
 const PROBE = toUtf8('akamu token probe');
@@ -29,6 +32,14 @@ const opened = new Map<string, TokenKey>();
 
 export function isInToken(key: Signer): key is TokenKey {
   return 'probe' in key;
+}
+
+/**
+ * False for a key in a token that only signs. Its seed is random and lasts only for this process,
+ * so it can start a new cluster secret, but other nodes and later starts cannot derive from it.
+ */
+export function hasStableSeed(key: Signer): boolean {
+  return !isInToken(key) || key.storedSeed() !== undefined;
 }
 
 /** Throws an OperatorError if the URI is invalid. */
@@ -75,9 +86,23 @@ export function importTokenKey(location: string, key: CaKey): TokenKey {
 function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   const label = `akamu seed ${verifier.publicKey.spkiHash.slice(0, 20)}`;
   let failure: string | undefined;
-  let seed: string | null = null;
-  const verified = (message: Uint8Array, reply: string | null): Uint8Array => {
-    const signature = Buffer.from(reply ?? '', 'base64url');
+  /** Undefined until the token has been asked, and null if it only signs. */
+  let seed: string | null | undefined;
+  const temporarySeed = randomBytes(32);
+  const readSeed = (): string | null => {
+    const stored = token.callSync('readSecret', label);
+    if (stored !== null || !token.callSync('storesSecrets')) return stored;
+    throw new OperatorError(
+      `${name} has not been prepared for Akamu; run "akamu ca token --import FILE" if this key ` +
+        'was ever used as a key file, or else "akamu ca token --adopt"',
+    );
+  };
+  const storedSeed = (): Uint8Array | undefined => {
+    if (seed === undefined) seed = readSeed();
+    return seed === null ? undefined : Buffer.from(seed, 'base64url');
+  };
+  const verified = (message: Uint8Array, reply: string): Uint8Array => {
+    const signature = Buffer.from(reply, 'base64url');
     if (verifier.verify(message, signature)) return signature;
     throw new SignerUnavailable(
       'the token returned an invalid signature; check that its key was not replaced',
@@ -116,17 +141,11 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
       requireAvailable();
       return verified(message, token.callSync('sign', verifier.type, toBase64Url(message)));
     },
-    seed: () => {
-      seed ??= token.callSync('readSecret', label);
-      if (seed !== null) return Buffer.from(seed, 'base64url');
-      throw new OperatorError(
-        `${name} has not been prepared for Akamu; run "akamu ca token --import FILE" if this key ` +
-          'was ever used as a key file, or else "akamu ca token --adopt"',
-      );
-    },
+    storedSeed,
+    seed: () => storedSeed() ?? temporarySeed,
     keepSeed: (value) => {
       seed = token.callSync('keepSecret', label, toBase64Url(value));
-      return Buffer.from(seed!, 'base64url');
+      return storedSeed();
     },
   };
 }

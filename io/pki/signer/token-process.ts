@@ -20,8 +20,10 @@ export type Request = {
   [M in keyof TokenObjects]: readonly [M, ...Parameters<TokenObjects[M]>];
 }[keyof TokenObjects];
 
+export type Result<R extends Request> = Awaited<ReturnType<TokenObjects[R[0]]>>;
+
 export type Reply =
-  | { readonly value: string | null }
+  | { readonly value: Result<Request> }
   | { readonly error: string; readonly isPinRejected?: boolean };
 
 function reply(message: Reply): void {
@@ -38,7 +40,7 @@ try {
       objects = new TokenObjects(session, uri);
     } else {
       const [method, ...values] = JSON.parse(line) as Request;
-      reply({ value: Reflect.apply(objects[method], objects, values) });
+      reply({ value: await Reflect.apply(objects[method], objects, values) });
     }
   }
 } catch (error) {

@@ -1,19 +1,20 @@
 // The connection to a PKCS#11 token, through child processes (token-process.ts): one that stays for
 // a server's signatures, and one for each blocking call. A new process starts a new session, which
 // is how a token is reconnected.
-// Invariant: every call ends within its timeout, and a rejected PIN is never sent again.
+// Invariant: every call ends within its timeout, and an error includes what the module printed.
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { sanitizeLine } from '../../printable.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
-import { readPassword } from './password.ts';
-import type { Login, Reply, Request } from './token-process.ts';
+import { type Pin, readPin } from './token-pin.ts';
+import type { Login, Reply, Request, Result } from './token-process.ts';
 import type { TokenUri } from './token-uri.ts';
 
 interface Pending {
-  resolve(value: string | null): void;
+  resolve(value: unknown): void;
   reject(error: Error): void;
 }
 
@@ -23,10 +24,11 @@ const TIMEOUT_MS = 10_000;
 /** A smart card can take minutes to generate an RSA key. */
 const WRITE_TIMEOUT_MS = 300_000;
 const MAX_PENDING = 1024;
-const WRITES: readonly Request[0][] = ['generate', 'import', 'keepSecret'];
-
-/** The error for each login that was rejected. */
-const rejectedLogins = new Map<string, string>();
+const WRITES: readonly Request[0][] = ['generate', 'import', 'keepSecret', 'storesSecrets'];
+/** How much a module may print during a blocking call, and how much of its end an error shows. */
+const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
+const SHOWN_CHARACTERS = 600;
+const OUTPUT_PREFIX = '. The module printed: ';
 
 export class Token {
   readonly #uri: TokenUri;
@@ -34,6 +36,8 @@ export class Token {
   #child: ChildProcess | undefined;
   /** In the order of the requests. */
   readonly #pending: Pending[] = [];
+  /** The end of what the child has printed. */
+  #output = '';
   #timer: NodeJS.Timeout | undefined;
 
   constructor(uri: TokenUri, timeoutMs: number = TIMEOUT_MS) {
@@ -46,29 +50,31 @@ export class Token {
   }
 
   /** Blocks. Throws SignerUnavailable. */
-  callSync(...request: Request): string | null {
-    const login = this.#login(WRITES.includes(request[0]));
-    const timeout = login.isWriting ? WRITE_TIMEOUT_MS : this.#timeoutMs;
+  callSync<R extends Request>(...request: R): Result<R> {
+    const [pin, isWriting] = [readPin(this.#uri), WRITES.includes(request[0])];
+    const timeout = isWriting ? WRITE_TIMEOUT_MS : this.#timeoutMs;
     const { output, error, signal, status } = spawnSync(process.execPath, [PROGRAM], {
-      input: lineOf(login) + lineOf(request),
-      stdio: ['pipe', 'ignore', 'ignore', 'pipe'],
+      input: lineOf({ uri: this.#uri, pin: pin?.value, isWriting }) + lineOf(request),
+      stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
+      encoding: 'utf8',
+      maxBuffer: MAX_OUTPUT_BYTES,
       timeout,
       killSignal: 'SIGKILL',
     });
-    const [line] = String(output?.[3] ?? '').split('\n');
-    if (!line) {
-      const isLate = (error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT';
-      throw new SignerUnavailable(
-        isLate ? timedOut(timeout) : crashed(error?.message ?? signal ?? status),
-      );
-    }
-    const reply = parseReply(line, login);
-    if ('error' in reply) throw new SignerUnavailable(reply.error);
-    return reply.value;
+    const [, stdout, stderr, replies] = output ?? [];
+    const [line] = (replies ?? '').split('\n');
+    const isLate = (error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT';
+    const reply = line
+      ? parseReply(line, pin)
+      : { error: isLate ? timedOut(timeout) : crashed(error?.message ?? signal ?? status) };
+    if ('value' in reply) return reply.value as Result<R>;
+    throw new SignerUnavailable(
+      withOutput(reply.error, addOutput('', [stdout, stderr].join('\n'), pin)),
+    );
   }
 
   /** For requests that only read. Rejects with SignerUnavailable. */
-  call(...request: Request): Promise<string | null> {
+  call<R extends Request>(...request: R): Promise<Result<R>> {
     return new Promise((resolve, reject) => {
       this.#child ??= this.#start();
       if (this.#pending.push({ resolve, reject }) === 1) this.#watch();
@@ -77,23 +83,30 @@ export class Token {
   }
 
   #start(): ChildProcess {
-    const login = this.#login(false);
+    const pin = readPin(this.#uri);
     let child: ChildProcess;
     try {
-      child = spawn(process.execPath, [PROGRAM], { stdio: ['pipe', 'ignore', 'ignore', 'pipe'] });
+      child = spawn(process.execPath, [PROGRAM], { stdio: ['pipe', 'pipe', 'pipe', 'pipe'] });
     } catch (error) {
       throw new SignerUnavailable(crashed((error as Error).message));
     }
     const fail = (reason: string): void => {
-      if (this.#child === child) this.#fail(reason);
+      // The module's last output may be waiting in another pipe.
+      setImmediate(() => this.#child === child && this.#fail(reason));
     };
     child.on('error', (error) => fail(crashed(error.message)));
     child.on('close', (status, signal) => fail(crashed(signal ?? status)));
     // Without free descriptors there are no pipes, and 'error' follows.
     if (child.pid === undefined) return child;
     const [requests, replies] = [child.stdin as Socket, child.stdio[3] as Socket];
+    const outputs = [child.stdout as Socket, child.stderr as Socket];
+    for (const stream of outputs) {
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        if (this.#child === child) this.#output = addOutput(this.#output, text, pin);
+      });
+    }
     const lines = createInterface({ input: replies }).on('line', (line) => {
-      const reply = parseReply(line, login);
+      const reply = parseReply(line, pin);
       if ('error' in reply) fail(reply.error);
       else if (this.#child === child) {
         this.#pending.shift()?.resolve(reply.value);
@@ -101,10 +114,10 @@ export class Token {
       }
     });
     // A broken pipe is followed by 'close', which has the better reason.
-    for (const stream of [requests, lines]) stream.on('error', () => {});
+    for (const stream of [requests, lines, ...outputs]) stream.on('error', () => {});
     // Only the timer of a pending request keeps this process alive.
-    for (const handle of [child, requests, replies]) handle.unref();
-    requests.write(lineOf(login));
+    for (const handle of [child, requests, replies, ...outputs]) handle.unref();
+    requests.write(lineOf({ uri: this.#uri, pin: pin?.value, isWriting: false }));
     return child;
   }
 
@@ -119,30 +132,38 @@ export class Token {
     clearTimeout(this.#timer);
     this.#child?.kill('SIGKILL');
     this.#child = undefined;
-    for (const { reject } of this.#pending.splice(0)) reject(new SignerUnavailable(reason));
-  }
-
-  #login(isWriting: boolean): Login {
-    const { pinFile } = this.#uri;
-    const login = { uri: this.#uri, pin: pinFile && readPassword(pinFile), isWriting };
-    const rejection = rejectedLogins.get(identityOf(login));
-    if (rejection !== undefined) throw new SignerUnavailable(rejection);
-    return login;
+    const message = withOutput(reason, this.#output);
+    this.#output = '';
+    for (const { reject } of this.#pending.splice(0)) reject(new SignerUnavailable(message));
   }
 }
 
-function parseReply(line: string, login: Login): Reply {
+/** An error message without the module's output, which may differ at each attempt. */
+export function withoutOutput(message: string): string {
+  return message.split(OUTPUT_PREFIX)[0]!;
+}
+
+function withOutput(reason: string, output: string): string {
+  const lines = output.split('\n').map((line) => sanitizeLine(line, SHOWN_CHARACTERS));
+  const text = lines.filter((line) => line !== '').join(' | ');
+  return text === '' ? reason : reason + OUTPUT_PREFIX + text;
+}
+
+/** A module that logs its calls may print the PIN. */
+function addOutput(earlier: string, text: string, pin: Pin | undefined): string {
+  const all = earlier + text;
+  return (pin ? all.replaceAll(pin.value, '[redacted]') : all).slice(-SHOWN_CHARACTERS);
+}
+
+function parseReply(line: string, pin: Pin | undefined): Reply {
   try {
     const reply = JSON.parse(line) as Reply;
-    if ('error' in reply && reply.isPinRejected) rejectedLogins.set(identityOf(login), reply.error);
-    return reply;
+    return 'error' in reply && reply.isPinRejected && pin
+      ? { error: pin.reject(reply.error) }
+      : reply;
   } catch {
     return { error: crashed('unreadable reply') };
   }
-}
-
-function identityOf({ uri: { modulePath, token, slotId }, pin }: Login): string {
-  return JSON.stringify([modulePath, token, slotId, pin]);
 }
 
 function lineOf(message: Login | Request): string {

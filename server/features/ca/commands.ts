@@ -206,6 +206,7 @@ export const CA_COMMANDS: readonly Command[] = [
         name: 'adopt',
         doc: 'Use a key that is already in the token, and that Akamu has never used as a file.',
       },
+      { name: 'new-ca', doc: 'Like --adopt, and also create the certificates of a new CA.' },
       { name: 'root', doc: 'Set up the key of root_key_file instead of key_file.' },
     ],
     run: lazy(async () => (await import('./cli/keys.ts')).prepareToken),

@@ -2,6 +2,7 @@
 
 import type { IssueAnswer, IssueRequest, Unavailable } from '../../../core/features/ca/issuance.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 
@@ -18,6 +19,18 @@ declare module '../../node/jobs.ts' {
   interface JobContext {
     readonly authorities: Authorities;
   }
+}
+
+/** So that a node's announcement fits its field. */
+const MAX_COMPARED_KEYS = 16;
+
+/** For each CA's newest key. Nodes compare these like shared settings, as their tokens may differ. */
+export function serialFingerprints(authorities: Authorities): Fingerprints {
+  const entries = [...authorities.values()].slice(0, MAX_COMPARED_KEYS).map((ca) => {
+    const { issuer, serialFingerprint } = ca.successors.at(-1) ?? ca;
+    return [`serial_seed.${ca.id}.${issuer.key.publicKey.spkiHash.slice(0, 6)}`, serialFingerprint];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Looks up a configured CA, or one of its successors, by ID. */

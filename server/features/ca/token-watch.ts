@@ -6,6 +6,7 @@
 import { caUrl } from '../../../core/features/ca/paths.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
+import { withoutOutput } from '../../../io/pki/signer/token.ts';
 import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';
 import type { Authorities } from './issuers.ts';
 
@@ -58,8 +59,9 @@ export class TokenWatch {
   }
 
   #report(id: string, reason: string | undefined): void {
-    if (reason === this.#logged.get(id)) return;
-    this.#logged.set(id, reason);
+    const cause = reason && withoutOutput(reason);
+    if (cause === this.#logged.get(id)) return;
+    this.#logged.set(id, cause);
     if (reason === undefined) this.#log.info('ca', 'the token is available again', { id });
     else this.#log.error('ca', 'the token is unavailable; this node cannot sign', { id, reason });
   }

@@ -8,6 +8,7 @@ import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { type KeySettings, protectionOf } from '../../../io/pki/signer/sealed-secret.ts';
+import { hasStableSeed } from '../../../io/pki/signer/token-key.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import { databaseName } from '../../node/store.ts';
@@ -120,8 +121,30 @@ export async function openSecret(
     return fingerprint === undefined || firstSecret(issuer.key).includes(fingerprint);
   });
   if (source === undefined) throw mismatch(config, file, fingerprint);
+  // A key without a seed has already taken its serial numbers from the file, or else the default CA.
+  const keys = cas.flatMap((ca) => [ca, ...ca.successors]).map(({ issuer }) => issuer.key);
+  if ((saved !== undefined || source !== cas[0]) && !keys.every(hasStableSeed))
+    throw mismatch(config, file, fingerprint);
   if (saved !== undefined) setAside(file, saved.secret, log);
-  return new NodeSecret(target, { secret: firstSecret(source.issuer.key), caKeyIds }, config.ca);
+  const { key } = source.issuer;
+  const secret = new NodeSecret(target, { secret: firstSecret(key), caKeyIds }, config.ca);
+  if (!hasStableSeed(key)) saveGenerated(secret, log);
+  return secret;
+}
+
+/** A random secret cannot be derived again, so it is saved before anything depends on it. */
+function saveGenerated(secret: NodeSecret, log: Log): void {
+  const { file } = secret;
+  try {
+    secret.save();
+  } catch (error) {
+    if (error instanceof OperatorError) throw error;
+    throw new OperatorError(
+      `cannot save the new cluster secret as ${file} (${(error as Error).message}); ${MAKE_WRITABLE}`,
+    );
+  }
+  const fix = 'back up this file; every node of a cluster needs the same one';
+  log.warn('ca', 'generated a cluster secret, which the token cannot store', { file, fix });
 }
 
 /** Keeps the file of a CA that has since been deleted or overwritten, under another name. */

@@ -8,6 +8,7 @@ import { parseDatabaseUrl } from '../../../io/address.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { readCertificates, readPrivateKey } from '../../../io/pki/credentials.ts';
+import { SET_PASSWORD } from '../../../io/pki/signer/password.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { readTrustAnchors } from '../../../io/pki/trust-anchors.ts';
 import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
@@ -20,9 +21,10 @@ import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { ChainWarning } from '../ca/authority/chain-warnings.ts';
 import { checkIssuing, openKey, readCertFile } from '../ca/authority/checks.ts';
+import { secretFileProtection } from '../ca/authority/cluster-secret-file.ts';
 import { caPaths } from '../ca/authority/config.ts';
 import { loadIfPresent } from '../ca/authority/files.ts';
-import type { CaConfig } from '../ca/settings/cas.ts';
+import { type CaConfig, clusterSecretFile } from '../ca/settings/cas.ts';
 import { logChecks } from '../issuance-log/files.ts';
 
 export interface FileDiagnostics {
@@ -36,6 +38,7 @@ export function checkNamedFiles(loaded: LoadedConfig, nowMs: number): FileDiagno
   const locator = new DiagnosticLocator(config.schema, text, file);
   const checks = [
     ...config.ca.map((ca, index) => caCheck(ca, ['ca', index], nowMs)),
+    ...secretCheck(loaded),
     ...listenerCheck(loaded, nowMs),
     ...outboundCheck(loaded, nowMs),
     ...clientChecks(loaded),
@@ -93,6 +96,19 @@ function caCheck(ca: CaConfig, path: Path, nowMs: number): FileCheck {
     return files.warnings?.(nowMs) ?? [];
   };
   return { settings, run };
+}
+
+/** An operator who keeps a key in a token does not expect a plain secret on disk. */
+function secretCheck({ config }: LoadedConfig): FileCheck[] {
+  const index = config.ca.findIndex(({ keyFile }) => isTokenUri(keyFile));
+  if (index < 0) return [];
+  const file = clusterSecretFile(config);
+  const warning = {
+    message: `the cluster secret ${file} is not encrypted`,
+    fix: `if the token only signs, ${SET_PASSWORD}; the next start encrypts the file`,
+  };
+  const run = () => (secretFileProtection(file) === 'none' ? [warning] : []);
+  return [{ settings: [[['ca', index, 'key_file'], file]], run }];
 }
 
 function listenerCheck({ config: { tls, baseUrl } }: LoadedConfig, nowMs: number): FileCheck[] {

@@ -5,7 +5,10 @@ import { hash } from 'node:crypto';
 import type { IssueRequest, IssueResult } from '../../../../core/features/ca/issuance.ts';
 import { assert } from '../../../../core/lib/assert.ts';
 import { chainConstraintError } from '../../../../core/lib/names/name-constraints.ts';
+import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
+import { hkdfExpand } from '../../../../io/pki/crypto/hkdf.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
+import { hasStableSeed } from '../../../../io/pki/signer/token-key.ts';
 import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
 import { buildCrlAsync, type CrlContent } from '../../../../io/pki/x509/crl.ts';
 import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
@@ -15,6 +18,7 @@ import { deriveSecret } from '../../../../io/pki/x509/signer.ts';
 import { alternateChain } from './chain.ts';
 import { type ChainLimits, chainLimits } from './chain-limits.ts';
 import type { ChainWarning } from './chain-warnings.ts';
+import { firstSecret } from './cluster-secret-file.ts';
 import type { CaConfig } from './config.ts';
 import type { CaContext, CaFiles, Replacement, Revocation } from './create.ts';
 import { keyIdsOf } from './database-match.ts';
@@ -28,6 +32,8 @@ export interface CertificateAuthority {
   readonly keyType: CaKeyType;
   /** Signs OCSP responses and everything else that needs the issuing key. */
   readonly issuer: Issuer;
+  /** Equal on nodes that choose the same serial number for an order. */
+  readonly serialFingerprint: string;
   /** The PEM chain served after the leaf: the issuing certificate and other intermediates. */
   readonly chainPem: string;
   /** The trust anchor in PEM; undefined if this node has only the intermediates. */
@@ -85,21 +91,26 @@ export interface OpenedCa extends CertificateAuthority {
 /** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
 export function openCa(config: CaConfig, caContext: CaContext): OpenedCa {
   const { files, successors, replacement } = openCaFiles(config, caContext);
+  const secret = caContext.secret ?? firstSecret(files.issuer.key);
   return {
-    ...buildAuthority(config, files),
+    ...buildAuthority(config, files, secret),
     ...(replacement && { replacement }),
     sealedKeys: caContext.later?.flatMap(({ key }) => key ?? []) ?? [],
     successors: successors.map(({ tag, sinceMs, files: own }) => {
       const id = `${config.id}.${tag}`;
       const addresses = config.successorAddresses?.(id);
       const { crlUrl: _, issuerUrl: __, ...same } = config;
-      return { ...buildAuthority({ ...same, id, ...addresses }, own), sinceMs };
+      return { ...buildAuthority({ ...same, id, ...addresses }, own, secret), sinceMs };
     }),
   };
 }
 
-/** Builds a CA from its loaded files. */
-export function buildAuthority(config: CaConfig, files: CaFiles): CertificateAuthority {
+/** Builds a CA from its loaded files. `secret` seeds the serial numbers if the key cannot. */
+export function buildAuthority(
+  config: CaConfig,
+  files: CaFiles,
+  secret?: ClusterSecret,
+): CertificateAuthority {
   const { issuer, parents, rootList, created } = files;
   const alternate = alternateChain(issuer.certificate, files);
   const all = [issuer.certificate, ...parents];
@@ -107,7 +118,10 @@ export function buildAuthority(config: CaConfig, files: CaFiles): CertificateAut
   const spkiHashes = new Set(
     [...all, ...(alternate ?? [])].map(({ spki }) => hash('sha256', spki, 'base64url')),
   );
-  const serialSecret = deriveSecret(issuer.key, 'certificate serial numbers');
+  const serialSecret =
+    secret && !hasStableSeed(issuer.key)
+      ? secret.key('serial numbers')
+      : deriveSecret(issuer.key, 'certificate serial numbers');
   const limits = chainLimits(all);
   const policy = leafPolicy(config, limits);
   const authority = { issuer, policy, serialSecret, ownKeys: spkiHashes };
@@ -124,6 +138,7 @@ export function buildAuthority(config: CaConfig, files: CaFiles): CertificateAut
     },
     rootList,
     spkiHashes,
+    serialFingerprint: Buffer.from(hkdfExpand(serialSecret, 'fingerprint')).toString('hex', 0, 8),
     keyIds: keyIdsOf(all),
     created,
     expiresMs: issuer.certificate.notAfterMs,

@@ -62,9 +62,14 @@ export function readSecretFile(
   throw new CaError(`${file} ${FAILURES[protection]}`);
 }
 
+/** Undefined if the file does not exist. Needs no token or password. */
+export function secretFileProtection(file: string): Protection | undefined {
+  return existsSync(file) ? blockIn(file).protection : undefined;
+}
+
 /** The file's content for a backup or an invitation, which must open without this node's token. */
 export function portableSecretFile(file: string, cas: KeySettings): string | undefined {
-  const isSealed = existsSync(file) && blockIn(file).protection === 'token';
+  const isSealed = secretFileProtection(file) === 'token';
   return isSealed ? encode(readSecretFile(file, cas)!, withoutTokens(cas)) : readIfPresent(file);
 }
 

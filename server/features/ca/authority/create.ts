@@ -112,6 +112,7 @@ export function createCa(
   config: CaConfig,
   paths: CaPaths,
   caContext: CaContext,
+  keyInToken?: Signer,
 ): CaFiles | undefined {
   const root = readCertFile('root certificate file', paths.rootCert)?.certificates[0];
   requireUnused(caContext.lineage, config.id, paths, root);
@@ -129,7 +130,7 @@ export function createCa(
   if (!lock({ path: lockFile, content: inFile?.content ?? '', mode: 0o600 })) return undefined;
   try {
     if (readIfPresent(lockFile) === undefined && readIfPresent(paths.cert) === undefined) {
-      return writeCa(config, paths, caContext, () => (inFile ?? newKey()).key);
+      return writeCa(config, paths, caContext, () => keyInToken ?? (inFile ?? newKey()).key);
     }
     dropPending(lockFile);
     return undefined;
@@ -139,8 +140,16 @@ export function createCa(
   }
 }
 
+export function creationInProgress(paths: CaPaths): CaError {
+  const pending = pendingPath(lockPath(paths));
+  return new CaError(
+    `${pending} exists: another process is creating this CA or was interrupted; ` +
+      `if no other process is running, delete ${pending} and start again`,
+  );
+}
+
 /** The path whose pending file is the lock. */
-export function lockPath({ key, cert }: CaPaths): string {
+function lockPath({ key, cert }: CaPaths): string {
   return isTokenUri(key) ? `${cert}.lock` : key;
 }
 

@@ -3,6 +3,7 @@
 // for another CA's.
 
 import { pendingPath, readIfPresent, settle } from '../../../../io/files/durable-files.ts';
+import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
@@ -18,7 +19,7 @@ import {
   readCertFile,
 } from './checks.ts';
 import { type CaConfig, CaError, type CaPaths, caPaths } from './config.ts';
-import { type CaContext, type CaFiles, createCa, lockPath } from './create.ts';
+import { type CaContext, type CaFiles, createCa, creationInProgress } from './create.ts';
 import { requireSame } from './database-match.ts';
 import { type KeyHistory, latestGeneration } from './issuers.ts';
 import { withHistory } from './replaced-key.ts';
@@ -53,11 +54,7 @@ function openOrCreate(config: CaConfig, paths: CaPaths, caContext: CaContext): K
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
   }
-  const pending = pendingPath(lockPath(paths));
-  throw new CaError(
-    `${pending} exists: another process is creating this CA or was interrupted; ` +
-      `if no other process is running, delete ${pending} and start again`,
-  );
+  throw creationInProgress(paths);
 }
 
 /** Loads the CA; undefined if neither key nor certificate exists. */
@@ -70,15 +67,18 @@ export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
     return settled === undefined ? { ...files, created: COMPLETED } : files;
   }
   if (key !== undefined) {
+    const restart = isTokenUri(paths.key) ? 'run akamu ca token --new-ca' : 'move the key away';
     throw new CaError(
       `key_file ${paths.key} exists but cert_file ${paths.cert} is missing; ` +
-        'restore the certificate, install it with akamu ca import, or move the key away to create a new CA',
+        `restore the certificate, install it with akamu ca import, or ${restart} to create a new CA`,
     );
   }
   if (cert !== undefined) {
     throw new CaError(
       `cert_file ${paths.cert} exists but key_file ${paths.key} is missing; ` +
-        'restore the key, or move the certificate away to create a new CA',
+        (isTokenUri(paths.key)
+          ? 'check object= and id= in the URI, or restore the key in the token'
+          : 'restore the key, or move the certificate away to create a new CA'),
     );
   }
   return undefined;

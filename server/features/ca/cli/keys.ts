@@ -15,7 +15,12 @@ import {
   passwordFileOf,
   SET_PASSWORD,
 } from '../../../../io/pki/signer/password.ts';
-import { importTokenKey, openTokenKey } from '../../../../io/pki/signer/token-key.ts';
+import {
+  importTokenKey,
+  openTokenKey,
+  type TokenKey,
+  tokenAt,
+} from '../../../../io/pki/signer/token-key.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../../io/printable.ts';
@@ -27,8 +32,9 @@ import {
   matchIssuer,
   readCertFile,
 } from '../authority/checks.ts';
-import { readSecretFile, writeSecretFile } from '../authority/cluster-secret-file.ts';
+import { firstSecret, readSecretFile, writeSecretFile } from '../authority/cluster-secret-file.ts';
 import { caPaths } from '../authority/config.ts';
+import { createCa, creationInProgress } from '../authority/create.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { type CaCommand, laterFiles, selectCa } from './session.ts';
 
@@ -67,8 +73,11 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
 
 export async function prepareToken(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'import');
-  if ((file === undefined) !== values.has('adopt')) {
-    throw new UsageError('use either --import FILE or --adopt');
+  if ((file === undefined) !== (values.has('adopt') || values.has('new-ca'))) {
+    throw new UsageError('use either --import FILE, --adopt or --new-ca');
+  }
+  if (values.has('new-ca') && values.has('root')) {
+    throw new UsageError('--new-ca uses the key in root_key_file if there is one; remove --root');
   }
   const command = await selectCa(values, context);
   const { ca } = command;
@@ -79,6 +88,7 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     const setting = isRoot ? 'root_key_file' : 'key_file';
     throw new OperatorError(`${setting} of CA ${ca.id} is a file; set it to a pkcs11: URI first`);
   }
+  if (values.has('new-ca')) return createWithTokenKey(command);
   if (file === undefined) {
     withKeyName(uri, () => adopt(uri));
     context.print(`prepared ${keyName(uri)}\n`);
@@ -87,7 +97,10 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
   const key = loadWithAny(file, [ca]);
   const certificates = readCertFile('certificate file', certFile)?.certificates;
   if (certificates !== undefined) matchIssuer(key, certificates, file, certFile);
-  if (certificates !== undefined && !isRoot) await refuseReplaced(command, key, file);
+  if (certificates !== undefined && !isRoot) {
+    await refuseReplaced(command, key, file);
+    withKeyName(uri, () => refuseLostSeed(command, key, file));
+  }
   withKeyName(uri, () => copyInto(uri, key));
   context.print(`copied ${file} to ${keyName(uri)}\n`);
   context.stderr(
@@ -116,12 +129,42 @@ async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Pro
   );
 }
 
-function adopt(uri: string): void {
+/** If the token cannot store the key's seed, the cluster secret has to take its place. */
+function refuseLostSeed({ config, ca }: CaCommand, key: CaKey, file: string): void {
+  if (tokenAt(ca.keyFile).callSync('storesSecrets')) return;
+  const secretFile = clusterSecretFile(config);
+  const saved = readSecretFile(secretFile, config.ca);
+  if (saved === undefined) {
+    throw new OperatorError(
+      `this token only signs, so the node needs ${secretFile}; copy it from another node, or ` +
+        `start this one once with key_file set to ${file}`,
+    );
+  }
+  if (config.gossip === undefined || saved.secret.includes(firstSecret(key).fingerprint)) return;
+  throw new OperatorError(
+    'this token only signs, so this node would choose different serial numbers than the nodes ' +
+      `that use ${file}; set key_file back, and add a [[ca]] with a new key in the token`,
+  );
+}
+
+function createWithTokenKey({ ca, caContext, context }: CaCommand): void {
+  if (existsSync(ca.certFile)) {
+    throw new OperatorError(`CA ${ca.id} already has ${ca.certFile}; use --adopt to keep it`);
+  }
+  const paths = caPaths(ca);
+  const key = withKeyName(paths.key, () => adopt(paths.key));
+  const files = createCa(ca, paths, caContext, key);
+  if (files === undefined) throw creationInProgress(paths);
+  context.print(`created ${files.created} in ${paths.cert}\n`);
+  context.stderr('next: start the server\n');
+}
+
+function adopt(uri: string): TokenKey {
   const key = openTokenKey(uri);
   if (key === undefined)
     throw new OperatorError('the token has no such key; check object= and id=');
-  key.sign(randomBytes(32));
   key.keepSeed(randomBytes(32));
+  return key;
 }
 
 function copyInto(uri: string, key: CaKey): void {
@@ -131,8 +174,8 @@ function copyInto(uri: string, key: CaKey): void {
       'the token has a different key with this name; change object= in the URI',
     );
   }
-  copy.sign(randomBytes(32));
-  if (equalBytes(copy.keepSeed(key.seed()), key.seed())) return;
+  const stored = copy.keepSeed(key.seed());
+  if (stored === undefined || equalBytes(stored, key.seed())) return;
   throw new OperatorError(
     'this key was prepared with --adopt, which does not fit its key file; delete its data ' +
       'object "akamu seed ..." from the token, and try again',

@@ -1,0 +1,73 @@
+// Loads a vendor's shared library into this process, through koffi.
+// Invariant: the library uses its own OpenSSL, not the one inside Node.js, and stays loaded.
+
+import { createRequire } from 'node:module';
+import { endianness } from 'node:os';
+
+export type NativeFunction = (...values: unknown[]) => unknown;
+
+interface Library {
+  func(name: string, result: string, takes: unknown[]): NativeFunction;
+}
+
+/** The part of koffi that is used. Its own types are absent where it is not installed. */
+interface Koffi {
+  load(path: string | null, options?: object): Library;
+  struct(members: object): unknown;
+  pointer(type: unknown): unknown;
+  inout(type: unknown): unknown;
+  array(type: unknown, length: number): unknown;
+  proto(result: string, takes: unknown[]): unknown;
+  decode(pointer: unknown, ...where: unknown[]): unknown;
+}
+
+/** `environ`, `std::cout`, `std::cerr` and `std::clog`, with the sizes that the 64-bit ABI fixes. */
+const RELOCATED = [
+  ['libc.so.6', 'environ', 8],
+  ['libstdc++.so.6', '_ZSt4cout', 272],
+  ['libstdc++.so.6', '_ZSt4cerr', 272],
+  ['libstdc++.so.6', '_ZSt4clog', 272],
+] as const;
+const [RTLD_LAZY, RTLD_NOLOAD] = [1, 4];
+
+/** koffi unloads a library once it is garbage-collected, even while its functions are in use. */
+const libraries: Library[] = [];
+
+export function loadKoffi(): Koffi {
+  // The structures in cryptoki.ts assume 8-byte little-endian words without packing.
+  if (process.platform === 'win32' || !process.arch.includes('64') || endianness() !== 'LE') {
+    throw new Error('PKCS#11 needs a 64-bit little-endian Unix system; use an encrypted key file');
+  }
+  try {
+    return createRequire(import.meta.url)('koffi');
+  } catch {
+    throw new Error(
+      'PKCS#11 needs the optional package koffi; reinstall Akamu without --omit=optional',
+    );
+  }
+}
+
+export function loadLibrary(koffi: Koffi, path: string): Library {
+  if (process.platform === 'linux') initializeOriginals(koffi.load(null));
+  const library = koffi.load(path, { deep: true });
+  libraries.push(library);
+  return library;
+}
+
+/**
+ * Copy relocations move some variables of the system libraries into the Node.js executable, and
+ * only those copies are initialized. With RTLD_DEEPBIND, a library binds to the originals instead,
+ * and would crash as soon as it logs or reads its environment.
+ */
+function initializeOriginals(executable: Library): void {
+  const address = 'uintptr_t';
+  const dlopen = executable.func('dlopen', address, ['str', 'int']);
+  const dlsym = executable.func('dlsym', address, [address, 'str']);
+  const memcpy = executable.func('memcpy', address, [address, address, 'size_t']);
+  const globalScope = dlopen(null, RTLD_LAZY);
+  for (const [file, symbol, bytes] of RELOCATED) {
+    const library = dlopen(file, RTLD_LAZY | RTLD_NOLOAD);
+    const [original, copy] = [library && dlsym(library, symbol), dlsym(globalScope, symbol)];
+    if (original && copy && original !== copy) memcpy(original, copy, bytes);
+  }
+}
