@@ -14,7 +14,7 @@ import { AkamuProcess, ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
 import { openTestbed, type Testbed } from '../../../tools/rig/testbed.ts';
 import { until } from '../../../tools/rig/until.ts';
-import { HAS_SOFTHSM, NO_SOFTHSM, SoftToken } from './testing/softhsm.ts';
+import { NO_SOFTHSM, SoftToken } from './testing/softhsm.ts';
 
 interface Node {
   readonly server: AkamuProcess;
@@ -143,7 +143,7 @@ async function scenario(testbed: Testbed): Promise<void> {
   }
 }
 
-if (HAS_SOFTHSM) {
+if (NO_SOFTHSM === undefined) {
   test(`${NAME} issues, revokes, and serves CRL and OCSP, even while the token is unplugged`, async () => {
     const testbed = await openTestbed();
     await scenario(testbed).finally(testbed.close);

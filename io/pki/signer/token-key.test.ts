@@ -1,5 +1,6 @@
 // Keys in a PKCS#11 token, against SoftHSM.
 
+import { execFileSync } from 'node:child_process';
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,7 @@ import {
 import { generateCaKey } from '../x509/keys.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { openSigner } from './open.ts';
-import { HAS_SOFTHSM, NO_SOFTHSM, PIN, SoftToken } from './testing/softhsm.ts';
+import { NO_SOFTHSM, PIN, SoftToken } from './testing/softhsm.ts';
 import { Token } from './token.ts';
 import { generateTokenKey, importTokenKey, openTokenKey } from './token-key.ts';
 import { parseTokenUri, type TokenUri } from './token-uri.ts';
@@ -26,7 +27,7 @@ import { parseTokenUri, type TokenUri } from './token-uri.ts';
 const MESSAGE = Buffer.from('message');
 const failure = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error) => error);
 
-if (HAS_SOFTHSM) suite();
+if (NO_SOFTHSM === undefined) suite();
 else skip(test, 'keys in a PKCS#11 token', NO_SOFTHSM);
 
 function suite(): void {
@@ -77,6 +78,7 @@ function suite(): void {
   });
 
   test('a wrong PIN is sent once, and a corrected file is used at once', () => {
+    enter(directory);
     const pinFile = join(directory, 'wrong-pin');
     const open = () => openSigner(token.uri('ed25519', pinFile), {});
     assert.throws(open, /cannot read the password or PIN: .*wrong-pin: no such file/);
@@ -118,7 +120,7 @@ function suite(): void {
   test('a key that other tools put in the token needs `ca token`, which keeps its secrets', async () => {
     const key = generateCaKey('ec:P-256', randomBytes);
     const configure = (object: string) =>
-      put({ 'akamu.toml': `[[ca]]\nkey_file = "${token.uri(object)}"` });
+      put({ 'akamu.toml': `${admin}[[ca]]\nkey_file = "${token.uri(object)}"` });
     enter(join(directory, 'foreign'), { 'key.pem': key.toPem() });
     token.put('moved', 'key.pem');
     assert.throws(() => openTokenKey(token.uri('moved'))!.seed(), /akamu ca token --import/);
@@ -131,6 +133,55 @@ function suite(): void {
     configure('ec-P-384-copy');
     assert.is((await runCommand(['ca', 'token', '--adopt'])).code, 0);
     assert.is(openTokenKey(token.uri('ec-P-384-copy'))!.seed().length, 32);
+  });
+
+  test('keys sign that share an ID, need a login each time, or allow only one mechanism', async () => {
+    for (const [name, typeAndFlags] of [
+      ['card', 'EC:prime256v1 --always-auth'],
+      ['twin', 'EC:prime256v1'],
+      ['strict', 'rsa:2048 --allowed-mechanisms SHA256-RSA-PKCS'],
+    ] as const)
+      token.generate(name, '0a1b', typeAndFlags);
+    for (const name of ['card', 'twin', 'strict']) {
+      const key = openTokenKey(token.uri(name))!;
+      const signatures = await Promise.all([MESSAGE, MESSAGE].map(key.signAsync));
+      assert.ok(
+        signatures.every((each) => key.verify(MESSAGE, each)),
+        name,
+      );
+    }
+  });
+
+  test('without a public key object, the public key comes from a signature or a certificate', () => {
+    for (const type of ['ec:P-256', 'ec:P-521', 'ed25519'] as const) {
+      const [key, name] = [generateCaKey(type, randomBytes), `bare-${type.slice(-3)}`];
+      const open = () => openTokenKey(token.uri(name))!;
+      enter(directory, { 'key.pem': key.toPem() });
+      token.put(name, 'key.pem');
+      token.tool(`--delete-object --type pubkey --label ${name}`);
+      if (type === 'ed25519') {
+        assert.throws(open, /no public key for this key/);
+        execFileSync(
+          'openssl',
+          'req -x509 -key key.pem -subj /CN=CA -outform der -out cert'.split(' '),
+        );
+        token.tool(`--write-object cert --type cert --label ${name}`);
+      }
+      assert.equal(open().publicKey.spki, key.publicKey.spki);
+    }
+  });
+
+  test('no key is generated for a URI that almost matches an existing one', () => {
+    token.generate('My-CA', '0c2d');
+    for (const name of ['my_ca', 'My-CA;id=%99', 'new;id=%0c%2d', 'new;id=0C2D', '0xc2d']) {
+      assert.throws(
+        () => generateTokenKey(token.uri(name), 'ec:P-256'),
+        /the similar object=My-CA;id=%0c%2d/,
+        name,
+      );
+    }
+    assert.ok(generateTokenKey(token.uri('My-CA-2'), 'ec:P-256'));
+    assert.not.match(token.tool('--list-objects'), 'akamu test object');
   });
 
   test('the cluster secret is sealed by the token, but not in a backup', () => {

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { readPassword } from './password.ts';
 import type { TokenUri } from './token-uri.ts';
@@ -72,10 +72,11 @@ function modificationTime(file: string): number | undefined {
   }
 }
 
-/** Ignores the files of other users, who could otherwise keep the server from starting. */
+/** Ignores the files of unrelated users, who could otherwise keep the server from starting. */
 function readMarker(file: string): Rejection | undefined {
   try {
-    if (lstatSync(file).uid !== process.geteuid?.()) return undefined;
+    const trusted = [0, process.geteuid?.(), statSync(dirname(file)).uid];
+    if (!trusted.includes(lstatSync(file).uid)) return undefined;
   } catch {
     return undefined;
   }

@@ -21,6 +21,8 @@ export class TokenWatch {
   /** The last fault that was logged, by CA. */
   readonly #logged = new Map<string, string | undefined>();
   readonly #probing = new Set<string>();
+  /** Keys reconnect one at a time, so that CAs that share a token try a wrong PIN only once. */
+  #reconnects = Promise.resolve();
   #checks = 0;
 
   constructor(authorities: Authorities, request: (web: WebRequest) => void, log: Log) {
@@ -53,7 +55,11 @@ export class TokenWatch {
     this.#report(id, key.lastError());
     if (this.#probing.has(id)) return;
     this.#probing.add(id);
-    await key.probe();
+    if (key.lastError() === undefined) await key.probe();
+    else {
+      this.#reconnects = this.#reconnects.then(key.probe);
+      await this.#reconnects;
+    }
     this.#probing.delete(id);
     this.#report(id, key.lastError());
   }

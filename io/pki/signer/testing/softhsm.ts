@@ -2,7 +2,8 @@
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 /** Where Debian, Fedora and Homebrew install the module. */
 const MODULE = [
@@ -11,9 +12,21 @@ const MODULE = [
   '/opt/homebrew/lib/softhsm/libsofthsm2.so',
 ].find(existsSync);
 
-export const HAS_SOFTHSM: boolean = MODULE !== undefined;
-export const NO_SOFTHSM = 'SoftHSM is not installed (Debian: softhsm2)';
+const SIGN_ONLY_SOURCE = '../../../../../io/pki/signer/testing/sign-only-module.cc';
+
+/** Why tests have to be skipped on this machine, if so. */
+export const NO_SOFTHSM: string | undefined =
+  MODULE === undefined ? 'SoftHSM is not installed (Debian: softhsm2)' : missing('pkcs11-tool');
+export const NO_SIGN_ONLY: string | undefined =
+  NO_SOFTHSM ?? (process.platform === 'linux' ? missing('g++') : 'needs Linux');
 export const PIN = '271828';
+
+/** Names the programs and files that this machine lacks; undefined if it has them all. */
+export function missing(...names: readonly string[]): string | undefined {
+  const path = (process.env['PATH'] ?? '').split(delimiter);
+  const absent = names.filter((name) => !path.some((each) => existsSync(resolve(each, name))));
+  return absent.length === 0 ? undefined : `not installed: ${absent.join(', ')}; see .ci/packages`;
+}
 
 export class SoftToken {
   readonly pinFile: string;
@@ -32,6 +45,34 @@ export class SoftToken {
 
   uri(object: string, pinFile: string = this.pinFile): string {
     return `pkcs11:token=test;object=${object}?module-path=${MODULE}&pin-source=${pinFile}`;
+  }
+
+  /** The same token, behind sign-only-module.cc. */
+  signOnlyUri(object: string): string {
+    const module = `${this.#folder}.so`;
+    if (!existsSync(module)) {
+      const source = fileURLToPath(new URL(SIGN_ONLY_SOURCE, import.meta.url));
+      execFileSync('g++', [
+        '-shared',
+        '-fPIC',
+        `-DSOFTHSM="${MODULE}"`,
+        '-o',
+        module,
+        source,
+        '-ldl',
+      ]);
+    }
+    return this.uri(object).replace(MODULE!, module);
+  }
+
+  /** Runs OpenSC's pkcs11-tool. */
+  tool(words: string): string {
+    const args = ['--module', MODULE!, '--login', '--pin', PIN, ...words.split(' ')];
+    return execFileSync('pkcs11-tool', args, { stdio: 'pipe', encoding: 'utf8' });
+  }
+
+  generate(object: string, id: string, typeAndFlags = 'EC:prime256v1'): void {
+    this.tool(`--keypairgen --label ${object} --id ${id} --key-type ${typeAndFlags}`);
   }
 
   /** Imports a key with SoftHSM's own tool. */

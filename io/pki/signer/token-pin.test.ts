@@ -1,0 +1,73 @@
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readPin } from './token-pin.ts';
+import { parseTokenUri, type TokenUri } from './token-uri.ts';
+
+const home = process.cwd();
+const read = () =>
+  readPin(
+    parseTokenUri(
+      `pkcs11:object=a?module-path=/a.so&pin-source=${resolve('secrets/pin')}`,
+    ) as TokenUri,
+  )!;
+const marker = () => readdirSync('.').find((name) => name.startsWith('akamu-rejected-pin-'))!;
+
+function write(pin: string, modifiedSecs: number): void {
+  writeFileSync('secrets/pin', pin);
+  utimesSync('secrets/pin', modifiedSecs, modifiedSecs);
+}
+
+test.before.each(() => {
+  process.chdir(mkdtempSync(join(tmpdir(), 'akamu-pin-')));
+  mkdirSync('secrets');
+  write('1111', 1);
+  read().reject('wrong');
+});
+
+test.after.each(() => {
+  const directory = process.cwd();
+  process.chdir(home);
+  rmSync(directory, { recursive: true });
+  delete process.env['CREDENTIALS_DIRECTORY'];
+});
+
+test('a rejected PIN is withheld until its file changes', () => {
+  assert.throws(read, /rejected the PIN \(wrong\); to try again, correct \S+pin, or delete /);
+  write('2222', 2);
+  assert.equal([read().value, marker()], ['2222', undefined]);
+});
+
+test('the marker does not depend on the PIN', () => {
+  const saved = () => [marker(), readFileSync(marker(), 'utf8')];
+  const first = saved();
+  rmSync(marker());
+  write('a longer one', 1);
+  read().reject('wrong');
+  assert.equal(saved(), first);
+});
+
+test('a systemd credential, which is rewritten at every start, waits for the operator', () => {
+  process.env['CREDENTIALS_DIRECTORY'] = resolve('secrets');
+  write('1111', 2);
+  assert.throws(read, /correct the PIN, then delete /);
+  rmSync(marker());
+  assert.is(read().value, '1111');
+});
+
+test('a damaged marker still withholds the PIN', () => {
+  writeFileSync(marker(), '');
+  assert.throws(read, /rejected the PIN/);
+});
+
+test.run();
