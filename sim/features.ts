@@ -1,5 +1,6 @@
 // The list of features, and Akamu's workload, which is composed of them.
 
+import { planRekeys } from './features/cluster/rekey.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
 import type { CheckerFactory } from './check/checker.ts';
@@ -56,6 +57,7 @@ export const PLANNERS: readonly Planner[] = [
   planClients,
   planOperators,
   planRotations,
+  planRekeys,
   planMembers,
   planAccounts,
   planLogins,

@@ -56,6 +56,14 @@ export class Admission {
     return what === 'request' && this.#leaving.has(sender) ? 'removed' : undefined;
   }
 
+  /**
+   * Whether this node's handshake is answered under an earlier cluster secret. That admits nobody,
+   * but it is how a node that was removed before a rotation gets its removal notice.
+   */
+  acceptsEarlierSecret(node: string): boolean {
+    return this.rejection(node, 'request') === 'removed';
+  }
+
   /** Begins a handshake with the node at `url`. */
   hello(url: string): Hello {
     const found = this.#members.get(this.#outdatedAt.get(url) ?? '');

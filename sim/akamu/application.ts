@@ -14,6 +14,7 @@ import { reloaded } from '../features/acme/profiles.ts';
 import { withoutLimits } from '../features/acme/rules.ts';
 import { watchRollover } from '../features/ca/rollover.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
+import { followSecret } from '../features/cluster/rekey.ts';
 import { issueOrLog } from '../features/issuance-log/ca.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
@@ -42,6 +43,7 @@ export const APPLICATION: Application = {
     buildCrl: (order, disk, options) => buildCrl(crypto, order, disk, options),
   }),
   services: (running, machine, env) => {
+    if (env.options.secretsPerHour > 0 && !machine.release) followSecret(running, machine, env);
     if (env.options.rekeySecs > 0) watchRollover(running, machine);
     return {
       effects: effectHandlers({ ...acmePorts(running, machine, env), signLog, audited: () => {} }),

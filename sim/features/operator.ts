@@ -76,12 +76,12 @@ export class Operator implements Actor {
     return cluster[at % cluster.length]!.index;
   }
 
-  /** Runs `action` after the delay between retries. */
-  later(action: () => void): void {
+  /** Runs `action` after a delay, by default the one between retries. */
+  later(action: () => void, delayUs: number = RETRY_US): void {
     this.#open++;
     // In a run of days, a fault can last for days too.
     const { activeSecs, gossipIntervalMs } = this.world.options;
-    const pauseUs = activeSecs > 0 ? Math.max(RETRY_US, gossipIntervalMs * MS) : RETRY_US;
+    const pauseUs = activeSecs > 0 ? Math.max(delayUs, gossipIntervalMs * MS) : delayUs;
     this.world.schedule(this.world.nowUs + pauseUs, () => {
       this.#open--;
       action();

@@ -199,6 +199,13 @@ export const RUN_OPTIONS = {
     swarm: [0, 0, 12, 120],
     about: 'KEM key rotations, per cluster.',
   },
+  secretsPerHour: {
+    default: 0,
+    min: 0,
+    max: 3600,
+    swarm: [0, 30, 60],
+    about: 'Rotations of the cluster secret.',
+  },
   ownershipTtlSecs: {
     default: 150,
     min: 1,

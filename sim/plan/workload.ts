@@ -15,6 +15,7 @@ const UNSUPPORTED = {
     'signerFailPpm',
     'removals',
     'rotationsPerHour',
+    'secretsPerHour',
     'older',
     'liars',
     'logSecs',

@@ -105,6 +105,7 @@ export const OPERATIONS: {
     directory: {},
     status: {},
     rotate: {},
+    rekey: {},
     misregister: { of: OF },
     remove: { node: { notation: REMOVABLE } },
     revoke: { of: OF, pick: PICK, reason: { notation: REASON, default: 0 } },

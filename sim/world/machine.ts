@@ -12,6 +12,7 @@ import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
 import type { CrashDecision, ReloadDecision } from '../plan/plan.ts';
 import type { Lie } from './byzantine-messages.ts';
+import { ClusterSecret } from './cluster-secret.ts';
 import { Disk } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
 import { type Message, refusalOf } from './message.ts';
@@ -87,6 +88,7 @@ export class Machine implements NodeView, Platform {
   sidecar: string | undefined;
   /** The KEM keys of the running process, or of the last one. */
   keys!: NodeKeys;
+  readonly secret: ClusterSecret = new ClusterSecret();
   /** How many processes have started. */
   boot = 0;
   /** The release of the running process, or of the last one; undefined for the current code. */
@@ -150,6 +152,7 @@ export class Machine implements NodeView, Platform {
     const boot = ++this.boot;
     const { id, disk, index } = this;
     this.keys = keysAtStart(disk, this.keys);
+    this.secret.inUse = this.secret.saved;
     this.release = releaseAt(index, this.#env);
     this.policy = this.inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });

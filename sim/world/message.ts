@@ -51,7 +51,7 @@ export type PeerContent =
     })
   | (Sealed & { readonly kind: 'relayed'; readonly answer: WebResponse | 'not understood' })
   /** A handshake and its response. */
-  | (Call & { readonly kind: 'introduce'; readonly hello: Hello })
+  | (Call & { readonly kind: 'introduce'; readonly hello: Hello; readonly secret: string })
   | (Call & { readonly kind: 'introduction'; readonly hello: Hello })
   /** The receiver is a legacy peer that does not support the message. */
   | (Call & { readonly kind: 'misunderstood' })

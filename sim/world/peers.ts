@@ -12,6 +12,7 @@ import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import type { Members } from '../../core/runtime/host/ports.ts';
 import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Endpoint } from '../plan/plan.ts';
+import type { ClusterSecret } from './cluster-secret.ts';
 import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import type { Content, ContentOf, PeerContent } from './message.ts';
@@ -28,6 +29,7 @@ export interface Owner extends LocalNode {
   readonly host: Host<SimApp, Command>;
   readonly connections: Connections;
   readonly startTimer: StartTimer;
+  readonly secret: ClusterSecret;
   keys(): NodeKeys;
   now(): Now;
 }
@@ -132,7 +134,7 @@ export class Peers {
         return { kind: 'ask', ...header, ask, push, sealedTo: this.#keyOf(call.peer) };
       }
       case 'send-handshake':
-        return { kind: 'introduce', ...header, hello: hello! };
+        return { kind: 'introduce', ...header, hello: hello!, secret: this.#owner.secret.current };
     }
     switch (call.method) {
       case 'redeem':
@@ -249,12 +251,18 @@ export class Peers {
     }
   }
 
-  #serveHandshake(to: Endpoint, { exchange, boot, hello: theirs }: ContentOf<'introduce'>): void {
-    if (this.#owner.host.isStalled) {
+  #serveHandshake(
+    to: Endpoint,
+    { exchange, boot, hello: theirs, secret }: ContentOf<'introduce'>,
+  ): void {
+    const { descriptor } = theirs;
+    const age = this.#owner.secret.inUse.indexOf(secret);
+    const isAuthentic =
+      age === 0 || (age > 0 && this.#admission.acceptsEarlierSecret(descriptor.node));
+    if (this.#owner.host.isStalled || !isAuthentic) {
       this.#send(to, { kind: 'unreachable', exchange, boot });
       return;
     }
-    const { descriptor } = theirs;
     const hello = this.#admission.answer(theirs);
     this.#send(to, { kind: 'introduction', exchange, boot, hello });
     if (hello.known === null) this.#owner.host.submit({ kind: 'handshake', url: null, descriptor });

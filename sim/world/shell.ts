@@ -14,6 +14,7 @@ import type { HostPorts } from '../../core/runtime/host/ports.ts';
 import type { Result } from '../../core/runtime/result.ts';
 import { MS, type NodeClock } from '../lib/clock.ts';
 import { Alarm } from './alarm.ts';
+import type { ClusterSecret } from './cluster-secret.ts';
 import { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import { type Message, overTheWire } from './message.ts';
@@ -34,6 +35,7 @@ export interface Platform extends Hardware {
   /** Undefined for the current code. */
   readonly release: Release | undefined;
   keys: NodeKeys;
+  readonly secret: ClusterSecret;
   now(): Now;
   /** The machine may crash the process here. */
   reached(boundary: Boundary): void;
@@ -117,6 +119,7 @@ export class Process {
       connections: this.#connections,
       startTimer: this.#startTimer,
       descriptor: () => machine.descriptor,
+      secret: machine.secret,
       keys: () => machine.keys,
       now: () => machine.now(),
       // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.

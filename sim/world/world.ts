@@ -11,6 +11,7 @@ import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Allowance } from './allowances.ts';
+import type { ClusterSecret } from './cluster-secret.ts';
 import type { LedgerView } from './ledger-view.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 import type { Command, Cryptography, Policy, Release } from './types.ts';
@@ -36,6 +37,7 @@ export interface NodeView {
   readonly release?: Release | undefined;
   /** The text of the file outside the database, which a restore does not rewind. */
   readonly sidecar?: string | undefined;
+  readonly secret?: ClusterSecret;
   /** The node's own clocks. */
   now(): Now;
 }

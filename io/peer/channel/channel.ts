@@ -159,8 +159,8 @@ export interface Channel {
    */
   renew(keys: NodeKeys): Promise<void>;
 
-  /** From now on, handshakes need this secret. Sessions with members are unaffected. */
-  rekey(clusterSecret: Uint8Array): void;
+  /** From now on, only the first of these secrets admits a node. Sessions are unaffected. */
+  rekey(secrets: readonly Uint8Array[]): void;
 
   stats(): ChannelStats;
   /** Stops the worker thread. Pending and later calls reject with an Error. */

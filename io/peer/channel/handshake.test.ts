@@ -128,6 +128,20 @@ test('only a node with outdated keys is shown its later ones, whichever side cal
   alice.answerHandshake(bob.introduce(renewed.descriptor.url).body);
 });
 
+test('after a rekey, the old secret gets an answer only for a removed node', () => {
+  const [alice, bob] = [channelOf(ALICE), channelOf(BOB)];
+  bob.rekey([new Uint8Array(32).fill(9), SECRET]);
+  const handshake = alice.introduce('');
+  refused('identity', () => bob.answerHandshake(handshake.body));
+  bob.members([], [alice.node]);
+  assert.equal(
+    alice.concludeHandshake(handshake, bob.answerHandshake(handshake.body).body),
+    bob.descriptor,
+  );
+  const stranger = channelOf(ALICE, new Uint8Array(32).fill(8));
+  refused('identity', () => bob.answerHandshake(stranger.introduce('').body));
+});
+
 function channelOf(
   keys: NodeKeys,
   clusterSecret: Uint8Array = SECRET,

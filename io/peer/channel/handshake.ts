@@ -17,7 +17,7 @@ import {
   toBase64Url,
   toUtf8,
 } from '../../../core/lib/bytes.ts';
-import type { Json } from '../../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import type { Hello } from '../../../core/runtime/admission.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { bodyHash } from './content.ts';
@@ -35,9 +35,13 @@ export function requestHandshake(key: Uint8Array, own: Hello): Uint8Array {
   return bodyOf(key, 'request', own, toBase64Url(randomBytes(CHALLENGE_BYTES)));
 }
 
+/** The keys that a message may be authenticated with, given the node that it claims to be from. */
+type KeysOf = (node: string) => readonly Uint8Array[];
+type Verified = Hello & { readonly challenge: string; readonly key: Uint8Array };
+
 /** Verifies and decodes a request. Fails with `identity`. */
-export function readHandshake(key: Uint8Array, request: Uint8Array): Hello {
-  return read(key, 'request', request);
+export function readHandshake(keysOf: KeysOf, request: Uint8Array): Verified {
+  return read(keysOf, 'request', request);
 }
 
 /** Builds the response body for a verified request. */
@@ -48,9 +52,9 @@ export function answerHandshake(key: Uint8Array, own: Hello, request: Uint8Array
 
 /** Verifies a response. Fails with `identity`, or `unbound` if it belongs to another request. */
 export function concludeHandshake(key: Uint8Array, request: Uint8Array, answer: Uint8Array): Hello {
-  const { challenge, ...hello } = read(key, 'answer', answer);
+  const { challenge, descriptor, known } = read(() => [key], 'answer', answer);
   if (challenge !== bodyHash(request)) refuse('unbound');
-  return hello;
+  return { descriptor, known };
 }
 
 type Direction = 'request' | 'answer';
@@ -62,15 +66,11 @@ function bodyOf(
   challenge: string,
 ): Uint8Array {
   const { descriptor, known } = hello as unknown as { readonly [member in keyof Hello]: Json };
-  const mac = toBase64Url(macOf(key, direction, challenge, descriptor, known));
+  const mac = toBase64Url(macOf(key, transcriptOf(direction, challenge, descriptor, known)));
   return toUtf8(JSON.stringify({ version: VERSION, challenge, descriptor, known, mac }));
 }
 
-function read(
-  key: Uint8Array,
-  direction: Direction,
-  body: Uint8Array,
-): Hello & { readonly challenge: string } {
+function read(keysOf: KeysOf, direction: Direction, body: Uint8Array): Verified {
   const json = parse(body);
   // Other members are ignored. The MAC does not cover them.
   const { version, challenge, descriptor, known, mac } = json;
@@ -82,11 +82,13 @@ function read(
     return refuse('identity', 'the descriptor is malformed');
   }
   const claimed = typeof mac === 'string' ? fromBase64Url(mac) : undefined;
-  const isAuthentic =
-    claimed !== undefined &&
-    equalBytes(claimed, macOf(key, direction, challenge, descriptor, known));
-  if (!isAuthentic) refuse('identity', "it was not created with this cluster's secret");
+  const transcript = transcriptOf(direction, challenge, descriptor, known);
+  const node = isJsonObject(descriptor) && descriptor['node'];
+  const keys = keysOf(typeof node === 'string' ? node : '');
+  const key = claimed && keys.find((each) => equalBytes(claimed, macOf(each, transcript)));
+  if (key === undefined) return refuse('identity', "it was not created with this cluster's secret");
   return {
+    key,
     challenge,
     descriptor: genuine(descriptor),
     known: known === null ? null : genuine(known),
@@ -99,21 +101,16 @@ function genuine(json: Json): NodeDescriptor {
 }
 
 /** The MAC covers canonical JSON, so the boundaries between fields are unambiguous. */
-function macOf(
-  key: Uint8Array,
+function transcriptOf(
   direction: Direction,
   challenge: string,
   descriptor: Json,
   known: Json,
-): Uint8Array {
-  const transcript = canonical([
-    'akamu introduction',
-    VERSION,
-    direction,
-    challenge,
-    descriptor,
-    known,
-  ]);
+): string {
+  return canonical(['akamu introduction', VERSION, direction, challenge, descriptor, known]);
+}
+
+function macOf(key: Uint8Array, transcript: string): Uint8Array {
   return createHmac('sha256', key).update(transcript).digest();
 }
 

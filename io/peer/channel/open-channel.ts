@@ -70,7 +70,8 @@ class ThreadedChannel implements Channel {
   readonly #nowMs: () => number;
   readonly #monoMs: () => number;
   readonly #limits: ChannelLimits;
-  #identityKey: Uint8Array;
+  /** One for each rotation of the cluster secret, newest first. */
+  #identityKeys: readonly Uint8Array[];
   readonly #thread: SealingThread;
   readonly #fast: FastChannel;
   readonly #admission: Admission;
@@ -100,7 +101,7 @@ class ThreadedChannel implements Channel {
     this.#nowMs = nowMs;
     this.#monoMs = monoMs ?? (() => performance.now());
     this.#limits = limits;
-    this.#identityKey = clusterKey(clusterSecret, 'identity');
+    this.#identityKeys = [clusterKey(clusterSecret, 'identity')];
     this.#fast = new FastChannel(this.node, this.boot, limits);
     this.#refused = Object.fromEntries(REFUSAL_NAMES.map((name) => [name, 0])) as {
       [name in RefusalName]: number;
@@ -236,16 +237,21 @@ class ThreadedChannel implements Channel {
 
   introduce(url: string): Handshake {
     const own = this.#admission.hello(url);
-    const introduction = { body: requestHandshake(this.#identityKey, own) };
+    const introduction = { body: requestHandshake(this.#identityKeys[0]!, own) };
     this.#introductions.set(introduction, [url, own]);
     return introduction;
   }
 
   answerHandshake(body: Uint8Array): AnsweredHandshake {
     return this.#countedNow(() => {
-      const theirs = readHandshake(this.#identityKey, body);
+      const theirs = readHandshake((node) => {
+        return this.#identityKeys.slice(
+          0,
+          this.#admission.acceptsEarlierSecret(node) ? undefined : 1,
+        );
+      }, body);
       const own = this.#admission.answer(theirs);
-      const answer = answerHandshake(this.#identityKey, own, body);
+      const answer = answerHandshake(theirs.key, own, body);
       return { descriptor: theirs.descriptor, isOutdated: own.known !== null, body: answer };
     });
   }
@@ -254,7 +260,7 @@ class ThreadedChannel implements Channel {
     return this.#countedNow(() => {
       const [url, own] =
         this.#introductions.get(introduction) ?? refuse('unbound', 'it was already answered');
-      const hello = concludeHandshake(this.#identityKey, introduction.body, body);
+      const hello = concludeHandshake(this.#identityKeys[0]!, introduction.body, body);
       this.#introductions.delete(introduction);
       if (this.#admission.conclude(url, own, hello)) return hello.descriptor;
       return refuse('identity', `node ${hello.descriptor.node} has sent a newer descriptor`);
@@ -269,8 +275,8 @@ class ThreadedChannel implements Channel {
     this.#descriptor = descriptor;
   }
 
-  rekey(clusterSecret: Uint8Array): void {
-    this.#identityKey = clusterKey(clusterSecret, 'identity');
+  rekey(secrets: readonly Uint8Array[]): void {
+    this.#identityKeys = secrets.map((secret) => clusterKey(secret, 'identity'));
   }
 
   stats(): ChannelStats {

@@ -92,7 +92,7 @@ export class ClusterSecret {
     return hkdfExpand(this.#seeds.at(rotates ? 0 : -1)!.bytes, label);
   }
 
-  /** The current key and all earlier ones, newest first. Use them only to decrypt stored data. */
+  /** The current key and all earlier ones, newest first. Earlier ones must grant no access. */
   keys(purpose: Purpose): readonly Uint8Array[] {
     return this.#seeds.map(({ bytes }) => hkdfExpand(bytes, PURPOSES[purpose].label));
   }

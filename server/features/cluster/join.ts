@@ -97,6 +97,7 @@ export async function joinCluster(
     limits: channelLimits(config),
     ...hooks,
   });
+  channel.rekey(secret.current.keys('membership'));
   const calls = new Calls(channel, notices, metrics, options.tls);
   const keys = withUrl(first, options.url, Date.now());
   try {

@@ -1,11 +1,11 @@
 // Connects the rotation of the cluster secret (core/features/cluster/rekey.ts) to real keys, the secret's
 // file and the peer channel.
-// Invariant: a node stops accepting the old secret as soon as it has opened its share, but it
-// confirms, and encrypts its own keys under the new one, only once the file is durable.
+// Invariant: a node encrypts its own keys under a new secret only once the file is durable.
 
 import { randomBytes } from 'node:crypto';
 import type { Record } from '../../../core/crdt/record.ts';
 import { MEMBERS_CHANGED, SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
+import { SecretFollower } from '../../../core/features/cluster/secret-follower.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { done, type Refusal, type Result, refusal } from '../../../core/runtime/result.ts';
@@ -38,13 +38,19 @@ type Member = ValueOf<'rekey-members'>['members'][number];
 
 export class SecretRotation {
   readonly #options: SecretRotationOptions;
-  /** The shares that were opened, or cannot be. */
-  readonly #seen = new Set<string>();
+  readonly #follower: SecretFollower;
   /** The last fingerprint for which saving has failed, so that it is logged once. */
   #unsaved: string | undefined;
 
   constructor(options: SecretRotationOptions) {
     this.#options = options;
+    const { secret, membership } = options;
+    this.#follower = new SecretFollower({
+      fingerprint: () => secret.current.fingerprint,
+      includes: (fingerprint) => secret.current.includes(fingerprint),
+      adopt: (sealed) => this.#adopt(membership!, sealed),
+      save: () => this.#save(),
+    });
   }
 
   /**
@@ -86,37 +92,40 @@ export class SecretRotation {
 
   /** Takes over the secrets in this node's shares. It is idempotent; call it regularly. */
   async follow(): Promise<void> {
-    const { secret, driver, store, membership, log } = this.#options;
+    const { driver, store, membership } = this.#options;
     if (membership === undefined) return;
-    const prefix = shareId(membership.descriptor.node, '');
+    const { node } = membership.descriptor;
     const shares: Record[] = [];
-    for await (const share of scanRecords(store, SECRET_SHARE.name, prefix)) shares.push(share);
-    for (const share of shares) {
-      if (this.#seen.has(share.id) || secret.current.includes(share.id.slice(prefix.length)))
-        continue;
-      this.#seen.add(share.id);
-      const opened = openShare(membership.keys(), SECRET_SHARE.read(share, 'sealed'));
-      if (opened === undefined) {
-        const fix = `copy ${secret.file} from another node, and restart this one`;
-        log.error('gossip', 'cannot decrypt the new cluster secret', { fix });
-        continue;
-      }
-      secret.adopt(opened);
-      membership.channel.rekey(membership.clusterSecret);
-      const { generation, fingerprint } = secret.current;
-      log.info('gossip', 'switched to a new cluster secret', { generation, fingerprint });
+    for await (const share of scanRecords(store, SECRET_SHARE.name, shareId(node, '')))
+      shares.push(share);
+    const fingerprint = this.#follower.follow(node, shares);
+    if (fingerprint === undefined) return;
+    await membership.rewrapKeys();
+    await driver.command({ kind: 'confirm-secret', fingerprint });
+  }
+
+  #adopt({ keys, channel }: Membership, sealed: string): void {
+    const { secret, log } = this.#options;
+    const opened = openShare(keys(), sealed);
+    if (opened === undefined) {
+      const fix = `copy ${secret.file} from another node, and restart this one`;
+      log.error('gossip', 'cannot decrypt the new cluster secret', { fix });
+      return;
     }
+    secret.adopt(opened);
+    channel.rekey(secret.current.keys('membership'));
+    const { generation, fingerprint } = secret.current;
+    log.info('gossip', 'switched to a new cluster secret', { generation, fingerprint });
+  }
+
+  #save(): boolean {
+    const { secret, log } = this.#options;
     const { fingerprint } = secret.current;
-    const own = shares.find(({ id }) => id === prefix + fingerprint);
-    if (own === undefined || SECRET_SHARE.read(own, 'confirmed') !== undefined) return;
     const unwritten = this.#tryWrite(secret.current);
-    if (unwritten === undefined) {
-      await membership.rewrapKeys();
-      await driver.command({ kind: 'confirm-secret', fingerprint });
-    } else if (this.#unsaved !== fingerprint) {
-      this.#unsaved = fingerprint;
-      log.error('gossip', unwritten.error, { fix: unwritten.fix });
-    }
+    if (unwritten === undefined) return true;
+    if (this.#unsaved !== fingerprint) log.error('gossip', unwritten.error, { fix: unwritten.fix });
+    this.#unsaved = fingerprint;
+    return false;
   }
 
   /** A member that is down would admit the old secret when it returns, until it has caught up. */

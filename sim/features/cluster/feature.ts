@@ -1,14 +1,17 @@
 // Cluster administration in the simulator.
 
 import type { Feature } from '../feature.ts';
+import { job } from '../operator.ts';
+import { exclusion } from './exclusion.ts';
 import { keyRotation } from './key-rotation.ts';
 import { MUTANTS } from './mutants.ts';
 import { CLUSTER_OPERATIONS, removeLostNodes } from './operations.ts';
+import { rekey } from './rekey.ts';
 
 export const CLUSTER: Feature = {
-  checkers: [keyRotation],
+  checkers: [keyRotation, exclusion],
   mutants: MUTANTS,
-  operations: CLUSTER_OPERATIONS,
+  operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey) },
   heal: removeLostNodes,
   tracer: { commandDetails: (command) => (command.kind === 'remove' ? command.node : undefined) },
 };

@@ -1,6 +1,9 @@
-// Mutants of KEM key rotation.
+// Mutants of the rotation of KEM keys and of the cluster secret.
 
+import { Admission } from '../../../core/runtime/admission.ts';
+import { Transaction } from '../../../core/runtime/transaction.ts';
 import { type Mutant, patch, UNCHANGED } from '../../check/mutant.ts';
+import { ClusterSecret } from '../../world/cluster-secret.ts';
 import { KEM_METADATA_KEY } from '../../world/node-keys.ts';
 import { Storage } from '../../world/storage.ts';
 
@@ -18,6 +21,41 @@ export const MUTANTS: readonly Mutant[] = [
           const hasKey = changes.some(({ metadata }) => metadata.has(KEM_METADATA_KEY));
           real.call(this, changes, hasKey ? () => {} : committed, failed);
           if (hasKey) committed();
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a removed node keeps serving after a rekey',
+    what: 'no handshake under an earlier secret is answered',
+    catchers: ['exclusion'],
+    seeds: 16,
+    options: { nodes: 4, removals: 2, secretsPerHour: 600 },
+    build: UNCHANGED,
+    patches: [patch(Admission, 'acceptsEarlierSecret', () => () => false)],
+  },
+  {
+    name: 'a new cluster secret is confirmed but not saved',
+    what: 'the secret stays in memory',
+    catchers: ['exclusion'],
+    seeds: 4,
+    options: { secretsPerHour: 600 },
+    build: UNCHANGED,
+    patches: [patch(ClusterSecret, 'save', () => () => {})],
+  },
+  {
+    name: 'a rekey leaves out the node that runs it',
+    what: 'shares are written for the peers only',
+    catchers: ['exclusion'],
+    seeds: 4,
+    options: { secretsPerHour: 600 },
+    build: UNCHANGED,
+    patches: [
+      patch(Transaction, 'put', (real) => {
+        return function (this: Transaction, ...args) {
+          const [{ name }, id] = args;
+          if (name !== 'secret-share' || !id.startsWith(this.node.options.node))
+            real.apply(this, args);
         };
       }),
     ],

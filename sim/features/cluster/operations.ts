@@ -6,7 +6,7 @@ import { readField } from '../../check/read-field.ts';
 import { stream } from '../../lib/prng.ts';
 import { isByzantine } from '../../plan/members.ts';
 import type { Planner } from '../../plan/plan.ts';
-import type { World } from '../../world/world.ts';
+import type { World, WorldView } from '../../world/world.ts';
 import { type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
 
@@ -35,13 +35,21 @@ export const CLUSTER_OPERATIONS: NonNullable<OperatorActions['operations']> = {
  */
 export function removeLostNodes(operator: Operator): void {
   const { world } = operator;
-  const { nodes, cluster } = world;
-  for (const { index, id } of nodes) {
-    const isKnown = cluster.some(
-      ({ disk }) => readField(NODE, disk.get('node', id), 'status') === 'removed',
-    );
-    if (isOut(world, index) && !isKnown) remove(operator, 0, index);
+  retireRemoved(world);
+  for (const { index, id } of world.nodes) {
+    if (isOut(world, index) && !isRemoved(world, id)) remove(operator, 0, index);
   }
+}
+
+/** Switches off machines that still run under a former ID, once a rekey has removed that. */
+export function retireRemoved(world: World): void {
+  for (const { index, id, ownId } of world.cluster) {
+    if (world.cluster.length > 1 && isRemoved(world, ownId ?? id)) world.retire(index);
+  }
+}
+
+export function isRemoved({ cluster }: WorldView, id: string): boolean {
+  return cluster.some(({ disk }) => readField(NODE, disk.get('node', id), 'status') === 'removed');
 }
 
 /** Removes a node, trying the other nodes in turn until one succeeds. */

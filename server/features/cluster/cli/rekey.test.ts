@@ -122,6 +122,12 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   // Replace the EAB keys.
   await akamu(b, 'eab', 'create', '--kid', 'after');
 
+  // The node returns as it was, and learns that it was removed.
+  await stolen.startListening();
+  await eventually(stolen, () => stolen.logTail().includes('was removed from the cluster'));
+  assert.not(await stolen.isReady());
+  await stolen.stop();
+
   // The host returns with an empty database.
   for (const suffix of ['', '-wal', '-shm']) rmSync(stolen.databaseFile + suffix, { force: true });
   await stolen.startListening();

@@ -1,0 +1,68 @@
+// Checks that removing a node and rotating the cluster secret shut it out. A rotation gives every
+// known node a share or removes it, a node confirms only a secret that it has saved, and a removed
+// node that keeps running learns of its removal.
+
+import type { Record } from '../../../core/crdt/record.ts';
+import { SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
+import { NODE } from '../../../core/gossip/descriptor.ts';
+import { type Checker, type Observed, perProcess } from '../../check/checker.ts';
+import { nodeHistory } from '../../check/explanation.ts';
+import type { WorldView } from '../../world/world.ts';
+import { isRemoved } from './operations.ts';
+
+const INVARIANT = 'a new cluster secret reaches the members, and no other node';
+
+export function exclusion(): Checker {
+  return {
+    name: 'exclusion',
+    assumesHonestPeers: true,
+    ...perProcess(
+      ({ disk }) =>
+        new Map(disk.select({ kind: NODE.name, limit: 500 }).map((each) => [each.id, each])),
+      (known, seen, world) => {
+        const error = errorIn(known, seen, world);
+        if (error === undefined) return undefined;
+        const explanation = nodeHistory(world, seen.node, `n${seen.node} ${error}`);
+        return { invariant: INVARIANT, nodes: [seen.node], explanation };
+      },
+    ),
+    unsettled: (world) => {
+      const serving = world.nodes.find(({ id, isReady }) => isReady && isRemoved(world, id));
+      return serving && `n${serving.index} was removed, but is still ready`;
+    },
+  };
+}
+
+/** `known`: the node records that the process has started with or written, by ID. */
+function errorIn(
+  known: Map<string, Record>,
+  { node, input, effects }: Observed<'step'>,
+  world: WorldView,
+): string | undefined {
+  if (input.kind === 'command' && input.command.kind === 'confirm-secret') {
+    world.judged();
+    const { fingerprint } = input.command;
+    if (!world.nodes[node]!.secret!.saved.includes(fingerprint))
+      return `confirms secret ${fingerprint} before saving it`;
+  }
+  const isRotation = effects.some((each) => each.kind === 'log' && each.event === 'secret-rotated');
+  for (const effect of effects) {
+    if (effect.kind !== 'persist') continue;
+    for (const record of effect.records)
+      if (record.kind === NODE.name) known.set(record.id, record);
+    const shares = isRotation
+      ? effect.records.filter(({ kind }) => kind === SECRET_SHARE.name)
+      : [];
+    if (shares.length === 0 || shares.some((share) => SECRET_SHARE.read(share, 'confirmed')))
+      continue;
+    world.judged();
+    for (const [id, record] of known) {
+      const hasShare = shares.some((share) => share.id.startsWith(shareId(id, '')));
+      if (hasShare !== (NODE.read(record, 'status') === 'removed')) continue;
+      return hasShare
+        ? `gives a share to ${id}, which was removed`
+        : `neither removes ${id} nor gives it a share`;
+    }
+  }
+  return undefined;
+}
