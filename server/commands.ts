@@ -6,15 +6,30 @@ import type { Command, Context } from './cli/command.ts';
 import { builtInCommands } from './cli/commands.ts';
 import { FEATURES } from './features.ts';
 
-/** The order in the help, by first word. A command that is not listed comes last. */
-const ORDER = `serve init service config reload notify status ready backup
-  restore cert recall account order eab stats revoke mail-reply ca log cluster node operator audit
-  sim completion`.split(/\s+/);
+/** The sections of the help, with the first words of their commands. The rest come last. */
+const GROUPS = Object.entries({
+  'Get started': ['init', 'serve', 'service', 'status'],
+  'Manage certificates and clients': [
+    'cert',
+    'revoke',
+    'eab',
+    'account',
+    'order',
+    'recall',
+    'stats',
+  ],
+  'Run a node': ['config', 'reload', 'backup', 'restore', 'ready', 'notify'],
+  'Run a cluster': ['cluster', 'node'],
+  'Manage keys and access': ['ca', 'operator', 'audit'],
+});
+const ORDER = GROUPS.flatMap(([, heads]) => heads);
 
 export const COMMANDS: readonly Command[] = [
-  ...builtInCommands(() => COMMANDS),
   ...FEATURES.flatMap(({ commands = [] }) => commands),
-].sort((left, right) => rank(left) - rank(right));
+  ...builtInCommands(() => COMMANDS),
+]
+  .map(withGroup)
+  .sort((left, right) => rank(left) - rank(right));
 
 /** Loaded on demand: the key code takes longer to load than simple commands take to run. */
 export const hostProof: Context['hostProof'] = async (config, request) => {
@@ -24,4 +39,9 @@ export const hostProof: Context['hostProof'] = async (config, request) => {
 function rank({ words }: Command): number {
   const index = ORDER.indexOf(words[0]!);
   return index === -1 ? ORDER.length : index;
+}
+
+function withGroup(command: Command): Command {
+  const [group] = GROUPS.find(([, heads]) => heads.includes(command.words[0]!)) ?? [];
+  return group === undefined ? command : { ...command, group };
 }

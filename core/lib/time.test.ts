@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DAY_MS, formatHttpDate, formatTime, parseTime } from './time.ts';
+import { DAY_MS, formatHttpDate, formatOffset, formatTime, parseTime } from './time.ts';
 
 test('RFC 9110 §5.6.7: an HTTP date matches the output of Date', () => {
   assert.is(formatHttpDate(784_111_777_000), 'Sun, 06 Nov 1994 08:49:37 GMT');
@@ -83,6 +83,15 @@ test('a time round-trips, rounded down to the second', () => {
   for (const ms of [0, 1, 999, 1000, 1_800_000_000_123, 253_402_300_799_999, -62_135_596_800_000]) {
     assert.is(parseTime(formatTime(ms)), Math.floor(ms / 1000) * 1000);
   }
+});
+
+test('a clock offset is rounded to a unit that reads well', () => {
+  assert.equal([691_199_950, -5_400_000, 90_000, 1000].map(formatOffset), [
+    '8 days',
+    '90 minutes',
+    '90 seconds',
+    '1 second',
+  ]);
 });
 
 test.run();

@@ -17,6 +17,12 @@ export interface Now {
 export const CLOCK_GRACE_MS = 3_600_000;
 
 export const DAY_MS = 86_400_000;
+const UNITS = [
+  [DAY_MS, 'day'],
+  [3_600_000, 'hour'],
+  [60_000, 'minute'],
+  [1000, 'second'],
+] as const;
 const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 const PATTERN =
@@ -27,12 +33,17 @@ export function backdatingMs(validityMs: number = Infinity): number {
   return Math.min(CLOCK_GRACE_MS, Math.floor(validityMs / 10_000) * 1000);
 }
 
-/** A duration in whole days, hours or minutes, such as "3 days". */
+/** A duration in whole days, hours, minutes or seconds, such as "3 days". */
 export function formatDuration(ms: number): string {
-  const hours = ms / 3_600_000;
-  if (hours >= 24) return pluralize(Math.floor(hours / 24), 'day');
-  if (hours >= 1) return pluralize(Math.floor(hours), 'hour');
-  return pluralize(Math.floor(hours * 60), 'minute');
+  const [unitMs, unit] = UNITS.find(([each]) => ms >= each) ?? UNITS[3];
+  return pluralize(Math.floor(ms / unitMs), unit);
+}
+
+/** A measured difference between clocks. It is rounded, so just under 8 days reads "8 days". */
+export function formatOffset(ms: number): string {
+  const size = Math.abs(ms);
+  const [unitMs, unit] = UNITS.find(([each]) => size >= 2 * each) ?? UNITS[3];
+  return pluralize(Math.round(size / unitMs), unit);
 }
 
 /** `1 day`, `2 days`. */

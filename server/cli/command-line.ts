@@ -240,7 +240,7 @@ class Reader {
     }
     this.#refuseForeign(command);
     const { argument: wanted } = command;
-    if (wanted !== undefined && !this.#values.has(wanted.name)) {
+    if (wanted !== undefined && !wanted.isOptional && !this.#values.has(wanted.name)) {
       throw new Misuse(`${quote(words.join(' '))} needs ${wanted.name}: ${wanted.doc}`);
     }
     return { kind: 'run', command, values: this.#values, rest: [] };

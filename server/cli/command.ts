@@ -24,10 +24,11 @@ export interface Option {
   readonly doc: string;
 }
 
-/** A command's required positional argument. */
+/** A command's positional argument. */
 export interface Argument {
   /** In capitals, as the help shows it. */
   readonly name: string;
+  readonly isOptional?: true;
   readonly choices?: readonly string[];
   /** It may be repeated. Read it with `listOption`. */
   readonly isList?: true;
@@ -40,6 +41,8 @@ export type OptionValues = ReadonlyMap<string, string | true>;
 export interface Command {
   /** The command's name, such as `['config', 'check']`. */
   readonly words: readonly string[];
+  /** The heading under which `akamu --help` lists it. */
+  readonly group?: string;
   /** One line, for the list of commands. */
   readonly summary: string;
   /** Further text for the command's own help. */

@@ -22,9 +22,14 @@ export function helpText(
 /** `akamu node remove ID [OPTIONS]` */
 export function usageOf(words: readonly string[], commands: readonly Command[]): string {
   const command = findCommand(words, commands);
-  const { name, isList } = command?.argument ?? {};
+  const { name, isList, isOptional } = command?.argument ?? {};
   const about = command === undefined ? 'COMMAND' : isList ? `${name}...` : name;
-  return ['akamu', ...words, ...(about === undefined ? [] : [about]), '[OPTIONS]'].join(' ');
+  return [
+    'akamu',
+    ...words,
+    ...(about === undefined ? [] : [isOptional ? `[${about}]` : about]),
+    '[OPTIONS]',
+  ].join(' ');
 }
 
 type Section = readonly string[];
@@ -49,22 +54,39 @@ function overview(
   commands: readonly Command[],
   paint: Paint,
 ): readonly Section[] {
-  // Group commands by their first word, regardless of their order in the table.
-  const heads = [...new Set(commands.map((each) => each.words[0]))];
-  const below = heads
-    .flatMap((head) => commands.filter((each) => each.words[0] === head))
-    .filter((each) => words.every((word, i) => each.words[i] === word));
+  const below = commands.filter((each) => words.every((word, i) => each.words[i] === word));
   const first = ['akamu', ...words, nextWords(words, commands)[0] ?? ''].join(' ');
+  const summaries = definitions(below.map((each) => [each.words.join(' '), each.summary]));
   return [
-    words.length === 0 ? ['Akamu is a private ACME certificate authority (RFC 8555).'] : [],
-    [
-      paint('title', 'Commands:'),
-      ...definitions(below.map((each) => [each.words.join(' '), each.summary])),
-    ],
+    ...(words.length === 0
+      ? byTask(commands, paint)
+      : [[paint('title', 'Commands:'), ...summaries]]),
     [paint('title', 'Options:'), ...optionLines(GLOBAL_OPTIONS)],
     [`For help on a command, add --help, as in: ${first} --help`],
     ['Exit codes: 0 success, 1 failure, 2 usage error.'],
   ];
+}
+
+/** One line for each first word: its summary, or its subcommands if it has several. */
+function byTask(commands: readonly Command[], paint: Paint): readonly Section[] {
+  const lineOf = (head: string): readonly [string, string] => {
+    const [first, second] = commands.filter(({ words }) => words[0] === head);
+    return second === undefined
+      ? [first!.words.join(' '), first!.summary]
+      : [`${head} ...`, nextWords([head], commands).join(', ')];
+  };
+  const width = Math.max(...nextWords([], commands).map((head) => lineOf(head)[0].length));
+  const groups = [...new Set(commands.map(({ group }) => group))].map((title) => {
+    const lines = nextWords(
+      [],
+      commands.filter(({ group }) => group === title),
+    ).map(lineOf);
+    return [
+      paint('title', `${title ?? 'Other'}:`),
+      ...definitions(lines.map(([name, text]) => [name.padEnd(width), text])),
+    ];
+  });
+  return [['Akamu is a private ACME certificate authority (RFC 8555).'], ...groups];
 }
 
 function optionLines(options: readonly Option[]): readonly string[] {

@@ -39,12 +39,12 @@ function akamu(
 
 function calledAs({ words, argument }: (typeof COMMANDS)[number]): string {
   const about = argument ? [argument.name + (argument.isList ? '...' : '')] : [];
-  return ['akamu', ...words, ...about].join(' ');
+  return ['akamu', ...words, ...(argument?.isOptional ? [`[${about}]`] : about)].join(' ');
 }
 
 test('errors are wrapped on a terminal only, and a command to copy stays on one line', async () => {
   const missing = ['cert', 'sign', 'a rather long name of a file that does not exist.csr'];
-  for (const args of [missing, ['revoke', 'a.crt'], ['cert', 'revoke', 'ab'.repeat(16)]]) {
+  for (const args of [missing, ['revoke', 'a.crt'], ['cert', 'list', 'ab'.repeat(16)]]) {
     const [piped, shown] = [await runCommand(args), await runCommand(args, { isTerminal: true })];
     assert.match(piped.err, /.{81}/);
     assert.not.match(shown.err, /.{81}/);
@@ -73,7 +73,7 @@ test('a missing command prints the available commands, followed by the error', a
     alone.err,
     /^Usage: akamu COMMAND \[OPTIONS\]\n[\s\S]*\n\nakamu: no command given\n$/,
   );
-  for (const { words } of COMMANDS) assert.match(alone.err, `\n  ${words.join(' ')} `);
+  assert.match(alone.err, (await akamu(['--help'])).out.trim());
   const half = await akamu(['node']);
   assert.match(half.err, /\n {2}node identity [\s\S]*\nakamu: "node" needs a subcommand\n$/);
 });
@@ -243,8 +243,9 @@ test('an ./akamu.toml created after startup is read, and is required from then o
 test('help shows every command and every option, within 80 columns', async () => {
   const top = await akamu(['--help']);
   assert.is(top.code, 0);
+  assert.match(top.out, '\nGet started:\n  init ');
   for (const command of COMMANDS) {
-    assert.match(top.out, `  ${command.words.join(' ')} `);
+    assert.match(top.out, new RegExp(`^  ${command.words.join(' [^:]*?\\b')}\\b`, 'm'));
     const help = await akamu(['help', ...command.words]);
     assert.match(help.out, `Usage: ${calledAs(command)} [OPTIONS]\n`);
     if (command.argument !== undefined)

@@ -2,8 +2,6 @@
 // Invariant: it loads no resources, and text stays readable (WCAG 2.2 AA) in light and dark themes.
 // Nothing here depends on the configuration.
 
-import { hash } from 'node:crypto';
-
 export const STYLE = `
 :root {
   color-scheme: light dark;
@@ -40,6 +38,12 @@ pre, .value {
   user-select: all; -webkit-user-select: all;
 }
 pre { overflow-x: auto; }
+.copyable { display: flex; align-items: start; gap: .5rem; }
+.copyable > :first-child { flex: 1; min-width: 0; }
+.copyable > button {
+  margin-top: .6rem; padding: .7rem 0; width: 4.2rem; border: 1px solid var(--line); border-radius: .5rem;
+  background: var(--card); color: var(--accent); font: inherit; font-size: .82rem; font-weight: 600; cursor: pointer;
+}
 .value { overflow-wrap: anywhere; }
 @media (max-width: 30rem) { pre, .value { font-size: .78rem; } }
 dl { margin: 1.2rem 0; padding: 1rem 1.25rem; border: 1px solid var(--line); border-radius: .75rem; background: var(--card); }
@@ -63,12 +67,3 @@ footer { margin-top: 3rem; padding-top: 1.2rem; padding-bottom: 3rem; color: var
 footer a { margin-right: 1.2rem; white-space: nowrap; }
 @media print { details > div { display: block; } }
 `;
-
-/** Allows only this style sheet, and no framing by other sites. */
-export const CONTENT_SECURITY_POLICY: string = [
-  "default-src 'none'",
-  `style-src 'sha256-${hash('sha256', STYLE, 'base64')}'`,
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-].join('; ');

@@ -37,3 +37,8 @@ function write(part: Part): string {
 export function styleElement(sheet: string): Html {
   return { [BRAND]: true, markup: `<style>${sheet}</style>` };
 }
+
+/** Like `styleElement`, for one of our own scripts. */
+export function scriptElement(script: string): Html {
+  return { [BRAND]: true, markup: `<script>${script}</script>` };
+}

@@ -119,6 +119,7 @@ async function measureAll(
   const parts: ClusterPart[] = [];
   try {
     for (let turn = 0; turn < WARMUP_TURNS; turn++) {
+      print(`warming up: ${turn + 1} of ${WARMUP_TURNS}`);
       for (const { nodes, clients } of all) {
         await runAfresh(clients, pool, { flows: (WARMUP_FLOWS * nodes.length) / WARMUP_TURNS });
       }

@@ -6,7 +6,7 @@
 // Invariant: a node whose clock agrees with a majority of the nodes that it has heard is never at
 // fault, and neither is one that has seen the other clock jump in an even split.
 
-import type { Now } from '../../lib/time.ts';
+import { formatOffset, type Now } from '../../lib/time.ts';
 
 /** A peer's time may be known to the second only, so a smaller gap is noise. */
 const MIN_GAP_MS = 2_000;
@@ -143,8 +143,7 @@ function jumpOf(before: Peer, after: Pick<Peer, 'theirOffsetMs' | 'ownOffsetMs'>
 }
 
 function describe(gapMs: number, peers: number, isCutOff: boolean): string {
-  const secs = Math.round(Math.abs(gapMs) / 1000);
-  const amount = secs < 120 ? `${secs} seconds` : `${Math.round(secs / 60)} minutes`;
+  const amount = formatOffset(gapMs);
   const where = gapMs > 0 ? 'behind' : 'ahead of';
   const whom = peers === 1 ? 'another node' : `${peers} other nodes`;
   const effect = isCutOff ? ', so it cannot sync' : '';

@@ -4,6 +4,7 @@
 // other boots. No boot is forgotten, so no number is accepted twice, and no clock is involved.
 // Losing this state in a restart is safe, because messages also carry the recipient's boot id.
 
+import { formatOffset } from '../../../core/lib/time.ts';
 import { type FreshnessLimits, isFresh } from '../../../core/runtime/host/freshness.ts';
 import { ChannelRefusal, refuse } from './refusal.ts';
 
@@ -88,6 +89,6 @@ function mark({ seen }: Boot, number: number, on: boolean): void {
 export function requireFresh(issueMs: number, nowMs: number, limits: FreshnessLimits): void {
   const ageMs = nowMs - issueMs;
   if (isFresh(ageMs, limits)) return;
-  const detail = `issued ${Math.abs(ageMs)} ms ${ageMs < 0 ? 'ahead' : 'ago'}`;
+  const detail = `issued ${formatOffset(ageMs)} ${ageMs < 0 ? 'ahead' : 'ago'}`;
   throw new ChannelRefusal('freshness', detail, issueMs);
 }

@@ -14,15 +14,20 @@ const REASON: Option = {
     'unspecified.',
 };
 
+const SERIAL = {
+  name: 'SERIAL',
+  doc: 'Serial number in hex, or its first 12 digits as shown by `akamu cert list`.',
+};
+
 export const REVOCATION_COMMANDS: readonly Command[] = [
   {
     words: ['cert', 'revoke'],
-    summary: 'Revoke all valid certificates that match a filter.',
+    summary: 'Revoke one certificate, or all that match a filter.',
     details: [
-      'Lists the matches and asks for confirmation; in scripts, pass --yes. Certificates that are',
-      'already revoked are skipped, so you can rerun the command after a failure. To revoke a',
-      'single certificate, use `akamu revoke`.',
+      'With a filter, lists the matches and asks for confirmation; in scripts, pass --yes.',
+      'Certificates that are already revoked are skipped, so you can rerun it after a failure.',
     ],
+    argument: { ...SERIAL, isOptional: true },
     options: [...CERTIFICATE_FILTERS, REASON, YES, ...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificates),
   },
@@ -33,10 +38,7 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
       "Works for any account's certificate, on any node of a cluster. Revocation is permanent,",
       'and revoking a certificate again has no effect.',
     ],
-    argument: {
-      name: 'SERIAL',
-      doc: 'Serial number in hex, or its first 12 digits as shown by `akamu cert list`.',
-    },
+    argument: SERIAL,
     options: [...SERVER_OPTIONS, REASON, JSON_OPTION],
     run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificate),
   },

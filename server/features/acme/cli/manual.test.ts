@@ -85,7 +85,10 @@ test('a signed CSR is replicated, audited, logged, watched for expiry and revoca
     await eventually('/admin/log/entries/0', ({ entries }) => {
       return entries.some((entry: Loose) => entry['der'] === certificate.raw.toString('base64'));
     });
-    assert.is((await akamu(b, jane, 'revoke', serial, '--reason', 'keyCompromise')).code, 0);
+    assert.is(
+      (await akamu(b, jane, 'cert', 'revoke', serial, '--reason', 'keyCompromise')).code,
+      0,
+    );
     assert.match(
       (await akamu(b, jane, 'cert', 'sign', file)).err,
       /compromised; generate a new key\n$/,

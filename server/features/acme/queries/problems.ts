@@ -32,7 +32,7 @@ const WORDS: { readonly [type in ProblemType]: string } = {
   orderNotReady: 'order not ready',
   persistExpired: 'dns-persist-01 record expired',
   rateLimited: 'rate limit exceeded',
-  rejectedIdentifier: 'name not allowed',
+  rejectedIdentifier: 'outside the name policy or validation_networks',
   serverInternal: 'internal CA error',
   tls: 'TLS handshake failed',
   unauthorized: 'validation failed',

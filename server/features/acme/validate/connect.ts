@@ -172,7 +172,7 @@ async function allowedAddresses(
   }
   if (allowed.length > 0) return familiesInTurn(allowed).slice(0, limits.addressesPerHost);
   throw refused(
-    'connection',
+    'rejectedIdentifier',
     `${host} has no address that is allowed for validation: ${refusals.join(', ')}`,
   );
 }

@@ -228,7 +228,7 @@ test('a name with a private address, and a private address, are refused unless a
   const named = await run(right, { allowPrivateIps: false });
   expectFailure(
     named,
-    'connection',
+    'rejectedIdentifier',
     /good\.test has no address that is allowed for validation: 127\.0\.0\.1 \(loop/,
   );
   const bare = await run(right, { allowPrivateIps: false }, '127.0.0.1');
@@ -253,13 +253,13 @@ test('every address and redirect is checked against the allowed networks', async
   assert.equal(await run(right, named), { ok: true });
   expectFailure(
     await run(right, { ...named, httpPort: stray }, 'stray.test'),
-    'connection',
+    'rejectedIdentifier',
     refusal,
   );
   const away: Handler = (_request, response) => {
     response.writeHead(302, { Location: `http://stray.test:${world.httpPort}/` }).end();
   };
-  expectFailure(await run(away, named), 'connection', refusal);
+  expectFailure(await run(away, named), 'rejectedIdentifier', refusal);
   assert.equal(await run(right, named, 'both.test'), { ok: true });
   assert.is(strays, 0);
 });

@@ -56,12 +56,12 @@ test('the proxy gets the approved address and the login, and the client its own 
 test('the address policy applies before the proxy is asked, even after a redirect', async () => {
   const allowPrivateIps = [parseNetwork('127.0.0.9')!];
   const blocked = /other\.test has no address that is allowed/;
-  expectFailure(await validate('other.test', { allowPrivateIps }), 'connection', blocked);
+  expectFailure(await validate('other.test', { allowPrivateIps }), 'rejectedIdentifier', blocked);
   assert.equal(requests, []);
   world.handler = (_, response) => {
     response.writeHead(302, { Location: `http://other.test:${world.httpPort}/` }).end();
   };
-  expectFailure(await validate('app.test', { allowPrivateIps }), 'connection', blocked);
+  expectFailure(await validate('app.test', { allowPrivateIps }), 'rejectedIdentifier', blocked);
   assert.equal(requests, [`127.0.0.9:${world.httpPort}`]);
 });
 

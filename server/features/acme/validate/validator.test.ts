@@ -58,7 +58,7 @@ test('the address policy can change at runtime', async () => {
   const request = world.request('http-01', 'good.test');
   expectFailure(
     await validator.validate(request),
-    'connection',
+    'rejectedIdentifier',
     /no address that is allowed for validation/,
   );
   validator.allowPrivateIps(true);
@@ -66,7 +66,7 @@ test('the address policy can change at runtime', async () => {
   validator.allowPrivateIps([]);
   expectFailure(
     await validator.validate(request),
-    'connection',
+    'rejectedIdentifier',
     /no address that is allowed for validation/,
   );
 });

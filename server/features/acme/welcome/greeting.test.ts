@@ -33,6 +33,15 @@ function withoutFile(): Config {
   return { ...loaded.config, ca: [{ ...ca!, rootCertFile: root }] };
 }
 
+test("a cluster node prints no certbot command for the load balancer's name", () => {
+  const single =
+    'base_url = "https://ca.example.com"\n[server]\nvalidation_networks = ["10.0.0.0/8"]\n';
+  assert.match(greetingOf(single), 'certbot');
+  const text = greetingOf(`${single}[admin]\nlisten_addr = "127.0.0.1:9000"\n[gossip]\n`);
+  assert.not.match(text, 'certbot');
+  assert.match(text, 'follow the setup guide');
+});
+
 test('a missing root is not mentioned', () => {
   rmSync(root, { force: true });
   const text = greetingOf('[server]\nvalidation_networks = ["127.0.0.1"]\n');

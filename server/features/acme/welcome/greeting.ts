@@ -60,6 +60,10 @@ function firstCertificate(
       `port ${plain.port}, which a client would need for http-01.`,
     ];
   }
+  // In a cluster, the name in base_url leads to the load balancer, not to this host.
+  if (config.gossip !== undefined && !isLocal(config)) {
+    return ['To get a certificate, follow the setup guide on the host that needs it.'];
+  }
   const name = readDnsName(hostname).ok ? hostname : 'NAME';
   // Under data/, so that deleting it to start over also removes the client's stale state.
   const folder = resolve('data/certbot');

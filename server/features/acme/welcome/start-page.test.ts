@@ -40,7 +40,7 @@ function header({ headers }: WebResponse, wanted: string): string | undefined {
   return headers.find(([name]) => name === wanted)?.[1];
 }
 
-test('the page runs nothing, loads nothing, and has the one style sheet that its policy allows', () => {
+test('the page loads nothing, and has the one style sheet and script that its policy allows', () => {
   const page = htmlStartPage(subject());
   const policy = header(page, 'Content-Security-Policy')!;
   const [, sheet] = /<style>([\s\S]*?)<\/style>/.exec(page.body as string)!;
@@ -48,7 +48,12 @@ test('the page runs nothing, loads nothing, and has the one style sheet that its
     policy,
     `default-src 'none'; style-src 'sha256-${hash('sha256', sheet!, 'base64')}'`,
   );
-  assert.not.match(page.body as string, /<(?:script|link|img|iframe)|\s(?:src|style|on\w+)=|url\(/);
+  const [element, script] = /<script>([\s\S]*?)<\/script>/.exec(page.body as string)!;
+  assert.match(policy, `script-src 'sha256-${hash('sha256', script!, 'base64')}';`);
+  assert.not.match(
+    (page.body as string).replace(element, ''),
+    /<(?:script|link|img|iframe)|\s(?:src|style|on\w+)=|url\(/,
+  );
 });
 
 test("a CA's name is shown in any script, as plain text", () => {

@@ -3,20 +3,31 @@
 // Invariant: it shows only public information, and needs no script and no other host.
 // Never here: the commands to copy (client-commands.ts, trust.ts).
 
-import { X509Certificate } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
 import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { subjectParts } from '../../../../io/pki/subject.ts';
 import type { Config } from '../../../config/config.ts';
-import { CONTENT_SECURITY_POLICY, STYLE } from '../../../console/base-style.ts';
-import { type Html, html, styleElement } from '../../../console/html.ts';
+import { STYLE } from '../../../console/base-style.ts';
+import { type Html, html, scriptElement, styleElement } from '../../../console/html.ts';
 import { LOGO } from '../../../console/logo.ts';
 import { send } from '../../../http/server.ts';
 import { BLANKS, directoryUrl } from './client-commands.ts';
 import { type Advice, clients, NAME } from './clients.ts';
+import { COPY_BUTTONS } from './copy-buttons.ts';
 import { fetchLines, languageAdvice, systemAdvice } from './trust.ts';
+
+/** Allows only the page's own style sheet and script, and no framing by other sites. */
+const CONTENT_SECURITY_POLICY: string = [
+  "default-src 'none'",
+  `style-src 'sha256-${hash('sha256', STYLE, 'base64')}'`,
+  `script-src 'sha256-${hash('sha256', COPY_BUTTONS, 'base64')}'`,
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join('; ');
 
 /** The CA that the page describes. */
 export interface Subject {
@@ -109,6 +120,7 @@ ${aboutTrust(config, root)}
 ${aboutClients(config)}
 </main>
 ${footer(config)}
+${scriptElement(COPY_BUTTONS)}
 </body>
 </html>
 `;
@@ -118,9 +130,9 @@ function aboutRoot(config: Config, root: X509Certificate): Html {
   const end = new Date(root.validTo);
   return html`<dl>
 <dt>ACME directory URL</dt>
-<dd class="value">${directoryUrl(config)}</dd>
+<dd class="copyable"><div class="value">${directoryUrl(config)}</div></dd>
 <dt>Root certificate fingerprint (SHA‑256)</dt>
-<dd class="value fingerprint">${breakable(root.fingerprint256)}</dd>
+<dd class="copyable"><div class="value fingerprint">${breakable(root.fingerprint256)}</div></dd>
 <dt>Root certificate expires</dt>
 <dd><time datetime="${end.toISOString()}">${dateOf(end)}</time></dd>
 </dl>
@@ -132,7 +144,7 @@ function aboutRoot(config: Config, root: X509Certificate): Html {
 function aboutTrust(config: Config, root: X509Certificate): Html {
   const file = fileOf(config);
   return html`<h2>1. Trust the root certificate</h2>
-<p>These commands download the root certificate and print its fingerprint if it matches. If they print nothing, do not trust the file. Click a code block to select it.</p>
+<p>These commands download the root certificate and print its fingerprint if it matches. If they print nothing, do not trust the file.</p>
 ${copyable(fetchLines(`${config.baseUrl}/ca/root`, file, root.fingerprint256))}
 <p>Then, from the same directory, add it to the system trust store:</p>
 ${choices(systemAdvice(file))}
@@ -181,7 +193,7 @@ ${steps.map((step) => (typeof step === 'string' ? html`<p>${step}</p>` : copyabl
 
 /** Long lines scroll, so the block must be focusable for keyboard users. */
 function copyable(lines: readonly string[]): Html {
-  return html`<pre tabindex="0">${lines.join('\n')}</pre>
+  return html`<div class="copyable"><pre tabindex="0">${lines.join('\n')}</pre></div>
 `;
 }
 

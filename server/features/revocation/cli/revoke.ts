@@ -67,17 +67,23 @@ function revokedText({ serial, names, reason, revokedMs, changed }: Revoked): st
   return `${serial} (${names.join(', ')}) is revoked${since}, reason ${name}${alreadySuffix(changed)}`;
 }
 
-/** Revokes all matching certificates, after a preview and confirmation. */
+/** Revokes the given certificate, or all matching ones after a preview and confirmation. */
 export async function revokeCertificates(
   values: OptionValues,
   context: Context,
 ): Promise<ExitCode> {
   const query = queryOf(values);
+  const hasFilter = Object.values(query).some((value) => value !== undefined);
+  if (values.has('SERIAL')) {
+    if (hasFilter) throw new UsageError('give either a serial number or filters, not both');
+    await revokeCertificate(values, context);
+    return EXIT.ok;
+  }
   const reason = parseReason(textOption(values, 'reason') ?? 'unspecified');
   if (typeof reason === 'string') throw new UsageError(reason);
-  if (Object.values(query).every((value) => value === undefined)) {
+  if (!hasFilter) {
     throw new UsageError(
-      `select certificates with a filter, such as --name, --account, --key or --serial`,
+      'give a serial number, or select certificates with a filter, such as --name, --account or --key',
     );
   }
   const server = await findServer(values, context);
