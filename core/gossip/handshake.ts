@@ -75,7 +75,7 @@ export function receiveHandshake(
     }
     if (url !== null) membership.missed(url, rejection ?? '', store.now.monoMs);
     if (descriptor && membership.removed.has(descriptor.node) && membership.isGenuine(descriptor)) {
-      membership.notifyRemoved(descriptor, url ?? descriptor.url);
+      membership.notifyRemoved(descriptor, url);
     }
     return;
   }

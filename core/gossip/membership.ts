@@ -314,9 +314,21 @@ export class Membership {
     return was;
   }
 
-  /** Queues a removal notice. The host may talk to the removed node until it has been sent. */
-  notifyRemoved(descriptor: NodeDescriptor, url: string): void {
-    if (this.removalNotices.bid(descriptor, url)) this.#isChanged = true;
+  /**
+   * Queues a removal notice. The host may talk to the removed node until it has been sent. `url` is
+   * null if that node has called, since the URL that it advertises may not work from here.
+   */
+  notifyRemoved(descriptor: NodeDescriptor, url: string | null): void {
+    const { aliases } = this.announcements;
+    const { node, url: advertised } = descriptor;
+    const guesses = [
+      aliases.of(node) ?? advertised,
+      advertised,
+      ...aliases.reported(node),
+      ...this.unidentified,
+    ];
+    if (this.removalNotices.add(descriptor, url === null ? [...new Set(guesses)] : [url]))
+      this.#isChanged = true;
   }
 
   /** Notes that a call has ended. For a removed node, it was the last one. */

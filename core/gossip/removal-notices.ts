@@ -14,6 +14,7 @@ export interface Leaving {
 
 export class RemovalNotices {
   readonly #open = new Map<string, Leaving>();
+  readonly #attempts = new Map<string, number>();
   #due: Leaving[] = [];
 
   /** The removed nodes that the host may still talk to. */
@@ -25,10 +26,15 @@ export class RemovalNotices {
     return this.#open.has(node);
   }
 
-  /** Queues a notice. Returns false if this node already has one, or too many are in flight. */
-  bid(descriptor: NodeDescriptor, url: string): boolean {
+  /**
+   * Queues a notice, to each of `urls` in turn. Returns false if this node already has one, or too
+   * many are in flight.
+   */
+  add(descriptor: NodeDescriptor, urls: readonly string[]): boolean {
     if (this.has(descriptor.node) || this.#open.size >= LIMITS.members) return false;
-    const leaving = { descriptor, url };
+    const attempt = this.#attempts.get(descriptor.node) ?? 0;
+    if (urls.length > 1) this.#attempts.set(descriptor.node, attempt + 1);
+    const leaving = { descriptor, url: urls[attempt % urls.length]! };
     this.#open.set(descriptor.node, leaving);
     this.#due.push(leaving);
     return true;
