@@ -28,9 +28,9 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a removed node keeps serving after a rekey',
     what: 'no handshake under an earlier secret is answered',
-    catchers: ['exclusion'],
+    catchers: ['liveness: exclusion'],
     seeds: 16,
-    options: { nodes: 4, removals: 2, secretsPerHour: 600 },
+    options: { nodes: 4, clients: 0, removals: 2, crashesPerHour: 600, secretsPerHour: 600 },
     build: UNCHANGED,
     patches: [patch(Admission, 'acceptsEarlierSecret', () => () => false)],
   },
