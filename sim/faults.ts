@@ -3,6 +3,7 @@
 // remain.
 
 import type { Timer } from './lib/queue.ts';
+import type { PermanentFault } from './outage.ts';
 import type {
   CrashDecision,
   Decision,
@@ -41,7 +42,17 @@ export class Faults {
         this.#backups.set(decision, this.#world.nodes[decision.node]!.disk.image());
       });
     }
-    this.#world.schedule(decision.atUs, () => this.#begin(decision));
+    this.#world.schedule(decision.atUs, () => {
+      if (this.#world.phase === 'safety') this.#begin(decision);
+    });
+  }
+
+  /** Begins a fault right after `heal`. It lasts until the next. */
+  impose(fault: PermanentFault): void {
+    this.#begin(fault);
+    if (fault.kind !== 'crash') return;
+    this.#world.nodes[fault.node]!.crash();
+    this.#world.startLater(fault.node, fault.downUs);
   }
 
   /** Ends all faults: restarts nodes, repairs clocks, disks and links, and lifts policy limits. */
@@ -75,7 +86,6 @@ export class Faults {
   }
 
   #begin(decision: Exclude<Fault, MessageDecision>): void {
-    if (this.#world.phase !== 'safety') return;
     const { nowUs } = this.#world;
     this.#world.observe({ kind: 'fault', atUs: nowUs, decision, isOver: false });
     switch (decision.kind) {

@@ -1,12 +1,14 @@
 // Runs a plan to its verdict. The safety phase executes the plan's decisions. Then all faults heal,
 // and within a time limit every actor must finish and every checker must find the cluster settled.
+// A permanent fault adds a phase between the two (outage.ts).
 // The result depends only on the plan and the setup.
 
 import { assert } from '../core/lib/assert.ts';
-import type { CheckerFactory, Violation } from './check/checker.ts';
+import type { CheckerFactory, Pending, Violation } from './check/checker.ts';
 import type { Result, Verdict } from './check/verdict.ts';
 import { Faults } from './faults.ts';
 import { SECOND } from './lib/clock.ts';
+import { drawPermanentFault, Outage } from './outage.ts';
 import { type Decision, type Fault, happens, type Plan, type Planner } from './plan/plan.ts';
 import { Simulation } from './simulation.ts';
 import { Recorder, type TraceSink } from './trace/recorder.ts';
@@ -125,18 +127,61 @@ export class Run {
   /** Runs the rest of the safety phase, then the liveness phase and the final checks. */
   finish(): Result {
     const { world, recorder } = this;
-    const { safetySecs, livenessSecs } = world.options;
-    const goesOn = (): boolean => this.canContinue();
     while (this.step());
-    if (goesOn()) {
+    if (this.canContinue()) this.#surviveOutage();
+    if (this.canContinue()) {
       world.enter('liveness');
       this.#faults.heal();
       for (const actor of world.actors) actor.heal();
-      settle(world, recorder, (safetySecs + livenessSecs) * SECOND, goesOn);
+      this.#settle(() => unsettled(world, recorder));
     }
-    if (goesOn()) conclude(world, recorder);
+    if (this.canContinue()) conclude(world, recorder);
     world.enter('end');
     return resultOf(world, recorder);
+  }
+
+  #surviveOutage(): void {
+    const { world } = this;
+    const fault = drawPermanentFault(world);
+    if (fault === undefined) return;
+    world.enter('outage');
+    this.#faults.heal();
+    this.#faults.impose(fault);
+    const outage = new Outage(world, fault, world.actors);
+    this.#runUntil(outage.lastVisitUs);
+    this.#settle(() => outage.unserved());
+  }
+
+  /** Runs until nothing is pending, or reports what still is after `livenessSecs`. */
+  #settle(pending: () => Generator<Pending, void>): void {
+    const { world, recorder } = this;
+    const { livenessSecs } = world.options;
+    const boundUs = world.nowUs + livenessSecs * SECOND;
+    let events = 0;
+    for (let checkUs = world.nowUs + CHECK_INTERVAL_US; ; checkUs += CHECK_INTERVAL_US) {
+      if (!this.#runUntil(Math.min(checkUs, boundUs))) return;
+      if (checkUs >= boundUs) break;
+      if (recorder.events > events && pending().next().done) return;
+      events = recorder.events;
+    }
+    const [invariant, condition] =
+      world.phase === 'outage'
+        ? ['nodes serve clients despite a permanent fault', 'of a permanent fault']
+        : ['once all faults are over, everything settles', 'without faults'];
+    for (const { who, reason } of pending()) {
+      recorder.report(`liveness: ${who}`, {
+        invariant,
+        nodes: [],
+        explanation: [`after ${livenessSecs} s ${condition}: ${reason}`],
+        deadline: { stuck: recorder.lastActivity.stuckIn(reason) },
+      });
+    }
+  }
+
+  /** Returns whether the run can continue. */
+  #runUntil(atUs: number): boolean {
+    while (this.canContinue() && this.world.queue.runNext(atUs));
+    return this.canContinue();
   }
 }
 
@@ -161,55 +206,19 @@ function scheduleDecision(
   if (actor !== undefined) world.schedule(decision.atUs, () => actor.perform(decision));
 }
 
-/** Runs the healed cluster until it settles, or reports a liveness violation at `boundUs`. */
-function settle(
-  world: Simulation,
-  recorder: Recorder,
-  boundUs: number,
-  goesOn: () => boolean,
-): void {
-  let events = 0;
-  for (let checkUs = world.nowUs + CHECK_INTERVAL_US; goesOn(); checkUs += CHECK_INTERVAL_US) {
-    while (goesOn() && world.queue.runNext(Math.min(checkUs, boundUs)));
-    if (!goesOn()) return;
-    const isIdle = recorder.events === events;
-    events = recorder.events;
-    if (checkUs < boundUs && (isIdle || !isSettled(world, recorder))) continue;
-    for (const { who, reason } of unsettled(world, recorder)) {
-      recorder.report(`liveness: ${who}`, {
-        invariant: 'once all faults are over, everything settles',
-        nodes: [],
-        explanation: [`after ${world.options.livenessSecs} s without faults: ${reason}`],
-        deadline: { stuck: recorder.lastActivity.stuckIn(reason) },
-      });
-    }
-    return;
-  }
-}
-
-/** Stops at the first unsettled node, actor or checker. */
-function isSettled(world: Simulation, recorder: Recorder): boolean {
-  return unsettled(world, recorder).next().done === true;
-}
-
 /** Yields each node, actor or checker that has not settled, with the reason. */
-function* unsettled(
-  world: Simulation,
-  recorder: Recorder,
-): Generator<{ readonly who: string; readonly reason: string }, void> {
+function* unsettled(world: Simulation, recorder: Recorder): Generator<Pending, void> {
   for (const machine of world.cluster) {
     if (machine.isReady) continue;
     yield { who: 'nodes', reason: `n${machine.index} is not ready` };
   }
   for (const actor of world.actors) {
     const reason = actor.unfinished();
-    if (reason !== undefined && !world.application.excuses?.(world, reason))
-      yield { who: actor.name, reason };
+    if (reason !== undefined) yield { who: actor.name, reason };
   }
   for (const checker of recorder.eachChecker()) {
     const reason = checker.unsettled?.(world);
-    if (reason !== undefined && !world.application.excuses?.(world, reason))
-      yield { who: checker.name, reason };
+    if (reason !== undefined) yield { who: checker.name, reason };
   }
 }
 

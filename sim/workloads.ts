@@ -26,7 +26,7 @@ export function defaultPlan(
   return workload === 'acme' ? plan : { ...plan, workload };
 }
 
-const WORKLOADS: { readonly [name in WorkloadName]: Workload } = {
+export const WORKLOADS: { readonly [name in WorkloadName]: Workload } = {
   acme: AKAMU,
   kv: KV,
 };

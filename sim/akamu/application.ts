@@ -19,7 +19,6 @@ import { issueOrLog } from '../features/issuance-log/ca.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
 import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
-import { canGrow, logReplicasOf } from '../features/issuance-log/state.ts';
 import { buildCrl } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';
 import { registryOf } from '../release/modules.ts';
@@ -68,10 +67,6 @@ export const APPLICATION: Application = {
     if (machine.policy.rules !== undefined) machine.reload(withoutLimits(machine.policy));
     const { policy, index } = machine;
     if (policy.log === undefined) machine.reload(withLog(policy, index, options, true));
-  },
-  // Orders wait on an issuance log that has stalled because voters lost too much state.
-  excuses: (world, reason) => {
-    return reason.includes('finalize') && logReplicasOf(world).length > 0 && !canGrow(world);
   },
 };
 

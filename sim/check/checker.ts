@@ -28,6 +28,12 @@ export interface Stuck {
   readonly atUs: number;
 }
 
+/** Why a node, actor or checker has not settled. */
+export interface Pending {
+  readonly who: string;
+  readonly reason: string;
+}
+
 export interface Violation extends Finding {
   readonly checker: string;
   readonly atUs: number;
@@ -57,7 +63,7 @@ export interface Checker {
 
 export type CheckerFactory = () => Checker;
 
-/** False for `situations`, which only counts coverage marks, so reports do not count it. */
+/** False for `situations`, which only counts coverage marks. */
 export function checksInvariant({ name }: Checker): boolean {
   return name !== 'situations';
 }

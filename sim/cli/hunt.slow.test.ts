@@ -23,7 +23,7 @@ import { setupOf } from './setup.ts';
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 const SMALL = '--workload acme --nodes 2 --clients 1 --safety-secs 5';
 /** No flow can finish in time over such a slow network. */
-const FAILING = `${SMALL} --flows-per-hour 3600 --delay-us 2000000 --liveness-secs 1`;
+const FAILING = `${SMALL} --flows-per-hour 3600 --delay-us 2000000 --liveness-secs 1 --permanent-fault 0`;
 const directory = mkdtempSync(join(tmpdir(), 'hunt.'));
 
 test.after(() => rmSync(directory, { recursive: true }));

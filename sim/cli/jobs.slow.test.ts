@@ -54,7 +54,7 @@ test('seeds give the same output on several threads as sequentially', () => {
 });
 
 test('a seed that fails on a thread is reported with the command that repeats it', () => {
-  const hasty = [...SMALL, '--liveness-secs', '1'];
+  const hasty = [...SMALL, '--liveness-secs', '1', '--permanent-fault', '0'];
   const { code, lines } = alike('--seeds', '3', ...hasty);
   const overrides = { nodes: 2, clients: 2, safetySecs: 10, livenessSecs: 1 };
   assert.is(code, trySeed({ seed: 1, overrides, isChecked: false }).code);

@@ -5,20 +5,23 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
+import { EXIT_CODES, type Result, USAGE_CODE } from '../check/verdict.ts';
 import { judge, type ScenarioOutcome } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
 import { workloadOf } from '../workloads.ts';
 import { readArguments } from './arguments.ts';
 import { printLine } from './output.ts';
 import { trySeed } from './seed.ts';
+import { Totals } from './totals.ts';
 
 const FOLDER = 'scenarios';
 const SEEDS_FILE = 'scenarios/bugs/seeds.txt';
-const USAGE = `Usage: npm run scenarios -- [WORDS...] [--rewrite]
+const FLAGS = ['--rewrite', '--verbose'];
+const USAGE = `Usage: npm run scenarios -- [WORDS...] [--rewrite] [--verbose]
 
   WORDS      replay only those whose name, seed or bug description has them
-  --rewrite  regenerate golden traces`;
+  --rewrite  regenerate golden traces
+  --verbose  count the scenario files and cases that needed each allowance`;
 
 interface Case {
   /** The text that command-line words are matched against. */
@@ -31,6 +34,7 @@ interface Outcome {
   readonly mark: 'ok' | 'FAIL' | 'new' | 'bad';
   readonly text: string;
   readonly code: number;
+  readonly excused?: Result['excused'];
 }
 
 function main(argv: readonly string[]): number {
@@ -40,7 +44,7 @@ function main(argv: readonly string[]): number {
   }
   const isRewriting = argv.includes('--rewrite');
   const wanted = argv.filter((word) => !word.startsWith('--'));
-  const unknown = argv.find((word) => word.startsWith('--') && word !== '--rewrite');
+  const unknown = argv.find((word) => word.startsWith('--') && !FLAGS.includes(word));
   if (unknown !== undefined) {
     process.stderr.write(`unknown option ${unknown}\n\n${USAGE}\n`);
     return USAGE_CODE;
@@ -52,11 +56,14 @@ function main(argv: readonly string[]): number {
     process.stderr.write(`no scenario matches "${wanted.join('" or "')}"\n`);
     return USAGE_CODE;
   }
+  const allowances = new Totals();
   const codes = cases.map(({ name, replay }) => {
-    const { mark, text, code } = replay();
+    const { mark, text, code, excused = {} } = replay();
+    allowances.add(excused);
     printLine(`${mark.padEnd(5)}${name.padEnd(76)} ${text}`);
     return code;
   });
+  if (argv.includes('--verbose')) for (const row of allowances.rows('excused by ')) printLine(row);
   const good = codes.filter((code) => code === 0).length;
   printLine(`${good} of ${codes.length} as expected`);
   return codes.find((code) => code !== 0) ?? 0;
@@ -140,7 +147,8 @@ function outcomeOf(
   hostMs: number,
 ): Outcome {
   const figures = figuresText(result.events, hostMs);
-  if (complaint === undefined) return { mark: isNew ? 'new' : 'ok', text: figures, code: 0 };
+  if (complaint === undefined)
+    return { mark: isNew ? 'new' : 'ok', text: figures, code: 0, excused: result.excused };
   const code = EXIT_CODES[result.verdict] || EXIT_CODES.safety;
   return { mark: 'FAIL', text: complaint, code };
 }

@@ -17,7 +17,8 @@ export interface SeedTask {
   readonly isChecked: boolean;
 }
 
-export interface SeedOutcome extends Pick<Result, 'events' | 'virtualUs' | 'marks' | 'figures'> {
+export interface SeedOutcome
+  extends Pick<Result, 'events' | 'virtualUs' | 'marks' | 'judged' | 'excused' | 'figures'> {
   readonly seed: number;
   readonly verdict: Verdict | 'nondeterministic';
   readonly code: number;
@@ -28,8 +29,8 @@ export interface SeedOutcome extends Pick<Result, 'events' | 'virtualUs' | 'mark
 export function trySeed({ seed, overrides, workload, isChecked }: SeedTask): SeedOutcome {
   const plan = defaultPlan(seed, overrides, workload);
   const result = run(plan, setupOf(plan));
-  const { events, virtualUs, marks, figures, verdict } = result;
-  const seen = { seed, events, virtualUs, marks, figures };
+  const { events, virtualUs, marks, judged, excused, figures, verdict } = result;
+  const seen = { seed, events, virtualUs, marks, judged, excused, figures };
   const divergence = isChecked ? check(plan, result) : undefined;
   if (divergence !== undefined) {
     return {

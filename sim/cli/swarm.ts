@@ -1,20 +1,23 @@
-// `--seeds`: runs a swarm of seeds, then prints the verdict counts, the required marks that were
-// never reached, and a replay command for each failing seed. The exit code is that of the first
-// failure.
+// `--seeds`: runs a swarm of seeds, then prints the verdict counts, what was reached, judged and
+// excused, and a replay command for each failing seed. The exit code is that of the first failure.
 
+import { checksInvariant } from '../check/checker.ts';
 import { EXIT_CODES, VERDICTS } from '../check/verdict.ts';
 import { HOUR } from '../lib/clock.ts';
-import { REQUIRED_MARKS_SEEDS, workloadOf } from '../workloads.ts';
+import type { WorkloadChoice } from '../plan/workload.ts';
+import { add } from '../trace/recorder.ts';
+import { REQUIRED_MARKS_SEEDS, WORKLOADS, workloadOf } from '../workloads.ts';
 import { flagsText, overridesText, threadCount } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { SeedOutcome, SeedTask } from './seed.ts';
 import type { Command, Session } from './session.ts';
+import { Totals } from './totals.ts';
 
 interface Tally {
   readonly verdicts: Map<string, number>;
-  readonly marks: Map<string, number>;
-  /** How many seeds reached each mark. */
-  readonly marked: Map<string, number>;
+  readonly marks: Totals;
+  readonly judged: Totals;
+  readonly excused: Totals;
   /** The minimum of each figure, and the seed that produced it. */
   readonly figures: Map<string, { readonly figure: number; readonly seed: number }>;
   readonly failures: string[];
@@ -30,8 +33,9 @@ export const runSwarm: Command = async (session) => {
   session.print(`seeds=${from}…${from + count - 1}${flagsText(session.arguments)}`);
   const tally: Tally = {
     verdicts: new Map(),
-    marks: new Map(),
-    marked: new Map(),
+    marks: new Totals(),
+    judged: new Totals(),
+    excused: new Totals(),
     figures: new Map(),
     failures: [],
     events: 0,
@@ -60,10 +64,7 @@ function take(session: Session, outcome: SeedOutcome, tally: Tally): void {
   const { seed, verdict, code, why } = outcome;
   tally.events += outcome.events;
   tally.virtualUs += outcome.virtualUs;
-  for (const [name, times] of Object.entries(outcome.marks)) {
-    add(tally.marks, name, times);
-    add(tally.marked, name, 1);
-  }
+  for (const kind of ['marks', 'judged', 'excused'] as const) tally[kind].add(outcome[kind]);
   for (const [name, figure] of Object.entries(outcome.figures)) {
     const smallest = tally.figures.get(name)?.figure ?? Number.POSITIVE_INFINITY;
     if (figure < smallest) tally.figures.set(name, { figure, seed });
@@ -81,10 +82,9 @@ function printSummary(session: Session, tally: Tally, hostMs: number, count: num
     session.print(`${name.padEnd(18)}${String(tally.verdicts.get(name)).padStart(8)}`);
   }
   session.print(`${'seeds'.padStart(6)}${'times'.padStart(9)}  probe`);
-  for (const [name, times] of [...tally.marks].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const seeds = String(tally.marked.get(name));
-    session.print(`${seeds.padStart(6)}${String(times).padStart(9)}  ${name}`);
-  }
+  const { marks, judged, excused } = tally;
+  const totals = [...marks.rows(), ...judged.rows('judged by '), ...excused.rows('excused by ')];
+  for (const line of totals) session.print(line);
   for (const [name, { figure, seed }] of tally.figures) {
     session.print(`${name}: ${figure} (seed ${seed})`);
   }
@@ -95,20 +95,30 @@ function printSummary(session: Session, tally: Tally, hostMs: number, count: num
   // A small swarm, or one with overridden options, need not reach every required mark.
   const isFullRun =
     count >= REQUIRED_MARKS_SEEDS && overridesText(session.arguments.overrides) === '';
-  const { workload } = session.arguments;
-  const missed = workloadOf(workload === 'any' ? {} : { workload }).requiredMarks.filter(
-    (name) => !tally.marks.has(name),
-  );
-  if (missed.length > 0 && isFullRun) {
-    for (const name of missed) session.print(`never reached: ${name}`);
-    if (tally.code === 0) tally.code = EXIT_CODES.safety;
-  }
+  const gaps = isFullRun ? coverageGaps(tally, session.arguments.workload) : [];
+  for (const gap of gaps) session.print(gap);
+  if (gaps.length > 0 && tally.code === 0) tally.code = EXIT_CODES.safety;
   for (const failure of tally.failures) session.print(failure);
   const { length } = tally.failures;
   if (length > 0) session.print(`verdict: ${length} failed`);
   else session.print(tally.code === 0 ? 'verdict pass' : 'verdict: a required probe was missed');
 }
 
-function add(map: Map<string, number>, name: string, times: number): void {
-  map.set(name, (map.get(name) ?? 0) + times);
+/** The required marks that no seed reached, and the checkers that judged nothing. */
+export function coverageGaps(
+  { marks, judged }: Pick<Tally, 'marks' | 'judged'>,
+  workload: WorkloadChoice | undefined,
+): readonly string[] {
+  const { requiredMarks } = workloadOf(workload === 'any' ? {} : { workload });
+  // A single workload may give a shared checker nothing to judge.
+  const factories =
+    workload === 'any' ? Object.values(WORKLOADS).flatMap(({ checkers }) => checkers) : [];
+  const names = factories
+    .map((make) => make())
+    .filter(checksInvariant)
+    .map(({ name }) => name);
+  return [
+    ...marks.missing(requiredMarks).map((name) => `never reached: ${name}`),
+    ...judged.missing(names).map((name) => `judged nothing: ${name}`),
+  ];
 }

@@ -161,8 +161,8 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
     const held = disk.get(kind, id) ?? lostTombstone(disk, world.schema, keyText({ kind, id }));
     if (held?.fields === fields) continue;
-    if (!held && world.excused('removed-meanwhile', at.forgotten.has(keyText({ kind, id }))))
-      continue;
+    // It was durable when the delta was built.
+    if (!held && at.forgotten.has(keyText({ kind, id }))) continue;
     if (
       held === undefined ||
       regressedField(world.schema, kind, fields as Record['fields'], held.fields) !== undefined

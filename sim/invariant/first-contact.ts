@@ -50,7 +50,7 @@ function begin(
     had.delete(node);
     return;
   }
-  const others = world.cluster.filter(({ index, isUp }) => index !== node && isUp);
+  const others = world.nodes.filter(({ index, isUp }) => index !== node && isUp);
   had.set(node, new Map(others.map((other) => [other.index, vectorOfDisk(other.disk)])));
 }
 
@@ -63,14 +63,15 @@ function judge(
   if (others === undefined) return undefined;
   if (!changes.some(({ metadata }) => metadata.get(ESTABLISHED) === '1')) return undefined;
   had.delete(node);
+  const { id, disk } = world.nodes[node]!;
+  // A removed node ends its initial sync, but never serves.
+  if (disk.get('node', id)?.fields['status'] === 'removed') return undefined;
   world.judged();
-  const own = vectorOfDisk(world.nodes[node]!.disk);
+  const own = vectorOfDisk(disk);
   const isCovered = [...others.values()].some((vector) => {
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
-  const { removals, skewMs, clockToleranceSecs } = world.options;
-  if (world.excused('only-new-peers', removals > 0 || skewMs > clockToleranceSecs * 1000)) return;
   const end = `n${node} starts to serve, but its vector is behind the one that each peer had when it started`;
   return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
 }

@@ -2,7 +2,7 @@
 // nothing is committed. Each has a leaky bucket that drains faster than rounds and retries fill it.
 // Detects: two nodes that keep calling each other; a timer or a load that repeats at once, even
 // within one virtual instant. Misses: a loop inside a single step; a storm that keeps committing.
-// Each message that may cause work drains the buckets too.
+// Each message that may cause work drains the buckets too, and they have room for a full scan.
 
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeHistory, timeText } from '../check/explanation.ts';
@@ -119,7 +119,7 @@ function roundsPerSecond({ options }: WorldView): number {
 
 function isScan(excess: number, nodes: readonly number[], world: WorldView): boolean {
   const records = nodes.reduce((sum, node) => sum + world.nodes[node]!.disk.size, 0);
-  return world.excused('long-scan', excess <= PER_RECORD * records);
+  return excess <= PER_RECORD * records;
 }
 
 function lastInputs(world: WorldView, node: number): string {

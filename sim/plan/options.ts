@@ -327,6 +327,14 @@ export const RUN_OPTIONS = {
     swarm: [0, 0, 100, 20_000],
     about: 'Maximum clock drift.',
   },
+  permanentFault: {
+    default: 0,
+    min: 0,
+    max: 4,
+    swarm: [0, 0, 0, 0, 1, 2, 3, 4],
+    about:
+      'Keep a partition (1), dead machine (2), one-way link (3) or hung disk (4) until clients are served.',
+  },
   availableFromSecs: {
     default: 0,
     min: 0,

@@ -24,6 +24,7 @@ const UNSUPPORTED = {
     'manualPerHour',
     'rekeySecs',
     'availableFromSecs',
+    'permanentFault',
     'clockCheck',
   ],
 } as const satisfies { readonly [workload: string]: readonly OptionName[] };

@@ -5,6 +5,7 @@ import type { Result } from '../check/verdict.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { LIMIT_NAMES } from '../options/limits.ts';
 import { optionSpec } from '../options/table.ts';
+import { PERMANENT_FAULTS } from '../outage.ts';
 import { isByzantine, isJoiner } from '../plan/members.ts';
 import { flagOf, type OptionName } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -29,6 +30,7 @@ export class Story {
   readonly #plan: Plan;
   readonly #timeline: Timeline;
   readonly #tally = new Tally();
+  #outageUs: number | undefined;
   #healedUs: number | undefined;
 
   constructor(plan: Plan) {
@@ -39,7 +41,8 @@ export class Story {
   get sink(): TraceSink {
     return (seen) => {
       if (seen.kind === 'phase' && seen.phase === 'liveness') this.#healedUs = seen.atUs;
-      if (this.#healedUs === undefined) this.#timeline.observe(seen);
+      if (seen.kind === 'phase' && seen.phase === 'outage') this.#outageUs = seen.atUs;
+      if ((this.#outageUs ?? this.#healedUs) === undefined) this.#timeline.observe(seen);
       this.#tally.observe(seen);
     };
   }
@@ -58,16 +61,25 @@ export class Story {
         ...this.#tally.messages(),
       ]),
       ...listRow('Clients', this.#tally.clients(workload)),
+      ...this.#outage(result),
       ...row('Recovery', this.#recovery(ending)),
       ...row('Checked', checkedText(ending)),
     ];
     const remaining = Math.max(MIN_TIMELINE, height - before.length - after.length);
-    const untilUs = this.#healedUs ?? result.virtualUs;
+    const untilUs = this.#outageUs ?? this.#healedUs ?? result.virtualUs;
     return [
       ...before,
       ...this.#timeline.lines(untilUs, remaining, failuresOf(result)[0]),
       ...after,
     ];
+  }
+
+  #outage({ virtualUs }: Result): readonly string[] {
+    if (this.#outageUs === undefined) return [];
+    const fault = PERMANENT_FAULTS[this.#plan.options.permanentFault - 1];
+    const time = roughDuration((this.#healedUs ?? virtualUs) - this.#outageUs);
+    const end = this.#healedUs === undefined ? 'the run stopped' : 'new clients were served';
+    return row('Outage', `a ${fault} then stayed for ${time}, until ${end}`);
   }
 
   #recovery({ result, isCutShort }: Ending): string {

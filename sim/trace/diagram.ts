@@ -191,7 +191,7 @@ export class DiagramBuilder {
         break;
       case 'phase':
         this.#phases.push({ name: seen.phase, fromUs: seen.atUs });
-        if (seen.phase === 'liveness') this.#endBands(seen.atUs);
+        if (seen.phase === 'outage' || seen.phase === 'liveness') this.#endBands(seen.atUs);
         break;
       case 'fault':
         if (!seen.isOver) this.#begin(seen.decision, seen.atUs);

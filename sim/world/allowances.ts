@@ -2,22 +2,26 @@
 // docs/simulator.md explains each.
 
 export const ALLOWANCES = [
-  'swept',
-  'purged',
-  'lost-disk',
   'cannot-sign',
   'certificate-in-transit',
   'disk-repair',
   'duplicated-put',
   'earlier-release',
   'foreign-nonce',
+  'forwarding-lost',
   'last-of-two-voters',
-  'long-scan',
-  'only-new-peers',
-  'removed-meanwhile',
+  'lost-disk',
+  'no-second-disk',
+  'not-ready',
+  'nothing-to-copy',
+  'outvoted-clock',
+  'overloaded',
+  'peer-may-know',
+  'purged',
+  'renewal-pending',
   'stale-crl',
   'stalled-log',
-  'two-csrs',
+  'swept',
   'unprinted-audit-lines',
 ] as const;
 

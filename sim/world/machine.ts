@@ -24,7 +24,7 @@ import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
 import type { Cryptography, Input, Parts, Policy, Release } from './types.ts';
-import type { NodeView, WorldView } from './world.ts';
+import type { NodeView } from './world.ts';
 
 /** A crash that waits for its boundary. */
 export type ArmedCrash = Required<Pick<CrashDecision, 'boundary' | 'unsynced' | 'downUs'>>;
@@ -67,8 +67,6 @@ export interface Application {
   reloaded(machine: Machine, changes: ReloadDecision['policy'], options: Options): Policy;
   /** Faults have stopped: reloads settings that let all work finish. */
   heal(machine: Machine, options: Options): void;
-  /** Whether earlier faults excuse an actor or checker that has not settled for this reason. */
-  excuses?(world: WorldView, reason: string): boolean;
 }
 
 interface MachineEnvironment extends Environment {
@@ -134,6 +132,14 @@ export class Machine implements NodeView, Platform {
 
   get isReady(): boolean {
     return this.node?.ready === true && !this.#running!.host.isStalled;
+  }
+
+  get distrustsClock(): boolean {
+    return this.#running?.distrustsClock === true;
+  }
+
+  get parked(): number {
+    return this.node?.sizes.parked ?? 0;
   }
 
   get descriptor(): NodeDescriptor {

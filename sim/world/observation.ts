@@ -43,7 +43,7 @@ export type Reply =
   | { readonly kind: 'refused' }
   | { readonly kind: 'reset' };
 
-export const PHASES = ['safety', 'liveness', 'end'] as const;
+export const PHASES = ['safety', 'outage', 'liveness', 'end'] as const;
 export type Phase = (typeof PHASES)[number];
 
 /** How a disk was replaced. */

@@ -191,10 +191,13 @@ export class Process {
     this.#services.rotation?.abort();
   }
 
+  get distrustsClock(): boolean {
+    return this.#env.options.clockCheck > 0 && !!this.#peers.clocks.clockError(this.#machine.now());
+  }
+
   #rejectsClient(): boolean {
-    const { options, queue } = this.#env;
-    if (options.clockCheck === 0 || !this.#peers.clocks.clockError(this.#machine.now()))
-      return false;
+    if (!this.distrustsClock) return false;
+    const { queue } = this.#env;
     const node = this.#machine.index;
     this.#env.observe({ kind: 'note', atUs: queue.nowUs, node, client: -1, text: WRONG_CLOCK });
     return true;
@@ -254,7 +257,8 @@ function asSeen(effect: Effect): Effect {
   if (effect.kind !== 'result') return effect;
   let seen = RESPONSES.get(effect);
   if (seen === undefined) {
-    seen = { kind: 'respond', request: effect.request, response: toResponse(effect.result) };
+    const { result, ...answer } = effect;
+    seen = { ...answer, kind: 'respond', response: toResponse(result) };
     RESPONSES.set(effect, seen);
   }
   return seen;

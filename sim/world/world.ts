@@ -28,6 +28,10 @@ export interface NodeView {
   readonly isPaused: boolean;
   /** What `/readyz` would report. */
   readonly isReady?: boolean;
+  /** How many of its tasks wait for the disk, a peer or a record. */
+  readonly parked?: number;
+  /** It finds its own clock wrong, and so rejects clients. */
+  readonly distrustsClock?: boolean;
   readonly diskHangs?: boolean;
   readonly disk: DiskView;
   /** How many processes have started. */
@@ -102,12 +106,17 @@ export interface World extends WorldView {
   mark(name: string, node?: number): void;
 }
 
+/** Returns what a client is still waiting for; undefined once it has been served. */
+export type Visit = () => string | undefined;
+
 /** A source of workload: clients, operators or the internet. */
 export interface Actor {
   readonly name: string;
   /** The kinds of decisions this actor carries out. */
   readonly performs: readonly Decision['kind'][];
   perform(decision: Decision): void;
+  /** Sends a new client to one node during a permanent fault. It retries until it is served. */
+  visit?(node: number): Visit;
   /** Faults have stopped: from now on, only earlier faults may cause failures. */
   heal(): void;
   /** What this actor is still waiting for; undefined once all its work has finished. */

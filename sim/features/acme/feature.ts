@@ -15,6 +15,7 @@ import { monotonicitySeen } from './invariant/monotonicity-seen.ts';
 import { nonceSingleUse } from './invariant/nonce-single-use.ts';
 import { oneCertificate } from './invariant/one-certificate.ts';
 import { readYourWrites } from './invariant/read-your-writes.ts';
+import { reasonsFor503 } from './invariant/reasons-for-503.ts';
 import { refusals } from './invariant/refusals.ts';
 import { reportedKeys } from './invariant/reported-keys.ts';
 import { rollover } from './invariant/rollover.ts';
@@ -24,6 +25,7 @@ import { signerOutages } from './invariant/signer-outages.ts';
 import { staleReads } from './invariant/stale-reads.ts';
 import { takeovers } from './invariant/takeovers.ts';
 import { unreachableCreator } from './invariant/unreachable-creator.ts';
+import { AVAILABILITY } from './mutants/availability.ts';
 import { CLUSTER } from './mutants/cluster.ts';
 import { GRANTS } from './mutants/grants.ts';
 import { GUARDS } from './mutants/guards.ts';
@@ -63,6 +65,7 @@ export const ACME: Feature = {
     grants,
     manualIssuance,
     availability,
+    reasonsFor503,
   ],
   mutants: [
     ...ROLLOVER,
@@ -71,6 +74,7 @@ export const ACME: Feature = {
     ...ISSUING,
     ...CLUSTER,
     ...GUARDS,
+    ...AVAILABILITY,
     ...RULES,
     ...GRANTS,
     ...MANUAL_MUTANTS,

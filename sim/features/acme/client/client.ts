@@ -2,14 +2,18 @@
 // time per client. After faults have stopped, clients each order one last certificate.
 // Invariant: every flow that starts ends as done, refused or lost.
 
+import { caOf, orderSpec } from '../../../../core/features/acme/records/records.ts';
+import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
+import { bodyOf } from '../../../check/response-body.ts';
 import type { ClientDecision, Decision } from '../../../plan/plan.ts';
-import type { ActorFactory, World } from '../../../world/world.ts';
+import type { ActorFactory, Visit, World } from '../../../world/world.ts';
+import { canGrow } from '../../issuance-log/state.ts';
 import type { InternetActor } from '../internet.ts';
 import { SimulatedInternet } from '../internet.ts';
 import { ACCOUNT_STAGES } from './account.ts';
 import { CERTIFICATE_STAGES } from './certificate.ts';
-import { problemOf } from './exchange-metadata.ts';
+import { idOf, problemOf } from './exchange-metadata.ts';
 import { type FlowContext, isNext, type Next, type Stage, type Stages } from './flow.ts';
 import { MISUSE_STAGES } from './misuse.ts';
 import { RENEWAL_STAGES } from './renewal.ts';
@@ -62,18 +66,27 @@ class Clients implements InternetActor {
     this.#transport.heal();
     const { options } = this.#world;
     for (let index = 0; index < Math.min(options.clients, LAST_ONES); index++) {
-      const identifiers = [{ type: 'dns', value: `last-${index}.example` }];
-      this.#begin(this.#client(index), 'certificate', { identifiers }, true);
+      this.#orderLast(this.#client(index));
     }
   }
 
+  visit(node: number): Visit {
+    this.internet.heal();
+    // Operators use the endpoint after the planned clients.
+    const client = this.#client(Math.max(this.#clients.length, this.#world.options.clients + 1));
+    client.node = node;
+    client.isSticky = true;
+    this.#orderLast(client);
+    return () => unfinished(client);
+  }
+
   unfinished(): string | undefined {
-    for (const client of this.#clients) {
-      const [flow = client.waiting[0]] = client.running;
-      if (flow === undefined) continue;
-      return `client ${client.index} is still at ${flow.operation} (${flow.stage})`;
-    }
-    return undefined;
+    return this.#clients.map(unfinished).find(Boolean);
+  }
+
+  #orderLast(client: ClientState): void {
+    const identifiers = [{ type: 'dns', value: `last-${client.index}.example` }];
+    this.#begin(client, 'certificate', { identifiers }, true);
   }
 
   #client(index: number): ClientState {
@@ -127,6 +140,9 @@ class Clients implements InternetActor {
       client.account = undefined;
       return { end: 'refused', why: 'the account is not known' };
     }
+    if (this.#world.excused('stalled-log', waitsForStalledLog(response, this.#world))) {
+      return { end: 'lost', why: 'the issuance log has stalled' };
+    }
     if (response.status === 401 || isWrongSignature(response)) {
       const next = stage.take(context, response);
       startOver(this.#world, client);
@@ -165,6 +181,20 @@ class Clients implements InternetActor {
   #context(client: ClientState, flow: Flow): FlowContext {
     return { world: this.#world, internet: this.internet, client, flow, others: this.#clients };
   }
+}
+
+function unfinished({ index, running, waiting }: ClientState): string | undefined {
+  const [flow = waiting[0]] = running;
+  return flow && `client ${index} is still at ${flow.operation} (${flow.stage})`;
+}
+
+/** Whether the response shows an order that waits for an issuance log that can never grow. */
+function waitsForStalledLog(response: WebResponse, world: World): boolean {
+  if (world.phase !== 'liveness' || response.route !== 'finalize') return false;
+  const { status, finalize } = bodyOf(response);
+  if (status !== 'processing') return false;
+  const [order] = world.nodes.flatMap(({ disk }) => disk.get('order', idOf(finalize)) ?? []);
+  return order !== undefined && caOf(orderSpec(order)) === LOG_CA && !canGrow(world);
 }
 
 function stageOf(name: string): Stage {

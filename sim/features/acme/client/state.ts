@@ -112,8 +112,9 @@ export interface Flow {
 export interface ClientState {
   readonly index: number;
   readonly habits: ClientQuirks;
-  /** The node it stays with when clients are sticky. */
+  /** The node it stays with if it is sticky. */
   node: number;
+  isSticky: boolean;
   /** Its IP address, in runs with rate limits. */
   readonly address: string | undefined;
   key: SimKey;
@@ -150,6 +151,7 @@ export function newClient(world: World, index: number): ClientState {
       ...(world.options.rules === 1 && index % 4 === 3 && { challenge: 'dns-persist-01' }),
     },
     node: world.draws.below(world.cluster.length, NODE, index, 0),
+    isSticky: world.options.sticky === 1,
     address: world.options.rules === 1 ? addressOf(index) : undefined,
     key: world.crypto.newKey(clientKey(index, 0)),
     otherKeys: [],

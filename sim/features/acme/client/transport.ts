@@ -115,10 +115,10 @@ export class Transport {
   }
 
   #nodeFor(client: ClientState): number {
-    const { options, cluster, draws } = this.#world;
+    const { cluster, draws } = this.#world;
     const request = client.requests++;
     const isMember = cluster.some(({ index }) => index === client.node);
-    if (options.sticky === 1 && isMember) return client.node;
+    if (client.isSticky && isMember) return client.node;
     return cluster[draws.below(cluster.length, BALANCE, client.index, request)]!.index;
   }
 

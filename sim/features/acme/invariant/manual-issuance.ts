@@ -108,7 +108,7 @@ function wrongAnswer(
   const hadTerms = policies.map((policy) => hasTerms(policy, command));
   if (response.status !== 200) {
     if (stored !== undefined) return `answers ${code}, but stores the certificate ${stored.id}`;
-    // availability.ts judges the first. An earlier release has no such command.
+    // reasons-for-503.ts judges the first. An earlier release has no such command.
     if (code === 'unavailable' || code === 'unknown_route') return undefined;
     const isJustified = denial !== undefined || hadTerms.includes(false) || wasRefused;
     return code === 'issuance_denied' && isJustified ? undefined : `refuses with "${error}"`;

@@ -50,15 +50,14 @@ test('one serial for two certificates is caught', () => {
   assert.equal(history.invariants, ['one order, one certificate']);
 });
 
-test('an identical reissue is allowed, and so are two sides that got different CSRs', () => {
+test('an identical reissue is allowed', () => {
   const history = new History(oneCertificate());
   history.commit(0, [certificateFrom(1), status('order/o', 'valid', 'n0.1', 2)]);
   history.commit(1, [certificateFrom(1)]);
   history.step(0, { kind: 'tick' }, [issue()]);
-  history.step(1, { kind: 'tick' }, [issue(), issue({ csr: 'other', notBeforeMs: 3 })]);
+  history.step(1, { kind: 'tick' }, [issue()]);
   history.exchangeOf(0, WEB, shown('aa'));
-  history.exchangeOf(0, WEB, shown('aa'));
-  history.exchangeOf(1, WEB, shown('bb'));
+  history.exchangeOf(1, WEB, shown('aa'));
   assert.equal(history.findings, []);
 });
 

@@ -2,6 +2,7 @@
 // same on every node and at every time, each serial identifies one certificate, and clients see one
 // serial per order.
 // Detects: issuance that depends on the node or the time; two serials shown for one order.
+// No simulated client finalizes an order with two valid CSRs, which can yield two in a partition.
 // Allows: losing data that existed only on a replaced disk.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
@@ -22,8 +23,8 @@ interface Seen {
   readonly requests: Map<string, { readonly request: IssueRequest; readonly node: number }>;
   /** Certificates by serial. */
   readonly certificates: Map<string, { readonly record: Record; readonly node: number }>;
-  /** By order: the serials that clients were shown, and the node that showed the first. */
-  readonly shownSerials: Map<string, { readonly serials: Set<string>; readonly node: number }>;
+  /** By order: the serial that clients were shown. */
+  readonly shownSerials: Map<string, { readonly serial: string; readonly node: number }>;
 }
 
 export function oneCertificate(): Checker {
@@ -119,7 +120,7 @@ function makes(
 }
 
 function onResponse(
-  { shownSerials, requests }: Seen,
+  { shownSerials }: Seen,
   world: WorldView,
   node: number,
   body: ReturnType<typeof bodyOf>,
@@ -128,13 +129,10 @@ function onResponse(
   const serial = idOf(body['certificate']);
   const order = idOf(body['finalize']);
   const before = shownSerials.get(order);
-  if (before === undefined) shownSerials.set(order, { serials: new Set([serial]), node });
-  if (before === undefined || before.serials.has(serial)) return undefined;
-  const [first] = before.serials.add(serial);
-  const csrs = [...requests.values()].filter(({ request }) => request.order === order).length;
-  if (world.excused('two-csrs', before.serials.size <= csrs)) return undefined;
+  if (before === undefined) shownSerials.set(order, { serial, node });
+  if (before === undefined || before.serial === serial) return undefined;
   if (mayRedo(world, node, { kind: 'order', id: order }, 'certificate')) return undefined;
-  const end = `n${before.node} showed certificate ${first}, n${node} shows ${serial}`;
+  const end = `n${before.node} showed certificate ${before.serial}, n${node} shows ${serial}`;
   return {
     invariant: INVARIANT,
     nodes: [before.node, node],

@@ -1,0 +1,161 @@
+// Checks that every 503 to a client or an operator has a reason. The reason is found in the node's
+// inputs and records, never in the response.
+// Misses: requests that get no response (liveness.ts); other errors (the reference model).
+
+import { orderSpec } from '../../../../core/features/acme/records/records.ts';
+import { DURABILITIES } from '../../../../core/gossip/contract.ts';
+import type { Input } from '../../../../core/modules.ts';
+import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
+import { nodeHistory } from '../../../check/explanation.ts';
+import { schemaOf } from '../../../release/modules.ts';
+import type { Allowance } from '../../../world/allowances.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { metadataOf } from '../client/exchange-metadata.ts';
+import { validOutcomes } from '../model/model.ts';
+import { NodeModelStore, type Origins } from '../model/store.ts';
+
+/** How long a node avoids a signer that has failed, and how long it waits for a second disk. */
+const [SIGNER_BACKOFF_MS, CONFIRMATION_MS] = [16_000, 1000];
+/** Another node may have shown a later status of these objects. */
+const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
+const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
+const SIGNING = new Set(['crl', 'star-certificate', 'issue-manually']);
+
+interface Open {
+  readonly input: Extract<Input, { kind: 'request' | 'command' }>;
+  readonly sinceMs: number;
+  /** The peers to which a call was failing at some time since. */
+  readonly silent: Set<string>;
+  isLost?: boolean;
+  isUnconfirmed?: boolean;
+}
+
+/** One process. Times are on its monotonic clock. */
+interface AtNode {
+  readonly model: NodeModelStore;
+  readonly open: Map<number, Open>;
+  /** The members whose last call has failed, and since when they have been unreachable. */
+  readonly failing: Map<string, number>;
+  peers: readonly string[];
+  signerFailedMs: number;
+  /** Its parked tasks before this step. */
+  parked: number;
+}
+
+export function reasonsFor503(): Checker {
+  const origins: Origins = new Map();
+  const start = ({ node, disk }: Observed<'start'>, world: WorldView): AtNode => {
+    const { policy, release } = world.nodes[node]!;
+    const model = new NodeModelStore(disk, origins, policy, release && schemaOf(release));
+    return {
+      model,
+      open: new Map(),
+      failing: new Map(),
+      peers: [],
+      signerFailedMs: -Infinity,
+      parked: 0,
+    };
+  };
+  return { name: 'reasons-for-503', assumesHonestPeers: true, ...perProcess(start, judge) };
+}
+
+function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
+  const { node, effects } = step;
+  follow(at, step);
+  for (const effect of effects) {
+    if (effect.kind === 'persist') at.model.apply(effect.records, effect.forget);
+    if (effect.kind === 'members') at.peers = effect.members.map((member) => member.node);
+    if (effect.kind !== 'release' && effect.kind !== 'respond') continue;
+    const open = at.open.get(effect.request);
+    if (open === undefined) continue;
+    if (effect.kind === 'release') {
+      open.isUnconfirmed = effect.outcome === 'rejected';
+      if (!open.isUnconfirmed) at.open.delete(effect.request);
+      continue;
+    }
+    if (!effect.isHeld) at.open.delete(effect.request);
+    // A forwarded response was judged on the node that gave it.
+    const { status, from, handedBack, body } = effect.response;
+    if (status !== 503 || from !== undefined || handedBack === 'yours') continue;
+    world.judged();
+    const reason = findReason(at, open, step, world);
+    if (reason !== undefined && world.excused(reason)) continue;
+    const end = `n${node} answers ${routeOf(open)} with 503 after ${step.now.monoMs - open.sinceMs} ms: ${body}`;
+    return {
+      invariant: 'every 503 has a reason',
+      nodes: [node],
+      explanation: nodeHistory(world, node, end),
+    };
+  }
+  at.parked = world.nodes[node]!.parked ?? 0;
+  return undefined;
+}
+
+function follow(at: AtNode, { input, now }: Observed<'step'>): void {
+  const { kind } = input;
+  if (kind === 'request' || kind === 'command') {
+    const silent = new Set(at.peers.filter((peer) => at.failing.has(peer)));
+    at.open.set(input.request, { input, sinceMs: now.monoMs, silent });
+  }
+  if (kind === 'abandon') at.open.delete(input.request);
+  if (kind === 'configure') at.model.policy = input.policy;
+  if (kind === 'unsigned' || kind === 'crl-unsigned' || (kind === 'issued' && !input.result.ok))
+    at.signerFailedMs = now.monoMs;
+  if (kind === 'sync-response') at.failing.delete(input.from);
+  const from = kind === 'request' ? input.via?.from : 'from' in input && input.from;
+  if (from && at.failing.has(from)) at.failing.set(from, Infinity);
+  if (kind !== 'unreachable' && !(kind === 'call-ended' && 'why' in input && input.why !== 'yours'))
+    return;
+  const failedMs = kind === 'unreachable' ? now.monoMs : Infinity;
+  at.failing.set(input.peer, Math.min(at.failing.get(input.peer) ?? Infinity, failedMs));
+  for (const [request, open] of at.open) {
+    open.silent.add(input.peer);
+    open.isLost ||= 'request' in input && input.request === request && input.why === 'lost';
+  }
+}
+
+function findReason(
+  at: AtNode,
+  open: Open,
+  { node, now }: Observed<'step'>,
+  world: WorldView,
+): Allowance | undefined {
+  const { isReady, parked = 0 } = world.nodes[node]!;
+  const { durability, barrierMs, finalizeWaitMs, parkedInputs } = world.options;
+  const [route, waitedMs] = [routeOf(open), now.monoMs - open.sinceMs];
+  if (!isReady) return 'not-ready';
+  if (open.isUnconfirmed) {
+    const isAlone = waitedMs >= CONFIRMATION_MS || at.peers.every((peer) => open.silent.has(peer));
+    return isAlone && DURABILITIES[durability] === 'strict' ? 'no-second-disk' : undefined;
+  }
+  if (open.isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
+  const isSignerOut =
+    at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || waitedMs >= finalizeWaitMs;
+  if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
+  // A client must learn that its account is lost, so that it can register again.
+  const fromMs = route === 'new-order' ? open.sinceMs - world.options.recentlyGoneMs : -Infinity;
+  const isPeerOut =
+    [...open.silent].some((peer) => (at.failing.get(peer) ?? Infinity) >= fromMs) ||
+    waitedMs >= barrierMs;
+  if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
+  if (open.input.kind === 'request' && route === 'star-certificate') {
+    const [id] = metadataOf(open.input.web).ids;
+    const renewals = [...world.nodes[node]!.disk.records()].filter(
+      (row) => row.kind === 'order' && orderSpec(row).renewalOf === id,
+    );
+    if (renewals.some(({ fields }) => fields['status'] !== 'valid')) return 'renewal-pending';
+  }
+  return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
+}
+
+/** Whether a record that only a peer has could change the answer. */
+function dependsOnPeers({ model }: AtNode, { input }: Open, wallMs: number): boolean {
+  if (input.kind === 'command') return input.command.kind !== 'issue-manually';
+  const metadata = metadataOf(input.web);
+  if (STATEFUL.has(metadata.route)) return true;
+  return validOutcomes(metadata, model, wallMs).some((outcome) => !/^(2|429)/.test(outcome));
+}
+
+function routeOf({ input }: Open): string {
+  return input.kind === 'command' ? input.command.kind : metadataOf(input.web).route;
+}

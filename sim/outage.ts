@@ -1,0 +1,108 @@
+// The outage phase, with the option `permanentFault`. All other faults have ended, and this one stays
+// until every surviving node is ready and has served new clients, so no progress can rely on its end.
+
+import { DURABILITIES } from '../core/gossip/contract.ts';
+import type { Pending } from './check/checker.ts';
+import { SECOND } from './lib/clock.ts';
+import { stream } from './lib/prng.ts';
+import {
+  type CrashDecision,
+  type DiskDecision,
+  FIREWALLS,
+  type PartitionDecision,
+} from './plan/plan.ts';
+import { mayCall } from './world/peer-urls.ts';
+import type { Actor, NodeView, Visit, World } from './world/world.ts';
+
+const OUTAGE = stream('fault.permanent');
+/** Clients arrive as the fault begins, and again once the nodes have given up on lost peers. */
+const SECOND_VISIT_US = 70 * SECOND;
+
+/** By the value of `permanentFault`, from 1. */
+export const PERMANENT_FAULTS = ['partition', 'dead machine', 'one-way link', 'hung disk'] as const;
+
+export type PermanentFault = CrashDecision | DiskDecision | PartitionDecision;
+
+/** Undefined if the run has no such fault, or no second node. */
+export function drawPermanentFault(world: World): PermanentFault | undefined {
+  const { options, cluster, draws, nowUs: atUs } = world;
+  const name = PERMANENT_FAULTS[options.permanentFault - 1];
+  if (name === undefined || cluster.length < 2) return undefined;
+  const draw = draws.sequence(OUTAGE, 0);
+  const forUs = (options.livenessSecs + 1) * SECOND + SECOND_VISIT_US;
+  const node = draw.pick(cluster).index;
+  if (name === 'dead machine') return { kind: 'crash', atUs, node, boundary: 0, downUs: forUs };
+  if (name === 'hung disk')
+    return { kind: 'disk', atUs, forUs, node, slowdown: 1, fails: false, hangs: true };
+  const others = cluster.map(({ index }) => index).filter((index) => index !== node);
+  const from = [node, ...others.slice(0, draw.below(others.length))];
+  const to = [...world.nodes.keys()].filter((index) => !from.includes(index));
+  const bothWays = name === 'partition';
+  const firewall = bothWays ? 'none' : draw.pick(FIREWALLS);
+  return { kind: 'partition', atUs, forUs, from, to, bothWays, firewall };
+}
+
+export class Outage {
+  readonly #world: World;
+  readonly #fault: PermanentFault;
+  /** When the last clients arrive. */
+  readonly lastVisitUs: number;
+  readonly #visits: { readonly node: NodeView; readonly unfinished: Visit }[] = [];
+
+  constructor(world: World, fault: PermanentFault, actors: readonly Actor[]) {
+    this.#world = world;
+    this.#fault = fault;
+    this.lastVisitUs = world.nowUs + SECOND_VISIT_US;
+    const visitAll = (): void => {
+      for (const node of this.#survivors()) {
+        const visits = actors.flatMap((actor) => actor.visit?.(node.index) ?? []);
+        for (const unfinished of visits) this.#visits.push({ node, unfinished });
+      }
+    };
+    visitAll();
+    world.schedule(this.lastVisitUs, visitAll);
+  }
+
+  /** Yields why a surviving node has not served its clients yet. */
+  *unserved(): Generator<Pending, void> {
+    const world = this.#world;
+    const survivors = this.#survivors();
+    for (const { node, unfinished } of this.#visits) {
+      const reason = unfinished();
+      if (reason === undefined || !survivors.includes(node)) continue;
+      const peers = survivors.filter((peer) => this.#canSync(node, peer));
+      const isOutvoted =
+        node.distrustsClock === true && 2 * (peers.length + 1) < world.nodes.length;
+      if (world.excused('outvoted-clock', isOutvoted)) continue;
+      if (!node.isReady || node.distrustsClock) {
+        const isNew = !node.disk.metadata.has('replica/established');
+        const hasSource = peers.some(({ index }) => mayCall(node.index, index, world.options));
+        if (world.excused('nothing-to-copy', isNew && !hasSource)) continue;
+        yield { who: 'nodes', reason: `n${node.index} is not ready` };
+      } else if (!world.excused('no-second-disk', isStrict(world) && peers.length === 0)) {
+        yield { who: 'clients', reason: `n${node.index} is ready, but ${reason}` };
+      }
+    }
+  }
+
+  /** A node may have been removed although the operator has had no answer yet. */
+  #survivors(): readonly NodeView[] {
+    const { cluster } = this.#world;
+    return cluster.filter(({ index, id }) => {
+      if ('node' in this.#fault && this.#fault.node === index) return false;
+      return !cluster.some(({ disk }) => disk.get('node', id)?.fields['status'] === 'removed');
+    });
+  }
+
+  /** The current release syncs across a firewall that blocks only one side's calls. */
+  #canSync(a: NodeView, b: NodeView): boolean {
+    const fault = this.#fault;
+    if (a === b || fault.kind !== 'partition') return a !== b;
+    const isBridged = fault.firewall !== 'none' && !a.release && !b.release;
+    return isBridged || fault.from.includes(a.index) === fault.from.includes(b.index);
+  }
+}
+
+function isStrict({ options }: World): boolean {
+  return DURABILITIES[options.durability] === 'strict';
+}
