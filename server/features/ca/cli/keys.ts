@@ -74,7 +74,7 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
 export async function prepareToken(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'import');
   if ((file === undefined) !== (values.has('adopt') || values.has('new-ca'))) {
-    throw new UsageError('use either --import FILE, --adopt or --new-ca');
+    throw new UsageError('use one of --import FILE, --adopt and --new-ca');
   }
   if (values.has('new-ca') && values.has('root')) {
     throw new UsageError('--new-ca uses the key in root_key_file if there is one; remove --root');

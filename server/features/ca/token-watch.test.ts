@@ -1,0 +1,28 @@
+import { setImmediate as settle } from 'node:timers/promises';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createLog } from '../../../io/log.ts';
+import type { Authorities } from './issuers.ts';
+import { TokenWatch } from './token-watch.ts';
+
+test('failed keys reconnect one at a time, and changing module output is logged once', async () => {
+  const probes: (() => void)[] = [];
+  const key = {
+    lastError: () => `unplugged. The module printed: attempt ${probes.length}`,
+    probe: () => new Promise<void>((resolve) => probes.push(resolve)),
+  };
+  const cas = new Map(['a', 'b'].map((id) => [id, { issuer: { key }, successors: [] }]));
+  const lines: string[] = [];
+  const write = (line: string): unknown => lines.push(line);
+  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  new TokenWatch(cas as unknown as Authorities, () => {}, log).check();
+  for (const count of [1, 2]) {
+    await settle();
+    assert.is(probes.length, count);
+    probes.at(-1)!();
+  }
+  await settle();
+  assert.is(lines.length, cas.size);
+});
+
+test.run();
