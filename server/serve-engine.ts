@@ -23,6 +23,7 @@ import {
   type Authorities,
   findAuthority,
   issueCertificate,
+  missingKeyError,
   unavailable,
 } from './features/ca/issuers.ts';
 import { TokenWatch } from './features/ca/token-watch.ts';
@@ -122,7 +123,12 @@ export class ServerEngine implements Engine {
     if (usable === undefined) return outage.summary;
     if (this.#isStarting) return 'starting';
     if (this.#isStopping) return 'stopping';
-    return this.#peerWatch.clockError ?? usable.node.unready ?? this.#tokens.outage?.summary;
+    return (
+      this.#peerWatch.clockError ??
+      usable.node.unready ??
+      this.#tokens.outage?.summary ??
+      missingKeyError(this.#options.authorities, Date.now())
+    );
   }
 
   get reason(): string | undefined {

@@ -206,6 +206,7 @@ function serverSide(node: ServerNode): ServerSide {
     statistics,
     secret: () => node.secret.current,
     authorities,
+    caWatch: node.caWatch,
     reload: (by) => node.reload(by),
     version: programVersion(),
     ...(store.sqlite && { sqlite: store.sqlite }),

@@ -41,7 +41,8 @@ import { rootMetadata } from './features/ca/held-roots.ts';
 import { issuingFrom, serialFingerprints } from './features/ca/issuers.ts';
 import { localCopies, shareCopies } from './features/ca/key-copies.ts';
 import { warnOfProfiles } from './features/ca/profiles.ts';
-import { warnOfExpiry } from './features/ca/watch.ts';
+import { logCaWarnings } from './features/ca/warnings.ts';
+import { CaWatch } from './features/ca/watch.ts';
 import type { ClusterOptions } from './features/cluster/join.ts';
 import { type NodeSecret, openSecret } from './features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from './features/cluster/options.ts';
@@ -74,8 +75,7 @@ export class ServerNode {
   readonly audit: AuditLog;
   readonly authorities: Map<string, OpenedCa>;
   readonly secret: NodeSecret;
-  /** What the CAs were opened with at startup. */
-  readonly caSource: CaSource;
+  readonly caWatch: CaWatch;
   readonly metrics: Metrics = createMetrics(ALL_METRICS);
   readonly validator: Validator;
   readonly issuanceLog: LogUpkeep;
@@ -92,7 +92,7 @@ export class ServerNode {
   static async open(options: NodeOptions): Promise<ServerNode> {
     const { config, store, log } = options;
     const cas = await openAuthorities(config, store, log, hasIssued);
-    warnOfExpiry({ config: () => config, authorities: cas.authorities, log }, Date.now());
+    logCaWarnings({ config: () => config, authorities: cas.authorities, log }, Date.now());
     const secret = await openSecret(config, store, cas.authorities, log);
     return new ServerNode(options, { ...cas, secret }, await loadAttestation(config.attestation));
   }
@@ -107,7 +107,6 @@ export class ServerNode {
     this.store = store;
     this.log = log;
     this.authorities = authorities;
-    this.caSource = source;
     this.secret = secret;
     this.#outbound = new OutboundTls({
       ...{ config, authorities, log, issuing: () => this.issuer() },
@@ -132,6 +131,7 @@ export class ServerNode {
         ? []
         : unenforceableProfiles(current, loaded);
     this.live = new LiveConfig(config, { read, check, apply, log, report: audit.report });
+    this.caWatch = this.#watchCas(source);
     this.serviceManager = new ServiceManager(process.env, log);
     this.reader = openReader(config.database);
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
@@ -163,7 +163,13 @@ export class ServerNode {
   /** Replicates what the cluster needs to know of this node's CA files. */
   async shareCopies(): Promise<void> {
     const view = this.engine.operator();
-    if (view !== 'stopped') await shareCopies(this.authorities, view, this.log);
+    if (view === 'stopped') return;
+    await shareCopies(
+      this.authorities,
+      view,
+      this.log,
+      !this.live.current.server.forbidKeyReplication,
+    );
   }
 
   /** The issuer that currently signs for a CA: a successor, once the CA has been re-keyed. */
@@ -197,6 +203,19 @@ export class ServerNode {
     // The engine closes first, so that an aborted validation is not recorded as a failure.
     await this.engine.close();
     this.validator.close();
+  }
+
+  #watchCas(source: CaSource): CaWatch {
+    const { authorities, engine, log, metrics } = this;
+    const changed = (): void => {
+      this.configure();
+      void this.shareCopies();
+    };
+    const current = { config: () => this.live.current, secret: () => this.secret.current };
+    return new CaWatch(
+      { ...current, authorities, node: engine.operator, changed, log, metrics },
+      source,
+    );
   }
 
   #buildPolicy(config: Config): Policy {

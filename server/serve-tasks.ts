@@ -2,7 +2,6 @@
 // watchers of the CA files and the disk.
 
 import { parseDatabaseUrl } from '../io/address.ts';
-import { currentCaFiles, watchAuthorities } from './features/ca/watch.ts';
 import { holdsJobsLease } from './features/cluster/jobs-lease.ts';
 import { FEATURES } from './features.ts';
 import { readDiskSpace, watchDisk } from './host/disk.ts';
@@ -19,19 +18,11 @@ export class BackgroundTasks {
 
   /** Starts the tasks that need a running node. */
   async start(): Promise<void> {
-    const { issuanceLog, engine, store, live, authorities, caSource, log, metrics } = this.#node;
+    const { issuanceLog, engine, store, live, authorities, caWatch, log, metrics } = this.#node;
     const changed = (): void => this.#node.configure();
     await issuanceLog.begin(engine.logSigner, store, changed);
     const config = () => live.current;
-    const watch = {
-      ...{ config, authorities, files: () => currentCaFiles(engine.operator()), log, metrics },
-      secret: () => this.#node.secret.current,
-      changed: (): void => {
-        changed();
-        void this.#node.shareCopies();
-      },
-    };
-    this.#stops.push(watchAuthorities(watch, caSource));
+    this.#stops.push(caWatch.start());
     const database = parseDatabaseUrl(config().database.url);
     const path = database?.kind === 'sqlite' ? database.path : undefined;
     if (path !== undefined) this.#stops.push(watchDisk(path, metrics, log));

@@ -8,7 +8,7 @@ import { count } from '../crdt/shape.ts';
 import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
 
 /** Raise it when a release adds to FEATURES. From version 1 on, unknown members are ignored. */
-export const PROTOCOL = 1;
+export const PROTOCOL = 2;
 
 /** Each gated feature, with the first version that supports it. */
 export const FEATURES = {
@@ -20,6 +20,8 @@ export const FEATURES = {
   'eab-policy': 1,
   /** Nodes take over a rotated cluster secret. */
   'cluster-rekey': 1,
+  /** Typed CA records, and keys that operators put on each node (core/features/ca/records.ts). */
+  'ca-records': 2,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -267,6 +267,9 @@ test('the tests above called every route and saw every schema', () => {
   const titles = Object.keys(DOCUMENT['components'].schemas);
   // These need an external cosigner and a re-keyed CA. The compiler still checks their members.
   assert.equal(titles.filter((title) => !coverage.schemas.has(title)).sort(), [
+    'CaIssuer',
+    'CaRevocation',
+    'LocalCaKey',
     'LogCosigner',
     'OtherKey',
   ]);

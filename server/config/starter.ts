@@ -17,6 +17,7 @@ export interface Answers {
   readonly nameConstraints?: readonly string[];
   /** The CA keys are not encrypted if this is absent or empty. */
   readonly keyPasswordFile?: string;
+  readonly forbidKeyReplication?: boolean;
   /** In CIDR notation. */
   readonly networks: readonly string[];
   /** The wildcard address: `0.0.0.0` or `::`. */
@@ -76,6 +77,9 @@ validation_networks = [${networks.map(toml).join(', ')}]
 ${isTrial ? trialPort() : ''}
 # Require an EAB key to register. Create keys with: akamu eab create
 #external_account_required = true
+
+# Never send a new CA key to other nodes. You then copy it to each one yourself.
+${answers.forbidKeyReplication ? '' : '#'}forbid_key_replication = true
 ${nodeAddress === undefined ? '' : clusterSections(nodeAddress)}
 # Use PostgreSQL or MariaDB instead of SQLite. Each node needs its own database.
 #[database]

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
+import { NO_CA_RECORDS } from '../../core/features/ca/records.ts';
 import type { LogPolicy } from '../../core/features/issuance-log/contract.ts';
 import type { Fingerprints } from '../../core/gossip/contract.ts';
 import { SCHEMA } from '../../core/modules.ts';
@@ -32,6 +33,8 @@ import { AuditFile } from '../features/audit/file-sink.ts';
 import { auditChain } from '../features/audit/queries.ts';
 import { type CertificateAuthority, type OpenedCa, openCa } from '../features/ca/authority/ca.ts';
 import { firstSecret, readSecretFile } from '../features/ca/authority/cluster-secret-file.ts';
+import { NextKeys } from '../features/ca/next-keys.ts';
+import { CaWatch } from '../features/ca/watch.ts';
 import { NodeSecret } from '../features/cluster/node-secret.ts';
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
 import type { LogKey } from '../features/issuance-log/log-signer.ts';
@@ -57,6 +60,8 @@ export interface MemberOptions {
   /** The directory with its CA. Default: the members' directory. */
   readonly caDirectory?: string;
   readonly port?: number;
+  /** TOML that continues the `[[ca]]` section. */
+  readonly settings?: string;
   readonly auditFile?: string;
   /** Default: 127.0.0.1. */
   readonly host?: string;
@@ -103,6 +108,7 @@ export class Member {
   readonly #reader: Reader;
   readonly #statistics: StatisticsService;
   readonly authorities: Map<string, OpenedCa>;
+  readonly caWatch: CaWatch;
   readonly #policy: ReturnType<typeof buildPolicy>;
 
   private constructor(
@@ -119,6 +125,7 @@ export class Member {
       reader: Reader;
       statistics: StatisticsService;
       authorities: Map<string, OpenedCa>;
+      caWatch: CaWatch;
     },
     policy: ReturnType<typeof buildPolicy>,
   ) {
@@ -133,6 +140,7 @@ export class Member {
     this.#reader = parts.reader;
     this.#statistics = parts.statistics;
     this.authorities = parts.authorities;
+    this.caWatch = parts.caWatch;
     this.#policy = policy;
     this.metrics = exposition(parts.metrics, parts.engine);
   }
@@ -158,7 +166,7 @@ export class Member {
     const { auditFile } = options;
     const sinks = auditFile === undefined ? [] : [new AuditFile(auditFile, log)];
     const audit = new AuditLog({ sinks, log, now: Date.now });
-    const config = configOf(options.caDirectory ?? directory);
+    const config = configOf(options.caDirectory ?? directory, options.settings);
     const authority = openCa(config.ca[0]! as Parameters<typeof openCa>[0], {
       nowMs: Date.now(),
       random: (length) => new Uint8Array(randomBytes(length)),
@@ -212,11 +220,23 @@ export class Member {
     const reader = openReader(database);
     audit.read = (chain, page) => auditChain(reader, chain, page);
     const statistics = new StatisticsService(openReader(database));
+    const caWatch = new CaWatch(
+      {
+        config: () => config,
+        secret: () => secret.current,
+        node: operator,
+        changed() {},
+        authorities,
+        log,
+        metrics,
+      },
+      { files: [], records: NO_CA_RECORDS, nextKeys: new NextKeys(log), secret: secret.current },
+    );
     const views = {
       ...{ gossip: peers, operator, first, names: [], refusals: new Refusals(audit.report) },
       server: {
         ...{ reload, audit, config: () => config, reader, statistics, cosigners: () => [] },
-        ...{ authorities, version: '1.2.3', secret: () => secret.current },
+        ...{ authorities, caWatch, version: '1.2.3', secret: () => secret.current },
         unreadyReason: () => engine.unreadyReason,
         tlsFor: () => () => ({ secureContext: createSecureContext() }),
         certificates: certificateSource(reader),
@@ -247,6 +267,7 @@ export class Member {
       reader,
       statistics,
       authorities,
+      caWatch,
     };
     return new Member(url, parts, policy);
   }
@@ -320,13 +341,16 @@ export class Member {
 }
 
 /** The configuration shared by all members of a directory. */
-export function configOf(directory: string): Parameters<typeof buildPolicy>[0] {
-  const text = `base_url = "${BASE_URL}"
+export function configText(directory: string, settings = ''): string {
+  return `base_url = "${BASE_URL}"
 [[ca]]
 key_file = ${JSON.stringify(join(directory, 'ca', 'key.pem'))}
 cert_file = ${JSON.stringify(join(directory, 'ca', 'cert.pem'))}
-`;
-  const read = readConfig(text, 'test');
+${settings}`;
+}
+
+export function configOf(directory: string, settings = ''): Parameters<typeof buildPolicy>[0] {
+  const read = readConfig(configText(directory, settings), 'test');
   if (!read.ok) throw new Error(JSON.stringify(read.errors));
   return read.config;
 }

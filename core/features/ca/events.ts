@@ -1,13 +1,25 @@
-// The audit events of CA files.
+// The audit events of changes to a CA.
 
 import { defineEvents, event, type MaybeBy } from '../../lib/event.ts';
 import { auditor } from '../audit/trail.ts';
+
+type Intermediate = { id: string; serial: string | undefined; expires: string } & MaybeBy;
 
 export const caEvent = defineEvents({
   'ca-file-added': event<{ id: string; file: string } & MaybeBy>(
     'info',
     'ca: took over what was signed for a CA',
     'CA file imported',
+  ),
+  'ca-renewed': event<Intermediate>('info', 'ca: intermediate renewed'),
+  'ca-chain-changed': event<Intermediate>('info', 'ca: chain changed'),
+  'ca-key-added': event<Intermediate & { key: 'local' | 'replicated' }>(
+    'info',
+    'ca: new intermediate key added',
+  ),
+  'ca-revoked': event<{ id: string; serial: string; reason: number } & MaybeBy>(
+    'warn',
+    'ca: intermediate revoked',
   ),
 });
 

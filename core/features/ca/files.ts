@@ -1,8 +1,8 @@
 // Files signed for a CA after its creation: the next intermediate certificate, its key if that is
 // new, and the root's next CRL. An operator imports them on one node, and they replicate as
 // records, also to nodes that join later. Keys are always sealed.
-// Invariant: a valid record is never changed or deleted. server/features/ca/authority/issuers.ts decides from the
-// certificates which ones apply.
+// Invariant: a valid record is never changed or deleted. The core does not parse files: it decides
+// from the records that the server derives from them (records.ts).
 
 import type { Value } from '../../crdt/kind.ts';
 import { field, kind } from '../../crdt/kind.ts';
@@ -13,7 +13,9 @@ import { featureGate } from '../../gossip/gates.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
+import { applyChanges } from './changes.ts';
 import { audit } from './events.ts';
+import type { CaRecords } from './records.ts';
 
 /**
  * Characters in a CA file. Versions that do not know this record kind reject larger fields. The
@@ -40,6 +42,11 @@ export function readCaFile(record: Pick<Record, 'fields'>): CaFile {
   return CA_FILE.read(record, 'made');
 }
 
+/** `digest`: the SHA-256 hash of the PEM text. */
+export function caFileId(ca: string, digest: Uint8Array): string {
+  return `${ca}/${toBase64Url(digest)}`;
+}
+
 /** One page of a CA's files. `after` is the `next` of the previous page. */
 export function listCaFiles(
   tx: Transaction,
@@ -54,9 +61,10 @@ export function listCaFiles(
   });
 }
 
+/** `records`: what this file adds to the state of the CAs. */
 export function addCaFile(
   tx: Transaction,
-  { ca, pem, key }: Pick<CaFile, 'ca' | 'pem' | 'key'>,
+  { ca, pem, key, records }: Pick<CaFile, 'ca' | 'pem' | 'key'> & { readonly records?: CaRecords },
   by: string | undefined,
 ) {
   if (pem.length + (key?.length ?? 0) > MAX_CA_FILE_LENGTH) {
@@ -66,8 +74,9 @@ export function addCaFile(
       `send at most ${MAX_CA_FILE_LENGTH} characters`,
     );
   }
-  const gate = featureGate(tx.node, 'ca-chains');
-  if (!gate.enabled && pem.includes(CHAIN_LABEL)) {
+  const hasLocalKey = records?.issuers.some(({ local }) => local !== undefined);
+  const gate = featureGate(tx.node, hasLocalKey ? 'ca-records' : 'ca-chains');
+  if (!gate.enabled && (hasLocalKey || pem.includes(CHAIN_LABEL))) {
     const waiting = gate.waitsFor.join(', ') || 'its first sync';
     return refusal(
       'conflict',
@@ -75,12 +84,13 @@ export function addCaFile(
       'upgrade or remove the nodes that akamu cluster status names, then try again',
     );
   }
-  const id = `${ca}/${toBase64Url(tx.primitives.sha256(pem))}`;
+  const id = caFileId(ca, tx.primitives.sha256(pem));
   const isNew = tx.get('ca-file', id) === undefined;
   if (isNew) {
     const spec = { ca, atMs: tx.now.wallMs, pem, ...(key !== undefined && { key }) };
     tx.put(CA_FILE, id, { made: first(tx.timestamp(), spec) });
     audit(tx, { kind: 'ca-file-added', id: ca, file: id, by });
+    if (records !== undefined) applyChanges(tx, ca, records, by);
   }
   return done({ ca, file: id, changed: isNew });
 }

@@ -1,12 +1,16 @@
-// The CA module: files that operators have signed for a CA.
+// The CA module: the keys, chains and revocations of the CAs, and the files that they come from.
 
 import type { Module } from '../../runtime/module.ts';
+import { addCaRecords, holdCaKey } from './changes.ts';
 import { addCaFile, CA_FILE, listCaFiles } from './files.ts';
+import { CA_CHAIN, CA_ISSUER, CA_REVOCATION } from './records.ts';
 
 export const ca = {
-  kinds: [CA_FILE],
+  kinds: [CA_FILE, CA_ISSUER, CA_CHAIN, CA_REVOCATION],
   commands: {
     'ca-files': { run: listCaFiles, runsUnready: true },
     'add-ca-file': { run: addCaFile, runsUnready: true, isAcknowledged: true },
+    'add-ca-records': { run: addCaRecords },
+    'hold-ca-key': { run: holdCaKey },
   },
 } satisfies Module;

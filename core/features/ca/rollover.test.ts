@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { activationMs, activeIssuer, issuingFirst } from './rollover.ts';
+import { activeIssuer, issuingFirst, PROPAGATION_MS } from './rollover.ts';
 
 const TIME = fc.integer({ min: 0, max: 20 }).map((step) => step * 30_000);
 const ADDED = fc.array(TIME, { maxLength: 5 }).map((times) => times.toSorted((a, b) => a - b));
@@ -10,7 +10,7 @@ const ADDED = fc.array(TIME, { maxLength: 5 }).map((times) => times.toSorted((a,
 function rekeyed(added: readonly number[]) {
   const successors = added.map((ms, index) => ({
     generation: index + 1,
-    sinceMs: activationMs(ms),
+    sinceMs: ms + PROPAGATION_MS,
   }));
   return { generation: 0, successors };
 }

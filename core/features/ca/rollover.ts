@@ -23,19 +23,20 @@ type Generation<Ca extends Rekeyed> = Ca | Ca['successors'][number];
 /** Time for gossip to bring the new key to every node, since any node may finalize an order. */
 export const PROPAGATION_MS = 120_000;
 
-/** When a successor that was added at `addedMs` takes over. */
-export function activationMs(addedMs: number, delayMs: number = PROPAGATION_MS): number {
-  return addedMs + delayMs;
-}
-
 /**
  * The CA for new orders: the latest active successor, or else the original. If that one can no
- * longer issue, the newest key takes over without delay.
+ * longer issue, the newest later key that can takes over without delay.
  */
 export function activeIssuer<Ca extends Rekeyed>(ca: Ca, nowMs: number): Generation<Ca> {
-  const active: Generation<Ca> = ca.successors.findLast(({ sinceMs }) => sinceMs <= nowMs) ?? ca;
-  const { revocation, expiresMs = Number.POSITIVE_INFINITY } = active;
-  return revocation === undefined && nowMs < expiresMs ? active : (ca.successors.at(-1) ?? ca);
+  const keys: readonly Generation<Ca>[] = [ca, ...ca.successors];
+  const [due, ...later] = keys.slice(
+    1 + ca.successors.findLastIndex(({ sinceMs }) => sinceMs <= nowMs),
+  );
+  return [due!, ...later.reverse()].find((key) => canIssue(key, nowMs)) ?? keys.at(-1)!;
+}
+
+export function canIssue({ revocation, expiresMs }: Key, nowMs: number): boolean {
+  return revocation === undefined && (expiresMs === undefined || nowMs < expiresMs);
 }
 
 /** A CA and all its successors in the order of `Policy.cas`, where the issuing one comes first. */

@@ -1,12 +1,13 @@
 // What a database stores about its CA, on every kind of database.
 
-import { X509Certificate } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Record } from '../../../core/crdt/record.ts';
+import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { createLog, type Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
@@ -17,13 +18,16 @@ import { readConfig } from '../../testing/config.ts';
 import { hasIssued } from '../acme/queries/issued.ts';
 import {
   openAuthorities,
+  plainConfig,
+  rebuildAuthorities,
   refuseByClock,
   rememberAuthorities,
-  reopenAuthorities,
 } from './authorities.ts';
 import { firstSecret } from './authority/cluster-secret-file.ts';
 import { CaError } from './authority/config.ts';
+import { rootListFile } from './authority/testing/ceremony.ts';
 import type { Authorities } from './issuers.ts';
+import { NextKeys } from './next-keys.ts';
 
 interface Fixture {
   readonly directory: string;
@@ -100,21 +104,27 @@ function tests(
       assert.not.ok(readdirSync(directory).includes('default'));
     }));
 
-  test("a running node keeps its CA if the files are deleted or replaced with another CA's", () =>
-    fixture(async ({ directory, config, lines, log, open }) => {
+  test('a running node keeps its CA, and applies a revocation, if the files are deleted or replaced', () =>
+    fixture(async ({ directory, config, log, open }) => {
       const authorities = new Map(await open());
-      const before = authorities.get('default');
-      const source = { files: [], secret: firstSecret(before!.issuer.key) };
+      const { issuer, chainPem } = authorities.get('default')!;
+      const entry = { serial: issuer.certificate.serial, atMs: Date.now(), reason: 2 };
+      const crl = rootListFile(
+        plainConfig(config, config.ca[0]!),
+        { nowMs: Date.now(), random: randomBytes },
+        [entry],
+      );
+      const stored = { files: [{ ...crl, ca: 'default' }], records: NO_CA_RECORDS };
+      const source = { ...stored, nextKeys: new NextKeys(log), secret: firstSecret(issuer.key) };
       const files = join(directory, 'default');
       rmSync(files, { recursive: true });
-      reopenAuthorities(config, authorities, source, log);
-      assert.match(lines.at(-1)!, /^ERROR ca: cannot reload the CA .* are missing/);
+      rebuildAuthorities(config, authorities, source, log);
+      assert.is(authorities.get('default')!.revocation?.serial, entry.serial);
       assert.not(existsSync(files));
       await open(['other']);
       renameSync(join(directory, 'other'), files);
-      reopenAuthorities(config, authorities, source, log);
-      assert.match(lines.at(-1)!, /^ERROR ca: cannot reload the CA .* is not the CA that/);
-      assert.is(authorities.get('default'), before);
+      rebuildAuthorities(config, authorities, source, log);
+      assert.is(authorities.get('default')!.chainPem, chainPem);
     }));
 
   test('RFC 5280 §5: CRLs belong to a name, so new CAs get distinct names, and existing duplicates a warning', () =>

@@ -4,10 +4,8 @@
 
 import { hash, randomBytes } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { type CaFile, readCaFile } from '../../../core/features/ca/files.ts';
 import { toHex } from '../../../core/lib/bytes.ts';
 import { chainConstraintError } from '../../../core/lib/names/name-constraints.ts';
-import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { readAnyPrivateKey } from '../../../io/pki/credentials.ts';
@@ -16,31 +14,29 @@ import { passwordFileOf } from '../../../io/pki/signer/password.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
 import type { Store } from '../../../io/store/store.ts';
-import { recordsWhere } from '../../api/find.ts';
 import type { Config } from '../../config/config.ts';
-import type { DatabaseConfig } from '../../config/node/settings.ts';
 import { implausibleClockError } from '../../host/build-date.ts';
-import { scanRecords } from '../../node/scan-records.ts';
-import { databaseName, openReader } from '../../node/store.ts';
+import { databaseName } from '../../node/store.ts';
 import { caAddresses, hostOf, successorAddresses } from './addresses.ts';
-import { type CertificateAuthority, type OpenedCa, openCa } from './authority/ca.ts';
+import { buildCa, type CertificateAuthority, type OpenedCa, openCa } from './authority/ca.ts';
 import { firstSecret, readSecretFile } from './authority/cluster-secret-file.ts';
 import { CaError, type CaConfig as PlainCaConfig } from './authority/config.ts';
 import type { CaHistory, KeyCopy } from './authority/create.ts';
 import type { Lineage } from './authority/database-match.ts';
-import { copyOf } from './authority/replaced-key.ts';
+import { crlsIn } from './authority/derive.ts';
+import { copyOf, withHistory } from './authority/replaced-key.ts';
 import type { Authorities } from './issuers.ts';
 import { localCopy, sharedCopy } from './key-copies.ts';
+import { NextKeys } from './next-keys.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
+import { readStoredCas, type StoredCas } from './stored.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const METADATA_PREFIX = 'ca/';
 
-export type CaFiles = readonly CaFile[];
-
 /** What the CAs are opened with, besides their own files. */
-export interface CaSource {
-  readonly files: CaFiles;
+export interface CaSource extends StoredCas {
+  readonly nextKeys: NextKeys;
   readonly secret: ClusterSecret;
 }
 
@@ -55,7 +51,8 @@ export async function openAuthorities(
   hasIssued: HasIssued,
 ): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const metadata = await store.meta();
-  const files = await readCaFiles(store);
+  const stored = { ...(await readStoredCas(store)), nextKeys: new NextKeys(log) };
+  stored.nextKeys.scan(config.ca, false);
   const authorities = new Map<string, OpenedCa>();
   let secret = readSecretFile(clusterSecretFile(config), config.ca)?.secret;
   for (const ca of defaultFirst(config.ca)) {
@@ -63,60 +60,62 @@ export async function openAuthorities(
       keyIdsIn(metadata.get(METADATA_PREFIX + ca.id)) ??
       (await forgottenKeyIds(ca, store, hasIssued));
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
-    const history = historyOf(ca, files, secret, localCopy(ca.id, metadata));
+    const history = { ...historyOf(ca.id, stored, localCopy(ca.id, metadata)), secret };
     const authority = openOne(config, ca, history, lineage, log);
+    if (config.server.forbidKeyReplication) refuseReplacedKey(ca, authority, stored);
     if (history.first === undefined) warnOfOtherKey(authority, lineage, log);
     secret ??= firstSecret(authority.issuer.key);
     warnOfLimits(authority, certifiedUrl(config, ca.id), log);
     authorities.set(ca.id, authority);
   }
   warnOfNames(authorities, log);
-  return { authorities, source: { files, secret: secret! } };
-}
-
-/** All certificates and root CRLs added to any CA since it was created. */
-export async function readCaFiles(store: Pick<Store, 'select'>): Promise<CaFiles> {
-  const files: CaFile[] = [];
-  for await (const record of scanRecords(store, 'ca-file')) files.push(readCaFile(record));
-  return files;
-}
-
-/** The same for a stopped node, without creating, locking or migrating its database. */
-export async function peekCaFiles(database: DatabaseConfig): Promise<CaFiles> {
-  const target = parseDatabaseUrl(database.url);
-  if (target?.kind === 'memory' || (target?.kind === 'sqlite' && !existsSync(target.path))) {
-    return [];
+  const source = { ...stored, secret: secret! };
+  // The `cert_file` of one CA may have a CRL that revokes another.
+  for (const { id } of config.ca.length > 1 ? config.ca : []) {
+    authorities.set(id, rebuildAuthority(config, authorities, id, source));
   }
-  const reader = openReader(database);
-  try {
-    return (await recordsWhere(reader, 'ca-file')).map(readCaFile);
-  } finally {
-    await reader.close();
-  }
+  return { authorities, source };
 }
 
-/** Reloads the CAs of a running node. A CA that fails to load stays as it was. */
-export function reopenAuthorities(
+/** Applies `source` to the CAs of a running node. A CA for which that fails stays as it was. */
+export function rebuildAuthorities(
   config: Config,
   authorities: Map<string, OpenedCa>,
-  { files, secret }: CaSource,
+  source: CaSource,
   log: Log,
 ): void {
-  const database = databaseName(config.database);
-  for (const ca of config.ca) {
+  for (const { id } of config.ca) {
     try {
-      // Require the same keys: the files may have been deleted or replaced by now.
-      const { keyIds, issuer } = authorities.get(ca.id)!;
-      const history = historyOf(ca, files, secret, copyOf(issuer, secret));
-      const opened = open(config, ca, history, { database, keyIds });
-      authorities.set(ca.id, opened);
-      const { expiresMs, successors } = opened;
-      const expires = new Date((successors.at(-1) ?? { expiresMs }).expiresMs).toISOString();
-      log.info('ca', 'CA reloaded', { id: ca.id, successors: successors.length, expires });
+      const opened = rebuildAuthority(config, authorities, id, source);
+      authorities.set(id, opened);
+      const { successors } = opened;
+      const expires = new Date((successors.at(-1) ?? opened).expiresMs).toISOString();
+      log.info('ca', 'CA reloaded', { id, successors: successors.length, expires });
     } catch (error) {
-      log.error('ca', 'cannot reload the CA', { id: ca.id, reason: String(error) });
+      log.error('ca', 'cannot reload the CA', { id, reason: String(error) });
     }
   }
+}
+
+/** Reads no file, so that a missing one cannot keep a revoked key in use. Throws CaError. */
+export function rebuildAuthority(
+  config: Config,
+  authorities: Authorities,
+  id: string,
+  source: CaSource,
+): OpenedCa {
+  const ca = plainConfig(config, config.ca.find((each) => each.id === id)!);
+  const { issuer, history: before } = authorities.get(id)!;
+  const { files, secret } = source;
+  const onDisk = [...authorities.values()].flatMap((each) =>
+    each.history ? crlsIn(each.history.loaded) : [],
+  );
+  const history = {
+    ...historyOf(id, source, copyOf(issuer, secret)),
+    secret,
+    crls: [...files, ...onDisk],
+  };
+  return buildCa(ca, withHistory(before!.loaded, ca, history, Date.now()), history);
 }
 
 /** Records the CAs' key IDs. Call after startup, as a failed start may have had the wrong CAs. */
@@ -131,13 +130,27 @@ export async function rememberAuthorities(store: Store, authorities: Authorities
 }
 
 function historyOf(
-  { id }: CaConfig,
-  files: CaFiles,
-  secret: ClusterSecret | undefined,
+  id: string,
+  { files, records, nextKeys }: Omit<CaSource, 'secret'>,
   ownCopy: KeyCopy | undefined,
 ): CaHistory {
   const later = files.filter((file) => file.ca === id);
-  return { later, first: sharedCopy(id, files) ?? ownCopy, secret };
+  const first = sharedCopy(id, files) ?? ownCopy;
+  return { later, records, crls: files, nextKeys: nextKeys.of(id), first };
+}
+
+/** After the files are replaced, other nodes could get both keys only through the database. */
+function refuseReplacedKey(
+  { id, certFile }: CaConfig,
+  { history }: OpenedCa,
+  { files }: StoredCas,
+): void {
+  const replacement = history?.replacement;
+  if (replacement === undefined || (!replacement.next && sharedCopy(id, files))) return;
+  throw new CaError(
+    `${certFile} has a new key, and forbid_key_replication is set. Put the previous files back, ` +
+      'add the new key to next_key_files, and install its certificate with akamu ca import',
+  );
 }
 
 function keyIdsIn(stored: string | undefined): ReadonlySet<string> | undefined {

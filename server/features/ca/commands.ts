@@ -22,7 +22,7 @@ const ROOT_PASSWORD: Option = {
 const DELAY: Option = {
   name: 'delay',
   value: 'SECONDS',
-  doc: 'Time for a new key to reach every node before it issues. Default: 120.',
+  doc: 'Time until a new key issues. Default: 120, or 0 for one in next_key_files.',
 };
 const OUTPUT: Option = {
   name: 'output',
@@ -58,7 +58,7 @@ export const CA_COMMANDS: readonly Command[] = [
       ROOT_PASSWORD,
       {
         name: 'new-key',
-        doc: 'Also generate a new intermediate key. The CRL for the old key is still published.',
+        doc: 'Also change the key: to the last of next_key_files, or else to one that replicates.',
       },
       DELAY,
       {
@@ -82,7 +82,7 @@ export const CA_COMMANDS: readonly Command[] = [
       CA_OPTION,
       {
         name: 'new-key',
-        doc: 'Request a certificate for a new key, which the cluster stores encrypted.',
+        doc: 'Use a new key: the last of next_key_files, or else one that replicates.',
       },
       JSON_OPTION,
     ],
@@ -207,6 +207,7 @@ export const CA_COMMANDS: readonly Command[] = [
         doc: 'Use a key that is already in the token, and that Akamu has never used as a file.',
       },
       { name: 'new-ca', doc: 'Like --adopt, and also create the certificates of a new CA.' },
+      { name: 'next', doc: 'Set up the last key of next_key_files instead of key_file.' },
       { name: 'root', doc: 'Set up the key of root_key_file instead of key_file.' },
     ],
     run: lazy(async () => (await import('./cli/keys.ts')).prepareToken),

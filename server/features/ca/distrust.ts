@@ -39,10 +39,10 @@ export function isSignedWith(certificate: X509Certificate, issuer: X509Certifica
 /** A root can also revoke CAs that this node does not run. */
 function isListedByRoot(
   certificate: X509Certificate,
-  { rootList, rootPem, alternate }: CertificateAuthority,
+  { rootRevoked, rootPem, alternate }: CertificateAuthority,
 ): boolean {
   const serial = certificate.serialNumber.toLowerCase();
-  if (!rootList?.revoked.some((entry) => entry.serial === serial)) return false;
+  if (!rootRevoked.some((entry) => entry.serial === serial)) return false;
   return [rootPem, alternate?.rootPem].some(
     (pem) => pem && certificate.checkIssued(new X509Certificate(pem)),
   );

@@ -1,7 +1,8 @@
 // Looks up the issuers of a node's CAs, and signs the certificates that the core orders.
 
+import { lacksIssuingKey } from '../../../core/features/ca/hierarchy.ts';
 import type { IssueAnswer, IssueRequest, Unavailable } from '../../../core/features/ca/issuance.ts';
-import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { activeIssuer, canIssue } from '../../../core/features/ca/rollover.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
@@ -51,6 +52,18 @@ export function issuingFrom(
     const opened = authorities.get(id);
     return opened && activeIssuer(opened, nowMs);
   };
+}
+
+/** Why this node cannot sign the orders that its peers create; undefined if it can. */
+export function missingKeyError(authorities: Authorities, nowMs: number): string | undefined {
+  for (const ca of authorities.values()) {
+    if (!ca.history?.missing.length) continue;
+    const isStuck = !canIssue(activeIssuer(ca, nowMs), nowMs);
+    if (lacksIssuingKey(ca.history.missing, isStuck, nowMs)) {
+      return `the current key of CA "${ca.id}" is not in next_key_files`;
+    }
+  }
+  return undefined;
 }
 
 export async function issueCertificate(

@@ -2,6 +2,7 @@
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
+import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
@@ -50,17 +51,28 @@ export async function shareCopies(
   authorities: Authorities,
   { command }: Pick<OperatorSide, 'command'>,
   log: Log,
+  mayShareKeys: boolean,
 ): Promise<void> {
-  const share = async (ca: string, { pem, key }: KeyCopy): Promise<void> => {
-    const result = await command({ kind: 'add-ca-file', ca, pem, ...(key && { key }) });
+  const share = async (
+    ca: string,
+    { pem, key }: KeyCopy,
+    records = NO_CA_RECORDS,
+  ): Promise<void> => {
+    const result = await command({ kind: 'add-ca-file', ca, pem, records, ...(key && { key }) });
     if (result?.ok) return;
     log.warn('ca', 'cannot replicate an intermediate certificate', { ca, reason: result?.error });
   };
-  for (const { id, replacement, revocation } of authorities.values()) {
-    if (revocation) await share(id, { pem: toPem('CERTIFICATE', revocation.certificate.der) });
-    if (replacement) await share(sharedName(id), replacement.first);
-    if (!replacement?.next) continue;
-    await share(id, replacement.next);
+  for (const { id, history, revocation } of authorities.values()) {
+    if (history === undefined) continue;
+    const { loaded, replacement, records } = history;
+    const { serial, der } = loaded.issuer.certificate;
+    if (revocation?.serial === serial) await share(id, { pem: toPem('CERTIFICATE', der) });
+    if (replacement === undefined || !mayShareKeys) continue;
+    await share(sharedName(id), replacement.first);
+    if (replacement.next === undefined) continue;
+    const isNext = ({ key }: { key: string }) => key === loaded.issuer.key.publicKey.spkiHash;
+    const [issuers, chains] = [records.issuers.filter(isNext), records.chains.filter(isNext)];
+    await share(id, replacement.next, { issuers, chains, revocations: [] });
     const message =
       'found a new intermediate, which takes over in two minutes; the previous one keeps ' +
       'serving its CRL and OCSP';

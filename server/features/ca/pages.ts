@@ -74,6 +74,7 @@ ${pemLink('Download chain', `${id}-chain.pem`, pem)}`;
   });
   return html`${heading(ca.name, { parent: ['/cas', 'Certificate authorities'], actions })}
 ${renderDetails([
+  ['Needs attention', ca.warnings?.join('. ') ?? ''],
   ['ACME directory URL', copyable(ca.directoryUrl, 'directory URL')],
   ['CRL', endpointOf(ca.crl, 'CRL URL')],
   ['OCSP', endpointOf(ca.ocsp, 'OCSP URL')],

@@ -20,6 +20,7 @@ import { type Authorities, issuingFrom } from './issuers.ts';
 import { buildProfiles } from './profiles.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { isRetired, issuesWithoutProfile } from './settings/profiles.ts';
+import { stateWarnings, waitingText } from './warnings.ts';
 
 export type ChainCertificate = CaDetails['chain'][number];
 export type Endpoint = CaDetails['crl'];
@@ -31,6 +32,8 @@ export interface CaSource {
   readonly authorities: Authorities;
   readonly version: string;
   readonly secret: ClusterSecret;
+  /** See `CaWatch.waitsFor`. */
+  readonly waitsFor?: ReadonlyMap<string, readonly string[]>;
 }
 
 /** The default CA comes first. `cas`: the only CAs that the caller may know about. */
@@ -80,7 +83,15 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
     rootUrl: issuing.rootPem === undefined ? null : rootUrl,
     rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
     otherKeys: otherKeysOf(source, settings, opened, issuing),
+    warnings: warningsOf(source, opened),
   };
+}
+
+function warningsOf({ waitsFor }: CaSource, opened: OpenedCa): readonly string[] {
+  const newest = opened.history?.successors.at(-1);
+  const lacking = (newest && waitsFor?.get(newest.key)) ?? [];
+  const warnings = stateWarnings(opened).map(({ message, fix }) => `${message}; ${fix}`);
+  return lacking.length === 0 ? warnings : [...warnings, waitingText(lacking)];
 }
 
 function profilesFor({ config, authorities }: CaSource, id: string, nowMs: number): string[] {
@@ -91,10 +102,12 @@ function profilesFor({ config, authorities }: CaSource, id: string, nowMs: numbe
 /** The key in `key_file` has no date, so it always counts as earlier. */
 function predatesRekey(
   { secret }: CaSource,
-  { sealedKeys = [] }: OpenedCa,
+  { sealedKeys = [], history }: OpenedCa,
   { issuer }: CertificateAuthority,
 ): boolean {
   if (secret.generation === 0) return false;
+  const { local } = history?.successors.find(({ files }) => files.issuer === issuer) ?? {};
+  if (local !== undefined) return local.secretGeneration < secret.generation;
   return sealedKeys.every((sealed) => predatesRotation(secret, issuer.key, sealed));
 }
 

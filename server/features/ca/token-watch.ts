@@ -73,7 +73,8 @@ export class TokenWatch {
   }
 
   #keys(): readonly (readonly [id: string, key: TokenKey])[] {
-    return [...this.#authorities].flatMap(([id, { issuer }]) => {
+    const all = [...this.#authorities.values()].flatMap((ca) => [ca, ...ca.successors]);
+    return all.flatMap(({ id, issuer }) => {
       return isInToken(issuer.key) ? [[id, issuer.key] as const] : [];
     });
   }

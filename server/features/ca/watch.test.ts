@@ -1,84 +1,201 @@
-// Log messages about a CA's expiry, at startup and daily afterwards.
+// Changes to a CA in a cluster: the commands run against nodes in this process.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { randomBytes } from 'node:crypto';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../../../io/log.ts';
-import { createMetrics } from '../../../io/metrics.ts';
-import { readConfig } from '../../testing/config.ts';
-import { openCa } from './authority/ca.ts';
-import { firstSecret } from './authority/cluster-secret-file.ts';
-import { warnOfExpiry, watchAuthorities } from './watch.ts';
+import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { until } from '../../../tools/rig/until.ts';
+import { ApiClient, Coverage } from '../../api/testing/api-client.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { configOf, configText, type Member } from '../../testing/member.ts';
+import { withMembers } from '../../testing/members.ts';
+import { plainConfig } from './authorities.ts';
+import type { OpenedCa } from './authority/ca.ts';
+import { renewalFiles, rootListFile } from './authority/testing/ceremony.ts';
 
-const NOW_MS = Date.UTC(2026, 8, 1);
-const YEAR_MS = 365.25 * 86_400_000;
-const directory = mkdtempSync(join(tmpdir(), 'akamu-ends-'));
-
-const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
-
-function fixture() {
-  const names = { id: 'default', keyType: 'ec:P-256', commonName: 'CA' } as const;
-  const files = { keyFile: join(directory, 'key.pem'), certFile: join(directory, 'cert.pem') };
-  const times = { validityDays: 90, caValidityYears: 10 };
-  const ca = openCa({ ...names, ...files, ...times }, { nowMs: NOW_MS, random });
-  const read = readConfig('', 'test');
-  assert.ok(read.ok);
-  return { ca, config: () => read.config, authorities: new Map([['default', ca]]) };
+interface Host {
+  readonly node: Member;
+  /** Runs `akamu ca LINE`, and returns all its output on one line. */
+  readonly run: (line: string, code?: number) => Promise<string>;
+  /** Lets the node check its CA until the condition holds. */
+  readonly reaches: (condition: (ca: OpenedCa) => unknown) => Promise<void>;
 }
 
-test('the metrics show how close the root CRL is to its limit', () => {
-  const { ca, ...rest } = fixture();
-  const secret = firstSecret(ca.issuer.key);
-  const metrics = createMetrics();
-  const log = createLog({
-    level: 'info',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write() {},
+type StartHost = (name: string, settings?: string, peer?: Host) => Promise<Host>;
+
+const FORBID = '[server]\nforbid_key_replication = true';
+
+function withHosts(use: (start: StartHost, directory: string) => Promise<void>): Promise<void> {
+  return withMembers((start, _, directory) => {
+    return use(async (name, settings = '', peer = undefined) => {
+      const gossip = { peers: peer ? [peer.node.url] : [], discovery: true };
+      const node = await start(name, {
+        settings,
+        gossip,
+        auditFile: join(directory, `${name}.log`),
+      });
+      const file = join(directory, `${name}.toml`);
+      writeFileSync(
+        file,
+        `${configText(directory, settings)}\n[admin]\nlisten_addr = "127.0.0.1:${node.port}"`,
+      );
+      await node.ready();
+      await until(
+        () => node.engine.running!.node.hasFeature('ca-records'),
+        () => 'the gate stays closed',
+      );
+      return {
+        node,
+        run: async (line, expected = 0) => {
+          const { code, out, err } = await runCommand(['ca', ...line.split(' '), '--config', file]);
+          assert.is(code, expected, err);
+          return (err + out).replace(/\s+/g, ' ');
+        },
+        reaches: async (condition) => {
+          const holds = () =>
+            node.caWatch.refresh().then(() => !!condition(node.authorities.get('default')!));
+          await until(holds, () => `${name} never reached ${condition}`);
+        },
+      };
+    }, directory);
   });
-  const watched = {
-    ...rest,
-    files: async () => [],
-    secret: () => secret,
-    changed() {},
-    log,
-    metrics,
-  };
-  watchAuthorities(watched, { files: [], secret })();
-  assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.0[23]/);
-});
+}
 
-test('the expiry of a CA and of its root is logged months ahead', () => {
-  const { config, authorities } = fixture();
-  const loggedAfter = (years: number): string => {
-    const lines: string[] = [];
-    const write = (line: string): unknown => lines.push(line);
-    const log = createLog({
-      level: 'info',
-      format: 'text',
-      timestamps: false,
-      now: Date.now,
-      write,
+/** Adds a file as an earlier release does, without its records. */
+async function addFile({ node }: Host, ca: string, file: { pem: string }): Promise<void> {
+  await (node.engine.operator() as OperatorSide).command({ kind: 'add-ca-file', ca, ...file });
+}
+
+function ceremonyAt(directory: string, nowMs = Date.now()) {
+  const config = configOf(directory);
+  return [plainConfig(config, config.ca[0]!), { nowMs, random: randomBytes }] as const;
+}
+
+const hasSwitched = (ca: OpenedCa): boolean => activeIssuer(ca, Date.now()) !== ca;
+
+test('revocations under one root are merged across CAs and partitions', () =>
+  withHosts(async (start, directory) => {
+    const a = await start('a');
+    const { serial } = a.node.authority.issuer.certificate;
+    for (const [ca, each] of [
+      ['lab', serial],
+      ['default', '0a'],
+      ['default', '0b'],
+    ] as const) {
+      const entry = { serial: each, atMs: Date.now(), reason: 2 };
+      await addFile(a, ca, rootListFile(...ceremonyAt(directory), [entry]));
+    }
+    await a.reaches(
+      (ca) => ca.revocation && a.node.caWatch.source.records.revocations.length === 3,
+    );
+    assert.match(await a.run('show'), /warning: the root CRL does not list the revoked \w+, \w+;/);
+    await a.run('root-list --revoke 0c');
+    const listed = a.node.authorities
+      .get('default')!
+      .rootList!.revoked.map((entry) => entry.serial);
+    assert.equal(listed.sort(), [serial, '0a', '0b', '0c'].sort());
+    assert.not.match(await a.run('show'), 'warning');
+  }));
+
+test('a renewal, a new key and a revocation are audited as such', () =>
+  withHosts(async (start, directory) => {
+    const a = await start('a');
+    const file = join(directory, 'a.toml');
+    writeFileSync(file, readFileSync(file, 'utf8').replace('[[ca]]', '$&\nca_validity_years = 11'));
+    await a.run('renew');
+    assert.match(await a.run('renew --new-key'), /note: the new key will be .* replicated/);
+    await a.run(`new-root --new-root-key ${join(directory, 'root-2.key')}`);
+    await a.run('switch-root');
+    await a.run('root-list --revoke 0a');
+    await a.node.audit.close();
+    const events = readFileSync(join(directory, 'a.log'), 'utf8').match(
+      /(?<="ca: )(?!took|cert)[^"]+/g,
+    );
+    const added = 'new intermediate key added';
+    assert.equal(events, [
+      'intermediate renewed',
+      added,
+      added,
+      'chain changed',
+      'intermediate revoked',
+    ]);
+  }));
+
+test('a change that has no effect is not reported as a success', () =>
+  withHosts(async (start, directory) => {
+    const a = await start('a');
+    // A node with a fast clock has added a key, which therefore stays the newest.
+    const [file] = renewalFiles(...ceremonyAt(directory), true);
+    const records = a.node.caWatch.changesBy({
+      ...file!,
+      ca: 'default',
+      atMs: Date.now() + 3_600_000,
     });
-    warnOfExpiry({ config, authorities, log }, NOW_MS + years * YEAR_MS);
-    return lines.map((line) => line.replace(/ id=.*\n/, '')).join('; ');
-  };
-  assert.is(loggedAfter(9.4), '');
-  assert.is(loggedAfter(9.6), 'WARN ca: the CA certificate expires in a few months');
-  assert.match(loggedAfter(9.9), /^WARN ca: the CA certificate expires soon/);
-  assert.is(
-    loggedAfter(10.1),
-    'ERROR ca: the CA certificate has expired; cannot issue certificates',
-  );
-  assert.match(
-    loggedAfter(19.6),
-    /; WARN ca: the root certificate is expiring, which invalidates all certificates under it$/,
-  );
-});
+    const change = { ...file!, records };
+    await addFile(a, 'default', change);
+    assert.match(await a.run('renew --new-key', 1), 'the server does not use it');
+  }));
 
-test.after(() => rmSync(directory, { recursive: true }));
+test('a key in next_key_files is not replicated, and takes over once every node has it', () =>
+  withHosts(async (start, directory) => {
+    const key = (name: string) => join(directory, `${name}-key-2.pem`);
+    const settings = (name: string) => `next_key_files = ["${key(name)}"]\n${FORBID}`;
+    const a = await start('a', settings('a'));
+    const b = await start('b', settings('b'), a);
+    await until(
+      () => a.node.engine.running!.node.hasFeature('ca-records'),
+      () => 'no gate',
+    );
+    assert.match(await a.run('renew --new-key'), `waiting for ${b.node.url};`);
+    await b.reaches((ca) => ca.history!.missing.length);
+    assert.match(await b.run('show'), 'this node lacks the key');
+    assert.match(await b.run('renew --new-key', 1), 'this host lacks a key');
+    assert.match(await a.run('renew --new-key', 1), 'add another entry');
+    assert.not(hasSwitched(a.node.authorities.get('default')!));
+    assert.is(b.node.engine.unreadyReason, undefined);
+
+    cpSync(key('a'), key('b'));
+    await b.reaches(hasSwitched);
+    await a.reaches(hasSwitched);
+    assert.equal(
+      b.node.caWatch.source.files.flatMap((file) => file.key ?? []),
+      [],
+    );
+
+    const late = await start('c', settings('c'), a);
+    await late.reaches((ca) => ca.history!.missing.length);
+    assert.match(late.node.engine.unreadyReason!, 'is not in next_key_files');
+    cpSync(key('a'), key('c'));
+    await late.reaches(hasSwitched);
+    await late.node.ready();
+
+    // This client checks each response against its schema.
+    await a.run('root-list --revoke 0a');
+    const { records } = await new ApiClient(a.node.url, new Coverage()).ok(
+      'GET',
+      '/admin/ca/default/state',
+    );
+    assert.equal([records.issuers[0].isDistributed, records.revocations[0].serial], [true, '0a']);
+  }));
+
+test('forbid_key_replication stops the commands, and the server enforces it too', () =>
+  withHosts(async (start, directory) => {
+    const a = await start('a', FORBID);
+    for (const line of [
+      'renew --new-key',
+      'csr --new-key',
+      `new-root --new-root-key ${directory}/r`,
+    ]) {
+      assert.match(await a.run(line, 1), /forbid_key_replication is set, but .* next_key_files/);
+    }
+    const file = join(directory, 'a.toml');
+    writeFileSync(file, readFileSync(file, 'utf8').replace(FORBID, ''));
+    assert.match(await a.run('renew --new-key', 1), 'no key is accepted');
+    await a.node.caWatch.refresh();
+    assert.equal(a.node.caWatch.source.files, []);
+  }));
 
 test.run();

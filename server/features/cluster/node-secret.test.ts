@@ -20,7 +20,7 @@ import { plainConfig } from '../ca/authorities.ts';
 import { openCa } from '../ca/authority/ca.ts';
 import type { LaterFile } from '../ca/authority/create.ts';
 import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts';
-import { currentCaFiles } from '../ca/watch.ts';
+import { readStoredCas } from '../ca/stored.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-secret-'));
 test.after(() => rmSync(directory, { recursive: true }));
@@ -131,14 +131,21 @@ test('replaced files keep the secret and the first key, even on a node that is a
   });
   assert.is(after['default'], before['default']);
   assert.is(Object.keys(after).length, 2);
-  const files = await host.run((node) => currentCaFiles(node.engine.operator()));
-  assert.is(files?.length, 2, 'a restart shares nothing new');
+  const { files } = await host.run((node) => readStoredCas(node.store));
+  assert.is(files.length, 2, 'a restart shares nothing new');
   const added = new Host('added');
   added.copy(host, 'key', 'cert', 'cluster-secret');
   added.server = `cluster_secret_file = "${added.path('writable.pem')}"`;
-  await added.run((node) => publish(node, files!));
+  await added.run((node) => publish(node, files));
   added.remove('ca/cluster-secret.pem');
   assert.equal(await added.run(keyIdsOf), after);
+});
+
+test('replaced files are refused if keys must not be replicated', async () => {
+  const host = new Host('forbidden');
+  host.server = 'forbid_key_replication = true';
+  await replaceFiles(host);
+  await host.refuses(/forbid_key_replication is set.*next_key_files/);
 });
 
 test('files that are replaced during an upgrade get a warning', async () => {

@@ -51,6 +51,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         value: 'FILE',
         doc: 'Encrypt the CA keys with the password in FILE, which is created if it is missing.',
       },
+      { name: 'forbid-key-replication', doc: 'Never send a new CA key to other nodes.' },
       addressOption("this host's first address"),
       { name: 'yes', short: 'y', doc: 'Accept the defaults without prompting.' },
       {

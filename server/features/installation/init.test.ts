@@ -127,6 +127,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
     '',
     'none',
     '',
+    'yes',
     '0.0.0.0',
     '10.1.2.3',
   ]);
@@ -135,6 +136,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
   assert.match(err, 'other nodes will connect to 10.1.2.3');
   const { baseUrl, ca, gossip } = written();
   assert.ok(gossip?.serveMetrics);
+  assert.ok(written().server.forbidKeyReplication);
   assert.equal(
     [baseUrl, ca[0]!.crlUrl, gossip?.listenAddr, gossip?.discovery],
     ['https://ca.corp.test', 'http://ca.corp.test/ca/default/crl', '10.1.2.3:8082', true],

@@ -25,6 +25,7 @@ import {
   CLUSTER_QUESTION,
   constraintsQuestion,
   hostQuestion,
+  KEY_REPLICATION_QUESTION,
   nameQuestion,
   networksQuestion,
   organizationDomain,
@@ -46,6 +47,7 @@ const ANSWERS = [
   'name-constraints',
   'networks',
   'key-password-file',
+  'forbid-key-replication',
   'address',
 ];
 
@@ -118,6 +120,11 @@ async function interview(
     throw new OperatorError('--key-password-file only applies to a new CA; use akamu ca encrypt');
   }
   const keyPasswordFile = existing ? '' : await answer(PASSWORD_QUESTION, 'key-password-file');
+  // A flag cannot answer no, so a command that answers the last question skips this one.
+  const offersBan = isCluster && !values.has('address');
+  const forbidKeyReplication =
+    values.has('forbid-key-replication') ||
+    (offersBan && (await answer(KEY_REPLICATION_QUESTION, 'forbid-key-replication')));
   const organization = existing?.organization ?? organizationDomain(host);
   const everywhere = machine.addresses.some((each) => each.includes(':')) ? '::' : '0.0.0.0';
   const answers = {
@@ -128,6 +135,7 @@ async function interview(
     nameConstraints,
     networks,
     keyPasswordFile,
+    forbidKeyReplication,
     everywhere,
   };
   if (!isCluster) return answers;

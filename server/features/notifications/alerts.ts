@@ -14,7 +14,7 @@ import type { DiskSpace } from '../../host/disk.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { CertificateItem } from '../acme/queries/certificates.ts';
 import type { Authorities } from '../ca/issuers.ts';
-import { rootAdvice } from '../ca/watch.ts';
+import { rootAdvice } from '../ca/warnings.ts';
 import { findOverdue } from './overdue.ts';
 
 export interface Finding {

@@ -347,7 +347,7 @@ test('only a node with the root key answers for issuing certificates', async () 
   }
   const { serial } = own.issuer.certificate;
   const revoked = [{ serial, atMs: Date.now() - DAY_MS, reason: 2 }];
-  const listed = { ...own, rootList: { ...own.rootList!, revoked } };
+  const listed = { ...own, rootRevoked: revoked };
   assert.match(await aboutIssuer(listed, rootKey), /verify OK[\s\S]*: revoked[\s\S]*CACompromise/i);
 });
 

@@ -3,7 +3,7 @@
 
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { defaultCa } from '../../../core/features/ca/policy.ts';
-import { activationMs, issuingFirst } from '../../../core/features/ca/rollover.ts';
+import { issuingFirst, PROPAGATION_MS } from '../../../core/features/ca/rollover.ts';
 import { EPOCH_MS, MS } from '../../lib/clock.ts';
 import type { Options } from '../../plan/options.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -18,7 +18,7 @@ type Cas = readonly [CaPolicy, ...CaPolicy[]];
 export function casAt(cas: Cas, { rekeySecs }: Options, wallMs: number): Cas {
   const old = defaultCa({ cas });
   const next = { ...old, id: SUCCESSOR, successorOf: old.id };
-  const successors = [{ ca: next, sinceMs: activationMs(EPOCH_MS + rekeySecs * 1000) }];
+  const successors = [{ ca: next, sinceMs: EPOCH_MS + rekeySecs * 1000 + PROPAGATION_MS }];
   const [issuing, ...idle] = issuingFirst({ ca: old, successors }, wallMs).map(({ ca }) => ca);
   return [issuing!, ...idle, ...cas.filter(({ id }) => id !== old.id && id !== SUCCESSOR)];
 }

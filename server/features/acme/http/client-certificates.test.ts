@@ -184,7 +184,7 @@ test('a revoked intermediate admits no client, even if its root is in ca_files',
   const sibling = {
     ...own,
     issuer: others.issuer,
-    rootList: { ...own.rootList!, revoked: [revocation] },
+    rootRevoked: [revocation],
   };
   await withListener(`ca_files = ["${file}"]`, refused, sibling);
 });

@@ -127,7 +127,7 @@ test('a server under a revoked intermediate is rejected, unless it is a peer', a
   const authorities = new Map([['default', ca]]);
   const outbound = outboundOf('', { authorities });
   assert.match(await call(outbound, 'cosigners'), /^localhost /);
-  authorities.set('default', { ...ca, rootList: { ...ca.rootList!, revoked: [revocation] } });
+  authorities.set('default', { ...ca, rootRevoked: [revocation] });
   assert.match(await call(outbound, 'cosigners'), 'revoked CA certificate');
   authorities.set('default', { ...ca, revocation });
   assert.match(await call(outbound, 'cosigners'), 'revoked CA certificate');

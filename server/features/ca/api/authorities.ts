@@ -44,5 +44,10 @@ export const AUTHORITY_ROUTES = [
 
 function visibleTo({ cas }: Caller, server: ServerSide): readonly CaDetails[] {
   const { config, authorities, version, secret } = server;
-  return describeCas({ config: config(), authorities, version, secret: secret() }, Date.now(), cas);
+  const { waitsFor } = server.caWatch;
+  return describeCas(
+    { config: config(), authorities, version, secret: secret(), waitsFor },
+    Date.now(),
+    cas,
+  );
 }

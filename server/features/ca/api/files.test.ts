@@ -19,7 +19,6 @@ import type { CaConfig } from '../authority/config.ts';
 import { newKey } from '../authority/key-bundle.ts';
 import { renewalFiles, rootListFile } from '../authority/testing/ceremony.ts';
 import { sharedCopy } from '../key-copies.ts';
-import { currentCaFiles } from '../watch.ts';
 
 const PATH = '/admin/ca/default/files';
 const caContext = () => ({ nowMs: Date.now(), random: randomBytes });
@@ -105,7 +104,7 @@ test('a file that does not belong to the CA is refused, and nothing is stored', 
 });
 
 test('hundreds of stored files hide neither a new key nor a revocation', () => {
-  return withNode(async ({ node, config, akamuCa }) => {
+  return withNode(async ({ node, akamuCa }) => {
     // Through the core, which does not parse files.
     const { command } = node.engine.operator() as OperatorSide;
     const junk = ['a', 'default'].flatMap((ca) => {
@@ -118,10 +117,7 @@ test('hundreds of stored files hide neither a new key nor a revocation', () => {
       assert.is(code, 0, err);
       if (args[0] === 'root-list') assert.match(out.replace(/\s+/g, ' '), `revoked: ${serial}`);
     }
-    const later = (await currentCaFiles(node.engine.operator()))!.filter(
-      ({ ca }) => ca === 'default',
-    );
-    const ca = openCa(config, { ...caContext(), later });
+    const ca = node.authorities.get('default')!;
     assert.equal([ca.revocation?.serial, ca.successors.length], [serial, 1]);
   });
 });

@@ -1,11 +1,17 @@
 // Admin routes for the certificates and root CRLs added to a CA after it was created. Invariant:
 // private keys are only sent encrypted. Never here: signing with the root key (server/cli).
 
-import { type Refusal, refusal } from '../../../../core/runtime/result.ts';
+import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
 import { route, type ServerSide } from '../../../api/route.ts';
-import { readCaFiles } from '../authorities.ts';
+import type { Infer } from '../../../api/schema.ts';
+import { certificateId } from '../authority/chain-record.ts';
+import { keyHash } from '../authority/derive.ts';
+import { type KeyHistory, latestGeneration } from '../authority/issuers.ts';
+import { CRL_LABEL, newestCrl } from '../authority/root-list.ts';
 import { uploadError } from '../authority/upload.ts';
-import { ADDED_CA_FILE, CA_FILES } from './schemas.ts';
+import type { CaWatch } from '../watch.ts';
+import { ADDED_CA_FILE, CA_FILES, CA_STATE } from './schemas.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -57,16 +63,58 @@ export const CA_ROUTES = [
       },
     },
     run: async ({ node, server, params: { ca }, body }) => {
-      const authority = server.authorities.get(ca);
-      if (authority === undefined) return unknownCa(ca, server);
-      const stored = (await readCaFiles(node.records)).filter((file) => file.ca === ca);
-      const error = uploadError(body, authority, stored, server.secret());
-      if (error === undefined) return node.command({ kind: 'add-ca-file', ca, ...body });
-      const fix = 'use akamu ca renew, akamu ca import or akamu ca root-list';
-      return refusal('invalid_request', `cannot add the file to CA ${ca}: ${error}`, fix);
+      const { authorities, caWatch } = server;
+      if (!authorities.has(ca)) return unknownCa(ca, server);
+      if (body.key !== undefined && server.config().server.forbidKeyReplication) {
+        const fix = 'add the key to next_key_files on every node instead';
+        return refusal('conflict', 'forbid_key_replication is set, so no key is accepted', fix);
+      }
+      await caWatch.refresh(true);
+      const { files, secret, nextKeys } = caWatch.source;
+      const stored = files.filter((file) => file.ca === ca);
+      const error = uploadError(body, authorities.get(ca)!, stored, secret, nextKeys.of(ca));
+      if (error !== undefined) {
+        const fix = 'use akamu ca renew, akamu ca import or akamu ca root-list';
+        return refusal('invalid_request', `cannot add the file to CA ${ca}: ${error}`, fix);
+      }
+      const records = caWatch.changesBy({ ...body, ca, atMs: Date.now() });
+      return node.command({ kind: 'add-ca-file', ca, ...body, records });
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/ca/{ca}/state',
+    minRole: 'ca_operations',
+    description:
+      "Get a CA's replicated keys, chains and revocations, as this node has applied them.",
+    returns: CA_STATE,
+    run: async ({ server, params: { ca } }) => {
+      await server.caWatch.refresh(true);
+      const history = server.authorities.get(ca)?.history;
+      return history ? done(describeState(ca, history, server.caWatch)) : unknownCa(ca, server);
     },
   }),
 ];
+
+function describeState(
+  ca: string,
+  history: KeyHistory,
+  { source, waitsFor }: CaWatch,
+): Infer<typeof CA_STATE> {
+  const { issuer, parents, revocation } = latestGeneration(history);
+  const newestCrls = [...history.crls.values()].flatMap((crls) => newestCrl(crls) ?? []);
+  return {
+    records: history.records,
+    crls: newestCrls.map(({ der }) => toPem(CRL_LABEL, der)),
+    nextKeys: source.nextKeys.of(ca).map(({ publicKey }) => publicKey.spkiHash),
+    newest: {
+      certificate: certificateId(issuer.certificate),
+      root: keyHash(parents.at(-1) ?? issuer.certificate),
+      isRevoked: revocation !== undefined,
+      waitsFor: waitsFor.get(keyHash(issuer.certificate)) ?? [],
+    },
+  };
+}
 
 function unknownCa(id: string, { authorities }: ServerSide): Refusal {
   const ids = [...authorities.keys()].join(', ');

@@ -1,6 +1,12 @@
 // Response schemas for CAs.
 
 import type { CaFile } from '../../../../core/features/ca/files.ts';
+import type {
+  CaChain,
+  CaIssuer,
+  CaRecords,
+  CaRevocation,
+} from '../../../../core/features/ca/records.ts';
 import * as s from '../../../api/schema.ts';
 import { X509_MEMBERS } from './x509-schemas.ts';
 
@@ -48,6 +54,7 @@ export const CA = s.object('Ca', 'A certificate authority.', {
   rootUrl: s.nullable(s.text('URL of the root certificate. Null if this node does not have it.')),
   rootCrlUrl: s.nullable(s.text("URL of the root's CRL. Null if this node does not have one.")),
   otherKeys: s.list(OTHER_KEY, 'Earlier and upcoming keys.'),
+  warnings: s.addedLater(s.texts('What remains to be done after a change, and how.')),
 });
 
 export const CAS = s.object('Cas', 'The CAs that the caller may see.', {
@@ -70,4 +77,60 @@ export const ADDED_CA_FILE = s.object('AddedCaFile', 'The file is stored.', {
   ca: CA_ID,
   file: s.text('File ID.'),
   changed: s.flag('False if the file was already stored.'),
+});
+
+const KEY_HASH = 'SHA-256 of a public key, in base64url';
+const REFERENCE = {
+  parent: s.text(`The signer: ${KEY_HASH}.`),
+  serial: s.text('Serial number in hex.'),
+};
+const CERTIFICATE_REF = s.object('CaCertificateRef', 'A certificate as a CRL names it.', REFERENCE);
+const CHANGE = {
+  ca: CA_ID,
+  key: s.text(`The intermediate's key: ${KEY_HASH}.`),
+  number: s.integer('Its position among the changes to the CA.'),
+  atMs: s.time('When it was added'),
+  isWithdrawn: s.optional(s.flag('True if it no longer has any effect.')),
+};
+
+const ISSUER = s.object<CaIssuer>('CaIssuer', 'A key that follows the first one.', {
+  ...CHANGE,
+  delayMs: s.integer('The least time until it takes over, in milliseconds.'),
+  local: s.optional(
+    s.object('LocalCaKey', 'Set if operators put the key on each node.', {
+      secretGeneration: s.integer('Rotations of the cluster secret before it was added.'),
+    }),
+  ),
+  isDistributed: s.optional(s.flag('For a local key: true once every node had it.')),
+});
+
+const CHAIN = s.object<CaChain>('CaChain', 'A chain for one key.', {
+  ...CHANGE,
+  id: s.text('ID of the file that defines it.'),
+  notAfterMs: s.time('Expiry of the intermediate'),
+  isRenewal: s.flag('False if the key had this certificate before.'),
+  path: s.list(CERTIFICATE_REF, 'The default chain.'),
+  own: s.list(CERTIFICATE_REF, 'The certificates of the key itself.'),
+});
+
+const REVOCATION = s.object<CaRevocation>('CaRevocation', 'A revoked intermediate.', {
+  ...REFERENCE,
+  atMs: s.time('When it was revoked'),
+  reason: s.integer('Reason code (RFC 5280 §5.3.1).'),
+});
+
+export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build on.', {
+  records: s.object<CaRecords>('CaRecords', 'The replicated state.', {
+    issuers: s.list(ISSUER, 'Later keys.'),
+    chains: s.list(CHAIN, 'Later chains.'),
+    revocations: s.list(REVOCATION, "What the CA's parents have revoked, for any CA."),
+  }),
+  crls: s.texts("Each parent's CRL with the highest number, in PEM format."),
+  nextKeys: s.texts(`The keys that this node has from next_key_files: ${KEY_HASH}.`),
+  newest: s.object('NewestCaKey', 'The newest key that this node has.', {
+    certificate: s.text('SHA-256 of its certificate, in base64url.'),
+    root: s.text(`The top of its default chain: ${KEY_HASH}.`),
+    isRevoked: s.flag('Whether it was revoked.'),
+    waitsFor: s.texts('For a local key: the URLs of the nodes that lack it.'),
+  }),
 });

@@ -10,7 +10,7 @@ import { hkdfExpand } from '../../../../io/pki/crypto/hkdf.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { hasStableSeed } from '../../../../io/pki/signer/token-key.ts';
 import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
-import { buildCrlAsync, type CrlContent } from '../../../../io/pki/x509/crl.ts';
+import { buildCrlAsync, type CrlContent, type RevokedEntry } from '../../../../io/pki/x509/crl.ts';
 import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
@@ -20,10 +20,11 @@ import { type ChainLimits, chainLimits } from './chain-limits.ts';
 import type { ChainWarning } from './chain-warnings.ts';
 import { firstSecret } from './cluster-secret-file.ts';
 import type { CaConfig } from './config.ts';
-import type { CaContext, CaFiles, Replacement, Revocation } from './create.ts';
+import type { CaContext, CaFiles, CaHistory, Revocation } from './create.ts';
 import { keyIdsOf } from './database-match.ts';
 import { openCaFiles } from './files.ts';
 import { issueLeaf, issueLeafAsync } from './issue.ts';
+import type { KeyHistory } from './issuers.ts';
 import { LEAF_PURPOSES, type LeafPolicy } from './leaf-policy.ts';
 
 export interface CertificateAuthority {
@@ -44,6 +45,8 @@ export interface CertificateAuthority {
     | undefined;
   /** The trust anchor's CRL, if any. */
   readonly rootList: RevocationList | undefined;
+  /** All that it has revoked, which after a partition may be more than `rootList` has. */
+  readonly rootRevoked: readonly RevokedEntry[];
   /** SHA-256 of the SubjectPublicKeyInfo of every key of this CA, unpadded base64url. */
   readonly spkiHashes: ReadonlySet<string>;
   /** Identifiers of those keys and of their parent's key, used to recognize the CA later. */
@@ -80,8 +83,8 @@ export interface SuccessorCa extends CertificateAuthority {
 export interface OpenedCa extends CertificateAuthority {
   /** Oldest first. */
   readonly successors: readonly SuccessorCa[];
-  /** Set if the CA's files no longer hold its first key. */
-  readonly replacement?: Replacement;
+  /** What it was built from. A built-in CA has none. */
+  readonly history?: KeyHistory;
   /** The keys that were added to the CA, as the database stores them (sealed-key.ts). */
   readonly sealedKeys?: readonly string[];
   /** For a built-in CA, which has no section in the config file: the profiles that select it. */
@@ -90,11 +93,16 @@ export interface OpenedCa extends CertificateAuthority {
 
 /** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
 export function openCa(config: CaConfig, caContext: CaContext): OpenedCa {
-  const { files, successors, replacement } = openCaFiles(config, caContext);
+  return buildCa(config, openCaFiles(config, caContext), caContext);
+}
+
+/** Builds a CA and its successors. */
+export function buildCa(config: CaConfig, history: KeyHistory, caContext: CaHistory): OpenedCa {
+  const { files, successors } = history;
   const secret = caContext.secret ?? firstSecret(files.issuer.key);
   return {
     ...buildAuthority(config, files, secret),
-    ...(replacement && { replacement }),
+    history,
     sealedKeys: caContext.later?.flatMap(({ key }) => key ?? []) ?? [],
     successors: successors.map(({ tag, sinceMs, files: own }) => {
       const id = `${config.id}.${tag}`;
@@ -137,6 +145,7 @@ export function buildAuthority(
       expiresMs: Math.min(...alternate.map(({ notAfterMs }) => notAfterMs)),
     },
     rootList,
+    rootRevoked: files.rootRevoked ?? [],
     spkiHashes,
     serialFingerprint: Buffer.from(hkdfExpand(serialSecret, 'fingerprint')).toString('hex', 0, 8),
     keyIds: keyIdsOf(all),

@@ -31,12 +31,12 @@ export interface ChainRecord {
 }
 
 /** A complete record, with the time at which its last part was added, and its sealed key. */
-export type StoredChain = ChainRecord & Omit<LaterFile, 'pem'>;
+export type StoredChain = ChainRecord & LaterFile;
 
 interface UnverifiedChain extends Omit<ChainRecord, 'certificates'> {
   /** Each is a `certificateId`. */
   readonly certificates: readonly string[];
-  readonly isSignedBy: (issuing: Certificate) => boolean;
+  readonly isSignedBy: (issuing: Pick<Certificate, 'spki'>) => boolean;
 }
 
 export const SIGNATURE_LABEL = 'AKAMU CA SIGNATURE';
@@ -64,8 +64,8 @@ export function readChainRecords(files: readonly LaterFile[]): readonly StoredCh
       return readableCertificates(file).map((one) => [certificateId(one), { one, atMs }] as const);
     }),
   );
-  const records = files.flatMap(({ pem, ...file }): StoredChain[] => {
-    const record = parseChainRecord(pem);
+  const records = files.flatMap((file): StoredChain[] => {
+    const record = parseChainRecord(file.pem);
     if (record === undefined) return [];
     const { number, delayMs, certificates, isSignedBy } = record;
     const parts = certificates.flatMap((id) => known.get(id) ?? []);
@@ -87,7 +87,11 @@ export function parseChainRecord(pem: string): UnverifiedChain | undefined {
   return { ...json, isSignedBy: (issuing) => isSignatureOf(issuing, content.der, signature.der) };
 }
 
-function isSignatureOf({ spki }: Certificate, content: Uint8Array, signature: Uint8Array): boolean {
+function isSignatureOf(
+  { spki }: Pick<Certificate, 'spki'>,
+  content: Uint8Array,
+  signature: Uint8Array,
+): boolean {
   const key = readPublicKey(spki);
   if (!key.ok) return false;
   const algorithm = readSignatureAlgorithm(signatureAlgorithmOf(key.value.kind).der, 'it');

@@ -13,6 +13,8 @@ export interface CaConfig extends KeyAccess, NameParts {
   readonly id: string;
   /** The issuing key: a file or a PKCS#11 URI. */
   readonly keyFile: string;
+  /** Later keys that operators put on each node. */
+  readonly nextKeyFiles?: readonly string[];
   /** PEM of the issuing certificate, followed by its chain. */
   readonly certFile: string;
   /** Default: `root-key.pem` beside `keyFile`. Read only to sign a new issuing certificate. */

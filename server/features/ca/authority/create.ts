@@ -2,6 +2,7 @@
 // Invariant: the certificate file is renamed into place last, so a CA exists completely or not at
 // all. An existing root is reused.
 
+import type { CaRecords } from '../../../../core/features/ca/records.ts';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
 import {
@@ -54,6 +55,11 @@ export interface CaContext extends CaHistory {
 export interface CaHistory {
   /** Certificates and CRLs signed for this CA since its files were created. */
   readonly later?: readonly LaterFile[];
+  readonly records?: CaRecords | undefined;
+  /** The files of other CAs, which may have CRLs of the same root. */
+  readonly crls?: readonly Pick<LaterFile, 'pem'>[];
+  /** The keys in `next_key_files`. */
+  readonly nextKeys?: readonly Signer[];
   /** The intermediate that the CA started with (replaced-key.ts). */
   readonly first?: KeyCopy | undefined;
   /** Opens the sealed keys. */
@@ -77,7 +83,7 @@ export interface LaterFile {
   readonly key?: string;
 }
 
-/** A CRL entry, and the CA certificate that it revokes. */
+/** A CRL entry, and the certificate in the current chain whose key it revokes. */
 export interface Revocation extends RevokedEntry {
   readonly certificate: Certificate;
 }
@@ -89,7 +95,9 @@ export interface CaFiles {
   readonly alternate?: Chain['alternate'];
   /** The root's CRL (see `rootCrlSigner`). */
   readonly rootList?: RevocationList | undefined;
-  /** Set if this key was revoked (revoked-key.ts). */
+  /** All that this root has revoked, which may be more than `rootList` has. */
+  readonly rootRevoked?: readonly RevokedEntry[];
+  /** Set if this key was revoked. */
   readonly revocation?: Revocation;
   /** Reasons why clients may reject issued certificates. */
   readonly warnings?: Chain['warnings'];

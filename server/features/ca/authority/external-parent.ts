@@ -65,7 +65,7 @@ export function nextRequest(
 
 /** The keys for which a certificate can be imported: pending ones, then the CA's. Throws CaError. */
 export function importableKeys(
-  { history, later = [], secret }: CaState,
+  { history, later = [], secret, nextKeys = [] }: CaState,
   { certificates }: CertFile,
 ): readonly Signer[] {
   const requests = later.filter(({ pem }) => fromPem(pem)[0]?.label === CSR_LABEL);
@@ -80,6 +80,7 @@ export function importableKeys(
   });
   return [
     ...pending,
+    ...nextKeys.filter((key) => isNewKey({ key }, history)),
     ...generationsOf(history)
       .map(({ issuer }) => issuer.key)
       .reverse(),

@@ -44,7 +44,7 @@ function openOrCreate(config: CaConfig, paths: CaPaths, caContext: CaContext): K
     if (files !== undefined) {
       const chain = [files.issuer.certificate, ...files.parents];
       requireSame(caContext.lineage, config.id, paths, chain);
-      const complete = withHistory(files, paths, caContext, caContext.nowMs);
+      const complete = withHistory(files, config, caContext, caContext.nowMs);
       const { issuer, parents } = latestGeneration(complete);
       // A later key is in the database, so it can be renewed only while the server runs.
       if (caContext.hasPeers || complete.successors.length > 0)

@@ -12,7 +12,6 @@ import {
 import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { authorityKeyIdentifier, certificatePolicies } from '../../../../io/pki/x509/extensions.ts';
 import { type Issuer, keyIdOf, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
-import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { alternateChain, leadsToOldRoot } from './chain.ts';
@@ -33,7 +32,7 @@ export function newRoot(
   { history, files, root: old }: Ceremony,
   config: CaConfig,
   caContext: CaContext,
-  { rootKey, key }: { readonly rootKey: Signer; readonly key: CaKey },
+  { rootKey, key }: { readonly rootKey: Signer; readonly key: Signer },
   heldRoots: readonly Certificate[] = [],
 ): Proposal {
   const previous = files.issuer.certificate;

@@ -45,6 +45,8 @@ export interface Proposal {
 export interface CaState {
   readonly history: KeyHistory;
   readonly secret: ClusterSecret;
+  /** The keys in `next_key_files`, which are never replicated. */
+  readonly nextKeys?: readonly Signer[];
   /** What was added since its files were created; undefined if no server is running. */
   readonly later: readonly LaterFile[] | undefined;
 }
@@ -81,13 +83,16 @@ export function verify(
  */
 export function filesToPublish(
   proposal: Proposal,
-  { history, later = [], secret }: CaState,
+  state: CaState,
   delayMs: number = PROPAGATION_MS,
 ): readonly NewFile[] {
+  const { history, later = [], secret } = state;
   const { key, certificates, lists } = proposal;
   const [issuing, ...parents] = certificates;
   const sealed =
-    isNewKey(proposal, history) && isInMemory(key) ? { key: sealKey(secret, key) } : {};
+    isNewKey(proposal, history) && !isLocalKey(key, state) && isInMemory(key)
+      ? { key: sealKey(secret, key) }
+      : {};
   const crls = lists.map((der) => ({ pem: toPem(CRL_LABEL, der) }));
   const records = readChainRecords(later);
   const changed = parents.filter(({ der }) =>
@@ -96,9 +101,14 @@ export function filesToPublish(
   const isPlain =
     records.length === 0 && delayMs === PROPAGATION_MS && needsNoRecord(proposal, history, changed);
   if (isPlain) return [...changed.map(fileOf), { ...fileOf(issuing), ...sealed }, ...crls];
-  const number = (records.at(-1)?.number ?? 0) + 1;
+  const current = history.records.chains.filter(({ isWithdrawn }) => !isWithdrawn);
+  const number = Math.max(0, ...current.map((chain) => chain.number)) + 1;
   const pem = signChainRecord({ number, certificates, delayMs }, key);
   return [{ pem, ...sealed }, ...parents.map(fileOf), ...crls, fileOf(issuing)];
+}
+
+export function isLocalKey({ publicKey }: Signer, { nextKeys = [] }: CaState): boolean {
+  return nextKeys.some((key) => key.publicKey.spkiHash === publicKey.spkiHash);
 }
 
 export function isNewKey({ key }: Pick<Proposal, 'key'>, history: KeyHistory): boolean {

@@ -4,6 +4,7 @@
 // unless it has one.
 // Never here: checking the result (proposal.ts).
 
+import { Hierarchy } from '../../../../core/features/ca/hierarchy.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
 import {
@@ -19,17 +20,19 @@ import type { RevokedEntry } from '../../../../io/pki/x509/crl.ts';
 import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { commonNamesOf, MAX_NAME_PART, withCommonName } from '../../../../io/pki/x509/name.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { crossSignedIntermediate, leadsToOldRoot, parentsOf } from './chain.ts';
 import { openKey } from './checks.ts';
 import { type CaConfig, CaError } from './config.ts';
 import { type CaContext, type CaFiles, lifetimeMs, rootAddresses } from './create.ts';
+import { keyHash } from './derive.ts';
 import { generationsOf, type KeyHistory, latestGeneration } from './issuers.ts';
 import { urlExtensions } from './leaf-policy.ts';
 import { type CaPlanParts, floorToSecond, positiveSerial } from './profile.ts';
 import type { Proposal } from './proposal.ts';
 import { extensionsOf, isOwnRoot, planRenewal, planSuccessor, URL_EXTENSIONS } from './reissue.ts';
-import { signRootCrl } from './root-list.ts';
+import { newestCrl, signRootCrl } from './root-list.ts';
 
 /** One intermediate of a CA, and its parent with the private key. */
 export interface Ceremony {
@@ -40,7 +43,7 @@ export interface Ceremony {
 }
 
 export interface RenewalOptions {
-  readonly newKey?: CaKey | undefined;
+  readonly newKey?: Signer | undefined;
   /** Renew the root certificate even if it is imported or outlasts the intermediate. */
   readonly renewsRoot?: boolean;
 }
@@ -138,13 +141,17 @@ export function renew(
   };
 }
 
-/** The root's next CRL as DER, with these entries added. */
+/** The root's next CRL as DER: all that it has revoked for any CA, and these entries. */
 export function signCrl(
-  { files, root }: Ceremony,
+  { history: { records, crls }, root }: Ceremony,
   nowMs: number,
   revoked: readonly RevokedEntry[] = [],
 ): Uint8Array {
-  return signRootCrl(root, nowMs, files.rootList, revoked);
+  const parent = keyHash(root.certificate);
+  const added = revoked.map((entry) => ({ ...entry, parent }));
+  const entries = new Hierarchy(records).revokedBy(parent, added);
+  const number = newestCrl(crls.get(parent) ?? [])?.number ?? 0n;
+  return signRootCrl(root, nowMs, { number, revoked: entries });
 }
 
 /** The name, serial number and validity of an intermediate for a new key. */

@@ -11,7 +11,7 @@ import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import { isSignedBy } from './chain.ts';
 import { parseCertificates } from './checks.ts';
-import { CaError, type CaPaths } from './config.ts';
+import { type CaConfig, CaError, type CaPaths, caPaths } from './config.ts';
 import type { CaFiles, CaHistory, KeyCopy } from './create.ts';
 import { buildKeyHistory, type KeyHistory } from './issuers.ts';
 import { sealKey, unsealKey } from './sealed-key.ts';
@@ -24,14 +24,16 @@ export function copyOf({ certificate, key }: Issuer, secret: ClusterSecret): Key
 /** All keys of a CA, whichever of them its files now hold. Throws CaError. */
 export function withHistory(
   files: CaFiles,
-  paths: CaPaths,
-  { later = [], first, secret }: CaHistory,
+  config: CaConfig,
+  history: CaHistory,
   nowMs: number,
 ): KeyHistory {
+  const { later = [], first, secret } = history;
+  const paths = caPaths(config);
   const { certificate: current, key: own } = files.issuer;
   const [original] = first === undefined ? [] : parseCertificates(first.pem);
   if (first === undefined || original === undefined || equalBytes(original.spki, current.spki)) {
-    return buildKeyHistory(files, later, { secret });
+    return buildKeyHistory(config.id, files, history);
   }
   const [parent] = files.parents;
   if (parent === undefined || !isSignedBy(original, parent)) {
@@ -49,7 +51,8 @@ export function withHistory(
   const next = later.some(({ pem }) => pem.includes(copy.pem)) ? undefined : copy;
   const base = { ...files, issuer: makeIssuer(key, original.der) };
   const all = next === undefined ? later : [...later, { ...next, atMs: nowMs }];
-  return { ...buildKeyHistory(base, all, { secret, own }), replacement: { first, next } };
+  const built = buildKeyHistory(config.id, base, { ...history, later: all }, own);
+  return { ...built, loaded: files, replacement: { first, next } };
 }
 
 function refusal(paths: CaPaths, reason: string): CaError {

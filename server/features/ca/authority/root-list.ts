@@ -24,7 +24,7 @@ export { CRL_LABEL };
 export function signRootCrl(
   root: Issuer,
   nowMs: number,
-  before?: RevocationList,
+  before?: Pick<RevocationList, 'number' | 'revoked'>,
   revoked: readonly RevokedEntry[] = [],
 ): Uint8Array {
   const seconds = BigInt(Math.floor(nowMs / 1000));
@@ -40,16 +40,6 @@ export function signRootCrl(
   });
 }
 
-/**
- * Whether a root CRL supersedes another. Entries are never removed, so the one with fewer was
- * signed without knowledge of the other, for example on a host whose server was down.
- */
-export function isNextCrl(list: RevocationList, before: RevocationList | undefined): boolean {
-  if (before === undefined) return true;
-  const more = list.revoked.length - before.revoked.length;
-  return more > 0 || (more === 0 && list.number > before.number);
-}
-
 /** This root's newest CRL in a PEM text. Anything else in the text is ignored. */
 export function findRootCrl(pem: string, root: Certificate): RevocationList | undefined {
   const lists = fromPem(pem).flatMap(({ label, der }) => {
@@ -60,5 +50,9 @@ export function findRootCrl(pem: string, root: Certificate): RevocationList | un
     });
     return reading.ok ? reading.value : [];
   });
-  return lists.sort((a, b) => (a.number < b.number ? 1 : -1))[0];
+  return newestCrl(lists);
+}
+
+export function newestCrl(lists: readonly RevocationList[]): RevocationList | undefined {
+  return lists.toSorted((a, b) => (a.number < b.number ? 1 : -1))[0];
 }

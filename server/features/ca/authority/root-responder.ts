@@ -38,7 +38,7 @@ const RETRY_MS = 60_000;
 
 /** A CA's root; undefined if it is unknown or is not the direct parent. */
 export function openRootAuthority(
-  { id, issuer, successors, rootPem, rootList }: OpenedCa,
+  { id, issuer, successors, rootPem, rootRevoked }: OpenedCa,
   keyFile: string,
   access: KeyAccess,
 ): RootAuthority | undefined {
@@ -55,7 +55,7 @@ export function openRootAuthority(
     const { serial, notBeforeMs: sinceMs, notAfterMs: expiresMs } = below;
     standings.set(serial, { status: 'good', sinceMs, expiresMs });
   }
-  for (const { serial, atMs, reason } of rootList?.revoked ?? []) {
+  for (const { serial, atMs, reason } of rootRevoked) {
     const expiresMs = standings.get(serial)?.expiresMs ?? certificate.notAfterMs;
     standings.set(serial, { status: { atMs, reason }, sinceMs: atMs, expiresMs });
   }

@@ -1,7 +1,7 @@
 // Checks a file before it is added to a CA, because it is then stored and replicated permanently.
 // Invariant: every PEM block is a certificate, CRL, CSR or chain record, and belongs to that CA.
 // Only the chain record for a new key cannot be verified yet, and is checked for its form.
-// Never here: which of the stored files take effect (issuers.ts).
+// Never here: which of the stored files take effect (derive.ts).
 
 import { CHAIN_LABEL } from '../../../../core/features/ca/files.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
@@ -15,6 +15,7 @@ import {
 import { isCrlSignedBy, parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { splitCsr } from '../../../../io/pki/x509/csr-parts.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import type { OpenedCa } from './ca.ts';
 import { isSignedBy } from './chain.ts';
 import {
@@ -34,7 +35,8 @@ interface Known {
   readonly certificates: readonly Certificate[];
   /** The certificates that the stored chain records name, including those still to come. */
   readonly announced: ReadonlySet<string>;
-  /** Whether the file comes with the private key for this public key. */
+  readonly localKeys: readonly Pick<Certificate, 'spki'>[];
+  /** Whether the file or `next_key_files` has the private key for this public key. */
   readonly hasKeyFor: (spki: Uint8Array) => boolean;
 }
 
@@ -44,13 +46,18 @@ export function uploadError(
   ca: OpenedCa,
   stored: readonly LaterFile[],
   secret: ClusterSecret,
+  nextKeys: readonly Signer[],
 ): string | undefined {
   const { pem, key } = file;
+  const localKeys = nextKeys.map(({ publicKey }) => publicKey);
   const known: Known = {
-    // The open CA lags behind the stored files by a second.
+    // A chain's certificates are stored one by one.
     certificates: [...chainsOf(ca), ...stored].flatMap(readableCertificates),
     announced: new Set(stored.flatMap((each) => parseChainRecord(each.pem)?.certificates ?? [])),
-    hasKeyFor: (spki) => key !== undefined && unsealKey(secret, { spki }, key) !== undefined,
+    hasKeyFor: (spki) =>
+      localKeys.some((each) => equalBytes(each.spki, spki)) ||
+      (key !== undefined && unsealKey(secret, { spki }, key) !== undefined),
+    localKeys,
   };
   const blocks = fromPem(pem);
   if (blocks.length === 0) return 'it is not in PEM format';
@@ -97,13 +104,14 @@ function certificateError(certificate: Certificate, known: Known): string | unde
 function chainRecordError(
   { pem, key }: NewFile,
   [, signature, ...rest]: readonly PemBlock[],
-  { certificates }: Known,
+  { certificates, localKeys }: Known,
 ): string | undefined {
   const record = parseChainRecord(pem);
   if (record === undefined || signature?.label !== SIGNATURE_LABEL || rest.length > 0) {
     return 'the chain record is malformed';
   }
-  if (key !== undefined || certificates.some(record.isSignedBy)) return undefined;
+  if (key !== undefined || [...certificates, ...localKeys].some(record.isSignedBy))
+    return undefined;
   return 'the chain record was not signed by a key of this CA';
 }
 

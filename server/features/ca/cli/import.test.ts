@@ -33,6 +33,7 @@ import { readCertFile, readKeyFile } from '../authority/checks.ts';
 import { firstSecret } from '../authority/cluster-secret-file.ts';
 import type { LaterFile } from '../authority/create.ts';
 import { importableKeys } from '../authority/external-parent.ts';
+import { buildKeyHistory } from '../authority/issuers.ts';
 import { planRenewal } from '../authority/reissue.ts';
 import { leafOf } from '../authority/testing/leaf.ts';
 import { rootMetadata } from '../held-roots.ts';
@@ -310,7 +311,7 @@ test('a pending key cannot be imported once the cluster secret has been rotated'
   await host.request(' --new-key', {});
   const { issuer } = await host.latest();
   const [history, secret] = [
-    { files: { issuer, parents: [] }, successors: [] },
+    buildKeyHistory('default', { issuer, parents: [] }, {}),
     firstSecret(issuer.key),
   ];
   const state = { history, secret, later: await host.later() };
@@ -326,7 +327,7 @@ test('a key that was replaced is not moved to a token, whether or not the server
     await host.start();
     await host.succeeds(`renew --root-key @root.key --new-key${delay}`);
     host.keyUri = `pkcs11:object=issuing?module-path=${host.pki.path('none.so')}`;
-    await host.refuses('token --import @ca/key.pem', /outside the token.* second \[\[ca]]/);
+    await host.refuses('token --import @ca/key.pem', /outside the token.* next_key_files/);
     await host.stop();
     await host.refuses('token --import @ca/key.pem', /outside the token/);
   }

@@ -22,6 +22,7 @@ import { type Proposal, verify } from '../authority/proposal.ts';
 import { requireUnrevoked } from '../authority/revoked-key.ts';
 import { sealKey } from '../authority/sealed-key.ts';
 import {
+  announceReplication,
   type CaCommand,
   type CaSession,
   type Installed,
@@ -71,6 +72,8 @@ async function request(session: CaSession): Promise<string> {
   }
   const key = newIntermediateKey(session);
   const pem = nextRequest(history, ca, caContext, key);
+  if (ca.nextKeyFiles?.length || !isInMemory(key)) return pem;
+  announceReplication(session);
   // The signed certificate may come back weeks later, and to another node.
   await publish(session, [{ pem, key: sealKey(secret, key) }]);
   return pem;
@@ -112,7 +115,7 @@ function givenKey({ ca, values }: CaCommand): readonly Signer[] {
   if (path === undefined) return [];
   const key = openKey('--key', path, ca) ?? notFound(path);
   if (isInMemory(key)) return [key];
-  throw new CaError('--key must be a file; give a key in a token its own [[ca]] instead');
+  throw new CaError('--key must be a file; add a key in a token to next_key_files instead');
 }
 
 function warnOfName({ history, context }: CaSession, { certificates: [own] }: Proposal): void {

@@ -25,7 +25,6 @@ import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { peekCaFiles } from '../authorities.ts';
 import { readChainRecords } from '../authority/chain-record.ts';
 import {
   parseCertificates as certificatesInPem,
@@ -36,6 +35,7 @@ import { firstSecret, readSecretFile, writeSecretFile } from '../authority/clust
 import { caPaths } from '../authority/config.ts';
 import { createCa, creationInProgress } from '../authority/create.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
+import { peekStoredCas } from '../stored.ts';
 import { type CaCommand, laterFiles, selectCa } from './session.ts';
 
 export async function encryptKeys(values: OptionValues, context: Context): Promise<void> {
@@ -46,7 +46,7 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
   // The new password is tried too, so that an interrupted run can be repeated.
   const oldFile = textOption(values, 'old-password-file');
   const old = oldFile === undefined ? [] : [{ ...ca, keyPasswordFile: oldFile }];
-  const files = [ca.keyFile, caPaths(ca).rootKey].filter(
+  const files = [ca.keyFile, ...(ca.nextKeyFiles ?? []), caPaths(ca).rootKey].filter(
     (file) => !isTokenUri(file) && existsSync(file),
   );
   if (files.length === 0) {
@@ -62,6 +62,8 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
   for (const [index, file] of files.entries()) {
     // Replacing a symbolic link would leave the unencrypted key behind.
     write(file, () => replaceFile(realpathSync(file), texts[index]!));
+    // Confirms that the server will be able to open it.
+    loadKeyFile(file, { ...ca, requireEncryptedKey: true });
     context.print(`encrypted ${file}\n`);
   }
   if (secret !== undefined) {
@@ -83,9 +85,19 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
   const { ca } = command;
   const paths = caPaths(ca);
   const isRoot = values.has('root');
-  const [uri, certFile] = isRoot ? [paths.rootKey, paths.rootCert] : [paths.key, paths.cert];
+  const next = isRoot || values.has('new-ca') ? undefined : ca.nextKeyFiles?.at(-1);
+  const isNext = values.has('next');
+  if (isNext && next === undefined) {
+    throw new UsageError(
+      '--next needs an entry in next_key_files, and excludes --root and --new-ca',
+    );
+  }
+  const [setting, uri, certFile] = isRoot
+    ? ['root_key_file', paths.rootKey, paths.rootCert]
+    : isNext
+      ? ['the last of next_key_files', next!]
+      : ['key_file', paths.key, paths.cert];
   if (!isTokenUri(uri)) {
-    const setting = isRoot ? 'root_key_file' : 'key_file';
     throw new OperatorError(`${setting} of CA ${ca.id} is a file; set it to a pkcs11: URI first`);
   }
   if (values.has('new-ca')) return createWithTokenKey(command);
@@ -95,8 +107,10 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     return;
   }
   const key = loadWithAny(file, [ca]);
-  const certificates = readCertFile('certificate file', certFile)?.certificates;
-  if (certificates !== undefined) matchIssuer(key, certificates, file, certFile);
+  const certificates = certFile
+    ? readCertFile('certificate file', certFile)?.certificates
+    : undefined;
+  if (certificates !== undefined) matchIssuer(key, certificates, file, certFile!);
   if (certificates !== undefined && !isRoot) {
     await refuseReplaced(command, key, file);
     withKeyName(uri, () => refuseLostSeed(command, key, file));
@@ -113,7 +127,7 @@ async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Pro
   const { config, ca } = command;
   const later =
     (await laterFiles(command)) ??
-    (await peekCaFiles(config.database)).filter((each) => each.ca === ca.id);
+    (await peekStoredCas(config.database)).files.filter((each) => each.ca === ca.id);
   const plain = later.map((each) => ({ ...each, certificates: certificatesInPem(each.pem) }));
   const newest = [...plain, ...readChainRecords(later)]
     .filter((each) => each.key !== undefined)
@@ -124,8 +138,7 @@ async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Pro
   throw new OperatorError(
     `CA ${ca.id} has replaced the key in ${file}, and the new key would keep signing from the ` +
       'database, outside the token. Nothing was copied. Set key_file back to that file, add a ' +
-      'second [[ca]] with a new key in the token, make it the default, and retire this one ' +
-      'with require_profile = true',
+      'pkcs11: URI to next_key_files, and run akamu ca renew --new-key',
   );
 }
 

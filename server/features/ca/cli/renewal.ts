@@ -9,6 +9,7 @@ import {
   formatSubject,
   isSelfIssued,
 } from '../../../../io/pki/x509/certificate.ts';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
@@ -21,7 +22,6 @@ import { readableCertificates } from '../authority/chain-record.ts';
 import { readCertFile } from '../authority/checks.ts';
 import { CaError, caPaths } from '../authority/config.ts';
 import type { CaFiles } from '../authority/create.ts';
-import { loadIfPresent } from '../authority/files.ts';
 import { generationsOf, latestGeneration } from '../authority/issuers.ts';
 import { newRoot, requireSwitched, switchRoot } from '../authority/new-root.ts';
 import { beginCeremony, type Ceremony, renew, signCrl } from '../authority/renewal.ts';
@@ -30,6 +30,7 @@ import { CRL_LABEL } from '../authority/root-list.ts';
 import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
 import { parseReason } from './reason.ts';
 import { SERIAL_DIGITS, serialOf } from './serial.ts';
+import { confirmCrl } from './server-state.ts';
 import {
   type CaSession,
   canReplicate,
@@ -101,9 +102,10 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
   const details = (await fetchCas(session.config)).find(({ id }) => id === ca.id);
   if (details !== undefined) refuseExposedSuccessor(details, listed);
   const revoked = listed.map((each) => ({ serial: each, atMs: caContext.nowMs, reason }));
-  await publish(session, [{ pem: toPem(CRL_LABEL, signCrl(ceremony, caContext.nowMs, revoked)) }]);
-  const before = ceremony.files.rootList?.revoked ?? [];
-  const serials = [...new Set([...before, ...revoked].map((entry) => entry.serial))];
+  const crl = signCrl(ceremony, caContext.nowMs, revoked);
+  await publish(session, [{ pem: toPem(CRL_LABEL, crl) }]);
+  await confirmCrl(session, ceremony.root.certificate, crl);
+  const serials = parseCrl(crl).revoked.map((entry) => entry.serial);
   show(values, context, { ca: ca.id, revoked: serials }, (answer) => {
     const what = answer.revoked.length === 0 ? 'none' : answer.revoked.join(', ');
     const message = `published a new root CRL for CA ${answer.ca}; revoked: ${what}`;
@@ -208,10 +210,10 @@ function updateRootFile({ ca, context }: CaSession, root: Certificate): void {
 
 /** All known certificates that this root has issued for the CA. */
 function certificatesUnder(
-  { ca, later = [] }: CaSession,
+  { history, later = [] }: CaSession,
   { root }: Ceremony,
 ): readonly Certificate[] {
-  const first = loadIfPresent(caPaths(ca))!.issuer.certificate;
+  const first = history.loaded.issuer.certificate;
   const all = [first, ...later.flatMap(readableCertificates)];
   return all.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
 }

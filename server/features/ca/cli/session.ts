@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { MAX_CA_FILE_LENGTH } from '../../../../core/features/ca/files.ts';
 import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
+import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { formatDuration } from '../../../../core/lib/time.ts';
 import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -12,7 +13,7 @@ import { keyName } from '../../../../io/pki/signer/key-name.ts';
 import { createSigner } from '../../../../io/pki/signer/open.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
-import { type CaKey, generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
+import { generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { StoreError } from '../../../../io/store/store.ts';
@@ -22,31 +23,35 @@ import { paragraphs } from '../../../cli/layout.ts';
 import { findServer, warn } from '../../../cli/server-command.ts';
 import { implausibleClockError } from '../../../host/build-date.ts';
 import { hostOf } from '../addresses.ts';
-import { certifiedUrl, peekCaFiles, plainConfig } from '../authorities.ts';
+import { certifiedUrl, plainConfig } from '../authorities.ts';
 import { saveCertificates, saveKey } from '../authority/cert-file.ts';
 import { rootCrlSigner } from '../authority/chain.ts';
 import { newChainWarnings } from '../authority/chain-warnings.ts';
 import { openKey } from '../authority/checks.ts';
 import { firstSecret } from '../authority/cluster-secret-file.ts';
 import { type CaConfig, CaError, caPaths } from '../authority/config.ts';
-import type { CaContext, LaterFile } from '../authority/create.ts';
+import type { CaContext, CaFiles, CaHistory, LaterFile } from '../authority/create.ts';
 import { loadIfPresent } from '../authority/files.ts';
 import { buildKeyHistory, latestGeneration } from '../authority/issuers.ts';
 import {
   type CaState,
   filesToPublish,
+  isLocalKey,
   isNewKey,
   type NewFile,
   type Proposal,
   verify,
 } from '../authority/proposal.ts';
-import { withRevocations } from '../authority/revoked-key.ts';
 import { CRL_LABEL } from '../authority/root-list.ts';
 import { tryLeaves } from '../authority/trial-leaves.ts';
 import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';
 import { weakerProtection } from '../key-protection.ts';
+import { tryNextKey } from '../next-keys.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
+import { peekStoredCas } from '../stored.ts';
+import { waitingText } from '../warnings.ts';
+import { confirmChain, fetchState, requireLoadedKey } from './server-state.ts';
 
 /** One command's view of a CA's settings. */
 export interface CaCommand {
@@ -67,11 +72,14 @@ export interface Installed {
   readonly hasNewKey: boolean;
   /** For a new key: how long until it issues. */
   readonly delayMs?: number;
+  /** For a key in `next_key_files`: the URLs of the nodes that are not known to have it yet. */
+  readonly waitsFor?: readonly string[];
   /** The file that it was written to, if it was not published. */
   readonly file?: string;
 }
 
 const MAX_DELAY_SECS = 30 * 86_400;
+const LACKS_KEY = 'this host lacks a key of this CA; put it in place and list it in next_key_files';
 
 export async function selectCa(values: OptionValues, context: Context): Promise<CaCommand> {
   const config = await findServer(values, context);
@@ -93,13 +101,20 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   }
   const later = await laterFiles(command);
   const secret = hostSecret(command.config) ?? firstSecret(files.issuer.key);
-  const history = buildKeyHistory(files, later ?? [], { secret });
+  const { id } = command.ca;
   if (later === undefined) {
-    const stored = await storedFiles(command);
-    return { ...command, later, secret, history: withRevocations(history, files, stored) };
+    // Only the key in `key_file` can be changed now, but every stored revocation applies to it.
+    const stored = await storedHistory(command, secret);
+    const { records } = buildKeyHistory(id, files, stored);
+    const history = buildKeyHistory(id, files, { ...stored, records, later: [] });
+    return { ...command, later, secret, history };
   }
   await requireCurrentSecret(command.config, secret);
-  return { ...command, later, secret, history };
+  const state = await fetchState(command);
+  const own = { later, secret, nextKeys: openNextKeys(command) };
+  const crls = state?.crls.map((pem) => ({ pem })) ?? [];
+  const history = buildKeyHistory(id, files, { ...own, records: state?.records, crls });
+  return { ...command, ...own, history };
 }
 
 /** Opens the key at `location`, or generates one there. `label` names the setting or option. */
@@ -117,18 +132,52 @@ export function keyAt(
   return key;
 }
 
-/** Generates the next intermediate key, once it is clear that the cluster can use one. */
-export function newIntermediateKey(session: CaSession): CaKey {
-  requireSuccessors(session);
-  return generateCaKey(session.ca.keyType, session.caContext.random);
+/** The next intermediate key: the last of `next_key_files`, or else a new one to replicate. */
+export function newIntermediateKey(session: CaSession): Signer {
+  const { ca, history, nextKeys = [] } = session;
+  const { nextKeyFiles = [] } = ca;
+  const location = nextKeyFiles.at(-1);
+  requireSuccessors(session, location !== undefined);
+  if (location === undefined) return generateCaKey(ca.keyType, session.caContext.random);
+  const found = openKey('next_key_files', location, ca);
+  const lacking = history.missing.filter(({ local }) => local).length;
+  // The location may be meant for a key that was generated on another node.
+  if (found === undefined && nextKeyFiles.length - nextKeys.length <= lacking) {
+    throw new CaError(`${LACKS_KEY}, or add one more entry there for a new key`);
+  }
+  const key = found ?? keyAt(session, 'next_key_files', location);
+  if (
+    history.records.issuers.every((issuer) => issuer.key !== key.publicKey.spkiHash) &&
+    isNewKey({ key }, history)
+  )
+    return key;
+  throw new CaError(
+    `this CA has used the key ${keyName(location)} already; add another entry to the end of ` +
+      'next_key_files, and run akamu reload',
+  );
+}
+
+/** Says what is about to happen to a key that is not in `next_key_files`. */
+export function announceReplication({ context }: CaCommand): void {
+  const note =
+    'note: the new key will be stored in the database, encrypted, and replicated to every node. ' +
+    'To distribute keys yourself, set next_key_files (see docs/rollover.md).';
+  context.stderr(paragraphs(note));
 }
 
 /** Verifies a change, then publishes it, or saves it to a file. */
 export async function install(session: CaSession, proposal: Proposal): Promise<Installed> {
   const { config, ca, history, later, values, context, caContext } = session;
   const hasNewKey = isNewKey(proposal, history);
-  const delayMs = delayIn(values, hasNewKey);
-  if (hasNewKey) requireSuccessors(session);
+  // The command may have generated one since the session began.
+  const state = { ...session, nextKeys: hasNewKey ? openNextKeys(session) : [] };
+  const isLocal = isLocalKey(proposal.key, state);
+  const delayMs = delayIn(values, hasNewKey) ?? (isLocal ? 0 : PROPAGATION_MS);
+  if (hasNewKey) requireSuccessors(session, isLocal);
+  else if (history.missing.some(({ untilMs }) => !Number.isFinite(untilMs))) {
+    if (later !== undefined) throw new CaError(LACKS_KEY);
+    warn(context, 'a later key has replaced this one; to renew that key, start the server first');
+  }
   const next = verify(proposal, history, caContext.nowMs);
   const url = certifiedUrl(config, ca.id);
   const ownName = url === undefined ? undefined : hostOf(url);
@@ -151,15 +200,18 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   )) {
     warn(context, `${message}; ${fix}`);
   }
-  const weaker = hasNewKey && weakerProtection(config.ca, ca.id, session.secret);
+  const weaker = hasNewKey && !isLocal && weakerProtection(config.ca, ca.id, session.secret);
   if (weaker) warn(context, `${weaker.message}; ${weaker.fix}`);
   const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
   const output = textOption(values, 'output');
   if (later !== undefined && output === undefined) {
-    await publish(session, filesToPublish(proposal, session, delayMs));
+    if (isLocal) await requireLoadedKey(session, proposal.key);
+    else if (hasNewKey) announceReplication(session);
+    await publish(session, filesToPublish(proposal, state, delayMs));
+    const waitsFor = await confirmChain(session, next);
     // A new key takes over from a revoked one at once.
     const waitMs = latestGeneration(history).revocation ? 0 : delayMs;
-    return { ...installed, ...(hasNewKey && { delayMs: waitMs }) };
+    return { ...installed, ...(hasNewKey && { delayMs: waitMs }), ...(isLocal && { waitsFor }) };
   }
   if (later !== undefined && (hasNewKey || history.successors.length > 0)) {
     throw new CaError('--output only works for the key in key_file; omit it');
@@ -170,7 +222,20 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
     proposal.lists.length === 0 && rootList && signer && isCrlSignedBy(rootList, signer);
   const file = output ?? ca.certFile;
   saveChain(file, isKept ? { ...proposal, lists: [rootList.der] } : proposal);
+  if (output === undefined) await confirmSaved(session, next);
   return { ...installed, file };
+}
+
+/** Opens the CA as the server will. Throws if that does not use the new certificate. */
+async function confirmSaved(session: CaSession, { issuer }: CaFiles): Promise<void> {
+  const { ca, secret } = session;
+  const stored = await storedHistory(session, secret);
+  const { certificate } = buildKeyHistory(ca.id, loadIfPresent(caPaths(ca))!, stored).files.issuer;
+  if (equalBytes(certificate.der, issuer.certificate.der)) return;
+  throw new CaError(
+    `${ca.certFile} was updated, but the server will keep using a certificate from its database, ` +
+      `which is valid until ${formatDate(certificate.notAfterMs)}`,
+  );
 }
 
 /** Writes a chain in the form of `cert_file`. */
@@ -202,27 +267,30 @@ export function canReplicate({ pem, key = '' }: NewFile): boolean {
   return pem.length + key.length <= MAX_CA_FILE_LENGTH;
 }
 
-export function installedText({ ca, notAfterMs, hasNewKey, delayMs, file }: Installed): string {
+export function installedText({
+  ca,
+  notAfterMs,
+  hasNewKey,
+  delayMs,
+  waitsFor = [],
+  file,
+}: Installed): string {
   const what = `${hasNewKey ? 'a new key and ' : ''}a new intermediate certificate`;
   const when = delayMs ? `in ${formatDuration(delayMs)}` : 'shortly';
   const next =
     file === undefined
       ? `all nodes will start using it ${when}`
       : `saved to ${file}: use it as cert_file on every node, then start them`;
-  return paragraphs(`CA ${ca} has ${what}, valid until ${formatDate(notAfterMs)}`, next);
+  const summary = `CA ${ca} has ${what}, valid until ${formatDate(notAfterMs)}`;
+  if (waitsFor.length === 0) return paragraphs(summary, next);
+  return paragraphs(summary, waitingText(waitsFor), 'akamu ca show lists the nodes that remain');
 }
 
-/** A new key replicates through the database and has its own CRL, which must be served somewhere. */
-function requireSuccessors({ config, ca, later, history, secret }: CaSession): void {
+/** A new key has its own CRL, which must be served somewhere. */
+function requireSuccessors(session: CaSession, isLocal: boolean): void {
+  const { ca, later } = session;
   if (later === undefined) throw new CaError('a new key needs a running server; start it first');
-  if (!isInMemory(history.files.issuer.key)) {
-    throw new CaError(
-      'key_file is in a token, but a new key would be stored in the database; add a second ' +
-        '[[ca]] with a new key in the token instead (see docs/rollover.md)',
-    );
-  }
-  const weaker = weakerProtection(config.ca, ca.id, secret);
-  if (weaker?.isPlain) throw new CaError(`${weaker.message}; first ${weaker.fix}`);
+  if (!isLocal) requireReplicable(session);
   if (ca.crlUrl === undefined || ca.successorAddresses?.('').crlUrl !== undefined) return;
   throw new CaError(
     'crl_url points to another server, which would need a second CRL for the new key; keep the ' +
@@ -230,9 +298,31 @@ function requireSuccessors({ config, ca, later, history, secret }: CaSession): v
   );
 }
 
-function delayIn(values: OptionValues, hasNewKey: boolean): number {
+function requireReplicable({ config, ca, history, secret }: CaSession): void {
+  const obstacle =
+    (config.server.forbidKeyReplication && 'forbid_key_replication is set') ||
+    (!isInMemory(history.files.issuer.key) && 'key_file is in a token') ||
+    (ca.nextKeyFiles?.length && 'this CA uses next_key_files');
+  if (obstacle) {
+    throw new CaError(
+      `${obstacle}, but the new key would be stored in the database; add a file or pkcs11: URI ` +
+        'for it to next_key_files, and run akamu reload (see docs/rollover.md)',
+    );
+  }
+  const weaker = weakerProtection(config.ca, ca.id, secret);
+  if (weaker?.isPlain) throw new CaError(`${weaker.message}; first ${weaker.fix}`);
+}
+
+/** A key that does not open must not stop a revocation. */
+function openNextKeys({ ca, context }: CaCommand): readonly Signer[] {
+  return (ca.nextKeyFiles ?? []).flatMap((location) => {
+    return tryNextKey(location, ca, (reason) => warn(context, reason)) ?? [];
+  });
+}
+
+function delayIn(values: OptionValues, hasNewKey: boolean): number | undefined {
   const text = textOption(values, 'delay');
-  if (text === undefined) return PROPAGATION_MS;
+  if (text === undefined) return undefined;
   if (!hasNewKey) throw new CaError('--delay only applies to a new key; omit it');
   if (/^\d+$/.test(text) && Number(text) <= MAX_DELAY_SECS) return Number(text) * 1000;
   throw new CaError(`--delay must be a number of seconds from 0 to ${MAX_DELAY_SECS}`);
@@ -270,13 +360,17 @@ export async function heldRoots({ config, context }: CaCommand): Promise<readonl
 }
 
 /** Root CRLs replicate through the database, so `cert_file` may not show that a key was revoked. */
-async function storedFiles({ config, ca, context }: CaCommand): Promise<readonly LaterFile[]> {
+async function storedHistory(
+  { config, ca, context }: CaCommand,
+  secret: ClusterSecret,
+): Promise<CaHistory> {
   try {
-    return (await peekCaFiles(config.database)).filter((file) => file.ca === ca.id);
+    const { files, records } = await peekStoredCas(config.database);
+    return { later: files.filter((file) => file.ca === ca.id), crls: files, records, secret };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     warn(context, `cannot check whether the key was revoked: ${error.message}`);
-    return [];
+    return { secret };
   }
 }
 

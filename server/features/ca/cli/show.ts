@@ -5,6 +5,7 @@ import { DAY_MS, pluralize } from '../../../../core/lib/time.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { paragraphs } from '../../../cli/layout.ts';
 import { formatDetails } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from '../queries.ts';
@@ -52,7 +53,8 @@ function caText(ca: CaDetails, nowMs: number): string {
     const title = `${state === 'next' ? 'Next' : 'Previous'} key (${id})${revokedMark(isRevoked)}`;
     return `${title}\n${certificateText(certificate, nowMs, crlUrl)}`;
   });
-  const parts = [head, ...chain, ...others, exposedKeysText(ca, nowMs)];
+  const warnings = (ca.warnings ?? []).map((warning) => paragraphs(`warning: ${warning}`));
+  const parts = [head, ...chain, ...others, ...warnings, exposedKeysText(ca, nowMs)];
   return parts.filter((part) => part !== '').join('\n');
 }
 

@@ -60,6 +60,20 @@ const CA = {
       'for a key in an HSM. If neither the key nor cert_file exists, Akamu creates both.',
     breaks: 'All nodes need the same key.',
   },
+  next_key_files: {
+    type: 'texts',
+    scope: 'node',
+    reloadable: true,
+    format: 'key-location',
+    min: 0,
+    max: 64,
+    default: [],
+    example: ['data/ca/key-2.pem'],
+    doc:
+      'Keys that follow key_file, oldest first: files or pkcs11: URIs. `akamu ca renew --new-key` ' +
+      'uses the last one instead of replicating a key. It takes over once every node has it.',
+    breaks: 'Keep earlier keys in the list, because they sign their own CRLs.',
+  },
   key_password_file: {
     type: 'text',
     scope: 'node',
@@ -270,6 +284,15 @@ const SERVER = {
       'Where this node keeps the cluster secret. Default: cluster-secret.pem next to the CA key. ' +
       'Set it if that directory is read-only.',
   },
+  forbid_key_replication: {
+    type: 'flag',
+    scope: 'cluster',
+    reloadable: true,
+    default: false,
+    doc:
+      'Never replicate a CA key, even encrypted. New keys must then be in next_key_files on every ' +
+      'node. Invitations and backups still contain key files.',
+  },
 } satisfies SettingTable;
 
 export interface CaConfig extends Values<typeof CA> {}
@@ -320,11 +343,11 @@ function complete(config: Config): Config {
 
 function reloadedCa(current: Config, own: CaConfig, loaded: Config): CaConfig {
   const next = loaded.ca.find(({ id }) => id === own.id);
-  const { caaIdentities } = next ?? own;
+  const { caaIdentities, nextKeyFiles } = next ?? own;
   if (next?.isDefault === own.isDefault) {
-    return { ...own, caaIdentities, requireProfile: next.requireProfile };
+    return { ...own, caaIdentities, nextKeyFiles, requireProfile: next.requireProfile };
   }
   // It keeps its role until a restart, and must not open up because its profiles are gone.
   const requireProfile = issuesWithoutProfile(current, own) ? own.requireProfile : true;
-  return { ...own, caaIdentities, requireProfile };
+  return { ...own, caaIdentities, nextKeyFiles, requireProfile };
 }

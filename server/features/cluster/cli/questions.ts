@@ -37,6 +37,11 @@ export const CLUSTER_QUESTION: Question<boolean> = {
   },
 };
 
+export const KEY_REPLICATION_QUESTION: Question<boolean> = {
+  ...CLUSTER_QUESTION,
+  text: 'Forbid replicating CA keys between nodes? When you replace a key, you then copy\nthe new one to each node yourself.',
+};
+
 /** `name` is this machine's, which is no default for a cluster: clients must outlive the machine. */
 export function hostQuestion(name: string, isCluster: boolean = false): Question<string> {
   const advice = isCluster

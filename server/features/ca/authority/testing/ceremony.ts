@@ -42,6 +42,6 @@ function begin(config: CaConfig, caContext: CaContext) {
   const paths = caPaths(config);
   const files = loadIfPresent(paths)!;
   const secret: ClusterSecret = caContext.secret ?? firstSecret(files.issuer.key);
-  const history = buildKeyHistory(files, caContext.later ?? [], { secret });
+  const history = buildKeyHistory(config.id, files, { ...caContext, secret });
   return { secret, ceremony: beginCeremony(config, history, paths.rootKey) };
 }

@@ -1,0 +1,90 @@
+// Reads a CA's state from the running server, before a change and again after it.
+// Invariant: a command reports success only once the server has applied its change.
+
+import { unlistedSerials } from '../../../../core/features/ca/hierarchy.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import type { Signer } from '../../../../io/pki/x509/signer.ts';
+import type { Infer } from '../../../api/schema.ts';
+import type { AdminServer } from '../../../cli/admin-client.ts';
+import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
+import { warn } from '../../../cli/server-command.ts';
+import type { CA_STATE } from '../api/schemas.ts';
+import { certificateId } from '../authority/chain-record.ts';
+import { CaError } from '../authority/config.ts';
+import type { CaFiles } from '../authority/create.ts';
+import { keyHash } from '../authority/derive.ts';
+
+type ServerState = Infer<typeof CA_STATE>;
+
+interface Target {
+  readonly config: AdminServer;
+  readonly ca: { readonly id: string };
+  readonly context: Context;
+}
+
+/** Undefined if the server still runs an earlier release. */
+export async function fetchState({ config, ca }: Target): Promise<ServerState | undefined> {
+  try {
+    return await callRoute(config, 'GET /admin/ca/{ca}/state', { ca: ca.id }, 'records');
+  } catch (error) {
+    if (error instanceof AdminFailure && error.status === 404) return undefined;
+    throw error;
+  }
+}
+
+/** Throws unless the server has this key from its `next_key_files`. */
+export async function requireLoadedKey(target: Target, { publicKey }: Signer): Promise<void> {
+  if ((await fetchState(target))?.nextKeys.includes(publicKey.spkiHash)) return;
+  throw new CaError(
+    'the server has not loaded the new key from next_key_files; run akamu reload, check its log, ' +
+      'and run this command again',
+  );
+}
+
+/** Throws unless the CA's newest key has this chain. Returns the nodes that still lack that key. */
+export async function confirmChain(
+  target: Target,
+  { issuer, parents }: CaFiles,
+): Promise<readonly string[]> {
+  const newest = (await stateAfter(target))?.newest;
+  if (newest === undefined) return [];
+  const root = keyHash(parents.at(-1) ?? issuer.certificate);
+  if (newest.certificate !== certificateId(issuer.certificate) || newest.root !== root) {
+    throw new CaError(
+      'the change was stored, but the server does not use it: another change takes precedence, ' +
+        'or the server has other CA files; check akamu ca show, then run this command again',
+    );
+  }
+  if (!newest.isRevoked) return newest.waitsFor;
+  throw new CaError('the change was stored, but its chain is revoked; check akamu ca show');
+}
+
+/** Throws unless the server has all entries of this CRL, and knows of no others. */
+export async function confirmCrl(
+  target: Target,
+  root: Certificate,
+  der: Uint8Array,
+): Promise<void> {
+  const state = await stateAfter(target);
+  if (state === undefined) return;
+  const crl = parseCrl(der);
+  const revoked = state.records.revocations.filter(({ parent }) => parent === keyHash(root));
+  if (unlistedSerials(crl.revoked, { revoked }).length > 0) {
+    throw new CaError('the CRL was stored, but the server has not applied it; check its log');
+  }
+  const unlisted = unlistedSerials(revoked, crl);
+  if (unlisted.length === 0) return;
+  throw new CaError(
+    `the CRL was stored, but it lacks ${unlisted.join(', ')}, which was revoked in the meantime; ` +
+      'run akamu ca root-list again',
+  );
+}
+
+async function stateAfter(target: Target): Promise<ServerState | undefined> {
+  const state = await fetchState(target);
+  if (state !== undefined) return state;
+  warn(target.context, 'the server runs an earlier release, so the change cannot be confirmed');
+  return undefined;
+}
