@@ -72,6 +72,7 @@ export class Faults {
       else machine.clockTurned();
       if (!this.#world.isRetired(machine.index)) machine.mayRun = true;
       this.#endClone(machine);
+      if (machine.peerList === 'one') machine.reload(machine.policy);
       this.#world.application.heal(machine, this.#world.options);
       if (!machine.isUp) this.#world.startLater(machine.index, 0);
     }
@@ -180,6 +181,7 @@ export class Faults {
       case 'reload':
         machine.reload(
           this.#world.application.reloaded(machine, decision.policy, this.#world.options),
+          decision.peers,
         );
     }
   }

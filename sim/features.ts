@@ -6,7 +6,7 @@ import { APPLICATION } from './akamu/application.ts';
 import type { CheckerFactory } from './check/checker.ts';
 import type { MarkName } from './check/marks.ts';
 import { clients } from './features/acme/client/client.ts';
-import { planClients } from './features/acme/client/plan.ts';
+import { planClients, planInvalid } from './features/acme/client/plan.ts';
 import { ACME } from './features/acme/feature.ts';
 import { planGrants } from './features/acme/grants.ts';
 import { planManual } from './features/acme/manual.ts';
@@ -23,6 +23,7 @@ import { planAccounts, planLogins } from './features/operators/accounts.ts';
 import { OPERATORS } from './features/operators/feature.ts';
 import { REVOCATION } from './features/revocation/feature.ts';
 import { planJobs } from './features/revocation/jobs.ts';
+import { planLookups } from './features/revocation/lookups.ts';
 import { planRecalls } from './features/revocation/recalls.ts';
 import { REPLICATION_CHECKERS } from './invariant/all.ts';
 import { planDestruction } from './plan/destruction.ts';
@@ -67,6 +68,8 @@ export const PLANNERS: readonly Planner[] = [
   planDestruction,
   planGrants,
   planManual,
+  planLookups,
+  planInvalid,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

@@ -17,7 +17,7 @@ export interface Focus {
 const DAY_SECS = 86_400;
 const CLUSTER: Swarm = { nodes: [3, 3, 4, 5] };
 /** For a focus that is costly for other reasons. */
-const LIGHT: Swarm = { safetySecs: [300], clients: [2, 4], gossipIntervalMs: [1000, 2000, 5000] };
+const LIGHT: Swarm = { safetySecs: [150], clients: [3, 4], gossipIntervalMs: [2000, 5000] };
 
 const MIXED: Focus = { name: 'mixed faults', swarm: {} };
 
@@ -26,9 +26,9 @@ const GC: Focus = {
   name: 'tombstone GC',
   swarm: {
     nodes: [2, 3, 3, 4],
-    safetySecs: [600],
+    safetySecs: [480],
     clients: [2, 4],
-    flowsPerHour: [60, 240],
+    flowsPerHour: [120, 240],
     operatorsPerHour: [120],
     gossipIntervalMs: [2000, 5000],
     pageRecords: [1000, 3, 2],
@@ -51,7 +51,9 @@ const DAYS: Focus = {
     safetySecs: [4 * DAY_SECS, 10 * DAY_SECS],
     activeSecs: [600],
     clients: [2, 4],
-    flowsPerHour: [60, 240],
+    flowsPerHour: [120, 240],
+    // A drifting clock would exceed a small tolerance within the first hour.
+    clockToleranceSecs: [604_800],
     operatorsPerHour: [60],
     gossipIntervalMs: [900_000, 1_800_000],
     ownershipTtlSecs: [5400],
@@ -64,7 +66,7 @@ const DAYS: Focus = {
 
 const RESTORES: Focus = {
   name: 'restores',
-  swarm: { ...CLUSTER, ...LIGHT, restoresPerHour: [30, 60], pageRecords: [1000, 50, 3, 3] },
+  swarm: { ...CLUSTER, ...LIGHT, restoresPerHour: [50, 100], pageRecords: [1000, 50, 3, 3] },
 };
 
 const EMPTY_DISKS: Focus = {
@@ -72,7 +74,7 @@ const EMPTY_DISKS: Focus = {
   swarm: {
     ...CLUSTER,
     ...LIGHT,
-    emptiesPerHour: [15, 40],
+    emptiesPerHour: [30, 60],
     rebuilds: [0, 1, 1],
     pageRecords: [50, 3],
   },
@@ -80,7 +82,7 @@ const EMPTY_DISKS: Focus = {
 
 const CLONES: Focus = {
   name: 'cloned disks',
-  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [10, 20] },
+  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [15, 30] },
 };
 
 const WRONG_CLOCKS: Focus = {
@@ -94,6 +96,28 @@ const WRONG_CLOCKS: Focus = {
   },
 };
 
+/** Enough orders to exhaust the rate limits, while reloads change the rules for those in flight. */
+const POLICY_CHANGES: Focus = {
+  name: 'policy changes',
+  swarm: {
+    ...LIGHT,
+    nodes: [2, 3],
+    clients: [8],
+    flowsPerHour: [480],
+    older: [0],
+    rules: [1],
+    grants: [1],
+    manualPerHour: [600],
+    reloadsPerHour: [240],
+  },
+};
+
+/** Operators try to use a gated feature before, during and after the upgrade. */
+const UPGRADES: Focus = {
+  name: 'rolling upgrade',
+  swarm: { ...CLUSTER, ...LIGHT, older: [1, 2], upgradeSecs: [45], grants: [1] },
+};
+
 /** Nothing excuses an error here, so the checkers are at their strictest. */
 const NO_FAULTS: Focus = {
   name: 'no faults',
@@ -105,6 +129,8 @@ const NO_FAULTS: Focus = {
     sticky: [0],
     gossipIntervalMs: [5000],
     availableFromSecs: [10],
+    invalidPerHour: [2400],
+    lookupsPerHour: [2400],
     realCrypto: [1],
   },
 };
@@ -115,12 +141,11 @@ const REORDERING: Focus = {
   swarm: {
     ...CLUSTER,
     ...LIGHT,
-    flowsPerHour: [240],
     reorderPpm: [500_000, 900_000],
     duplicatePpm: [100_000, 300_000],
     delayUs: [20_000, 150_000],
-    linkFaultsPerHour: [120],
-    partitionsPerHour: [40],
+    linkFaultsPerHour: [240],
+    partitionsPerHour: [80],
     pageRecords: [1, 2, 3],
     fanOut: [0, 1],
   },
@@ -135,7 +160,7 @@ const TAKEOVERS: Focus = {
   swarm: {
     ...CLUSTER,
     ...LIGHT,
-    flowsPerHour: [240],
+    flowsPerHour: [480],
     gossipIntervalMs: [500, 1000],
     clients: [4, 6],
     operatorsPerHour: [600],
@@ -150,29 +175,38 @@ const TAKEOVERS: Focus = {
 };
 
 /**
- * A backlog in tiny batches keeps the writer busy, so faults hit it in the middle of a Paxos round.
- * The write slot expires during most of them, and two nodes then append at once.
+ * Slow links and a steady flow of entries keep the writer busy, so faults hit it in the middle of a
+ * Paxos round. Its successor has more entries by then, and so proposes a different batch.
  */
 const LOG_WRITERS: Focus = {
   name: 'duelling log writers',
   swarm: {
     ...CLUSTER,
     ...LIGHT,
-    flowsPerHour: [60, 240],
-    archive: [120, 260],
-    logBatchEntries: [1, 2],
+    nodes: [3],
+    manualPerHour: [1800],
+    flowsPerHour: [240],
+    clockToleranceSecs: [604_800],
+    lossPpm: [0, 20_000],
+    joins: [0],
+    removals: [0],
+    destroy: [0],
+    reloadsPerHour: [0],
+    archive: [0, 0, 120],
+    // With tiny batches, all writers would propose the same oldest entries.
+    buggifyPpm: [0],
     pageRecords: [1000, 50],
-    logSecs: [1, 2],
+    logSecs: [1],
     older: [0],
     gossipIntervalMs: [1000],
     ownershipTtlSecs: [3, 5],
-    delayUs: [20_000, 150_000],
-    partitionsPerHour: [240, 480],
-    linkFaultsPerHour: [60, 240],
-    pausesPerHour: [30, 120],
-    crashesPerHour: [30, 120],
+    delayUs: [300_000],
+    partitionsPerHour: [240],
+    linkFaultsPerHour: [60],
+    pausesPerHour: [30],
+    crashesPerHour: [30, 60],
     restoresPerHour: [0, 0, 12],
-    faultSecs: [10],
+    faultSecs: [5],
   },
 };
 
@@ -187,11 +221,11 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [LOG_WRITERS, 'acme'],
   [GC, 'acme'],
   [RESTORES, 'kv'],
-  [MIXED, 'acme'],
+  [POLICY_CHANGES, 'acme'],
   [TAKEOVERS, 'acme'],
   [GC, 'kv'],
   [EMPTY_DISKS, 'acme'],
-  [LOG_WRITERS, 'acme'],
+  [UPGRADES, 'acme'],
   [NO_FAULTS, 'acme'],
   [DAYS, 'acme'],
   [REORDERING, 'acme'],

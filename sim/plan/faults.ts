@@ -5,7 +5,7 @@
 import { HOUR, MS, SECOND } from '../lib/clock.ts';
 import { type Draws, type Sequence, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
-import { type Fault, FIREWALLS } from './plan.ts';
+import { type Fault, FIREWALLS, PEER_LISTS } from './plan.ts';
 
 /** Creates one fault at `atUs` for a node or the cluster. */
 type Make = (draw: Sequence, atUs: number, entity: number, options: Options) => Fault;
@@ -23,6 +23,12 @@ interface Kind {
 /** A crash waits for fewer boundaries than this. A busy request crosses about a dozen. */
 export const BOUNDARIES = 24;
 const MAX_FAULTS = 100_000;
+/** Each can validate every kind of name. */
+const CHALLENGE_LISTS = [
+  ['http-01', 'dns-01'],
+  ['dns-01', 'tls-alpn-01'],
+  ['http-01', 'dns-01', 'tls-alpn-01', 'dns-account-01', 'dns-persist-01'],
+];
 
 const KINDS: readonly Kind[] = [
   {
@@ -110,24 +116,7 @@ const KINDS: readonly Kind[] = [
       return { kind: 'clone', atUs, node, source, downUs: lengthUs(draw, options) };
     },
   },
-  {
-    name: 'reload',
-    rate: 'reloadsPerHour',
-    each: 'node',
-    make: (draw, atUs, node, { rules, logSecs }) => {
-      const hours = draw.pick([1, 6, 24, 24 * 7]);
-      const profileHours = draw.pick([1, 24, 160]);
-      const closedNames = rules === 1 && { closedNames: draw.below(7) };
-      const keepsLog = logSecs > 0 && { keepsLog: draw.chance(700_000) };
-      const policy = {
-        orderExpiryMs: hours * (HOUR / MS),
-        profileHours,
-        ...closedNames,
-        ...keepsLog,
-      };
-      return { kind: 'reload', atUs, node, policy };
-    },
-  },
+  { name: 'reload', rate: 'reloadsPerHour', each: 'node', make: makeReload },
   { name: 'partition', rate: 'partitionsPerHour', each: 'cluster', make: makePartition },
   { name: 'link', rate: 'linkFaultsPerHour', each: 'cluster', make: makeLink },
 ];
@@ -192,6 +181,19 @@ function makeClock(draw: Sequence, atUs: number, node: number, options: Options)
       return { ...still, wallPpm: ppm, monoPpm: draw.pick([0, ppm]) };
     }
   }
+}
+
+function makeReload(draw: Sequence, atUs: number, node: number, options: Options): Fault {
+  const policy = {
+    orderExpiryMs: draw.pick([1, 6, 24, 24 * 7]) * (HOUR / MS),
+    profileHours: draw.pick([1, 24, 160]),
+    ...(options.rules === 1 && { closedNames: draw.below(7) }),
+    ...(options.logSecs > 0 && { keepsLog: draw.chance(700_000) }),
+    ...(draw.chance(300_000) && { challengeTypes: draw.pick(CHALLENGE_LISTS) }),
+    // Where EAB is required, clients could never register again.
+    ...(draw.chance(100_000) && options.bindings === 0 && { otherSecrets: true }),
+  };
+  return { kind: 'reload', atUs, node, policy, peers: draw.pick(PEER_LISTS) };
 }
 
 function makePartition(draw: Sequence, atUs: number, _: number, options: Options): Fault {

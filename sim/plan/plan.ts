@@ -149,9 +149,15 @@ export interface MessageDecision extends At {
   readonly lie: string;
 }
 
+/** How many of its peers a node's configuration lists. */
+export const PEER_LISTS = ['all', 'one'] as const;
+export type PeerList = (typeof PEER_LISTS)[number];
+
 /** Reloads the configuration with these members of the policy changed. */
 export interface ReloadDecision extends On {
   readonly kind: 'reload';
+  /** Lasts until the next reload or restart. */
+  readonly peers: PeerList;
   readonly policy: { readonly [member: string]: Json };
 }
 

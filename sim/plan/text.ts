@@ -108,7 +108,7 @@ function detailsText(decision: Decision): string {
     case 'return':
       return '';
     case 'reload':
-      return JSON.stringify(decision.policy);
+      return JSON.stringify(decision.policy) + (decision.peers === 'one' ? ' with one peer' : '');
     case 'client':
     case 'operator':
       return JSON.stringify(decision.with);

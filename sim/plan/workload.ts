@@ -22,6 +22,8 @@ const UNSUPPORTED = {
     'archive',
     'jobsPerHour',
     'manualPerHour',
+    'invalidPerHour',
+    'lookupsPerHour',
     'rekeySecs',
     'availableFromSecs',
     'permanentFault',

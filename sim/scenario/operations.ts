@@ -92,6 +92,7 @@ export const OPERATIONS: {
     list: {},
     directory: {},
     wrong: { bend: { notation: oneOf(DEFECTS) } },
+    invalid: { pick: PICK },
     trespass: {
       what: { notation: oneOf([...TARGET_NAMES, ...RENEWED_NAMES]) },
       whose: { ...OWNER, default: 'other' },
@@ -121,6 +122,8 @@ export const OPERATIONS: {
     'end-recall': { of: OF, pick: PICK },
     'note-replaced': { of: OF, pick: PICK },
     'revoke-recalled': { of: OF, pick: PICK },
+    ocsp: { of: OF, pick: PICK },
+    fetch: { pick: PICK },
     'take-duty': {},
     audit: { pick: PICK },
     'note-notices': { pick: PICK },

@@ -5,7 +5,7 @@
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { APPLICATION } from '../akamu/application.ts';
-import { type Decision, FIREWALLS, MESSAGE_FATES } from '../plan/plan.ts';
+import { type Decision, FIREWALLS, MESSAGE_FATES, PEER_LISTS } from '../plan/plan.ts';
 import { LIES } from '../world/byzantine-messages.ts';
 import type { Content } from '../world/message.ts';
 import {
@@ -147,7 +147,11 @@ export const VERBS: Table = {
   },
   join: { node: ON },
   return: { node: ON },
-  reload: { node: ON, policy: { called: 'policy', notation: POLICY } },
+  reload: {
+    node: ON,
+    policy: { called: 'policy', notation: POLICY },
+    peers: { called: 'peers', notation: oneOf(PEER_LISTS), default: 'all' },
+  },
   client: { client: { called: 'client', notation: CLIENT }, operation: OPERATION, with: WITH },
   operator: { node: ON, operation: OPERATION, with: WITH },
   kv: {

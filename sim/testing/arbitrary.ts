@@ -151,7 +151,7 @@ export function decisions(nodes: number, clients: number): fc.Arbitrary<Decision
       delayUs: fc.constant(0),
       lie: fc.constant('none'),
     }),
-    fc.record({ ...of('reload'), ...base, policy: POLICY }),
+    fc.record({ ...of('reload'), ...base, policy: POLICY, peers: fc.constantFrom('all', 'one') }),
     fc
       .record({ atUs: TIME, client, what: CLIENT_OPERATION })
       .map(({ what, ...rest }) => ({ kind: 'client', ...rest, ...what })),

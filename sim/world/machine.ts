@@ -10,7 +10,7 @@ import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
-import type { CrashDecision, ReloadDecision } from '../plan/plan.ts';
+import type { CrashDecision, PeerList, ReloadDecision } from '../plan/plan.ts';
 import type { Lie } from './byzantine-messages.ts';
 import { ClusterSecret } from './cluster-secret.ts';
 import { Disk } from './disk.ts';
@@ -18,7 +18,7 @@ import type { Environment, SimNode } from './environment.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { CrashPoint, DiskExchange } from './observation.ts';
-import { peersOf } from './peer-urls.ts';
+import { machineAt, peersOf } from './peer-urls.ts';
 import { releaseAt } from './release.ts';
 import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
@@ -82,6 +82,7 @@ export class Machine implements NodeView, Platform {
   /** The ID that it has unless it is a clone. */
   ownId: string;
   policy: Policy;
+  peerList: PeerList = 'all';
   disk: Disk;
   sidecar: string | undefined;
   /** The KEM keys of the running process, or of the last one. */
@@ -159,6 +160,7 @@ export class Machine implements NodeView, Platform {
     const { id, disk, index } = this;
     this.keys = keysAtStart(disk, this.keys);
     this.secret.inUse = this.secret.saved;
+    this.peerList = 'all';
     this.release = releaseAt(index, this.#env);
     this.policy = this.inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
@@ -218,10 +220,13 @@ export class Machine implements NodeView, Platform {
     this.#env.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });
   }
 
-  reload(given: Policy): void {
+  reload(given: Policy, peerList: PeerList = 'all'): void {
     const policy = this.inEffect(given);
     this.policy = policy;
-    const peers = peersOf(this.index, this.#env, true);
+    this.peerList = peerList;
+    const all = peersOf(this.index, this.#env, true);
+    const others = all.filter((url) => machineAt(url, this.#env) !== this.index);
+    const peers = peerList === 'all' ? all : others.slice(0, 1);
     const running = this.#running;
     running?.whenAwake(() => {
       const read = this.#env.application.withSidecar?.(policy, this.sidecar) ?? policy;

@@ -9,7 +9,7 @@ import type { WebRequest } from '../../core/lib/web.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
-import type { Decision } from '../plan/plan.ts';
+import type { Decision, PeerList } from '../plan/plan.ts';
 import type { Allowance } from './allowances.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
 import type { LedgerView } from './ledger-view.ts';
@@ -37,6 +37,7 @@ export interface NodeView {
   /** How many processes have started. */
   readonly boot: number;
   readonly policy: Policy;
+  readonly peerList?: PeerList;
   /** The earlier release that it runs; undefined for the current code. */
   readonly release?: Release | undefined;
   /** The text of the file outside the database, which a restore does not rewind. */

@@ -18,9 +18,14 @@ const NARROW = [
   '2001:db8::/32',
 ];
 
+/** Names just inside and just outside an exact grant and a wildcard grant. */
+export const BORDER_NAMES: readonly string[] = ['c0-0.example', 'c1.example'].flatMap((name) => {
+  return ['', '*.', 'www.', 'a.b.', 'not'].map((prefix) => prefix + name);
+});
+
 /** The grants of each key. */
 export const GRANTS: ReadonlyMap<string, readonly string[]> = new Map(
-  [BROAD, NARROW, BROAD, BROAD].map((grants, index) => [`made-grant-${index}`, grants]),
+  [BROAD, NARROW, NARROW, BROAD].map((grants, index) => [`made-grant-${index}`, grants]),
 );
 const KIDS = [...GRANTS.keys()];
 

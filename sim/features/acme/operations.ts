@@ -60,7 +60,7 @@ export const ACME_OPERATIONS: NonNullable<OperatorActions['operations']> = {
 };
 
 /** Monitoring does not retry; it waits for its next poll. */
-function poll(operator: Operator, node: number, target: string): void {
+export function poll(operator: Operator, node: number, target: string): void {
   const { world } = operator;
   operator.send((replied) =>
     world.send(world.options.clients, node, plainRequest(target), replied),

@@ -2,12 +2,14 @@
 
 import { storedStatus } from '../../../core/crdt/fields.ts';
 import type { Record } from '../../../core/crdt/record.ts';
+import { authorizationSpec } from '../../../core/features/acme/records/records.ts';
 import type { Effect } from '../../../core/modules.ts';
 import type { Checker, Observed } from '../../check/checker.ts';
 import type { MarkName } from '../../check/marks.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Count, situationsChecker } from '../../check/situations.ts';
 import { headerOf, problemOf } from './client/exchange-metadata.ts';
+import { GRANTS } from './grants.ts';
 
 const STATUS_MARKS: { readonly [status: string]: MarkName } = {
   'order/valid': 'an order was issued',
@@ -64,12 +66,18 @@ function issuesNonce(effect: Effect): boolean {
 function seeRecord(record: Record, count: Count): void {
   const name = STATUS_MARKS[`${record.kind}/${storedStatus(record, 'status')}`];
   if (name !== undefined) count(name);
+  if (record.kind !== 'authorization') return;
+  const { grantedBy, identifier } = authorizationSpec(record);
+  if (grantedBy === undefined || identifier.type !== 'dns') return;
+  const isExact = GRANTS.get(grantedBy)?.includes(identifier.value);
+  count(isExact ? 'an exact grant was used' : 'a wildcard grant was used');
 }
 
 function seeReply({ reply }: Observed<'reply'>, count: Count): void {
   if (reply.kind !== 'response') return;
   const { response } = reply;
   if (problemOf(response) === 'badNonce') count('a nonce was refused');
+  if (problemOf(response) === 'rateLimited') count('a rate limit was hit');
   const isReady = response.route === 'new-order' && response.status === 201;
   if (isReady && bodyOf(response)['status'] === 'ready') count('an authorization was used again');
 }

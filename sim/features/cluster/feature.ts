@@ -3,13 +3,14 @@
 import type { Feature } from '../feature.ts';
 import { job } from '../operator.ts';
 import { exclusion } from './exclusion.ts';
+import { featureGates } from './feature-gates.ts';
 import { keyRotation } from './key-rotation.ts';
 import { MUTANTS } from './mutants.ts';
 import { CLUSTER_OPERATIONS, removeLostNodes } from './operations.ts';
 import { rekey } from './rekey.ts';
 
 export const CLUSTER: Feature = {
-  checkers: [keyRotation, exclusion],
+  checkers: [keyRotation, exclusion, featureGates],
   mutants: MUTANTS,
   operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey) },
   heal: removeLostNodes,

@@ -1,13 +1,51 @@
-// Mutants of the rotation of KEM keys and of the cluster secret.
+// Mutants of feature gates, and of the rotation of KEM keys and the cluster secret.
 
+import { Announcements } from '../../../core/gossip/announcements.ts';
 import { Admission } from '../../../core/runtime/admission.ts';
 import { Transaction } from '../../../core/runtime/transaction.ts';
-import { type Mutant, patch, UNCHANGED } from '../../check/mutant.ts';
+import { asObject, type Mutant, onRecord, patch, UNCHANGED } from '../../check/mutant.ts';
 import { ClusterSecret } from '../../world/cluster-secret.ts';
 import { KEM_METADATA_KEY } from '../../world/node-keys.ts';
 import { Storage } from '../../world/storage.ts';
 
 export const MUTANTS: readonly Mutant[] = [
+  {
+    name: 'a gate opens despite an older member',
+    what: 'a node assumes that every member speaks its own protocol version',
+    catchers: ['feature-gates'],
+    seeds: 1,
+    options: { older: 1, olderRelease: 2, clients: 1 },
+    build: UNCHANGED,
+    patches: [
+      patch(Announcements, 'of', (real) => {
+        return function (this: Announcements, node) {
+          return { ...real.call(this, node), protocol: this.own.protocol };
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a gated record is written behind a closed gate',
+    what: 'EAB keys get grants, whichever releases the members run',
+    catchers: ['feature-gates'],
+    seeds: 3,
+    options: { older: 1, olderRelease: 2, clients: 1, operatorsPerHour: 1200 },
+    build: onRecord((record) => {
+      const made = asObject(record.fields['made']);
+      if (record.kind !== 'eab' || made === undefined) return record;
+      const value = { ...asObject(made['value']), grants: ['*.example'] };
+      return { ...record, fields: { ...record.fields, made: { ...made, value } } };
+    }),
+  },
+  {
+    name: 'gates never open',
+    what: 'a node does not note that all members support its features',
+    catchers: ['liveness: feature-gates'],
+    seeds: 1,
+    options: { clients: 1, safetySecs: 5, livenessSecs: 20 },
+    build: UNCHANGED,
+    patches: [patch(Announcements, 'open', () => () => {})],
+  },
   {
     name: 'a new key is announced before it is durable',
     what: 'a rotation does not wait for the commit of its key',

@@ -1,4 +1,4 @@
-// CRLs and recalls in the simulator.
+// CRLs, OCSP and recalls in the simulator.
 
 import { act } from '../acme/operations.ts';
 import type { Feature } from '../feature.ts';
@@ -6,13 +6,15 @@ import { forAll, job } from '../operator.ts';
 import { recallAnswers } from './invariant/answers.ts';
 import { crl } from './invariant/crl.ts';
 import { crlEntries } from './invariant/crl-entries.ts';
+import { ocsp } from './invariant/ocsp.ts';
 import { recalls } from './invariant/recalls.ts';
 import { advanceRecalls, scheduleRecall } from './jobs.ts';
+import { fetchFile, requestStatus } from './lookups.ts';
 import { MUTANTS } from './mutants.ts';
 import { RECALL_KINDS, recallCommandOf } from './recalls.ts';
 
 export const REVOCATION: Feature = {
-  checkers: [recallAnswers, crl, crlEntries, recalls],
+  checkers: [recallAnswers, crl, crlEntries, recalls, ocsp],
   mutants: MUTANTS,
   operations: {
     ...forAll(RECALL_KINDS, (operator, { node, with: what }, kind) => {
@@ -20,6 +22,8 @@ export const REVOCATION: Feature = {
       if (command?.kind === 'revoke') act(operator, node, command);
       else if (command !== undefined) operator.commandAny(node, command);
     }),
+    fetch: fetchFile,
+    ocsp: requestStatus,
     'schedule-recall': job(scheduleRecall),
     'advance-recalls': job(advanceRecalls),
   },

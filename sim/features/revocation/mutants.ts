@@ -1,4 +1,4 @@
-// Mutants of CRLs and of the recall job.
+// Mutants of CRLs, OCSP and the recall job.
 
 import type { CrlEntry } from '../../../core/features/revocation/crl-entries.ts';
 import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
@@ -6,6 +6,7 @@ import { fromUtf8, toUtf8 } from '../../../core/lib/bytes.ts';
 import {
   asObject,
   type Mutant,
+  onAnswer,
   onCommand,
   onRecord,
   onStep,
@@ -17,6 +18,17 @@ import type { DiskView } from '../../world/observation.ts';
 import { SUCCESSOR } from '../ca/rollover.ts';
 
 export const MUTANTS: readonly Mutant[] = [
+  {
+    name: 'OCSP reports a revoked certificate as good',
+    what: 'the status of a single certificate ignores its revocation',
+    catchers: ['ocsp'],
+    seeds: 2,
+    options: { lookupsPerHour: 3600, operatorsPerHour: 1200 },
+    build: onAnswer((response) => {
+      if (response.route !== 'status') return response;
+      return { ...response, body: String(response.body).replace('revoked', 'good') };
+    }),
+  },
   {
     name: 'revocation lists lack the newest revocation',
     what: 'a list is built without the last serial number',

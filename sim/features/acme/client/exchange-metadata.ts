@@ -17,7 +17,7 @@ export interface RequestMetadata {
   /** Name of the route, as responses carry it; 'none' when there is none. */
   readonly route: string;
   readonly ids: readonly string[];
-  /** False when the text is not what a client signed. */
+  /** False when the text is not what a client signed, or is one of invalid.ts. */
   readonly isGenuine: boolean;
   readonly nonce: string | undefined;
   /** Id of the account in `kid`. */

@@ -15,6 +15,7 @@ import {
   refused,
   type Stages,
 } from './flow.ts';
+import { invalidRequests } from './invalid.ts';
 import type { RequestSpec } from './request.ts';
 import type { ClientState } from './state.ts';
 
@@ -61,6 +62,11 @@ export const MISUSE_STAGES: Stages = {
       const defect = flow.with['bend'] as Defect;
       return { target: pathOf(client.account!), payload: 'look', defect };
     },
+    take: outcomeOf,
+  },
+
+  invalid: {
+    request: (context) => pick(context, invalidRequests(pathOf(context.client.account!)))!,
     take: outcomeOf,
   },
 

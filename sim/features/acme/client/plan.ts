@@ -5,8 +5,10 @@
 import type { Json } from '../../../../core/lib/json.ts';
 import { HOUR, SECOND } from '../../../lib/clock.ts';
 import { type Draws, type Sequence, stream } from '../../../lib/prng.ts';
+import { drawTimes } from '../../../plan/faults.ts';
 import type { Options } from '../../../plan/options.ts';
 import type { ClientDecision, Planner } from '../../../plan/plan.ts';
+import { BORDER_NAMES } from '../grants.ts';
 import { CHOICES, KEYED } from '../profiles.ts';
 import { CSR_DEFECTS } from './certificate.ts';
 import { DEFECTS } from './exchange-metadata.ts';
@@ -25,7 +27,7 @@ interface Operation {
 const GAP = stream('client.gap');
 const WHAT = stream('client.what');
 const FLOW = stream('client.flow');
-
+const FIRST_INVALID = stream('client.first-invalid');
 const RULED_FLOW = stream('client.ruled-flow');
 
 const some: Operation['draw'] = (sequence) => ({ pick: sequence.below(1000) });
@@ -75,6 +77,17 @@ export const planClients: Planner = (draws, options) => {
   return decisions;
 };
 
+/** Clients take turns, and go through the invalid requests from a random start. */
+export const planInvalid: Planner = (draws, { invalidPerHour, clients, safetySecs }) => {
+  if (invalidPerHour === 0 || clients === 0) return [];
+  const first = draws.below(1000, FIRST_INVALID, 0, 0);
+  const times = drawTimes(draws, 'client.invalid', 0, HOUR / invalidPerHour, safetySecs * SECOND);
+  return times.map((atUs, count) => {
+    const pick = first + count;
+    return { kind: 'client', atUs, client: pick % clients, operation: 'invalid', with: { pick } };
+  });
+};
+
 function planClient(draws: Draws, options: Options, client: number): readonly ClientDecision[] {
   if (options.flowsPerHour === 0) return [];
   const meanUs = Math.floor(HOUR / options.flowsPerHour);
@@ -89,7 +102,11 @@ function planClient(draws: Draws, options: Options, client: number): readonly Cl
     const sequence = draws.sequence(FLOW, client * 65_536 + count);
     const ruled = options.rules === 1 ? RULED[name] : undefined;
     const other = ruled?.(draws.sequence(RULED_FLOW, client * 65_536 + count), client);
-    const what = { ...draw(sequence, client), ...other };
+    const what = {
+      ...draw(sequence, client),
+      ...other,
+      ...(options.grants === 1 && name === 'certificate' && drawBorderNames(sequence)),
+    };
     decisions.push({ kind: 'client', atUs, client, operation: name, with: what });
   }
 }
@@ -145,6 +162,13 @@ function drawRuled(sequence: Sequence, client: number): With {
     ...(sequence.below(10) === 0 && { days: 30, begins: true, profile: 'none' }),
     ...(sequence.below(6) === 0 && { follows: true, wish: sequence.pick(RENEWAL_REQUEST_NAMES) }),
   };
+}
+
+/** Every other order tests the borders of the grants. */
+function drawBorderNames(sequence: Sequence): With {
+  if (sequence.below(2) > 0) return {};
+  const names = new Set([1, 2, 3, 4].map(() => sequence.pick(BORDER_NAMES)));
+  return { identifiers: [...names].map((value) => ({ type: 'dns', value })) };
 }
 
 function drawPreauthorization(sequence: Sequence, client: number): With {

@@ -19,6 +19,10 @@ export interface RequestSpec {
   /** Signs with `jwk` instead of `kid`: the client's key for new-account, or a certificate's. */
   readonly bareKey?: SimKey;
   readonly defect?: Defect;
+  /** It must be rejected, whatever the node has stored. */
+  readonly isInvalid?: boolean;
+  /** Overrides members of the protected header. */
+  readonly header?: JsonObject;
   /** The signed object nested in the payload. */
   readonly inner?: Inner;
   readonly method?: 'GET' | 'HEAD';
@@ -59,6 +63,7 @@ export function signedRequest(
     nonce: defect === undefined ? nonce : (BAD_NONCES[defect]?.(client) ?? nonce),
     url: defect === 'url' ? `${baseUrl}/acme/elsewhere` : baseUrl + target,
     ...(bareKey === undefined ? { kid } : { jwk: bareKey.jwk }),
+    ...spec.header,
   };
   const payload = spec.payload === 'look' ? undefined : spec.payload;
   const jws = signedJws(key, header, payload === undefined ? '' : JSON.stringify(payload), defect);
@@ -68,7 +73,7 @@ export function signedRequest(
   const web: WebRequest = { method: 'POST', target, contentType, body, ...from };
   noteRequest(web, {
     ...routeOf(target),
-    isGenuine: true,
+    isGenuine: !spec.isInvalid,
     nonce: header['nonce'] as string,
     account: bareKey === undefined ? kid.slice(kid.lastIndexOf('/') + 1) : undefined,
     thumbprint: key.thumbprint,

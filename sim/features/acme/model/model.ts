@@ -328,7 +328,7 @@ function isAttested(order: Record, spkiHash: string, model: ModelStore): boolean
 /** §7.5.1: a decided challenge is only returned. An authorization runs one challenge at a time. */
 function challenge(
   metadata: RequestMetadata,
-  { policy }: ModelStore,
+  model: ModelStore,
   record: Record,
   nowMs: number,
 ): readonly StatusText[] {
@@ -339,10 +339,12 @@ function challenge(
   if (status === 'valid' || challengeStatus(record, type) !== 'pending') return ['200'];
   const isFree = status === 'pending' && !isValidating(record);
   if (!isFree) return ['400 malformed'];
-  const isSwitchedOff = CHALLENGE_TYPES.some(
-    (one) => one === type && !policy.challengeTypes.includes(one),
-  );
-  return [isSwitchedOff ? '403 unauthorized' : '200'];
+  return [isSwitchedOff(model, type) ? '403 unauthorized' : '200'];
+}
+
+/** A challenge type that was switched off validates nothing, and its earlier results do not count. */
+function isSwitchedOff({ policy }: ModelStore, type: Json | undefined): boolean {
+  return CHALLENGE_TYPES.some((one) => one === type && !policy.challengeTypes.includes(one));
 }
 
 /** §7.6: by the ordering account, the certificate's key, or an account that controls all names. */
@@ -398,7 +400,9 @@ function keyChange(
 /** Whether an account has proven control of this name. A grant is no proof. */
 function holds(model: ModelStore, account: string, name: Identifier, nowMs: number): boolean {
   return model.authorizationsOf(account).some((record) => {
-    const isProof = authorizationSpec(record).grantedBy === undefined;
+    const method = registerMember(record, 'validated', 'type');
+    const isProof =
+      authorizationSpec(record).grantedBy === undefined && !isSwitchedOff(model, method);
     return isProof && authorizes(record, name) && authorizationStatus(record, nowMs) === 'valid';
   });
 }

@@ -22,6 +22,8 @@ export const GRANTS: readonly Mutant[] = [
       }),
     ],
   },
+  widened('an exact grant covers subdomains', (grant) => `*.${grant}`),
+  widened('a wildcard grant covers its own domain', (grant) => grant.replace('*.', '')),
   {
     name: 'a grant outlasts its EAB key',
     what: 'a key with grants is read as active after it has been revoked',
@@ -50,6 +52,27 @@ export const GRANTS: readonly Mutant[] = [
     ],
   },
 ];
+
+function widened(name: string, widen: (grant: string) => string): Mutant {
+  const patch = reading('account', (fields) => {
+    const grants = valueIn(fields['eab'])['grants'] as readonly string[] | undefined;
+    if (grants === undefined) return fields;
+    return {
+      ...fields,
+      eab: edited(fields['eab']!, { grants: [...grants, ...grants.map(widen)] }),
+    };
+  });
+  const what = 'each grant also matches the names next to it';
+  return {
+    name,
+    what,
+    catchers: ['grants'],
+    seeds: 4,
+    options: BUSY,
+    build: UNCHANGED,
+    patches: [patch],
+  };
+}
 
 function valueIn(register: Json | undefined): Members {
   return asObject(asObject(register)?.['value']) ?? {};

@@ -73,7 +73,17 @@ export function logVotes(): Checker {
       const explanation = nodeHistory(world, node, `n${node} ${broken[1]}`);
       return { invariant: broken[0], nodes: [node], record: keyText(votesKey(LOG)), explanation };
     },
+    marks: () => {
+      const { length } = [...instances.values()].filter(isContested);
+      return new Map(
+        length > 0 ? [['two batches were accepted at one index of the log', length]] : [],
+      );
+    },
   };
+}
+
+function isContested({ rounds }: Instance): boolean {
+  return new Set([...rounds.values()].flatMap(({ batch }) => batch ?? [])).size > 1;
 }
 
 function takenBack(before: Votes | undefined, now: Votes): Broken | undefined {
