@@ -19,7 +19,7 @@ const [SIGNER_BACKOFF_MS, CONFIRMATION_MS] = [16_000, 1000];
 /** Another node may have shown a later status of these objects. */
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
-const SIGNING = new Set(['crl', 'star-certificate', 'issue-manually']);
+const SIGNING = new Set(['crl', 'crl.pem', 'star-certificate', 'issue-manually']);
 
 interface Open {
   readonly input: Extract<Input, { kind: 'request' | 'command' }>;

@@ -40,7 +40,8 @@ export function refusedNames(
 
 /** Whether an order needs more challenge emails than the hourly limit could ever allow. */
 export function isTooMuchMail({ policy }: ModelStore, names: readonly Identifier[]): boolean {
-  return names.filter(({ type }) => type === 'email').length > policy.mail!.mailsPerAccountHour;
+  const mails = names.filter(({ type }) => type === 'email').length;
+  return mails > (policy.mail?.mailsPerAccountHour ?? 0);
 }
 
 /** The most specific permitted list applies, and so does every excluded list. */
