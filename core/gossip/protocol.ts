@@ -22,6 +22,8 @@ export const FEATURES = {
   'cluster-rekey': 1,
   /** Typed CA records, and keys that operators put on each node (core/features/ca/records.ts). */
   'ca-records': 2,
+  /** New leaves expire no later than their whole chain. */
+  'chain-expiry': 2,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -30,7 +30,7 @@ import {
 } from './issue.ts';
 import { ACME_LIMITS } from './limits.ts';
 import { requireOneKind } from './order.ts';
-import { readPeriod } from './period.ts';
+import { cappedByChain, readPeriod } from './period.ts';
 import { chosenIssuer, hasDirectory, mailTerms, takesOrders } from './profile.ts';
 import { MANUAL } from './records/records.ts';
 import { Problem, problem } from './web/problem.ts';
@@ -164,7 +164,7 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
     order: `${MANUAL}/${tx.timestamp()}`,
     identifiers,
     csr,
-    ...periodOf(ca, days, tx.now.wallMs),
+    ...periodOf(cappedByChain(tx, ca), days, tx.now.wallMs),
     ...(terms && { terms }),
     isManual: true,
     ...(commonName !== undefined && allowsCommonName(ca, identifiers) && { commonName }),

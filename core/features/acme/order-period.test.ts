@@ -2,6 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client, type JsonBody, path } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
 import type { IssueRequest } from '../ca/issuance.ts';
@@ -172,6 +173,36 @@ test('a later start does not move the end beyond the maximum validity', () => {
   client.prove(order);
   client.finalize(order);
   assert.is(issued[0]!.notAfterMs, rig.now.wallMs + VALIDITY_MS + HOUR_MS);
+});
+
+test("the order stores its chain's expiry, so a node with another root issues the same", () => {
+  const { client, rig, issued, at } = setUp();
+  const chainValidUntilMs = rig.now.wallMs + 30 * DAY_MS;
+  const policy = { ...POLICY, cas: [{ ...POLICY.cas[0], chainValidUntilMs }] as const };
+  rig.submit({ kind: 'configure', policy });
+  refused(client.order(NAMES, { notAfter: at(31 * DAY_MS) }), 'malformed', /expires at/);
+  const order = accepted(client.order(NAMES), 201).body;
+  rig.submit({ kind: 'configure', policy: POLICY });
+  client.prove(order);
+  client.finalize(order);
+  assert.is(issued[0]!.notAfterMs, chainValidUntilMs);
+  rig.submit({ kind: 'configure', policy });
+  rig.advance(30 * DAY_MS);
+  refused(client.order(NAMES), 'serverInternal', /has expired/, 503);
+});
+
+test("the chain's expiry counts only once every node supports that", () => {
+  const chainValidUntilMs = new Rig().now.wallMs + 30 * DAY_MS;
+  const policy = { cas: [{ ...POLICY.cas[0], chainValidUntilMs }] as const };
+  const cluster = new Cluster(['a', 'b'], { policy });
+  const ends = [1, 2].map((protocol) => {
+    const { database, metadata } = cluster.rig('b');
+    cluster.protocols.set('b', protocol);
+    cluster.restart('b', { database: new Map(database), metadata: new Map(metadata) });
+    cluster.run(4);
+    return accepted(Client.registered(cluster.rig('a')).order(NAMES), 201).body['notAfter'];
+  });
+  assert.equal(ends, [undefined, formatTime(chainValidUntilMs)]);
 });
 
 test.run();

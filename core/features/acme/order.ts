@@ -23,7 +23,7 @@ import { readCertifiable } from './gate.ts';
 import { grantingKey } from './grant.ts';
 import { ACME_LIMITS } from './limits.ts';
 import { startMailChallenge } from './mail-reply.ts';
-import { readPeriod } from './period.ts';
+import { cappedByChain, readPeriod } from './period.ts';
 import type { Policy } from './policy.ts';
 import { type Choice, chosenIssuer, mailTerms, requireAllowedNames } from './profile.ts';
 import { certificatePath, newObjectId } from './records/creator.ts';
@@ -55,8 +55,9 @@ export function newOrder(call: Call): Outcome {
   const identifiers = readIdentifiers(call, ca, payload['identifiers'], ancestors);
   if (choice !== undefined) requireAllowedNames(choice, identifiers);
   requireOneKind(identifiers);
-  const period = readPeriod(ca, payload, tx.now.wallMs);
-  const autoRenewal = readAutoRenewal(policy, ca, payload, tx.now.wallMs);
+  const capped = cappedByChain(tx, ca);
+  const period = readPeriod(capped, payload, tx.now.wallMs);
+  const autoRenewal = readAutoRenewal(policy, capped, payload, tx.now.wallMs);
   const replaces = optionalString(payload, 'replaces');
   const replaced =
     replaces === undefined

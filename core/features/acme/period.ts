@@ -3,9 +3,11 @@
 // Invariant: the period lies within that of the CA certificate, and a later start never moves its end
 // beyond the maximum validity, counted from now.
 
+import { featureGate } from '../../gossip/gates.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import { backdatingMs, formatDuration, formatTime } from '../../lib/time.ts';
 import type { CaPolicy } from '../ca/policy.ts';
+import type { Transaction } from './app.ts';
 import { caDenial } from './gate.ts';
 import { optionalTime } from './web/payload-members.ts';
 import { type Problem, problem } from './web/problem.ts';
@@ -15,6 +17,13 @@ export interface Period {
   readonly notBeforeMs: number;
   /** If absent, the CA's default validity applies. */
   readonly notAfterMs?: number;
+}
+
+/** The CA as a new leaf must see it: valid no longer than its chain. */
+export function cappedByChain({ node }: Transaction, ca: CaPolicy): CaPolicy {
+  const { chainValidUntilMs } = ca;
+  if (chainValidUntilMs === undefined || !featureGate(node, 'chain-expiry').enabled) return ca;
+  return { ...ca, validUntilMs: chainValidUntilMs };
 }
 
 /** Parses the requested period. Throws malformed if this CA cannot honor it exactly. */

@@ -20,6 +20,7 @@ import { audit } from './events.ts';
 import { problemFor, requestCertificate } from './issue.ts';
 import { ACME_LIMITS } from './limits.ts';
 import { getOrder, orderAnswer, ownOrder } from './order.ts';
+import { cappedByChain } from './period.ts';
 import type { Policy } from './policy.ts';
 import { indexAt, termOf } from './records/auto-renewal.ts';
 import { ORDER } from './records/kinds.ts';
@@ -166,6 +167,12 @@ function renew(
   }
   const { notBeforeMs, notAfterMs } = termOf(order, index);
   const endMs = Math.min(notAfterMs, ca.validUntilMs);
+  // Nodes may have different parent certificates, so shortening it could yield two certificates.
+  if (endMs > cappedByChain(tx, ca).validUntilMs) {
+    const detail =
+      "the CA's chain expires before the next certificate would; ask the CA's operator to renew it";
+    return problem('serverInternal', detail, { status: 503 });
+  }
   const at = tx.timestamp();
   const csr = { ...ORDER.read(order, 'csr')!, atMs: tx.now.wallMs };
   const one = {

@@ -410,4 +410,18 @@ test('partitioned nodes issue identical certificates, and end up with one of eac
   assert.is(new Set(before).size, 1);
 });
 
+test('a renewal that would outlast the chain waits for a longer one, and is never shortened', () => {
+  const startMs = new Rig().now.wallMs;
+  const client = joining({ cas: [{ ...POLICY.cas[0], chainValidUntilMs: startMs + 6 * DAY_MS }] });
+  const created = valid(client);
+  client.rig.advance(5 * DAY_MS);
+  refused(fetched(client, created), 'serverInternal', /chain expires/, 503);
+  client.rig.submit({ kind: 'configure', policy: { ...POLICY, ...OFFER } });
+  accepted(fetched(client, created));
+  assert.equal(
+    periods(client.rig, startMs).map(([, end]) => end),
+    [4, 8],
+  );
+});
+
 test.run();

@@ -22,6 +22,8 @@ export interface CaPolicy {
   /** The validity period of its certificate, Unix ms. */
   readonly validFromMs: number;
   readonly validUntilMs: number;
+  /** When its longest-lasting chain expires, root included, if that is earlier. */
+  readonly chainValidUntilMs?: number;
   /** Its directory offers the default certificate. The default CA's always does. */
   readonly issuesWithoutProfile?: boolean;
   /** Its parent has revoked it. It issues nothing, but still publishes its CRL. */

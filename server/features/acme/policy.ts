@@ -105,6 +105,9 @@ function caPolicy(config: CaConfig, authority: CertificateAuthority, nowMs: numb
     validityMs: config.validityDays * DAY_MS,
     validFromMs: authority.startsMs,
     validUntilMs: authority.expiresMs,
+    ...(authority.chainExpiresMs < authority.expiresMs && {
+      chainValidUntilMs: authority.chainExpiresMs,
+    }),
     ...(authority.revocation && { isRevoked: true }),
     crlNextUpdateMs: config.crlNextUpdateSecs * 1000,
     caaIdentities: config.caaIdentities,

@@ -3,13 +3,11 @@
 // Invariant: an entry is never changed or removed.
 
 import { hash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
-import { openReader } from '../../node/store.ts';
 import { parseCertificates } from './authority/checks.ts';
 import type { Authorities } from './issuers.ts';
+import { peek } from './stored.ts';
 
 /** The metadata entry `ca-root/HASH` holds one certificate in PEM. */
 const PREFIX = 'ca-root/';
@@ -23,15 +21,8 @@ export function rootMetadata(authorities: Authorities): Map<string, string> {
 
 /** The roots of all CAs in this host's database, if it has one. Rejects with a StoreError. */
 export async function readHeldRoots(database: DatabaseConfig): Promise<readonly Certificate[]> {
-  const target = parseDatabaseUrl(database.url);
-  if (target?.kind === 'memory' || (target?.kind === 'sqlite' && !existsSync(target.path))) {
-    return [];
-  }
-  const reader = openReader(database);
-  try {
-    const rows = await reader.rows(`SELECT value FROM meta WHERE meta.key LIKE '${PREFIX}%'`);
-    return rows.flatMap(([pem]) => parseCertificates(String(pem)));
-  } finally {
-    await reader.close();
-  }
+  // MariaDB accepts the reserved word `key` only after a table name.
+  const sql = `SELECT value FROM meta WHERE meta.key LIKE '${PREFIX}%'`;
+  const rows = await peek(database, (reader) => reader.rows(sql));
+  return rows?.flatMap(([pem]) => parseCertificates(String(pem))) ?? [];
 }

@@ -11,6 +11,7 @@ import {
   readCaRecords,
 } from '../../../core/features/ca/records.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
+import type { Reader } from '../../../io/store/reader.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { recordsWhere } from '../../api/find.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
@@ -32,13 +33,22 @@ export function readStoredCas(store: Pick<Store, 'select'>): Promise<StoredCas> 
 
 /** The same for a stopped node, without creating, locking or migrating its database. */
 export async function peekStoredCas(database: DatabaseConfig): Promise<StoredCas> {
+  const stored = await peek(database, (reader) => readAll((kind) => recordsWhere(reader, kind)));
+  return stored ?? readAll(async () => []);
+}
+
+/** Reads from this host's database; undefined if it has none. Rejects with a StoreError. */
+export async function peek<T>(
+  database: DatabaseConfig,
+  read: (reader: Reader) => Promise<T>,
+): Promise<T | undefined> {
   const target = parseDatabaseUrl(database.url);
   if (target?.kind === 'memory' || (target?.kind === 'sqlite' && !existsSync(target.path))) {
-    return readAll(async () => []);
+    return undefined;
   }
   const reader = openReader(database);
   try {
-    return await readAll((kind) => recordsWhere(reader, kind));
+    return await read(reader);
   } finally {
     await reader.close();
   }

@@ -22,7 +22,7 @@ import { serialText } from '../../ca/authority/issue.ts';
 import { policyClaims } from '../../ca/authority/leaf-policy.ts';
 import { floorToSecond, positiveSerial } from '../../ca/authority/profile.ts';
 import type { FirstOperatorOptions } from '../../operators/first-operator.ts';
-import { type OwnCertificate, requireApproval } from './own-certificate.ts';
+import { latestExpiry, type OwnCertificate, requireApproval } from './own-certificate.ts';
 
 const LIFETIME_MS = 365 * DAY_MS;
 
@@ -49,13 +49,13 @@ export function issueToOperator(
   nowMs: number,
 ): OperatorIdentity {
   requireApproval('operator', authority, [], nowMs);
-  const { id, issuer, expiresMs, chainPem } = authority;
+  const { id, issuer, chainPem } = authority;
   const key = generateCaKey('ec:P-256', (length) => new Uint8Array(randomBytes(length)));
   const serial = positiveSerial(new Uint8Array(randomBytes(16)));
   const { spki, bits } = key.publicKey;
   const validity = {
     notBeforeMs: floorToSecond(Math.max(nowMs - CLOCK_GRACE_MS, authority.startsMs)),
-    notAfterMs: floorToSecond(Math.min(nowMs + LIFETIME_MS, expiresMs)),
+    notAfterMs: floorToSecond(Math.min(nowMs + LIFETIME_MS, latestExpiry(authority, nowMs))),
   };
   const der = signCertificate(
     {

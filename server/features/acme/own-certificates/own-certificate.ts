@@ -59,7 +59,7 @@ export function issueToServer(
     ...about,
     csr: toBase64Url(makeCsr({ key, names })),
     notBeforeMs: nowMs - CLOCK_GRACE_MS,
-    notAfterMs: Math.min(nowMs + lifetimeMs, authority.expiresMs),
+    notAfterMs: Math.min(nowMs + lifetimeMs, latestExpiry(authority, nowMs)),
   });
   if (!result.ok)
     throw new OperatorError(`cannot issue the server's own certificate: ${result.detail}`);
@@ -81,6 +81,14 @@ export function placeholderIdentity(nowMs: number): TlsIdentity {
     ...{ spki: key.publicKey.spki, extensions: [basicConstraintsLeaf()] },
   };
   return { cert: toPem('CERTIFICATE', signCertificate(plan, key)), key: key.toPem() };
+}
+
+/** The cap on our own certificates. An expired parent must not keep the server from starting. */
+export function latestExpiry(
+  { expiresMs, chainExpiresMs }: CertificateAuthority,
+  nowMs: number,
+): number {
+  return nowMs < chainExpiresMs ? Math.min(expiresMs, chainExpiresMs) : expiresMs;
 }
 
 /** Throws unless the issuance gate allows one of the CA's own certificates. */

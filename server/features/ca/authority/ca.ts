@@ -58,6 +58,8 @@ export interface CertificateAuthority {
   /** The issuing certificate's notBefore, and the expiry of the top of its chain. */
   readonly startsMs: number;
   readonly rootExpiresMs: number;
+  /** When its last chain stops verifying. A cross-certificate ends only one of two chains. */
+  readonly chainExpiresMs: number;
   /** The parent's CRL entry, if this key was revoked. */
   readonly revocation: Revocation | undefined;
   /** The name and purpose constraints of its chain. */
@@ -142,7 +144,7 @@ export function buildAuthority(
     alternate: alternate && {
       chainPem: chainOf(alternate).map(certificatePem).join(''),
       rootPem: certificatePem(alternate.at(-1)!),
-      expiresMs: Math.min(...alternate.map(({ notAfterMs }) => notAfterMs)),
+      expiresMs: firstExpiry(alternate),
     },
     rootList,
     rootRevoked: files.rootRevoked ?? [],
@@ -153,6 +155,7 @@ export function buildAuthority(
     expiresMs: issuer.certificate.notAfterMs,
     startsMs: issuer.certificate.notBeforeMs,
     rootExpiresMs: top.notAfterMs,
+    chainExpiresMs: Math.max(firstExpiry(all), firstExpiry(alternate ?? all)),
     revocation: files.revocation,
     limits,
     leafPolicy: policy,
@@ -192,6 +195,10 @@ export function leafPolicy(config: CaConfig, limits: ChainLimits): LeafPolicy {
 function chainOf(all: readonly Certificate[]): readonly Certificate[] {
   const below = all.filter((certificate) => !isSelfIssued(certificate));
   return below.length === 0 ? all.slice(0, 1) : below;
+}
+
+function firstExpiry(chain: readonly Certificate[]): number {
+  return Math.min(...chain.map(({ notAfterMs }) => notAfterMs));
 }
 
 function certificatePem({ der }: Certificate): string {

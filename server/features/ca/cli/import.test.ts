@@ -414,6 +414,15 @@ test('a root with pathlen:1 cross-signs the intermediate, and both roots verify'
   await host.succeeds('switch-root');
   await host.succeeds('renew --root-key @next.key --new-key');
   assert.ok(host.accepts(await host.latest(), root));
+
+  const { serial } = moving.issuer.certificate;
+  await host.succeeds(`root-list --root-key @root.key --revoke ${serial}`);
+  const keys = await host.keys();
+  assert.equal(
+    keys.map(({ revocation }) => revocation?.serial),
+    [undefined, serial, undefined],
+  );
+  assert.is(keys[0]!.rootList!.revoked[0]!.serial, serial);
 });
 
 test('a new chain must suit the root that clients hold, even after it was reissued', async () => {
@@ -448,6 +457,22 @@ test('a request for a first or a new key has the configured subject fields', asy
     const { subject } = new X509Certificate(host.read('signed.pem'));
     assert.match(subject, /^C=DE\nST=S\nL=L\nO=ACME Server\nOU=U\nCN=/);
   }
+});
+
+test('a root that expires early caps leaves, and a cross-certificate does not', async () => {
+  const host = Host.under('expiring', { days: 30 });
+  const before = await host.latest();
+  assert.ok(
+    before.chainExpiresMs === before.rootExpiresMs && before.chainExpiresMs < before.expiresMs,
+  );
+  const next = host.pki.certify('next', { days: 2000 });
+  const cross = host.pki.certify('cross', { csr: 'next.csr', by: 'root', days: 20 });
+  writeFileSync(host.pki.path('parents.pem'), next + cross);
+  await host.request('', { by: 'next' });
+  const { err } = await host.succeeds('import @signed.pem --chain @parents.pem');
+  assert.match(err.replace(/\s+/g, ' '), /CN=next" expires on .* before the intermediate/);
+  const after = await host.latest();
+  assert.equal([after.rootPem, after.chainExpiresMs], [host.root, after.expiresMs]);
 });
 
 test.run();
