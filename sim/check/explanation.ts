@@ -63,6 +63,16 @@ export function nodeHistory(world: WorldView, node: number, end: string): readon
   return [...found.map((observation) => lineOf(observation, '')), end];
 }
 
+/** A finding that a node does `what`. */
+export function nodeFinding(
+  world: WorldView,
+  invariant: string,
+  node: number,
+  what: string,
+): Finding {
+  return { invariant, nodes: [node], explanation: nodeHistory(world, node, `n${node} ${what}`) };
+}
+
 /** A summary of a record: key, dot and statuses. */
 export function recordText(record: Record): string {
   const rungs = Object.entries(record.fields).flatMap(([field, value]) => {

@@ -3,7 +3,6 @@
 import type { CheckerFactory } from '../check/checker.ts';
 import { announcements } from './announcements.ts';
 import { convergence } from './convergence.ts';
-import { cutOffByClock } from './cut-off-by-clock.ts';
 import { deletions } from './deletions.ts';
 import { digests } from './digests.ts';
 import { dots } from './dots.ts';
@@ -36,7 +35,6 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   firstContact,
   deletions,
   wrongClock,
-  cutOffByClock,
   digests,
   watermarks,
   tombstones,

@@ -1,8 +1,7 @@
 // Checks that all nodes converge: version vectors become equal in the liveness phase, and at the
 // end all nodes hold the same records, including tombstones and records repaired after damage.
-// Detects: a lagging node, different records under equal vectors. Misses: the order
-// of events. Allows: deletion times that a Byzantine node forged,
-// or whose TTL has ended, since digests exclude tombstones.
+// Detects: a lagging node, different records under equal vectors. Misses: the order of events; the
+// times in tombstones if a node is Byzantine, since digests exclude them.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -102,8 +101,9 @@ function oneWay(
 }
 
 /** Of two concurrent tombstones, a node may purge the earlier one and then store the later one. */
-function mayDiffer({ schema, options, nowUs }: WorldView, a: Record, b: Record): boolean {
+function mayDiffer(world: WorldView, a: Record, b: Record): boolean {
+  const { schema, options, nowUs } = world;
   if (!schema.isTombstone(a) || !schema.isTombstone(b)) return false;
   const ageMs = trueMs(nowUs) - Math.min(deletedMs(a), deletedMs(b));
-  return options.liars > 0 || ageMs >= options.tombstoneTtlSecs * 1000;
+  return options.liars > 0 || world.excused('purged', ageMs >= options.tombstoneTtlSecs * 1000);
 }

@@ -10,7 +10,7 @@ import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { regressedField } from '../check/content.ts';
-import { explainRecord, lostTombstone, nodeHistory, seenSeq } from '../check/explanation.ts';
+import { explainRecord, lostTombstone, nodeFinding, seenSeq } from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { Effect } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
@@ -110,8 +110,8 @@ function shows(
   const needed = at.waits.get(effect) ?? 0;
   at.waits.delete(effect);
   if (at.durable < needed) {
-    const end = `n${node} shows a ${effect.kind} before ${needed - at.durable} changes are durable`;
-    return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
+    const what = `shows a ${effect.kind} before ${needed - at.durable} changes are durable`;
+    return nodeFinding(world, INVARIANT, node, what);
   }
   const { disk } = world.nodes[node]!;
   const ahead =

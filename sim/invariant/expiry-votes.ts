@@ -7,7 +7,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { isJsonObject } from '../../core/lib/json.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { deletedMs } from '../check/content.ts';
-import { explainRecord, recordText } from '../check/explanation.ts';
+import { recordFinding, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nothing is collected before it is due on the clock of every live member';
@@ -73,8 +73,8 @@ function judge(
         if (!isSteady || !isCurrent(streak, now.monoMs, world)) continue;
         world.judged();
         if (earlyMs <= 0) continue;
-        const end = `n${node} removes ${recordText(record!)} ${earlyMs} ms before it is due on ${peer}`;
-        return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record!, end) };
+        const what = `removes ${recordText(record!)} ${earlyMs} ms before it is due on ${peer}`;
+        return recordFinding(world, INVARIANT, node, record!, what);
       }
     }
   }

@@ -1,11 +1,11 @@
 // Checks that a node with a new database finishes its initial sync before it serves: by then it
 // must hold everything that some peer held when both were first up.
 // Detects: serving partway through the first sync. Misses: nodes without configured peers.
-// Allows: missing data from disks that have since been replaced.
+// A peer whose disk is replaced meanwhile counts as empty.
 
 import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { nodeHistory, vectorOfDisk } from '../check/explanation.ts';
+import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
 import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -72,6 +72,6 @@ function judge(
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
-  const end = `n${node} starts to serve, but its vector is behind the one that each peer had when it started`;
-  return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
+  const what = `starts to serve, but its vector is behind the one that each peer had when it started`;
+  return nodeFinding(world, INVARIANT, node, what);
 }

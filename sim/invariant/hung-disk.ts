@@ -2,7 +2,7 @@
 // Misses: a node that stays unready afterwards (the run checks that when the faults have ended).
 
 import type { Checker } from '../check/checker.ts';
-import { nodeHistory } from '../check/explanation.ts';
+import { nodeFinding } from '../check/explanation.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Observation } from '../world/observation.ts';
 
@@ -26,12 +26,8 @@ export function hungDisk(): Checker {
           world.judged();
           if (!isReady) continue;
           sinceUs.delete(index);
-          const end = `n${index} is ready, although its disk has hung for ${LIMIT_SECS} s`;
-          return {
-            invariant: INVARIANT,
-            nodes: [index],
-            explanation: nodeHistory(world, index, end),
-          };
+          const what = `is ready, although its disk has hung for ${LIMIT_SECS} s`;
+          return nodeFinding(world, INVARIANT, index, what);
         }
       }
       return undefined;

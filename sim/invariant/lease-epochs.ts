@@ -7,7 +7,7 @@ import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Lease } from '../../core/crdt/lattice.ts';
 import { LEASE, leaseOf } from '../../core/lease/leases.ts';
 import type { Checker } from '../check/checker.ts';
-import { explainRecord } from '../check/explanation.ts';
+import { recordFinding } from '../check/explanation.ts';
 import { perWrite } from '../check/writes.ts';
 
 const INVARIANT = 'a claim takes the next epoch, and only its holder changes it';
@@ -25,8 +25,8 @@ export function leaseEpochs(): Checker {
         const before = replaced && leaseOf(replaced);
         world.judged();
         if (isAllowed(before, lease, world.nodes[node]!.id)) continue;
-        const end = `n${node} replaces ${leaseText(before)} with ${leaseText(lease)}`;
-        return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record, end) };
+        const what = `replaces ${leaseText(before)} with ${leaseText(lease)}`;
+        return recordFinding(world, INVARIANT, node, record, what);
       }
       return undefined;
     },

@@ -10,7 +10,7 @@ import { leaseOf } from '../../core/lease/leases.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { type AnsweredCommand, CommandAnswers } from '../check/command-answers.ts';
 import { recordsIn } from '../check/deltas.ts';
-import { explainRecord, recordText } from '../check/explanation.ts';
+import { explainRecord, recordFinding, recordText } from '../check/explanation.ts';
 import { asSeenBy } from '../world/release.ts';
 import type { Effect, Input } from '../world/types.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
@@ -186,8 +186,8 @@ function lateResult(
   const isOver = monoMs - sinceMonoMs >= world.options.ownershipTtlSecs * 1000;
   if (lease.node === view.id && !isOver) return undefined;
   const holder = lease.node === view.id ? 'its own, which has expired' : `that of ${lease.node}`;
-  const end = `n${node} writes ${recordText(record)}, but the lease it knows is ${holder}`;
-  return { invariant: RESULT, nodes: [node], ...explainRecord(world, record, end) };
+  const what = `writes ${recordText(record)}, but the lease it knows is ${holder}`;
+  return recordFinding(world, RESULT, node, record, what);
 }
 
 function leaseOn(use: LeaseUse, record: Record): Lease | undefined {
@@ -206,8 +206,8 @@ function claimed(
   const own = world.nodes[node]!.id;
   // Single-node mode needs no lease.
   if (lease === undefined || lease.node === own) return undefined;
-  const end = `n${node} runs the cluster-wide jobs, but ${lease.node} holds the lease`;
-  return { invariant: BEGUN, nodes: [node], ...explainRecord(world, key, end) };
+  const what = `runs the cluster-wide jobs, but ${lease.node} holds the lease`;
+  return recordFinding(world, BEGUN, node, key, what);
 }
 
 /** Whether a record was merged from a peer rather than written locally. */

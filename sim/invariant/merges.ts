@@ -11,7 +11,7 @@ import type { Json } from '../../core/lib/json.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { missingField } from '../check/content.ts';
 import { recordsIn } from '../check/deltas.ts';
-import { explainRecord, recordText } from '../check/explanation.ts';
+import { recordFinding, recordText } from '../check/explanation.ts';
 import { perWrite, type WriteJudge } from '../check/writes.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -52,8 +52,8 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
         const wrong = errorIn(schema, stored, ours, versions, left);
         if (!wrong) continue;
         const inputs = `${recordText(versions.at(-1)!)} into ${recordText(ours)}`;
-        const end = `n${node} merges ${inputs} and stores ${recordText(stored)}, ${wrong}`;
-        finding ??= { invariant: INVARIANT, nodes: [node], ...explainRecord(world, stored, end) };
+        const what = `merges ${inputs} and stores ${recordText(stored)}, ${wrong}`;
+        finding ??= recordFinding(world, INVARIANT, node, stored, what);
       }
       return finding;
     },

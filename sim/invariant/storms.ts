@@ -5,7 +5,7 @@
 // Each message that may cause work drains the buckets too, and they have room for a full scan.
 
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { nodeHistory, timeText } from '../check/explanation.ts';
+import { nodeFinding, nodeHistory, timeText } from '../check/explanation.ts';
 import { SECOND } from '../lib/clock.ts';
 import { CLIENTS } from '../plan/plan.ts';
 import type { WorldView } from '../world/world.ts';
@@ -93,8 +93,8 @@ export function storms(): Checker {
     const rate = NODE.perSecond + NODE.perRound * world.options.nodes * roundsPerSecond(world);
     const level = steps.add(atUs, rate, commits, received);
     if (level <= NODE.burst || isScan(level - NODE.burst, [node], world)) return undefined;
-    const end = `n${node} takes ${steps.count} steps ${steps.take()}; ${lastInputs(world, node)}`;
-    return { invariant: INVARIANT, nodes: [node], explanation: nodeHistory(world, node, end) };
+    const what = `takes ${steps.count} steps ${steps.take()}; ${lastInputs(world, node)}`;
+    return nodeFinding(world, INVARIANT, node, what);
   };
 
   return {

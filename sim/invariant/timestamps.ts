@@ -6,7 +6,7 @@
 import { timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { explainRecord, recordText } from '../check/explanation.ts';
+import { recordFinding, recordText } from '../check/explanation.ts';
 import { perWrite } from '../check/writes.ts';
 
 const INVARIANT = 'a write is stamped later than all that its process has seen';
@@ -35,12 +35,8 @@ export function timestamps(): Checker {
             world.judged();
             if (stamp > latest) latest = stamp;
             if (timeOf(stamp) > timeOf(before)) continue;
-            const end = `n${node} stamps ${field} of ${recordText(record)} with ${stamp}, after it has seen ${before}`;
-            finding ??= {
-              invariant: INVARIANT,
-              nodes: [node],
-              ...explainRecord(world, record, end),
-            };
+            const what = `stamps ${field} of ${recordText(record)} with ${stamp}, after it has seen ${before}`;
+            finding ??= recordFinding(world, INVARIANT, node, record, what);
           }
         }
         return finding;

@@ -8,7 +8,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { dotFromText } from '../../core/crdt/version-vector.ts';
 import { type Checker, type Finding, perRow } from '../check/checker.ts';
 import { deletedMs } from '../check/content.ts';
-import { explainRecord, recordText, seenSeq, watermarkSeq } from '../check/explanation.ts';
+import { recordFinding, recordText, seenSeq, watermarkSeq } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function tombstones(): Checker {
@@ -36,8 +36,8 @@ function judge(
   world: WorldView,
 ): Finding | undefined {
   const found = (invariant: string, why: string): Finding => {
-    const end = `n${node} purges ${recordText(tombstone)} ${why}`;
-    return { invariant, nodes: [node], ...explainRecord(world, tombstone, end) };
+    const what = `purges ${recordText(tombstone)} ${why}`;
+    return recordFinding(world, invariant, node, tombstone, what);
   };
   world.judged();
   const { disk } = world.nodes[node]!;

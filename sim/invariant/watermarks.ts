@@ -5,10 +5,10 @@
 
 import { type Checker, type Finding, type Observed, perDisk } from '../check/checker.ts';
 import {
-  explainRecord,
   highestSeq,
   nodeHistory,
   originOf,
+  recordFinding,
   recordText,
   seenSeq,
 } from '../check/explanation.ts';
@@ -98,9 +98,9 @@ function untracked(
     const afterSeq = highestSeq(disk, origin);
     const [record] = disk.range({ origin, afterSeq, limit: 1 });
     if (record === undefined) continue;
-    const end = `n${node} holds ${recordText(record)}, but tracks ${origin} only up to ${afterSeq}`;
+    const what = `holds ${recordText(record)}, but tracks ${origin} only up to ${afterSeq}`;
     const invariant = 'a node tracks the dot of every record that it holds';
-    return { invariant, nodes: [node], ...explainRecord(world, record, end) };
+    return recordFinding(world, invariant, node, record, what);
   }
   return undefined;
 }

@@ -1,64 +1,94 @@
 // With the option `clockCheck`, compares each node's verdict on its own clock with the true clocks.
-// A node may reject clients only if two others are far from it in the same direction. It must reject
-// them once it has synced with two peers, if all others agree on a time far from its own.
-// Verdicts lag behind clocks that change, so the checker stops at the first fault.
+// Until the first fault, every request is judged. After clock jumps and restarts, requests are judged
+// once the clocks have been steady for a while. Any other fault can hide a peer's clock, so the
+// checker stops there.
 
-import type { Checker, Finding } from '../check/checker.ts';
-import { nodeHistory } from '../check/explanation.ts';
+import type { Checker } from '../check/checker.ts';
+import { nodeFinding } from '../check/explanation.ts';
 import { WRONG_CLOCK } from '../world/shell.ts';
 import type { WorldView } from '../world/world.ts';
-import { gapsMs } from './cut-off-by-clock.ts';
 
-const LIMIT_MS = 600_000;
-/** Allows for the time that a response spends on the network. */
-const SLACK_MS = 30_000;
+/** The gap from which a clock is wrong, and the time that a response may spend on the network. */
+const [LIMIT_MS, TRANSIT_MS] = [600_000, 30_000];
+/** Clocks this close agree, and a gap must exceed the tolerance by this much to count. */
+const SLACK_MS = 5_000;
+/** A verdict may take this many gossip intervals. */
+const STEADY_INTERVALS = 4;
 
 export function wrongClock(): Checker {
   /** The peers that each process has synced with. */
   const synced: Set<string>[] = [];
-  let isStable = true;
+  const jumped = new Set<number>();
+  let [steadyFromUs, hasFault, isHidden] = [0, false, false];
   return {
     name: 'wrong-clock',
     watches: ['start', 'step', 'note', 'fault'],
     observe: (seen, world) => {
-      const { clockCheck, driftPpm, removals } = world.options;
-      if (clockCheck === 0 || driftPpm > 0 || removals > 0) return undefined;
-      if (seen.kind === 'fault' || world.phase !== 'safety') isStable = false;
-      if (!isStable) return undefined;
+      const { clockCheck, driftPpm, gossipIntervalMs } = world.options;
+      if (clockCheck === 0 || driftPpm > 0 || isHidden || world.phase !== 'safety') return;
       if (seen.kind === 'start') synced[seen.node] = new Set();
-      if (seen.kind === 'note' && seen.text === WRONG_CLOCK) return rejected(seen.node, world);
-      if (seen.kind !== 'step') return undefined;
-      const { node, input } = seen;
-      if (input.kind === 'sync-response') synced[node]!.add(input.from);
-      const isClient = input.kind === 'request' && input.via === undefined;
-      return isClient && synced[node]!.size >= 2 ? served(node, world) : undefined;
+      if (seen.kind === 'start' || seen.kind === 'fault') steadyFromUs = seen.atUs;
+      if (seen.kind === 'fault') {
+        const { decision } = seen;
+        hasFault = true;
+        const isJump = decision.kind === 'clock' && decision.monoByUs === 0 && !decision.wallPpm;
+        if (isJump) jumped.add(decision.node);
+        else isHidden = decision.kind !== 'crash';
+      }
+      const isServed = seen.kind === 'step';
+      if (isServed) {
+        const { input } = seen;
+        if (input.kind === 'sync-response') synced[seen.node]!.add(input.from);
+        isHidden = seen.effects.some(
+          (one) => one.kind === 'members' && one.removed.length + one.farewells.length > 0,
+        );
+        if (input.kind !== 'request' || input.via !== undefined) return;
+      } else if (seen.kind !== 'note' || seen.text !== WRONG_CLOCK) return;
+      const { node } = seen;
+      const times = world.nodes.map((each) => each.now().wallMs);
+      const gaps = times.filter((_, index) => index !== node).map((ms) => ms - times[node]!);
+      const isSteady =
+        seen.atUs >= steadyFromUs + STEADY_INTERVALS * gossipIntervalMs * 1000 &&
+        world.nodes.every(({ isUp }) => isUp);
+      const outvoted = hasFault ? undefined : isOutvoted(gaps, synced[node]!.size, world);
+      const cutOff = isSteady ? isCutOff(node, gaps, jumped, world) : undefined;
+      if (gaps.length > 0 && (outvoted ?? cutOff) !== undefined) world.judged();
+      if (outvoted !== isServed && cutOff !== isServed) return;
+      const [ifServed, ifRejected] =
+        outvoted === isServed
+          ? [
+              'a node with a wrong clock serves no clients',
+              'one peer cannot take a node out of service',
+            ]
+          : [
+              'a node that its clock has cut off serves no clients',
+              'a node with the right clock keeps serving',
+            ];
+      const what = `${isServed ? 'serves' : 'rejects'} a client; peers are ${gaps} ms ahead`;
+      return nodeFinding(world, isServed ? ifServed : ifRejected, node, what);
     },
   };
 }
 
-function rejected(node: number, world: WorldView): Finding | undefined {
-  world.judged();
-  const skews = gapsMs(node, world);
-  const limitMs = Math.min(LIMIT_MS - SLACK_MS, (world.options.clockToleranceSecs * 1000) / 2);
-  const far = (sign: number) => skews.filter((ms) => sign * ms > limitMs).length;
-  if (far(1) >= 2 || far(-1) >= 2) return undefined;
-  const explanation = nodeHistory(
-    world,
-    node,
-    `n${node} rejects a client; peers are ${skews} ms ahead`,
-  );
-  return { invariant: 'one peer cannot take a node out of service', nodes: [node], explanation };
+/** False unless two peers are far off in one direction. True if all agree, and two have synced. */
+function isOutvoted(gaps: number[], synced: number, { options }: WorldView): boolean | undefined {
+  const farMs = Math.min(LIMIT_MS - TRANSIT_MS, options.clockToleranceSecs * 500);
+  if ([1, -1].every((sign) => gaps.filter((ms) => sign * ms > farMs).length < 2)) return false;
+  const peersAgree = Math.max(...gaps) - Math.min(...gaps) < LIMIT_MS - TRANSIT_MS;
+  const isFar = gaps.every((ms) => Math.abs(ms) >= LIMIT_MS + TRANSIT_MS);
+  return (synced >= 2 && peersAgree && isFar) || undefined;
 }
 
-function served(node: number, world: WorldView): Finding | undefined {
-  world.judged();
-  const skews = gapsMs(node, world);
-  const peersAgree = Math.max(...skews) - Math.min(...skews) < LIMIT_MS - SLACK_MS;
-  if (!peersAgree || skews.some((ms) => Math.abs(ms) < LIMIT_MS + SLACK_MS)) return undefined;
-  const explanation = nodeHistory(
-    world,
-    node,
-    `n${node} serves a client; peers are ${skews} ms ahead`,
-  );
-  return { invariant: 'a node with a wrong clock serves no clients', nodes: [node], explanation };
+/**
+ * False if the clock agrees with a majority. True if it is beyond the tolerance of all others, which
+ * agree. Of two nodes that started with the same time, it is the one whose clock has jumped.
+ */
+function isCutOff(node: number, gaps: number[], jumped: Set<number>, world: WorldView) {
+  const { nodes, clockToleranceSecs, skewMs, older } = world.options;
+  if (2 * (gaps.filter((ms) => Math.abs(ms) < SLACK_MS).length + 1) > nodes) return false;
+  if (gaps.some((ms) => Math.abs(ms) < clockToleranceSecs * 1000 + SLACK_MS)) return undefined;
+  if (gaps.length > 1) return Math.max(...gaps) - Math.min(...gaps) < SLACK_MS || undefined;
+  const hasWitness =
+    jumped.size === 1 && world.nodes.some(({ index, boot }) => boot === 1 && !jumped.has(index));
+  return hasWitness && skewMs === 0 && older === 0 ? jumped.has(node) : undefined;
 }

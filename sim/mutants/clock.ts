@@ -39,7 +39,7 @@ export const CLOCK: readonly Mutant[] = [
   {
     name: 'a node that its clock has cut off keeps serving',
     what: 'rejected timestamps are ignored',
-    catchers: ['cut-off-by-clock'],
+    catchers: ['wrong-clock'],
     seeds: 40,
     options: { ...JUMPS, nodes: 2 },
     build: UNCHANGED,

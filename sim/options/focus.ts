@@ -93,6 +93,13 @@ const WRONG_CLOCKS: Focus = {
     ...LIGHT,
     clockCheck: [1],
     clockJumpsPerHour: [60, 120],
+    // The checker cannot follow clocks that drift, or that other faults hide.
+    driftPpm: [0],
+    lossPpm: [0],
+    linkFaultsPerHour: [0],
+    pausesPerHour: [0],
+    joins: [0],
+    gossipIntervalMs: [2000],
     clockToleranceSecs: [604_800, 30],
   },
 };

@@ -1,12 +1,11 @@
 // Checks that each audit line follows the previous one across crashes: it has the next number and
 // the hash of the last visible line.
-// Detects: lost lines and reused numbers. Misses: lines with false content. Allows: a node whose disk
-// was replaced or cloned, because its peers may hold another branch of its chain.
+// Detects: lost lines and reused numbers. Misses: lines with false content.
 
 import type { AuditPassage } from '../../../core/features/audit/contract.ts';
 import { lineHash } from '../../../core/features/audit/page.ts';
 import type { Checker, Finding } from '../../check/checker.ts';
-import { nodeHistory } from '../../check/explanation.ts';
+import { nodeFinding } from '../../check/explanation.ts';
 import { isExempt } from '../../world/release.ts';
 import type { WorldView } from '../../world/world.ts';
 
@@ -51,11 +50,6 @@ function follow(
   const mayFork =
     world.ledger.volume(node).past.length > 0 || world.ledger.replacements.has('cloned');
   if (world.excused('lost-disk', mayFork)) return undefined;
-  const text = `n${node} writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
-  const explanation = nodeHistory(world, node, text);
-  return {
-    invariant: 'each line of an audit log follows the one before',
-    nodes: [node],
-    explanation,
-  };
+  const what = `writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
+  return nodeFinding(world, 'each line of an audit log follows the one before', node, what);
 }

@@ -21,11 +21,8 @@ export function keyRotation(): Checker {
         const error = errorIn(descriptor, stored, state.keys);
         state.keys = stored;
         if (error === undefined) return undefined;
-        const explanation = nodeHistory(
-          world,
-          node,
-          `n${node} announces key ${descriptor.kem} ${error}`,
-        );
+        const end = `n${node} announces key ${descriptor.kem} ${error}`;
+        const explanation = nodeHistory(world, node, end);
         return {
           invariant: INVARIANT,
           nodes: [node],

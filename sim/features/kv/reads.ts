@@ -1,6 +1,5 @@
 // Checks the results of gets: the value was put under that key, and a node's own acknowledged put or
 // delete stays visible there until another write supersedes it.
-// Allows: a replaced disk.
 
 import { type Checker, type Finding, type Observed, perDisk } from '../../check/checker.ts';
 import { bodyOf } from '../../check/response-body.ts';

@@ -58,11 +58,8 @@ function judge(
     const id = String(bodyOf(effect.response)['id']);
     const operator = refused ?? (gone.has(id) ? id : undefined);
     if (operator === undefined) continue;
-    const explanation = nodeHistory(
-      world,
-      node,
-      `n${node} admits operator ${operator}, who is disabled or logged out`,
-    );
+    const end = `n${node} admits operator ${operator}, who is disabled or logged out`;
+    const explanation = nodeHistory(world, node, end);
     const record = `operator/${operator}`;
     finding ??= { invariant: 'a disabled operator is refused', nodes: [node], record, explanation };
   }

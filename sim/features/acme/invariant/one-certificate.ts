@@ -3,7 +3,6 @@
 // serial per order.
 // Detects: issuance that depends on the node or the time; two serials shown for one order.
 // No simulated client finalizes an order with two valid CSRs, which can yield two in a partition.
-// Allows: losing data that existed only on a replaced disk.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { Record, RecordKey } from '../../../../core/crdt/record.ts';

@@ -4,7 +4,7 @@
 import type { Record } from '../../../../core/crdt/record.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
-import { explainRecord, originOf, recordText } from '../../../check/explanation.ts';
+import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
 import { isExempt } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 
@@ -45,12 +45,14 @@ function judge(
       isReported &&
       !world.excused('earlier-release', isExempt(world.nodes[node]!, 'reported-keys'))
     ) {
-      const end = `n${node} makes ${recordText(record)} for a key that was reported`;
-      finding ??= {
-        invariant: 'a reported key is certified never again',
-        nodes: [node],
-        ...explainRecord(world, record, end),
-      };
+      const what = `makes ${recordText(record)} for a key that was reported`;
+      finding ??= recordFinding(
+        world,
+        'a reported key is certified never again',
+        node,
+        record,
+        what,
+      );
     }
     note(known, record);
   }

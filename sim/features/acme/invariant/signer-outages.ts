@@ -4,7 +4,7 @@
 
 import { storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Checker } from '../../../check/checker.ts';
-import { explainRecord } from '../../../check/explanation.ts';
+import { recordFinding } from '../../../check/explanation.ts';
 
 const INVARIANT = 'an unavailable signer never fails an order';
 
@@ -19,8 +19,8 @@ export function signerOutages(): Checker {
       const records = seen.effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
       const record = records.find(({ kind, id }) => kind === 'order' && id === order);
       if (record === undefined || storedStatus(record, 'status') !== 'invalid') return undefined;
-      const end = `n${seen.node} makes order ${order} invalid because its signer is unavailable`;
-      return { invariant: INVARIANT, nodes: [seen.node], ...explainRecord(world, record, end) };
+      const what = `makes order ${order} invalid because its signer is unavailable`;
+      return recordFinding(world, INVARIANT, seen.node, record, what);
     },
   };
 }

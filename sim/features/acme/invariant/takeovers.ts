@@ -16,7 +16,7 @@ import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { LEASE, leaseOf } from '../../../../core/lease/leases.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
-import { explainRecord, recordText } from '../../../check/explanation.ts';
+import { recordFinding, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 
 const INVARIANT = 'work is taken over once its lease has expired';
@@ -95,8 +95,8 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
     watcher.work.delete(key);
     if (!world.cluster.some(({ index }) => index === node)) continue;
     const { record, sinceMonoMs } = watched;
-    const end = `n${node} has not taken over ${recordText(record)} after seeing its lease unchanged for ${now.monoMs - sinceMonoMs} ms; the limit is ${limitMs(watcher, record, world)} ms`;
-    return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record, end) };
+    const what = `has not taken over ${recordText(record)} after seeing its lease unchanged for ${now.monoMs - sinceMonoMs} ms; the limit is ${limitMs(watcher, record, world)} ms`;
+    return recordFinding(world, INVARIANT, node, record, what);
   }
   return undefined;
 }

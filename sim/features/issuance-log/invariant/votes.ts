@@ -3,13 +3,13 @@
 // Detects: a promise or an accepted ballot that goes back; a broken promise; two batches in one
 // ballot; a batch proposed before a majority has durably promised that very ballot, or one that
 // no such majority justifies; another batch accepted or appended after one was chosen.
-// Allows: state that is recovered after votes were lost.
 
 import { keyText } from '../../../../core/crdt/record.ts';
 import { votesKey } from '../../../../core/features/issuance-log/rows.ts';
 import type { Ballot, Votes } from '../../../../core/features/issuance-log/votes.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
+import type { WorldView } from '../../../world/world.ts';
 import { batchesIn, batchText, LOG, votesIn, votesOn } from '../state.ts';
 
 const MONOTONIC = 'a voter never takes back a promise or a vote';
@@ -60,7 +60,7 @@ export function logVotes(): Checker {
         world.judged();
         if (!instances.has(votes.place)) instances.set(votes.place, { rounds: new Map() });
         const counted = count(instances.get(votes.place)!, votes, world.nodes[node]!.id);
-        broken ??= takenBack(stored[node], votes) ?? counted;
+        broken ??= takenBack(stored[node], votes, world) ?? counted;
         stored[node] = votes;
       }
       for (const { place, batch } of batchesIn(changes)) {
@@ -86,7 +86,7 @@ function isContested({ rounds }: Instance): boolean {
   return new Set([...rounds.values()].flatMap(({ batch }) => batch ?? [])).size > 1;
 }
 
-function takenBack(before: Votes | undefined, now: Votes): Broken | undefined {
+function takenBack(before: Votes | undefined, now: Votes, world: WorldView): Broken | undefined {
   if (before === undefined || now.place > before.place) return undefined;
   const back = (what: string): Broken => [MONOTONIC, `${what} at index ${now.place}`];
   if (now.place < before.place) return back(`had reached index ${before.place}, but votes`);
@@ -96,7 +96,8 @@ function takenBack(before: Votes | undefined, now: Votes): Broken | undefined {
   const [old, ballot] = [before.accepted?.ballot, now.accepted?.ballot];
   if (isLower(ballot, old)) return back(`lowers its vote from ${text(old)} to ${text(ballot)}`);
   const isRecovered = before.forgottenFrom !== null && before.forgottenFrom <= before.place;
-  if (isRecovered || !isLower(old, ballot) || !isLower(ballot, before.promised)) return undefined;
+  if (!isLower(old, ballot) || !isLower(ballot, before.promised)) return undefined;
+  if (world.excused('lost-disk', isRecovered)) return undefined;
   return back(`accepts ballot ${text(ballot)} after it has promised ${text(before.promised)}`);
 }
 

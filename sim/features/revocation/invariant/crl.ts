@@ -2,14 +2,14 @@
 // CRL lists every revocation that was durable when it was requested. An acknowledged revocation is
 // in every later CRL from the node that wrote it (for a forwarded request, the target node).
 // Detects: CRLs built too early, repeated numbers, stale CRLs. Misses: real DER CRLs, and the CRL
-// of the log's CA. Allows: replaced disks.
+// of the log's CA.
 
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
 import { type Checker, type Finding, type Observed, perDisk } from '../../../check/checker.ts';
 import { CommandAnswers } from '../../../check/command-answers.ts';
-import { nodeHistory } from '../../../check/explanation.ts';
+import { nodeFinding, nodeHistory } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import type { DiskView } from '../../../world/observation.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -128,12 +128,8 @@ function orders(
     return { invariant: 'no two lists have one number', nodes: [node, creator], explanation };
   }
   if (number > before) return undefined;
-  const end = `n${node} builds CRL ${number} of CA ${ca} after CRL ${before}`;
-  return {
-    invariant: 'list numbers only grow',
-    nodes: [node],
-    explanation: nodeHistory(world, node, end),
-  };
+  const what = `builds CRL ${number} of CA ${ca} after CRL ${before}`;
+  return nodeFinding(world, 'list numbers only grow', node, what);
 }
 
 function followSigner(node: AtNode, { input }: Observed<'step'>): void {
