@@ -50,10 +50,10 @@ export function formatDate(ms: number): string {
 }
 
 /** Breaks text into lines at spaces. */
-export function wrap(text: string, width: number): readonly string[] {
+export function wrap(text: string | readonly string[], width: number): readonly string[] {
   const lines: string[] = [];
   let line = '';
-  for (const word of text.split(' ')) {
+  for (const word of typeof text === 'string' ? text.split(' ') : text) {
     if (line !== '' && line.length + 1 + word.length > width) {
       lines.push(line);
       line = '';

@@ -9,6 +9,7 @@ import type {
 import type { BuiltCrl, CrlOrder } from '../core/features/acme/effects.ts';
 import type { IssueAnswer, IssueRequest, Unavailable } from '../core/features/ca/issuance.ts';
 import { assert } from '../core/lib/assert.ts';
+import type { Sender } from '../core/lib/sender.ts';
 import type { Via, WebRequest } from '../core/lib/web.ts';
 import type { Akamu, Command, Effect, Input, ResultOf } from '../core/modules.ts';
 import type { StateMachine } from '../core/runtime/executor.ts';
@@ -86,7 +87,11 @@ export class Driver extends RuntimeDriver<Akamu, Command> {
     return () => this.host.abandon(request);
   }
 
-  override command<C extends Command>(command: C, by?: string): Promise<ResultOf<C> | undefined> {
-    return super.command(command, by) as Promise<ResultOf<C> | undefined>;
+  override command<C extends Command>(
+    command: C,
+    by?: string,
+    sender?: Sender,
+  ): Promise<ResultOf<C> | undefined> {
+    return super.command(command, by, sender) as Promise<ResultOf<C> | undefined>;
   }
 }

@@ -7,6 +7,7 @@ import type { GossipOptions } from '../core/gossip/gossip.ts';
 import { fromBase64Url, toHex } from '../core/lib/bytes.ts';
 import { LIMITS } from '../core/lib/limits.ts';
 import type { Primitives } from '../core/lib/primitives.ts';
+import type { Sender } from '../core/lib/sender.ts';
 import { type NodeOptions, SCHEMA } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
 import { entropy, hostNow } from '../io/host.ts';
@@ -157,13 +158,13 @@ export class ServerEngine implements Engine {
     return { driver, handover: this.#handover, settings: cluster.settings, ...membership };
   };
 
-  readonly operator = (caller?: string): OperatorView => {
+  readonly operator = (caller?: string, sender?: Sender): OperatorView => {
     const { usable } = this.#supervisor;
     if (usable === undefined) return 'stopped';
     const { driver, membership, rotation, rekey, store } = usable;
     const { log } = this.#policy;
     return {
-      command: (command, by) => driver.command(command, caller ?? by),
+      command: (command, by) => driver.command(command, caller ?? by, sender),
       records: store,
       cluster: membership && {
         descriptor: membership.descriptor,

@@ -7,6 +7,7 @@ export const ERROR_STATUS = {
   invalid_request: 400,
   unauthenticated: 401,
   invalid_credentials: 401,
+  token_expired: 401,
   session_expired: 401,
   permission_denied: 403,
   credentials_required: 403,

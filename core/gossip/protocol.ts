@@ -24,6 +24,12 @@ export const FEATURES = {
   'ca-records': 2,
   /** New leaves expire no later than their whole chain. */
   'chain-expiry': 2,
+  /** A forwarded request carries its client's address and user agent. */
+  'client-details': 2,
+  /** Operator tokens can expire. */
+  'token-expiry': 2,
+  /** The audit log uses small pages in a longer ring. */
+  'small-audit-pages': 2,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -1,5 +1,7 @@
 // HTTP requests and responses as plain data, in the form in which the core receives and returns them.
 
+import type { Sender } from './sender.ts';
+
 /** A request to the public listener, with what the HTTP edge already knows about it. */
 export interface WebRequest {
   readonly method: string;
@@ -14,6 +16,8 @@ export interface WebRequest {
    * Absent unless a per-client rate limit is configured.
    */
   readonly client?: string;
+  /** Absent if `record_clients` is off. */
+  readonly sender?: Sender;
 }
 
 export const BODY_ERRORS = ['too large', 'not UTF-8'] as const;

@@ -9,6 +9,7 @@ import type { ReplicaState } from '../crdt/replica.ts';
 import type { NetworkEffect, NetworkInput, Release } from '../gossip/contract.ts';
 import type { GossipOptions } from '../gossip/gossip.ts';
 import type { LogEffect, MarkEffect } from '../lib/log.ts';
+import type { Sender } from '../lib/sender.ts';
 import type { Result } from './result.ts';
 
 export interface ClusterOptions extends GossipOptions {
@@ -67,6 +68,7 @@ export type RuntimeInput<A extends App, Command> =
       readonly request: number;
       readonly command: Command;
       readonly by?: string;
+      readonly sender?: Sender;
     };
 
 /** Makes all of this durable in one transaction. */

@@ -80,6 +80,8 @@ export interface Commit {
   readonly isBulk: boolean;
   /** Whether one of the records did not exist here before. */
   readonly isNew: (record: Record) => boolean;
+  /** The version that one of the records replaces, if the transaction looked it up. */
+  readonly previous: (record: Record) => Record | undefined;
 }
 
 /**

@@ -9,6 +9,7 @@ import type { GossipEffect, MemoryInput, NetworkInput, StoreInput } from '../gos
 import { ExpiryClock } from '../gossip/expiry-clock.ts';
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
+import type { Sender } from '../lib/sender.ts';
 import type { Now } from '../lib/time.ts';
 import type { Context } from './context.ts';
 import type { Answer, App, RuntimeEffect, RuntimeInput } from './contract.ts';
@@ -136,7 +137,7 @@ export class Node<A extends App, Command extends Named> {
         this.#trigger('configure');
         break;
       case 'command':
-        this.#startCommand(input.request, input.command, input.by);
+        this.#startCommand(input.request, input.command, input.by, input.sender);
         break;
       default:
         if (NETWORK_INPUTS.has(input.kind)) this.#startGossip(input);
@@ -206,10 +207,11 @@ export class Node<A extends App, Command extends Named> {
     this.#start(name, run, { isScan: job.isScan });
   }
 
-  #startCommand(request: number, input: Command, by: string | undefined): void {
+  #startCommand(request: number, input: Command, by?: string, sender?: Sender): void {
     const command = this.#registry.commands.get(input.kind);
     assert(command !== undefined, `there is a command named ${input.kind}`);
     const run: Runnable<A>['run'] = (tx) => {
+      tx.memory.sender = sender;
       const isRefused = tx.unready !== undefined && !command.runsUnready;
       if (command.isAcknowledged) tx.acknowledgeReads();
       const result = isRefused

@@ -142,8 +142,9 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     const isNew = (record: Record): boolean =>
       isMerge ? cache.get(record) === null : !cache.get(record);
     const isBulk = put.length > LIMITS.bulkRecords;
-    const commit = { records: put, metadata, isMerge, isBulk, isNew };
-    // Before the cache is written, which `isNew` relies on.
+    const previous = (record: Record) => cache.get(record) ?? undefined;
+    const commit = { records: put, metadata, isMerge, isBulk, isNew, previous };
+    // Before the cache is written, which `isNew` and `previous` rely on.
     for (const module of this.#registry.modules)
       drafts.push(...(module.committed?.(this, commit) ?? []));
     const keep = isBulk ? 'pass' : 'write';

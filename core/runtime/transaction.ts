@@ -31,6 +31,7 @@ import { toId } from '../lib/id.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { LogLevel } from '../lib/log.ts';
+import type { Sender } from '../lib/sender.ts';
 import type { Now } from '../lib/time.ts';
 import type { Cache } from './cache.ts';
 import type { Context } from './context.ts';
@@ -75,6 +76,8 @@ export interface Memory {
   readonly entropy: Uint8Array | undefined;
   /** The wall clock at the first attempt, Unix ms. Selections use it so that they do not change. */
   readonly startedMs: number;
+  /** Who sent the request or the command, if that is recorded. */
+  sender: Sender | undefined;
   isFirstAttempt: boolean;
   /** Whether a wait has timed out. */
   waited: boolean;
@@ -96,6 +99,7 @@ export function freshMemory({ wallMs }: Now, entropy?: Uint8Array): Memory {
     rereads: 0,
     entropy,
     startedMs: wallMs,
+    sender: undefined,
     isFirstAttempt: true,
     waited: false,
     deadlineMonoMs: Number.POSITIVE_INFINITY,

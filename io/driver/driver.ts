@@ -6,6 +6,7 @@ import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { LogEffect } from '../../core/lib/log.ts';
+import type { Sender } from '../../core/lib/sender.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { App, RuntimeEffect, RuntimeInput } from '../../core/runtime/contract.ts';
 import { EXCHANGE_ERRORS, type ExchangeErrorReason } from '../../core/runtime/exchanges.ts';
@@ -102,8 +103,8 @@ export class RuntimeDriver<A extends App, Command extends { readonly kind: strin
   }
 
   /** Runs an admin command for operator `by`. Undefined if the node stopped first. */
-  command(command: Command, by?: string): Promise<Result | undefined> {
-    return new Promise((resolve) => this.host.command(command, resolve, by));
+  command(command: Command, by?: string, sender?: Sender): Promise<Result | undefined> {
+    return new Promise((resolve) => this.host.command(command, resolve, by, sender));
   }
 
   submit(input: Input<A, Command>): void {

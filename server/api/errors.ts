@@ -9,6 +9,7 @@ const MEANINGS: { readonly [code in AdminErrorCode]: string } = {
   unauthenticated: 'The request has no token, session or registered client certificate.',
   invalid_credentials:
     'The token, session or login link is not valid, or the operator is disabled or deleted.',
+  token_expired: 'The operator token has expired. Have it replaced.',
   session_expired: 'The session has timed out. Log in again.',
   permission_denied: "The operator's role or CA restriction does not allow this request.",
   credentials_required: 'This request needs credentials even before the first operator exists.',

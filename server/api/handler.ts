@@ -8,6 +8,7 @@ import { httpStatus } from '../../core/admin/response.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
+import { describeSender } from '../http/client-address.ts';
 import type { Engine } from '../node/engine.ts';
 import { type Answer, withCookie } from './answer.ts';
 import { addressOf, isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
@@ -178,6 +179,9 @@ export class OperatorRoutes {
     search: string,
   ): RouteRequest {
     const view = this.#view;
+    // The local operator has no ID, and is on this host by definition.
+    const sender =
+      caller.id === undefined ? undefined : describeSender(message, this.#server.config());
     return {
       caller,
       params: Object.fromEntries([...params].map(([name, text]) => [name, decode(text)])),
@@ -187,7 +191,7 @@ export class OperatorRoutes {
       message,
       authenticator: this.#authenticator,
       get node() {
-        const node = view(caller.name);
+        const node = view(caller.name, sender);
         if (node === 'stopped') throw new Stopped();
         return node;
       },

@@ -29,7 +29,7 @@ export type Returns<T = unknown> = Content<T> | readonly Content<T>[];
 
 export type Infer<S> = S extends Schema<infer T> ? T : never;
 
-interface Optional<T = unknown> {
+export interface Optional<T = unknown> {
   readonly optional: Schema<T>;
   /** This release always sends the member. */
   readonly isRequired?: true;

@@ -63,7 +63,7 @@ test('a search can have a total, or be a CSV file; both name the requester', asy
   const reply = await fetch(`${node.url}/admin/certs?format=csv`);
   assert.is(reply.headers.get('content-type'), 'text/csv; charset=utf-8');
   assert.is(reply.headers.get('akamu-truncated'), 'false');
-  assert.match(await reply.text(), /"a\.example\.com","valid",.*"ops@example\.com",""\r\n$/);
+  assert.match(await reply.text(), /"a\.example\.com","valid",.*"ops@example\.com","","",""\r\n$/);
 });
 
 test('a certificate is described as OpenSSL reads it', async () => {

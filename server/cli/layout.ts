@@ -34,9 +34,9 @@ export function paragraphs(...texts: readonly string[]): string {
   return texts.flatMap((text) => wrap(text, WIDTH).map((line) => `${line}\n`)).join('');
 }
 
-/** Wraps a long line for a terminal, indenting the continuation lines. */
-export function wrapLine(line: string, isTerminal: boolean): string {
-  return isTerminal ? wrap(line, WIDTH - 2).join('\n  ') : line;
+/** Wraps a long line, or a list of words, for a terminal, indenting the continuation lines. */
+export function wrapLine(line: string | readonly string[], isTerminal: boolean): string {
+  return isTerminal ? wrap(line, WIDTH - 2).join('\n  ') : [line].flat().join(' ');
 }
 
 /** Ends a message with a newline. A terminal gets it wrapped, except for a command to copy. */

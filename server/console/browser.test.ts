@@ -85,7 +85,7 @@ suiteInChromium('pages for operators', (test, start) => {
       await shows('h1', 'printer.example.com');
       await shows('main', 'manually');
       await browser.goTo(`${b.url}${UI}/audit?text=${serial}`);
-      await shows('table', 'certificate issued manually');
+      await shows('table', 'manually issued certificate');
       await browser.goTo(`${b.url}${UI}/certificates`);
       assert.is(await browser.run(`document.querySelectorAll('tbody tr').length`), 1);
 
@@ -181,7 +181,7 @@ suiteInChromium('pages for operators', (test, start) => {
       let seen = '';
       await eventually(isRevokedThere, () => `the other node never heard of it: ${seen}`, LIMIT_MS);
       await browser.goTo(at('/audit'));
-      await browser.until(`/certificate revoked/.test(document.body.innerText)`);
+      await browser.until(`/revoked certificate/.test(document.body.innerText)`);
 
       await browser.goTo(at('/certificates?name=db'));
       const csv = `fetch(document.querySelector('[href*=csv]').href).then((reply) => reply.text())`;

@@ -172,8 +172,11 @@ td > div > .acts { flex-wrap: nowrap; margin: 0; }
 .field, .token { display: inline-block; max-width: 100%; }
 .field { margin-right: .6rem; }
 .token { white-space: pre-wrap; }
-.event { display: block; width: max-content; max-width: 17rem; white-space: normal; }
-.actor { display: block; max-width: 10rem; overflow: hidden; text-overflow: ellipsis; }
+.event { font-weight: 400; }
+.event .detail { font-size: .8rem; }
+.actor { color: inherit; font-weight: 600; }
+.cards .wrap:first-child:has(.event) { width: 100%; }
+.cards .wrap:first-child .event .detail { display: block; }
 `;
 
 const CHARTS = `

@@ -1,6 +1,7 @@
 // Tables, detail lists and pagination. Invariant: a row is one line unless a column says `wrap`.
 
 import type { Page } from '../api/find.ts';
+import type { Choice } from './controls.ts';
 import type { Viewer } from './frame.ts';
 import { type Html, html } from './html.ts';
 import { UI } from './paths.ts';
@@ -64,6 +65,21 @@ export function hrefWith(
     else changed.set(name, value);
   }
   return `${UI}${path}${changed.size === 0 ? '' : `?${changed.toString()}`}`;
+}
+
+/** Links that set the query parameter `name`. An empty value removes it. */
+export function renderTabs(
+  viewer: Viewer,
+  label: string,
+  name: string,
+  choices: readonly Choice[],
+  current: string,
+): Html {
+  const links = choices.map(([value, text]) => {
+    const href = hrefWith(viewer, { [name]: value || null });
+    return html`<a href="${href}"${value === current ? html` aria-current="true"` : undefined}>${text}</a>`;
+  });
+  return html`<div class="tabs" role="group" aria-label="${label}">${links}</div>`;
 }
 
 function pager(viewer: Viewer, next: string | null): Html | undefined {

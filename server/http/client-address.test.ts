@@ -79,4 +79,14 @@ test('a request has a rate limit key only if a rule needs one', () => {
   assert.is(address(message('192.0.2.1')), '192.0.2.1');
 });
 
+test('the address and a short, printable user agent are recorded, unless that is turned off', () => {
+  const request = message('2001:db8::1');
+  request.headers['user-agent'] = `lego\x9b${'x'.repeat(200)}`;
+  const senders = ['', '[server]\nrecord_clients = false\n'].map((text) => {
+    const result = readConfig(text, 'f');
+    return result.ok && describeClient(request, result.config).sender;
+  });
+  assert.equal(senders, [{ from: '2001:db8::1', agent: `lego?${'x'.repeat(92)}...` }, undefined]);
+});
+
 test.run();

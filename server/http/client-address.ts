@@ -11,6 +11,7 @@ import {
   networkText,
   parseNetwork,
 } from '../../core/lib/names/ip-network.ts';
+import { readSender, type Sender } from '../../core/lib/sender.ts';
 import type { Log } from '../../io/log.ts';
 import { PeerLog } from '../../io/peer/peer-log.ts';
 import type { Config } from '../config/config.ts';
@@ -44,6 +45,13 @@ export function clientAddress(
     }
   }
   return client && bytesToIp(client);
+}
+
+/** What to record about the sender of a request. */
+export function describeSender(message: IncomingMessage, { server }: Config): Sender | undefined {
+  if (!server.recordClients) return undefined;
+  const agent = message.headers['user-agent']?.replace(/[^ -~]/g, '?');
+  return readSender({ from: clientAddress(message, server.trustedProxies), agent });
 }
 
 /** The address or network against whose rate limits a client counts. */

@@ -1,5 +1,6 @@
 // What listeners, routes and jobs see of a node's engine. server/serve-engine.ts implements it.
 
+import type { Sender } from '../../core/lib/sender.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Answered } from '../../core/runtime/host/host.ts';
 import type { Store } from '../../io/store/store.ts';
@@ -18,7 +19,7 @@ export interface Engine {
   /** Fails the request immediately if the node cannot serve. */
   readonly answer: RequestHandler;
   /** Commands run in the name of `caller`, if one is given. */
-  readonly operator: (caller?: string) => OperatorView;
+  readonly operator: (caller?: string, sender?: Sender) => OperatorView;
   /** Undefined when the node is ready, else why it is not. */
   readonly unreadyReason: string | undefined;
   /** Error details from the database or peers. They name hosts, so only operators may see them. */

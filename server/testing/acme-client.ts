@@ -3,6 +3,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { type Sender, senderMember } from '../../core/lib/sender.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { generateCaKey } from '../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';
@@ -14,12 +15,13 @@ import { BASE_URL, type Member } from './member.ts';
 export class AcmeClient {
   /** If set, each request fetches a new nonce from this node, as acme-tiny does. */
   nonceFrom: (() => Member) | undefined;
+  sender: Sender | undefined;
   #node!: Member;
   #nextNode!: () => Member;
   readonly #client: Client = new Client(`${BASE_URL}/acme/directory`, {
     transport: {
       get: (path) => send(this.nonceFrom?.() ?? this.#node, 'GET', path),
-      post: (path, body) => send(this.#node, 'POST', path, body),
+      post: (path, body) => send(this.#node, 'POST', path, body, this.sender),
       close: () => {},
     },
     post: (url, payload) => this.post(this.#nextNode(), url, payload),
@@ -68,10 +70,16 @@ export class AcmeClient {
   }
 }
 
-async function send(node: Member, method: string, target: string, body = ''): Promise<Reply> {
+async function send(
+  node: Member,
+  method: string,
+  target: string,
+  body = '',
+  sender?: Sender,
+): Promise<Reply> {
   const contentType = body === '' ? '' : 'application/jose+json';
   const response = await new Promise<WebResponse | undefined>((resolve) => {
-    node.engine.answer({ method, target, contentType, body }, resolve);
+    node.engine.answer({ method, target, contentType, body, ...senderMember(sender) }, resolve);
   });
   if (response === undefined) throw new Error('the node stopped');
   const headers = new Map(response.headers.map(([name, value]) => [name.toLowerCase(), value]));

@@ -29,6 +29,7 @@ export const MARKS = {
   'a wildcard grant was used': 'it must not cover the domain itself',
   'a certificate was issued manually': 'it has no order, and must still replicate and be revocable',
   'manual issuance was denied': 'operators pass the same gate as clients',
+  'a forked audit page was kept': 'a merge keeps only one version of a page',
   'a mail came twice': 'a challenge email that is sent again must still work',
   'an answer came by mail': 'any node can receive the reply to an email challenge',
   'somebody wrote down a wrong key': 'peers must recover from a bad member record',

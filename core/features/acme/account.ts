@@ -11,6 +11,7 @@ import { toBase64Url } from '../../lib/bytes.ts';
 import { toId } from '../../lib/id.ts';
 import type { JsonObject } from '../../lib/json.ts';
 import type { Primitives } from '../../lib/primitives.ts';
+import { senderMember } from '../../lib/sender.ts';
 import { accountUrl } from './account-url.ts';
 import type { Transaction } from './app.ts';
 import { compromiseRefusal } from './compromise.ts';
@@ -61,7 +62,11 @@ export function newAccount(call: Call): Outcome {
   // Older nodes would derive another ID, so they need this record to find the account by its key.
   if (ids.length > 1) tx.put(KEY, key.thumbprint, { account: first(at, id) });
   tx.create(ACCOUNT, id, {
-    made: first(at, { createdMs: tx.now.wallMs, ...(client !== undefined && { client }) }),
+    made: first(at, {
+      createdMs: tx.now.wallMs,
+      ...(client !== undefined && { client }),
+      ...senderMember(call.web.sender),
+    }),
     status: 'valid',
     key: last(undefined, at, { ...key, jwk: { ...key.jwk } }),
     contact: last(undefined, at, contact),

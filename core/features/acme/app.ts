@@ -2,6 +2,7 @@
 
 import type { Json } from '../../lib/json.ts';
 import type { Primitives } from '../../lib/primitives.ts';
+import type { Sender } from '../../lib/sender.ts';
 import type { Relayed, Via, WebRequest, WebResponse } from '../../lib/web.ts';
 import type { Context as RuntimeContext } from '../../runtime/context.ts';
 import type { App, Options } from '../../runtime/contract.ts';
@@ -40,6 +41,7 @@ export interface ForwardedPost {
   readonly isSpent: boolean;
   /** As in `WebRequest`. */
   readonly client?: string;
+  readonly sender?: Sender;
 }
 
 /** Has a request's nonce spent by the node that issued it. */

@@ -8,6 +8,7 @@ import type { Json } from '../../lib/json.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import { pemBlock } from '../../lib/pem.ts';
 import { isRevocationReason, reasonName } from '../../lib/revocation-reason.ts';
+import { senderMember } from '../../lib/sender.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import type { IssuedCertificate } from '../ca/issuance.ts';
 import { type CaPolicy, issuingCa } from '../ca/policy.ts';
@@ -107,7 +108,7 @@ export function storeWithoutOrder(
   { serial, ...issued }: IssuedCertificate,
 ): string {
   const identifiers = names.map(({ type, value }) => ({ type, value }));
-  const spec = { ...about, identifiers, ...issued };
+  const spec = { ...about, identifiers, ...issued, ...senderMember(tx.memory.sender) };
   tx.put(CERTIFICATE, serial, { made: first(tx.timestamp(), spec), status: 'valid' });
   return names.map(({ value }) => value).join(',');
 }

@@ -1,6 +1,7 @@
 // The audit events of accounts, EAB keys, validations and certificates.
 
 import { type By, clientEvent, defineEvents, event, type MaybeBy } from '../../lib/event.ts';
+import type { Sender } from '../../lib/sender.ts';
 import { auditor } from '../audit/trail.ts';
 
 /** Who caused an event. `via` is set unless that was an operator, whatever operators are named. */
@@ -61,12 +62,14 @@ export const acmeEvent = defineEvents({
     'info',
     'acme: auto-renewal canceled',
   ),
-  'certificate-issued': clientEvent<{
-    serial: string;
-    order: string;
-    account: string;
-    names: string;
-  }>('info', 'ca: certificate issued'),
+  'certificate-issued': clientEvent<
+    {
+      serial: string;
+      order: string;
+      account: string;
+      names: string;
+    } & Sender
+  >('info', 'ca: certificate issued'),
   'certificate-issued-manually': event<
     {
       serial: string;
@@ -74,11 +77,11 @@ export const acmeEvent = defineEvents({
       profile: string | undefined;
     } & By
   >('info', 'ca: certificate issued manually'),
-  'issuance-denied': clientEvent<{ order: string; detail: string; by?: string }>(
+  'issuance-denied': clientEvent<{ order: string; detail: string; by?: string } & Sender>(
     'warn',
     'ca: issuance failed',
   ),
-  'issuance-failed': clientEvent<{ order: string; detail: string; by?: string }>(
+  'issuance-failed': clientEvent<{ order: string; detail: string; by?: string } & Sender>(
     'error',
     'ca: issuance failed',
   ),

@@ -132,6 +132,7 @@ export function createKey(
   const at = tx.timestamp();
   const spec = {
     createdMs: tx.now.wallMs,
+    by,
     ...(isShared && { isShared }),
     ...(grants && { grants }),
     ...(profile !== undefined && { profile }),

@@ -32,7 +32,14 @@ import { orderAnswer, ownOrder } from './order.ts';
 import { requireRecordOutlastsOrder } from './persistent-record.ts';
 import type { Policy } from './policy.ts';
 import { CERTIFICATE, ORDER } from './records/kinds.ts';
-import { accountKey, caOf, loadAuthorizations, orderSpec, orderStatus } from './records/records.ts';
+import {
+  accountKey,
+  caOf,
+  loadAuthorizations,
+  orderSpec,
+  orderStatus,
+  storedSender,
+} from './records/records.ts';
 import type { Call } from './request.ts';
 import { noteSignerWorks } from './signer-outage.ts';
 import { answer, type Outcome, waitFor } from './web/answer.ts';
@@ -132,11 +139,13 @@ export function concludeIssuance(
   const { account, identifiers, replaced, profile, autoRenewal } = ordered;
   const renewalOf = autoRenewal === undefined ? ordered.renewalOf : id;
   const names = identifiers.map(({ type, value }) => ({ type, value }));
+  const sender = storedSender(order);
   const about = {
     order: id,
     account,
     ...(profile !== undefined && { profile }),
     ...(renewalOf !== undefined && { renewalOf }),
+    ...(sender && { sender }),
   };
   const spec = { ca: caOf(ordered), ...about, identifiers: names, ...issued };
   writeCertificate(tx, serial, { made: first(at, spec), status: 'valid' });
@@ -145,7 +154,7 @@ export function concludeIssuance(
     tx.put(CERTIFICATE, replaced, { replaced: first(at, { order: id }) });
   }
   const label = identifiers.map(({ value }) => value).join(',');
-  audit(tx, { kind: 'certificate-issued', serial, order: id, account, names: label });
+  audit(tx, { kind: 'certificate-issued', serial, order: id, account, names: label, ...sender });
 }
 
 /** Submits an entry to the issuance log. Returns an error, or undefined while the order waits. */
@@ -164,7 +173,7 @@ function fail(tx: Transaction, { id, fields }: Draft, result: Denial): void {
   const error = first(at, errorObject(result.problem, result.detail));
   tx.put(ORDER, id, { error, status: 'invalid' });
   const kind = result.problem === 'serverInternal' ? 'issuance-failed' : 'issuance-denied';
-  audit(tx, { kind, order: id, detail: result.detail });
+  audit(tx, { kind, order: id, detail: result.detail, ...storedSender({ fields }) });
 }
 
 /** Releases an order that needs the issuance log if this node has none. Returns whether it did. */

@@ -8,6 +8,7 @@ import type { Draft } from '../../crdt/record.ts';
 import type { Json, JsonObject } from '../../lib/json.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../lib/names/identifier.ts';
+import { senderMember } from '../../lib/sender.ts';
 import { backdatingMs, formatTime } from '../../lib/time.ts';
 import type { CaPolicy } from '../ca/policy.ts';
 import type { Transaction } from './app.ts';
@@ -99,6 +100,7 @@ export function newOrder(call: Call): Outcome {
     ...issuerFields(ca, choice, identifiers),
     ...(autoRenewal && { autoRenewal, issuer: ca.id, ca: `${ca.id}:auto-renewal` }),
     ...(call.web.client !== undefined && { client: call.web.client }),
+    ...senderMember(call.web.sender),
     ...(grantedBy !== undefined && { grantedBy }),
     ...(replaced && { replaces: replaces!, replaced: replaced.id }),
   };

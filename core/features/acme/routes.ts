@@ -155,6 +155,7 @@ export function readsRecords({ method, target }: WebRequest): boolean {
 }
 
 export function handleRequest(tx: Transaction, input: ClientRequest): TaskOutcome<AcmeApp> {
+  tx.memory.sender = input.web.sender;
   const outcome = (tx.memory.isFirstAttempt ? admit(tx, input) : undefined) ?? dispatch(tx, input);
   if ('kind' in outcome) return { wait: outcome };
   return { response: outcome, isRejected: outcome.problem !== undefined };

@@ -8,6 +8,7 @@
 import { registerMember } from '../../crdt/fields.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { senderMember } from '../../lib/sender.ts';
 import { formatHttpDate } from '../../lib/time.ts';
 import { claimed } from '../../runtime/leases.ts';
 import { issueProblemOf } from '../ca/issuance.ts';
@@ -30,6 +31,7 @@ import {
   certificateSpec,
   issuedCertificate,
   orderSpec,
+  storedSender,
 } from './records/records.ts';
 import type { Call } from './request.ts';
 import { type Found, find, lastGood, lastInPeriod } from './star-series.ts';
@@ -187,6 +189,7 @@ function renew(
     ...(profile !== undefined && { profile }),
     ...(terms !== undefined && { terms: { ...terms, ca: ca.id } }),
     ...(grantedBy !== undefined && { grantedBy }),
+    ...senderMember(storedSender(order)),
     renewalOf: order.id,
     ...(before !== undefined && { replaced: before }),
   };

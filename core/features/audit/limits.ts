@@ -1,7 +1,10 @@
 // The limits of the audit log.
 
 export const AUDIT_LIMITS = {
-  /** Pages in a node's audit log, and the approximate characters per page. */
+  /** Pages per chain, and the approximate characters per page, which each new line resends. */
+  auditSmallPages: 80_000,
+  auditSmallPageLength: 1_500,
+  /** The same while a member lacks `small-audit-pages`. */
   auditPages: 8_192,
   auditPageLength: 6_000,
   /** Characters per line. */

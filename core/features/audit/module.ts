@@ -6,6 +6,7 @@ import { defineModule } from '../../runtime/module.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { AuditApp, AuditCommand } from './contract.ts';
+import { KEEP_FORKS, setAsideReplaced } from './forks.ts';
 import { AUDIT_LIMITS } from './limits.ts';
 import { AUDIT } from './page.ts';
 import { appendLines, flushBacklog } from './trail.ts';
@@ -19,7 +20,9 @@ export const auditLog = defineModule<AuditApp>()({
       on: ['ready'],
       run: (tx) => void flushBacklog(tx),
     },
+    'keep-audit-forks': KEEP_FORKS,
   },
+  committed: setAsideReplaced,
 });
 
 function append(tx: Transaction, { chain, lines, told }: AuditCommand) {

@@ -42,6 +42,7 @@ export const AUDIT = kind('audit', {
     page: field.last((value): value is AuditPage => page(value) && value.lines.every(string)),
   },
   required: ['page'],
+  isFiltered: true,
 });
 
 export const EMPTY_PAGE: AuditPage = { page: 0, first: 1, before: '', end: '', lines: [] };
@@ -55,9 +56,45 @@ export function headId(node: string): string {
   return `head/${node}`;
 }
 
-/** The id of a full page in the ring. Ids sort by ring position. */
-export function pageId(node: string, page: number): string {
-  return `page/${node}/${String(page % AUDIT_LIMITS.auditPages).padStart(5, '0')}`;
+/** The name of a chain that keeps lines which lost a merge. `hash` is that of the first one. */
+export function forkName(chain: string, hash: string): string {
+  return `${parentChain(chain)}-fork-${hash.slice(0, 12)}`;
+}
+
+/** The chain that a fork branched from. Any other chain is its own parent. */
+export function parentChain(chain: string): string {
+  return chain.replace(/-fork-[\w-]{12}$/, '');
+}
+
+/**
+ * The id of a full page. Once the ring of large pages has filled up, small pages continue in a
+ * longer ring behind it, so that they never overwrite a large one.
+ */
+export function pageId(node: string, page: number, isSmall = false): string {
+  const { auditPages, auditSmallPages } = AUDIT_LIMITS;
+  const slot =
+    isSmall && page >= auditPages ? auditPages + (page % auditSmallPages) : page % auditPages;
+  return `page/${node}/${String(slot).padStart(5, '0')}`;
+}
+
+/** Where a full page may be stored. */
+export function pageIds(node: string, page: number): readonly string[] {
+  return [...new Set([pageId(node, page, true), pageId(node, page)])];
+}
+
+export type PageLookup = AuditPage | 'overwritten' | 'missing';
+
+/** A full page counts as overwritten only if a later one has taken its slot. */
+export function findPage(
+  node: string,
+  number: number,
+  get: (id: string) => Pick<Record, 'fields'> | undefined,
+): PageLookup {
+  const pages = pageIds(node, number)
+    .flatMap((id) => get(id) ?? [])
+    .map(readAuditPage);
+  const found = pages.find(({ page }) => page === number);
+  return found ?? (pages.some(({ page }) => page > number) ? 'overwritten' : 'missing');
 }
 
 export function readAuditPage(record: Pick<Record, 'fields'>): AuditPage {
@@ -79,7 +116,11 @@ export function pageAfter({ page, first, end, lines }: AuditPage): AuditPage {
   return { page: page + 1, first: first + lines.length, before: end, end, lines: [] };
 }
 
-export function fitsInPage({ lines }: AuditPage, text: string): boolean {
+export function fitsInPage({ lines }: AuditPage, text: string, isSmall: boolean): boolean {
+  const max = Math.min(
+    AUDIT_LIMITS.auditPageLength,
+    isSmall ? AUDIT_LIMITS.auditSmallPageLength : Infinity,
+  );
   const taken = lines.reduce((sum, line) => sum + line.length, 0);
-  return lines.length === 0 || taken + text.length <= AUDIT_LIMITS.auditPageLength;
+  return lines.length === 0 || taken + text.length <= max;
 }

@@ -39,7 +39,7 @@ function pageAt(rig: Rig, id: string): AuditPage {
 
 test('each line is chained to the one before, from page to page', () => {
   const rig = new Rig();
-  const texts = Array.from({ length: 50 }, (_, n) => JSON.stringify({ n, text: 'x'.repeat(300) }));
+  const texts = Array.from({ length: 11 }, (_, n) => JSON.stringify({ n, text: 'x'.repeat(300) }));
   let before = '';
   for (const [index, text] of texts.entries()) {
     const answer = append(rig, text);
@@ -161,6 +161,29 @@ test('a line that older nodes would refuse is refused here', () => {
 test('the newest page eventually replaces the oldest', () => {
   assert.is(pageId('a', AUDIT_LIMITS.auditPages + 3), pageId('a', 3));
   assert.is.not(pageId('a', 3), pageId('a', 4));
+});
+
+test('a value is kept whole if the line has room, and otherwise says how much is missing', () => {
+  const stored = (names: string): string => {
+    const issued = { serial: 'ab', order: 'o', account: 'a', names };
+    return JSON.parse(auditLine(0, acmeEvent({ kind: 'certificate-issued', ...issued }))).names;
+  };
+  assert.is(stored('x'.repeat(3_500)), 'x'.repeat(3_500));
+  assert.is(stored('x'.repeat(5_000)), `${'x'.repeat(3_000)}... (2000 more characters)`);
+});
+
+test('pages stay large while a member reads only the short ring', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const pagesFilled = (): number => {
+    cluster.run(3);
+    const { page } = append(cluster.rig('a'), ...Array(12).fill('x'.repeat(1_400)));
+    return pageAt(cluster.rig('a'), headId('a')).page - page;
+  };
+  assert.ok(pagesFilled() >= 11);
+  cluster.protocols.set('b', 1);
+  const { database, metadata } = cluster.rig('b');
+  cluster.restart('b', { database, metadata });
+  assert.is(pagesFilled(), 3);
 });
 
 test.run();

@@ -6,6 +6,7 @@
 import { sameJson } from '../../crdt/canonical.ts';
 import { last } from '../../crdt/lattice.ts';
 import { nodeOf } from '../../crdt/record.ts';
+import { featureGate } from '../../gossip/gates.ts';
 import type { AuditChain, AuditEvent } from '../../lib/event.ts';
 import { formatTime } from '../../lib/time.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
@@ -27,17 +28,21 @@ import {
 /** A local record for each chain, with the lines that wait for the node to become ready. */
 const BACKLOG = 'audit.backlog';
 /** Values are cut to the first of these lengths that fits. Escaping can expand them sixfold. */
-const VALUE_LENGTHS = [300, 40] as const;
+const VALUE_LENGTHS = [4_000, 3_000, 1_500, 300, 40] as const;
 
 /** Returns a feature's `audit` function, given the constructor of its events. */
 export function auditor<E>(describe: (event: E) => AuditEvent) {
   return (tx: Transaction, event: E): void => record(tx, describe(event));
 }
 
-/** Records an event in the audit log, and emits it for the log and the metrics. */
+/** Records an event and its sender in the audit log, and emits it for the log and the metrics. */
 function record(tx: Transaction, event: AuditEvent): void {
   const { level, target, message, fields, chain } = event;
-  const line = auditLine(tx.now.wallMs, event);
+  // The sender's fields come last in the line, but never replace the event's own.
+  const line = auditLine(tx.now.wallMs, {
+    ...event,
+    fields: { ...fields, ...tx.memory.sender, ...fields },
+  });
   const backlog = tx.unready === undefined ? undefined : backlogOf(tx, chain);
   if (backlog !== undefined && backlog.length < AUDIT_LIMITS.auditBacklogLines) {
     tx.write({ kind: BACKLOG, id: chain }, { lines: [...backlog, line] });
@@ -52,12 +57,18 @@ export function auditLine(atMs: number, { name, fields }: AuditEvent): string {
   let line = '';
   for (const length of VALUE_LENGTHS) {
     const values = Object.entries(fields).map(([field, value]) => {
-      return [field, typeof value === 'string' ? value.slice(0, length) : value];
+      return [field, typeof value === 'string' ? truncate(value, length) : value];
     });
     line = JSON.stringify({ at, event: name, ...Object.fromEntries(values) });
     if (line.length <= AUDIT_LIMITS.auditLineLength) break;
   }
   return line;
+}
+
+function truncate(value: string, length: number): string {
+  if (value.length <= length) return value;
+  const kept = value.slice(0, length).replace(/[\ud800-\udbff]$/, '');
+  return `${kept}... (${value.length - kept.length} more characters)`;
 }
 
 /** Moves the backlog into the chains, once the node is ready. */
@@ -90,10 +101,11 @@ export function appendLines(
       page: last(AUDIT.stored(tx.get('audit', id), 'page'), tx.timestamp(), content),
     });
   };
+  const isSmall = featureGate(tx.node, 'small-audit-pages').enabled;
   let page: AuditPage = start;
   for (const text of all) {
-    if (!fitsInPage(page, text)) {
-      put(pageId(name, page.page), page);
+    if (!fitsInPage(page, text, isSmall)) {
+      put(pageId(name, page.page, isSmall), page);
       page = pageAfter(page);
     }
     page = { ...page, end: lineHash(tx.primitives, page.end, text), lines: [...page.lines, text] };

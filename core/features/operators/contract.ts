@@ -18,6 +18,8 @@ export type OperatorCommand =
       /** Restricts the operator to viewing and revoking the certificates of these CAs. */
       readonly cas?: readonly string[];
       readonly credential: string;
+      /** How long the token is valid. By default, or if 0, it never expires. */
+      readonly days?: number | undefined;
       readonly certificate?: string;
       /** Only if there is no operator yet. */
       readonly isFirst?: true;
@@ -29,6 +31,8 @@ export type OperatorCommand =
       /** As above. An empty list removes the restriction. */
       readonly cas?: readonly string[];
       readonly credential?: string;
+      /** As above, but by default a new token is valid for as many days as the old one was. */
+      readonly days?: number | undefined;
       /** An empty string removes the certificate. */
       readonly certificate?: string;
     }

@@ -6,17 +6,22 @@ import { auditor } from '../audit/trail.ts';
 
 type Operator = { operator: string; id: string };
 type Rights = { role: Role; cas: string | undefined };
+/** How long a token is valid, if it expires. */
+type Lifetime = { days?: number | undefined };
 /** Similar events that rate limiting left out since the last one. */
 type Suppressed = { suppressed: number | undefined };
 
 export const operatorEvent = defineEvents({
-  'operator-created': event<Operator & Rights & By>('info', 'operator: operator created'),
+  'operator-created': event<Operator & Rights & Lifetime & By>(
+    'info',
+    'operator: operator created',
+  ),
   'operator-role-changed': event<Operator & Rights & By>(
     'info',
     'operator: role of an operator changed',
     'operator role changed',
   ),
-  'operator-token-replaced': event<Operator & By>(
+  'operator-token-replaced': event<Operator & Lifetime & By>(
     'info',
     'operator: operator has a new token',
     'operator token replaced',

@@ -1,14 +1,14 @@
 // Authenticates an operator and returns their rights. The shell has verified the credential's form,
 // and this checks it against the current records.
 // Invariant: a disabled or deleted operator is rejected as soon as this node knows of it. All
-// rejections look the same, so they do not reveal which operators exist.
+// wrong credentials get the same answer, which does not reveal which operators exist.
 
 import { storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
-import { credentialHash, loadOperators, operatorName } from './operator.ts';
+import { credentialHash, expiringToken, loadOperators, operatorName } from './operator.ts';
 import { allowedCas, roleOf } from './rights.ts';
 
 /** The length of the hash prefix that ties a session to the token that opened it. */
@@ -18,6 +18,11 @@ const INVALID_CREDENTIALS = refusal(
   'invalid_credentials',
   'invalid or revoked credentials',
   'log in again with a valid token',
+);
+const EXPIRED = refusal(
+  'token_expired',
+  'the operator token has expired',
+  "have an administrator replace it, or run on a node's host: akamu operator token NAME",
 );
 const UNKNOWN_ROLE = refusal(
   'permission_denied',
@@ -37,6 +42,8 @@ export function identify(
     return INVALID_CREDENTIALS;
   }
   if (isGone(operator)) return INVALID_CREDENTIALS;
+  const { expiresMs = Infinity } = expiringToken(operator) ?? {};
+  if (proof.kind !== 'certificate' && tx.now.wallMs >= expiresMs) return EXPIRED;
   const role = roleOf(operator);
   if (role === undefined) return UNKNOWN_ROLE;
   const mark = hash.slice(0, MARK_LENGTH);

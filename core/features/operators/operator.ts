@@ -1,12 +1,14 @@
 // The operator record and its typed accessors. Records have random ids, because both sides of a
 // partition can assign the same name. The commands are in core/features/operators.
-// Invariant: reading changes nothing, and credential hashes are never shown.
+// Invariant: reading changes nothing, and token hashes are never shown.
 
 import type { Selection } from '../../crdt/columns.ts';
 import { asString, registerMember, registerObject, storedStatus } from '../../crdt/fields.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import type { Draft, Record } from '../../crdt/record.ts';
-import { hash, object, text, time } from '../../crdt/shape.ts';
+import { count, hash, object, text, time } from '../../crdt/shape.ts';
+import { fromBase64Url, toHex } from '../../lib/bytes.ts';
+import { DAY_MS } from '../../lib/time.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { allowedCas, roleOf } from './rights.ts';
 
@@ -57,9 +59,25 @@ function selectAll(tx: Transaction, selection: Selection): readonly Record[] {
 /** Format 6 nodes put this before the hashes of an operator who is limited to some CAs. */
 const LIMITED = 'limited-';
 
+/** A token that expires keeps its hash in `token`, so a node that would ignore the expiry rejects it. */
+const isExpiring = object({ token: hash, days: count, expiresMs: time });
+
+/** The value of `credential` for a new token. It never expires if `days` is 0. */
+export function storedToken(token: string, days: number, nowMs: number): { hash: string } {
+  const expiring = { hash: 'expiring', token, days, expiresMs: nowMs + days * DAY_MS };
+  return days === 0 ? { hash: token } : expiring;
+}
+
+/** Undefined if the operator's token never expires. */
+export function expiringToken({ fields }: Draft) {
+  const value: unknown = registerObject(fields['credential']);
+  return isExpiring(value) ? value : undefined;
+}
+
 /** The hash of an operator's token or client certificate; empty if there is none. */
 export function credentialHash(operator: Draft, field: 'credential' | 'certificate'): string {
-  const hash = registerMember(operator, field, 'hash');
+  const expiring = field === 'credential' ? expiringToken(operator) : undefined;
+  const hash = expiring?.token ?? registerMember(operator, field, 'hash');
   if (typeof hash !== 'string') return '';
   return hash.startsWith(LIMITED) ? hash.slice(LIMITED.length) : hash;
 }
@@ -70,6 +88,7 @@ export function operatorName(operator: Draft): string {
 
 /** An operator as the admin API shows it. */
 export function shownOperator(operator: Draft) {
+  const fingerprint = fromBase64Url(credentialHash(operator, 'certificate'));
   return {
     id: operator.id,
     name: operatorName(operator),
@@ -79,6 +98,8 @@ export function shownOperator(operator: Draft) {
     createdMs: OPERATOR.read(operator, 'made')?.atMs ?? null,
     createdBy: asString(registerMember(operator, 'made', 'by')) ?? null,
     hasCertificate: typeof registerMember(operator, 'certificate', 'hash') === 'string',
+    certificateFingerprint: fingerprint?.length ? toHex(fingerprint) : null,
+    tokenExpiresMs: expiringToken(operator)?.expiresMs ?? null,
   };
 }
 

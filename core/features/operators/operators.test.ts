@@ -1,11 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ROLES } from '../../lib/role.ts';
+import { DAY_MS } from '../../lib/time.ts';
 import { type Reply, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
-import { MAX_OPERATORS } from './operator.ts';
+import { MAX_OPERATORS, OPERATOR } from './operator.ts';
 
 const hashOf = (text: string): string => text.padEnd(43, 'x');
 
@@ -196,6 +197,44 @@ test('operators that a partition admitted beyond the limit are listed and can be
   assert.is(namesAt(a).length, MAX_OPERATORS + 1);
   assert.match(create(a, 'another').body['error'], 'limit of 200 operators');
   assert.is(administer(a, { kind: 'delete-operator', operator: 'zoe' }).status, 200);
+});
+
+test('a token expires with its sessions, and its replacement gets the same lifetime', () => {
+  const rig = new Rig();
+  create(rig, 'jane', { days: 2, certificate: hashOf('mtls') });
+  const { mark } = withToken(rig, 'id-of-jane', 'jane').body as { mark: string };
+  const proofs: OperatorProof[] = [
+    { kind: 'token', operator: 'id-of-jane', credential: hashOf('jane') },
+    { kind: 'session', operator: 'id-of-jane', mark, sinceMs: 0 },
+    { kind: 'certificate', certificate: hashOf('mtls'), serial: '' },
+  ];
+  const errors = () =>
+    proofs.map((proof) => administer(rig, { kind: 'identify', proof }).body['code']);
+  rig.advance(2 * DAY_MS - 1);
+  assert.equal(errors(), [undefined, undefined, undefined]);
+  rig.advance(1);
+  assert.equal(errors(), ['token_expired', 'token_expired', undefined]);
+  assert.is(withToken(rig, 'id-of-jane', 'wrong').body['code'], 'invalid_credentials');
+  const replace = (token: string, days?: number) => {
+    const command = { operator: 'jane', credential: hashOf(token), days };
+    return administer(rig, { kind: 'change-operator', ...command }).body['tokenExpiresMs'];
+  };
+  assert.is(replace('second'), rig.now.wallMs + 2 * DAY_MS);
+  assert.is(withToken(rig, 'id-of-jane', 'second').status, 200);
+  assert.is(replace('third', 0), null);
+});
+
+test('a node that would ignore an expiry blocks new expiring tokens, and cannot match old ones', () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.run(3);
+  assert.is(create(cluster.rig('a'), 'jane', { days: 1 }).status, 200);
+  const { database, metadata } = cluster.rig('b');
+  cluster.protocols.set('b', 1);
+  cluster.restart('b', { database, metadata });
+  cluster.run(3);
+  assert.is(create(cluster.rig('a'), 'jill', { days: 1 }).status, 409);
+  const stored = cluster.rig('b').database.get('operator/id-of-jane')!;
+  assert.is(OPERATOR.read(stored, 'credential')?.hash, 'expiring');
 });
 
 test.run();

@@ -5,6 +5,7 @@
 import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { featureGate } from '../../gossip/gates.ts';
 import { mayAct, type Role } from '../../lib/role.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
@@ -12,11 +13,13 @@ import type { OperatorCommand } from './contract.ts';
 import { audit } from './events.ts';
 import {
   credentialHash,
+  expiringToken,
   loadOperators,
   MAX_OPERATORS,
   OPERATOR,
   operatorName,
   shownOperator,
+  storedToken,
 } from './operator.ts';
 import { peersUnreachable } from './refusals.ts';
 import { allowedCas, rightsFields, roleOf } from './rights.ts';
@@ -38,10 +41,11 @@ const UNLIMITED = refusal(
   'choose one of these roles, or set the CA to "*" to remove the restriction',
 );
 
-const CREDENTIALS = [
-  ['credential', 'operator-token-replaced'],
-  ['certificate', 'operator-certificate-changed'],
-] as const;
+const NO_EXPIRY_YET = refusal(
+  'conflict',
+  'tokens that expire need support from every node',
+  'upgrade the nodes that `akamu cluster status` waits for, or set the days to 0',
+);
 
 /** A command about an existing operator. */
 type Change = Exclude<
@@ -68,7 +72,8 @@ export function createOperator(
   command: Extract<OperatorCommand, { kind: 'create-operator' }>,
   by: string = LOCAL,
 ) {
-  const { operator: id, name, role, credential, certificate, isFirst } = command;
+  const { operator: id, name, role, credential, certificate, isFirst, days = 0 } = command;
+  if (!isEnforceable(tx, days)) return NO_EXPIRY_YET;
   const cas = limitOf(command.cas);
   if (!isLimitable(role, cas)) return UNLIMITED;
   if (!NAME.test(name) || name === LOCAL) {
@@ -101,13 +106,21 @@ export function createOperator(
   tx.put(OPERATOR, id, {
     made: first(at, { name, atMs: tx.now.wallMs, by }),
     ...rightsFields(undefined, at, role, cas),
-    credential: last(undefined, at, { hash: credential }),
+    credential: last(undefined, at, storedToken(credential, days, tx.now.wallMs)),
     ...(certificate !== undefined && {
       certificate: last(undefined, at, { hash: certificate }),
     }),
     status: 'active',
   });
-  audit(tx, { kind: 'operator-created', operator: name, id, role, cas: cas?.join(' '), by });
+  audit(tx, {
+    kind: 'operator-created',
+    operator: name,
+    id,
+    role,
+    cas: cas?.join(' '),
+    days: days || undefined,
+    by,
+  });
   return done(shownOperator(tx.get('operator', id)!));
 }
 
@@ -175,7 +188,9 @@ function edit(
   command: Extract<Change, { kind: 'change-operator' }>,
   by: string,
 ) {
-  const { id, fields } = operator;
+  const { id } = operator;
+  const { credential, certificate, days = expiringToken(operator)?.days ?? 0 } = command;
+  if (credential !== undefined && !isEnforceable(tx, days)) return NO_EXPIRY_YET;
   const about = { operator: operatorName(operator), id, by };
   const at = tx.timestamp();
   if (command.role !== undefined || command.cas !== undefined) {
@@ -188,15 +203,23 @@ function edit(
       audit(tx, { kind: 'operator-role-changed', ...about, role, cas: cas?.join(' ') });
     }
   }
-  for (const [field, kind] of CREDENTIALS) {
-    const hash = command[field];
-    if (hash === undefined || hash === credentialHash(operator, field)) continue;
+  if (credential !== undefined && credential !== credentialHash(operator, 'credential')) {
+    const token = storedToken(credential, days, tx.now.wallMs);
+    tx.put(OPERATOR, id, { credential: last(OPERATOR.stored(operator, 'credential'), at, token) });
+    audit(tx, { kind: 'operator-token-replaced', ...about, days: days || undefined });
+  }
+  if (certificate !== undefined && certificate !== credentialHash(operator, 'certificate')) {
+    const value = { hash: certificate || null };
     tx.put(OPERATOR, id, {
-      [field]: last(OPERATOR.stored({ fields }, field), at, { hash: hash || null }),
+      certificate: last(OPERATOR.stored(operator, 'certificate'), at, value),
     });
-    audit(tx, { kind, ...about });
+    audit(tx, { kind: 'operator-certificate-changed', ...about });
   }
   return done(shownOperator(tx.get('operator', id)!));
+}
+
+function isEnforceable(tx: Transaction, days: number): boolean {
+  return days === 0 || featureGate(tx.node, 'token-expiry').enabled;
 }
 
 /** Sorted and deduplicated, so that the stored text is canonical. */

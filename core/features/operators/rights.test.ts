@@ -10,7 +10,10 @@ import type { OperatorCommand } from './contract.ts';
 import { credentialHash } from './operator.ts';
 import { allowedCas, roleOf } from './rights.ts';
 
-type Edit = Omit<Extract<OperatorCommand, { kind: 'change-operator' }>, 'kind' | 'operator'>;
+type Edit = Omit<
+  Extract<OperatorCommand, { kind: 'change-operator' }>,
+  'kind' | 'operator' | 'days'
+>;
 
 const hash = (text: string): string => text.padEnd(43, 'x');
 const START = { role: 'ca_ra', credential: hash('old'), certificate: hash('old') } as const;

@@ -8,6 +8,7 @@ import { unreachable } from '../../lib/assert.ts';
 import { InFlight } from '../../lib/in-flight.ts';
 import type { Json } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
+import type { Sender } from '../../lib/sender.ts';
 import type { Failed } from '../commit-log.ts';
 import type { App, Load, Loaded, RuntimeEffect, RuntimeInput } from '../contract.ts';
 import { type Ended, Exchanges } from '../exchanges.ts';
@@ -110,11 +111,17 @@ export class Host<A extends App, Command extends { readonly kind: string }> {
   }
 
   /** Runs an admin command. `by` names the operator, for the log. */
-  command(command: Command, answered: Answered<Result>, by?: string): void {
+  command(command: Command, answered: Answered<Result>, by?: string, sender?: Sender): void {
     // A peer would wait in vain for the response to a sync that a stopping node has fetched.
     if (command.kind === 'leave') this.#poller.stop();
     const request = this.open(answered);
-    this.submit({ kind: 'command', request, command, ...(by !== undefined && { by }) });
+    this.submit({
+      kind: 'command',
+      request,
+      command,
+      ...(by !== undefined && { by }),
+      ...(sender && { sender }),
+    });
   }
 
   /** Passes the request of an admitted peer to the node. */

@@ -5,6 +5,7 @@
 
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import type { Json } from '../../../core/lib/json.ts';
+import type { Sender } from '../../../core/lib/sender.ts';
 import type { FreshnessLimits } from '../../../core/runtime/host/freshness.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
@@ -78,6 +79,7 @@ export type FastCall =
       readonly isSpent: boolean;
       readonly body: string;
       readonly client?: string;
+      readonly sender?: Sender;
     }
   /** A sync request, used between sealed syncs. */
   | { readonly kind: 'sync'; readonly ask: Json; readonly push: Json | null };

@@ -4,6 +4,7 @@
 
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
+import { senderMember } from '../../../core/lib/sender.ts';
 import type { Relayed } from '../../../core/lib/web.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
 import type { FastCall } from './channel.ts';
@@ -44,8 +45,8 @@ export function encodeFastCall(call: FastCall): Content {
     case 'poll':
       return { json: call };
     case 'relay': {
-      const { kind, target, isSpent, body, client } = call;
-      const json = { kind, target, isSpent };
+      const { kind, target, isSpent, body, client, sender } = call;
+      const json = { kind, target, isSpent, ...senderMember(sender) };
       return { json: client === undefined ? json : { client, ...json }, bytes: Buffer.from(body) };
     }
   }
@@ -55,11 +56,11 @@ export function encodeFastCall(call: FastCall): Content {
 export function readFastCall({ json, bytes }: Content): FastCall {
   const kind = isJsonObject(json) ? json['kind'] : undefined;
   if (bytes !== undefined) {
-    const { target, isSpent, client } = requireMembers(json, ['isSpent', 'kind', 'target']);
+    const { target, isSpent, client, sender } = requireMembers(json, ['isSpent', 'kind', 'target']);
     const isRequest = kind === 'relay' && typeof isSpent === 'boolean' && isTarget(target);
     if (!isRequest || !isClient(client)) return refuse('decoding', 'invalid request');
     const from = client === undefined ? {} : { client };
-    return { kind, target, isSpent, body: decodeText(bytes), ...from };
+    return { kind, target, isSpent, body: decodeText(bytes), ...from, ...senderMember(sender) };
   }
   if (kind === 'sync') {
     const { ask, push } = requireMembers(json, ['ask', 'kind', 'push']);

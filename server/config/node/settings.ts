@@ -94,7 +94,14 @@ const CONNECTIONS = {
   },
 } satisfies SettingTable;
 
-const PROXIES = {
+const CLIENTS = {
+  record_clients: {
+    type: 'flag',
+    scope: 'node',
+    reloadable: true,
+    default: true,
+    doc: "Store each client's IP address and user agent with its account, orders, certificates and audit entries.",
+  },
   trusted_proxies: {
     type: 'texts',
     scope: 'node',
@@ -368,7 +375,7 @@ const DIAGNOSTICS = {
 
 declare module '../config.ts' {
   interface Config extends Values<typeof BASICS & typeof NETWORK & typeof DIAGNOSTICS> {}
-  interface ServerConfig extends Values<typeof CONNECTIONS & typeof PROXIES> {}
+  interface ServerConfig extends Values<typeof CONNECTIONS & typeof CLIENTS> {}
   interface AdminConfig extends Values<typeof ADMIN> {}
 }
 
@@ -397,7 +404,7 @@ export const nodeSettings: Settings = {
     { order: 30, keys: NETWORK },
     { order: 100, keys: DIAGNOSTICS },
     { section: 'server', order: 20, keys: CONNECTIONS },
-    { section: 'server', order: 100, keys: PROXIES },
+    { section: 'server', order: 100, keys: CLIENTS },
   ],
   complete,
   errors: [

@@ -38,7 +38,7 @@ export const ACME_COMMANDS: readonly Command[] = [
     ],
     options: [
       ...CERTIFICATE_FILTERS,
-      ...routeOptions(CERTIFICATE_QUERY, ['state']),
+      ...routeOptions(CERTIFICATE_QUERY, ['state', 'address', 'userAgent']),
       ...SEARCH_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/certificates.ts')).listCertificates),

@@ -57,10 +57,17 @@ test('actions on one node can be read on another, filtered by actor and event', 
   const [revoked, issued] = await find('--text', serial);
   assert.match(
     revoked!,
-    new RegExp(`ca: certificate revoked serial="${serial}" reason="unspecified" by="jane"$`),
+    new RegExp(
+      `ca: certificate revoked serial="${serial}" reason="unspecified" by="jane" from="127.0.0.1"$`,
+    ),
   );
   assert.match(issued!, /ca: certificate issued .* names="a\.example\.com"$/);
   assert.match((await find('--text', 'operator created'))[0]!, /operator="jane" .*role="ca_ra"/);
+  assert.equal(await find('--actor', 'jane'), [revoked]);
+  assert.equal(await find('--type', 'certificate', '--chain', 'clients', '--text', serial), [
+    issued,
+  ]);
+  assert.equal(await find('--type', 'login'), []);
   assert.equal(await find('--since', '2999-01-01'), []);
   assert.is((await find('--limit', '2')).length, 2);
   assert.match(
@@ -104,7 +111,10 @@ test('on a terminal, lines wrap at 80 columns with a hanging indent', async () =
     const command = ['audit', ...args, '--config', config];
     const { out: seen } = await runCommand(command, { isTerminal: true });
     assert.match(seen.replaceAll('\n  ', ' '), expected);
-    for (const line of seen.split('\n')) assert.ok(line.length <= 80, line);
+    for (const line of seen.split('\n')) {
+      assert.ok(line.length <= 80, line);
+      assert.is(line.split('"').length % 2, 1, `wrapped inside a value: ${line}`);
+    }
   }
 });
 
@@ -157,6 +167,7 @@ test('a modified or removed line is detected', async () => {
   assert.match(await verify(without), /line 1 is followed by line 3/);
   assert.match(await verify(`${text}x\n`), /^line \d+ of the file is not an audit log entry$/m);
   assert.match(await verify('a\nb\n\nc\n'), /^line 1 of .* an audit log entry \(and 2 more\)\n$/);
+  assert.match(await verify(''), 'the file has no audit log entries');
   const absent = await runCommand(['audit', 'verify', '--file', join(directory, 'absent')]);
   assert.equal([absent.code, /no such file; check/.test(absent.err)], [1, true]);
 
@@ -171,6 +182,29 @@ test('a modified or removed line is detected', async () => {
   const { code, out } = await akamu(a, 'audit', 'verify');
   assert.is(code, 1, out);
   assert.match(out, /one of lines 1 to \d+ was changed/);
+  assert.is((await akamu(a, 'audit', 'export', join(directory, 'changed.jsonl'))).code, 1);
+});
+
+test('an export has every entry, verifies, and overwrites no file', async () => {
+  const single = await Member.start({ directory, name: 'single' });
+  try {
+    await single.ready();
+    for (let n = 1; n <= 12_000; n++) {
+      single.audit.report(acmeEvent({ kind: 'eab-listed', kid: String(n) }));
+      if (n % 4_000 === 0) await single.audit.settled();
+    }
+    const copy = join(directory, 'export.jsonl.gz');
+    assert.match((await akamu(single, 'audit', 'export', copy)).err, 'wrote 12000 entries');
+    assert.match((await akamu(single, 'audit', 'export', copy)).err, 'already exists');
+    const { out } = await akamu(single, 'audit', 'verify');
+    assert.match(out, 'lines 1 to 12000 are intact');
+    assert.is((await akamu(single, 'audit', 'verify', '--file', copy)).out, out);
+    const since = (date: string) => akamu(single, 'audit', 'export', `${copy}.2`, '--since', date);
+    assert.is((await since('soon')).code, 2);
+    assert.match((await since('2999-01-01')).err, 'wrote 0 entries');
+  } finally {
+    await single.close();
+  }
 });
 
 test.run();

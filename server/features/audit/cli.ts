@@ -2,11 +2,11 @@
 // removed. Invariant: hash chains are verified here, from the stored lines, not by the queried
 // node. Never here: which events are logged (server/features/audit/audit-log.ts).
 
-import { computeEndHash } from '../../../core/features/audit/page.ts';
+import { parentChain } from '../../../core/features/audit/page.ts';
 import { withReasonName } from '../../../core/lib/revocation-reason.ts';
 import { plainJson, printable, truncateList } from '../../../io/printable.ts';
 import type { Page } from '../../api/find.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../cli/admin-client.ts';
+import { callRoute } from '../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -16,9 +16,13 @@ import {
   UsageError,
 } from '../../cli/command.ts';
 import { wrapLine } from '../../cli/layout.ts';
+import { readRouteOptions } from '../../cli/route-options.ts';
 import { findServer } from '../../cli/server-command.ts';
+import { downloadChain, listChains, resolveNodeId } from './download.ts';
+import { AUDIT_FILTERS } from './parameters.ts';
 import type { AuditLine } from './queries.ts';
-import { readLog, SHA256, type Verdict, verifyCopy } from './verify-copy.ts';
+import { verifyChains } from './verify-chain.ts';
+import { readLog, type Verdict, verifyCopy } from './verify-copy.ts';
 
 const MAX_SHOWN_ERRORS = 10;
 const PAGE = 200;
@@ -32,6 +36,7 @@ export async function showAudit(values: OptionValues, context: Context): Promise
   const config = await findServer(values, context);
   const node = textOption(values, 'node');
   const query = {
+    ...readRouteOptions(AUDIT_FILTERS, values),
     limit: Math.min(limit, PAGE),
     text: textOption(values, 'text')?.split(' '),
     since: textOption(values, 'since'),
@@ -49,7 +54,7 @@ export async function showAudit(values: OptionValues, context: Context): Promise
     const items = page.items.slice(0, left);
     for (const item of items)
       context.print(
-        `${values.has('json') ? plainJson(item) : wrapLine(textOf(item), context.isTerminal)}\n`,
+        `${values.has('json') ? plainJson(item) : wrapLine(entryWords(item), context.isTerminal)}\n`,
       );
     left -= items.length;
     after = page.next;
@@ -66,17 +71,21 @@ export async function verifyAudit(values: OptionValues, context: Context): Promi
   if (file !== undefined) {
     const { verdicts, skipped } = verifyCopy(readLog(file));
     if (skipped > 0) context.stderr(`other syslog messages skipped: ${skipped}\n`);
-    return showVerdicts(verdicts, values, context, `${printable(file)} is empty`);
+    return showVerdicts(verdicts, values, context);
   }
   const config = await findServer(values, context);
-  return showVerdicts(await ofNodes(config), values, context, 'there is no audit log yet');
+  const { chains, headless } = await listChains(config);
+  const verdicts = await verifyChains(chains, (name) => downloadChain(config, name));
+  const lost = headless.map((node) => {
+    return { node, first: 0, last: 0, hash: '', faults: ['the last page is missing'] };
+  });
+  return showVerdicts([...verdicts, ...lost], values, context);
 }
 
 function showVerdicts(
   verdicts: readonly Verdict[],
   values: OptionValues,
   context: Context,
-  nothing: string,
 ): ExitCode {
   if (values.has('json')) context.print(`${plainJson(verdicts)}\n`);
   else {
@@ -84,60 +93,13 @@ function showVerdicts(
       context.print(`${wrapLine(verdictText(verdict), context.isTerminal)}\n`);
     }
   }
-  if (verdicts.length === 0) context.stderr(`${nothing}\n`);
-  return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
-}
-
-async function ofNodes(config: AdminServer): Promise<readonly Verdict[]> {
-  const verdicts: Verdict[] = [];
-  for (const node of await chainsOf(config)) verdicts.push(await ofNode(config, node));
-  return verdicts;
-}
-
-async function chainsOf(config: AdminServer): Promise<readonly string[]> {
-  const { chains } = await callRoute(config, 'GET /admin/audit/chains', {}, 'chains');
-  return chains.map(({ node }) => node);
-}
-
-/** Expands an id prefix, since the listing shows only prefixes. */
-async function resolveNodeId(config: AdminServer, beginning: string): Promise<string> {
-  const chains = await chainsOf(config);
-  const begun = chains.filter((node) => node.startsWith(beginning));
-  const [first = beginning] = begun;
-  // Client events have a separate chain, whose name starts with the same id.
-  if (begun.every((node) => node.startsWith(first))) return first;
-  throw new AdminFailure(`more than one node ID starts with "${beginning}"; give more of the ID`);
-}
-
-async function ofNode(config: AdminServer, node: string): Promise<Verdict> {
-  const faults: string[] = [];
-  let [first, last, hash]: [number | undefined, number, string] = [undefined, 0, ''];
-  for (let next: number | null = 0; next !== null; ) {
-    const from: number = next;
-    const answer = await callRoute(
-      config,
-      'GET /admin/audit/chains/{node}',
-      { node, page: from },
-      'pages',
+  if (verdicts.length === 0) context.stderr('there is no audit log yet\n');
+  if (verdicts.some(({ node }) => parentChain(node) !== node)) {
+    context.stderr(
+      'a restored or cloned node reused line numbers; the -fork- chains keep the rest\n',
     );
-    for (const page of answer.pages) {
-      // The oldest remaining line follows one that no node still has.
-      if (first !== undefined && page.first !== last + 1) {
-        faults.push(`lines ${last + 1} to ${page.first - 1} are missing`);
-      } else if (first !== undefined && page.before !== hash) {
-        faults.push(`an entry before line ${page.first} was changed`);
-      }
-      const upTo = page.first + page.lines.length - 1;
-      if (computeEndHash(SHA256, page) !== page.end) {
-        faults.push(`one of lines ${page.first} to ${upTo} was changed`);
-      }
-      first ??= page.first;
-      last = upTo;
-      hash = page.end;
-    }
-    next = answer.next;
   }
-  return { node, first: first ?? 1, last, hash, faults };
+  return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
 }
 
 function verdictText({ node, first, last, hash, faults }: Verdict): string {
@@ -148,12 +110,13 @@ function verdictText({ node, first, last, hash, faults }: Verdict): string {
   const range = `lines ${first} to ${last}`;
   if (faults.length === 0) return `${printable(node)}  ${range} are intact; final hash ${hash}`;
   const shown = truncateList(faults, MAX_SHOWN_ERRORS).map((error) => printable(error));
-  return `${printable(node)}  ${range}: ${shown.join('; ')}`;
+  return `${printable(node)}  ${last === 0 ? '' : `${range}: `}${shown.join('; ')}`;
 }
 
-function textOf({ node, event: { at, event, ...about } }: AuditLine): string {
+/** A field is one word, so that a line never wraps inside its value. */
+function entryWords({ node, event: { at, event, ...about } }: AuditLine): readonly string[] {
   const fields = Object.entries(withReasonName(about)).map(([name, value]) => {
-    return ` ${printable(name)}=${typeof value === 'string' ? JSON.stringify(printable(value)) : value}`;
+    return `${printable(name)}=${typeof value === 'string' ? JSON.stringify(printable(value)) : value}`;
   });
-  return `${printable(at)} ${printable(node.slice(0, 6))} ${printable(event)}${fields.join('')}`;
+  return [printable(at), printable(node.slice(0, 6)), printable(event), ...fields];
 }

@@ -1,7 +1,22 @@
-// The commands that read and verify the audit log.
+// The commands that read, export and verify the audit log.
 
-import { type Command, lazy } from '../../cli/command.ts';
+import { type Command, lazy, type Option } from '../../cli/command.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from '../../cli/options.ts';
+import { routeOptions } from '../../cli/route-options.ts';
+import { AUDIT_FILTERS } from './parameters.ts';
+
+const RANGE: readonly Option[] = [
+  {
+    name: 'since',
+    value: 'DATE',
+    doc: 'Only entries since this date or time (UTC), such as 2027-01-31.',
+  },
+  {
+    name: 'node',
+    value: 'ID',
+    doc: 'Only entries written by this node (ID or ID prefix).',
+  },
+];
 
 export const AUDIT_COMMANDS: readonly Command[] = [
   {
@@ -19,20 +34,23 @@ export const AUDIT_COMMANDS: readonly Command[] = [
         value: 'WORDS',
         doc: 'Only entries containing all of these words, such as a name, a serial number or "revoked".',
       },
-      {
-        name: 'since',
-        value: 'DATE',
-        doc: 'Only entries since this date or time (UTC), such as 2027-01-31.',
-      },
-      {
-        name: 'node',
-        value: 'ID',
-        doc: 'Only entries written by this node (ID or ID prefix).',
-      },
+      ...RANGE,
+      ...routeOptions(AUDIT_FILTERS),
       { name: 'limit', value: 'COUNT', doc: 'Maximum number of entries. Default: 50.' },
       { name: 'json', doc: 'Print each entry as a line of JSON.' },
     ],
     run: lazy(async () => (await import('./cli.ts')).showAudit),
+  },
+  {
+    words: ['audit', 'export'],
+    summary: 'Write the audit log of all nodes to a file.',
+    details: [
+      'Writes every stored entry as a line of JSON with its hash, chain by chain, oldest first.',
+      'Check the file with `akamu audit verify --file`.',
+    ],
+    argument: { name: 'FILE', doc: 'File to create. It is compressed if its name ends in .gz.' },
+    options: [...SERVER_OPTIONS, ...RANGE],
+    run: lazy(async () => (await import('./export.ts')).exportAudit),
   },
   {
     words: ['audit', 'verify'],

@@ -67,7 +67,7 @@ export class AuditFeed {
     const from = this.#taken.get(chain) ?? { ...(known ?? before), isBehind: false };
     const isBehind = from.isBehind || from.line < before.line;
     this.#taken.set(chain, { ...from, isBehind });
-    if (!isBehind) await this.#take(chain, placed(passage), false);
+    if (!isBehind) await this.#take(chain, positionLines(passage), false);
   }
 
   /** Forwards one batch of missed lines. Returns true if any went out. */
@@ -77,7 +77,7 @@ export class AuditFeed {
       if (!isBehind || this.sink.capacity === 0) continue;
       const found = await this.#read(chain, page);
       if (found === undefined) continue;
-      const lines = found.pages.flatMap((each) => placed({ ...each, chain }));
+      const lines = found.pages.flatMap((each) => positionLines({ ...each, chain }));
       const missing = lines.filter((each) => each.line > line);
       await this.#take(chain, missing, found.next !== null);
       if (this.#taken.get(chain)!.line > line) hasMoved = true;
@@ -95,7 +95,14 @@ export class AuditFeed {
   }
 }
 
-function placed({ chain, page, first, before, lines }: AuditPassage): readonly PositionedLine[] {
+/** The lines as a file or syslog gets them. */
+export function positionLines({
+  chain,
+  page,
+  first,
+  before,
+  lines,
+}: AuditPassage): readonly PositionedLine[] {
   let last = before;
   return lines.map((text, index) => {
     last = lineHash({ sha256 }, last, text);

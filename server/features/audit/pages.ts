@@ -2,12 +2,22 @@
 
 import { withReasonName } from '../../../core/lib/revocation-reason.ts';
 import type { Page } from '../../api/find.ts';
-import { dateField, filterForm, searchField } from '../../console/controls.ts';
+import {
+  activeFields,
+  type Choice,
+  dateField,
+  filterForm,
+  renderSelect,
+  searchField,
+} from '../../console/controls.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
 import type { ConsolePage } from '../../console/page.ts';
-import { type Column, renderResults } from '../../console/tables.ts';
+import { UI } from '../../console/paths.ts';
+import { type Column, hrefWith, renderResults, renderTabs } from '../../console/tables.ts';
+import type { EventType } from './parameters.ts';
 import type { AuditLine } from './queries.ts';
+import { actorOf, type Event, eventType, sentenceParts } from './sentences.ts';
 
 export const AUDIT_PAGES: readonly ConsolePage[] = [
   {
@@ -15,31 +25,97 @@ export const AUDIT_PAGES: readonly ConsolePage[] = [
     title: 'Audit log',
     section: 'Security',
     routes: ['/admin/audit'],
+    query: (query) => {
+      const chain = currentTab(query);
+      return new URLSearchParams([
+        ...[...query].filter(([name]) => name !== 'chain'),
+        ['chain', chain === 'all' ? '' : chain],
+      ]);
+    },
     render: auditPage,
   },
 ];
 
-const COLUMNS: readonly Column[] = ['Event', 'Time (UTC)', 'Actor', ['Details', 'wrap']];
+const COLUMNS: readonly Column[] = [['Event', 'wrap'], 'Time (UTC)', 'Node'];
+const TABS: readonly Choice[] = [
+  ['operators', 'Operators and nodes'],
+  ['clients', 'Clients'],
+  ['all', 'All'],
+];
+const TYPES: { readonly [type in EventType | '']: string } = {
+  '': 'Any',
+  certificate: 'Certificates',
+  account: 'Accounts',
+  eab: 'EAB keys',
+  operator: 'Operators',
+  login: 'Logins',
+  ca: 'CAs',
+  node: 'Nodes',
+};
+/** The pages that fields link to. */
+const LINKS: ReadonlyMap<string, string> = new Map([
+  ['serial', '/certificates/'],
+  ['account', '/accounts/'],
+  ['order', '/orders/'],
+  ['kid', '/keys?kid='],
+  ['from', '/audit?actor='],
+]);
+
+/** The page opens with what operators did, but a search covers everything. */
+function currentTab(query: URLSearchParams): string {
+  const isSearch = ['text', 'actor', 'type'].some((name) => query.get(name));
+  return query.get('chain') || (isSearch ? 'all' : 'operators');
+}
 
 function auditPage(found: Page<AuditLine>, viewer: Viewer): Html {
   const { query } = viewer;
-  const results = renderResults(found, viewer, 'events', COLUMNS, (line) => {
-    const { at, event, by, ...fields } = line.event;
-    return [
-      html`<span class="event">${event}</span>`,
-      html`<time datetime="${at}">${at.replace('T', ' ').slice(0, 19)}</time>`,
-      typeof by === 'string' ? html`<span class="actor" title="${by}">${by}</span>` : '',
-      html`${Object.entries(withReasonName(fields)).map(fieldOf)}`,
-    ];
-  });
+  const results = renderResults(found, viewer, 'events', COLUMNS, ({ node, event }) => [
+    renderEvent(event, viewer),
+    html`<time datetime="${event.at}">${event.at.replace('T', ' ').slice(0, 19)}</time>`,
+    html`<span class="mono" title="${node}">${node.slice(0, 6)}</span>`,
+  ]);
   return html`${heading('Audit log', { lead: html`Events from every node. To check that none was changed or removed, run <code>akamu audit verify</code>.` })}
-${filterForm(searchField(query, 'text', 'Contains', 'Name, serial number or event'), dateField(query, 'since', 'Since'))}
+${renderTabs(viewer, 'Actors', 'chain', TABS, currentTab(query))}
+${filterForm(
+  html`<input type="hidden" name="chain" value="${query.get('chain') ?? ''}">`,
+  searchField(query, 'text', 'Contains', 'Name, serial number or user agent'),
+  searchField(query, 'actor', 'Actor', 'Operator, account ID or IP address'),
+  ...activeFields(query, [['node', 'Node ID']]),
+  html`<label>Type ${renderSelect('type', Object.entries(TYPES), query.get('type'))}</label>`,
+  dateField(query, 'since', 'Since'),
+)}
 ${results}`;
 }
 
-function fieldOf([name, value]: readonly [string, unknown]): Html {
+/** A sentence, followed by the fields that it does not mention. */
+function renderEvent(event: Event, viewer: Viewer): Html {
+  const [actor, parts] = [actorOf(event), sentenceParts(event)];
+  const action = parts.map((part, index) =>
+    index % 2 === 0 ? html`${part}` : renderValue(event, part),
+  );
+  const mentioned = ['at', 'event', 'by', ...parts];
+  const fields = withReasonName(event) as Event;
+  const rest = Object.keys(fields)
+    .filter(
+      (name) =>
+        !mentioned.includes(name) && ![fields[name], `${name} ${fields[name]}`].includes(actor),
+    )
+    .map((name) => html`<span class="field">${name}: ${renderValue(fields, name)}</span> `);
+  return html`<div class="event"><a class="actor" href="${hrefWith(viewer, { actor })}">${actor}</a> ${action}<span class="detail">${rest}</span></div>`;
+}
+
+function renderValue(fields: Event, name: string): Html {
+  const value = fields[name];
   const text = typeof value === 'string' ? value : String(JSON.stringify(value));
-  // A field that is too long for a line wraps after a comma or a space, but not at a hyphen.
-  const words = text.split(/(?<=[, ])/).map((word) => html`<span class="token">${word}</span>`);
-  return html`<span class="field"><span class="note">${name}</span> ${words}</span> `;
+  const link = LINKS.get(name);
+  if (link && hasPage(fields, name))
+    return html`<a href="${UI}${link}${encodeURIComponent(text)}">${text}</a>`;
+  // A value that is too long for a line wraps after a comma or a space, but not at a hyphen.
+  return html`${text.split(/(?<=[, ])/).map((word) => html`<span class="token">${word}</span>`)}`;
+}
+
+/** An intermediate has no page. Manual certificates and Akamu's own have no real order or account. */
+function hasPage(event: Event, name: string): boolean {
+  if (name === 'serial') return eventType(event) === 'certificate';
+  return event['account'] !== 'server' && event[name] !== 'manual';
 }

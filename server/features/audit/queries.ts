@@ -1,17 +1,20 @@
 // Searches the merged audit logs of all nodes, newest first, and reads chains page by page for
 // verification (core/features/audit/page.ts). Invariant: lines are returned as stored, and a query
-// reads a bounded number of pages. Never here: verifying the chains (server/features/audit/cli.ts).
+// reads a bounded number of pages. Never here: verifying the chains (server/features/audit/verify-chain.ts).
 
-import type { Record } from '../../../core/crdt/record.ts';
 import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
 import {
   type AuditPage,
   clientChainName,
   EMPTY_PAGE,
+  findPage,
   headId,
-  pageId,
+  type PageLookup,
+  pageIds,
+  parentChain,
   readAuditPage,
 } from '../../../core/features/audit/page.ts';
+import type { AuditChain } from '../../../core/lib/event.ts';
 import { reasonName } from '../../../core/lib/revocation-reason.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import {
@@ -21,11 +24,15 @@ import {
   type Position,
   recordsWhere,
 } from '../../api/find.ts';
+import { actorOf, eventType } from './sentences.ts';
 
 export interface AuditSearch {
   /** Substrings that a line must all contain, ignoring case. */
   readonly words: readonly string[];
   readonly node?: string | undefined;
+  readonly chain?: AuditChain | undefined;
+  readonly actor?: string | undefined;
+  readonly type?: string | undefined;
   readonly sinceMs?: number | undefined;
   /** Where the previous page of results ended. */
   readonly after?: Position | undefined;
@@ -41,11 +48,11 @@ export interface AuditLine {
 }
 
 /** Pages per read of one chain, and the maximum per query. */
-const PAGES_AT_ONCE = 8;
-const MAX_PAGES = 400;
+const PAGES_AT_ONCE = 24;
+const MAX_PAGES = 2_000;
 const HEADS_AT_ONCE = 200;
-/** Pages per response when downloading a chain: about 700 KiB. */
-export const CHAIN_PAGES = 100;
+/** Pages per response when downloading a chain: at most about 1.4 MiB. */
+const CHAIN_PAGES = 200;
 
 interface Head {
   readonly node: string;
@@ -65,20 +72,28 @@ interface Trail {
   /** The next line, once parsed. */
   next?: Line | undefined;
   readonly ahead: AuditPage[];
+  /** The pages from `oldest` up to but excluding `unread` have not been read. */
+  readonly oldest: number;
+  unread: number;
 }
 
 export async function findAudit(reader: Reader, search: AuditSearch): Promise<Page<AuditLine>> {
   const { after: position } = search;
   const { words, sinceMs = 0, limit } = search;
   const wanted = words.flatMap((text) => text.toLowerCase().split(/\s+/));
-  const { node } = search;
-  const chains = node === undefined ? [undefined] : [node, clientChainName(node)];
-  const heads = (await Promise.all(chains.map((chain) => loadHeads(reader, chain)))).flat();
   const trails: Trail[] = [];
-  for (const head of heads) {
-    const page =
-      position === undefined ? head.page : await pageOfMoment(reader, head, position.atMs);
-    trails.push({ node: head.node, page, left: page.lines.length, ahead: [] });
+  for (const head of await loadHeads(reader)) {
+    if (!isSelected(head.node, search)) continue;
+    const oldest = await oldestPage(reader, head);
+    const page = position ? await pageOfMoment(reader, head, oldest, position.atMs) : head.page;
+    trails.push({
+      node: head.node,
+      page,
+      left: page.lines.length,
+      ahead: [],
+      oldest,
+      unread: page.page,
+    });
   }
   const items: AuditLine[] = [];
   let pages = 0;
@@ -96,37 +111,61 @@ export async function findAudit(reader: Reader, search: AuditSearch): Promise<Pa
     trail.next = undefined;
     if (position !== undefined && !isBeyond(position, atMs, id)) continue;
     last = formatCursor({ atMs, id });
+    const event: AuditLine['event'] = JSON.parse(text);
+    if (search.type !== undefined && eventType(event) !== search.type) continue;
+    if (search.actor !== undefined && !isActor(event, search.actor)) continue;
     // Older versions stored only the numeric reason code.
-    const [, code] = /"reason":(\d+)\b/.exec(text) ?? [];
-    const lower = `${text} ${reasonName(Number(code)) ?? ''}`.toLowerCase();
+    const lower = `${text} ${reasonName(event['reason']) ?? ''}`.toLowerCase();
     if (!wanted.every((word) => lower.includes(word))) continue;
-    const line = trail.page.first + trail.left;
-    items.push({ node: trail.node, line, event: JSON.parse(text) });
+    items.push({ node: trail.node, line: trail.page.first + trail.left, event });
   }
 }
 
-/** A batch of a chain's pages from `from` up to the open page. Old pages may be gone. */
+/** Whether a search covers a chain. A fork counts as the chain that it branched from. */
+export function isSelected(
+  name: string,
+  { node, chain }: Pick<AuditSearch, 'node' | 'chain'>,
+): boolean {
+  const parent = parentChain(name);
+  const kind = parent.endsWith(clientChainName('')) ? 'clients' : 'operators';
+  if (chain !== undefined && chain !== kind) return false;
+  return node === undefined || node === name || [node, clientChainName(node)].includes(parent);
+}
+
+function isActor(event: AuditLine['event'], actor: string): boolean {
+  const names = [actorOf(event), actorOf(event).replace(/^account /, ''), event['from']];
+  return names.some(
+    (name) => typeof name === 'string' && name.toLowerCase() === actor.toLowerCase(),
+  );
+}
+
+export interface ChainPart {
+  readonly pages: readonly AuditPage[];
+  /** The ring may have overwritten the pages before this one. */
+  readonly oldest: number;
+  readonly next: number | null;
+}
+
+/** A batch of a chain's pages from `from` up to the open page. */
 export async function auditChain(
   reader: Reader,
   node: string,
   from: number,
-): Promise<{ readonly pages: readonly AuditPage[]; readonly next: number | null } | undefined> {
+): Promise<ChainPart | undefined> {
   const [head] = await loadHeads(reader, node);
   if (head === undefined) return undefined;
   const { page: end } = head.page;
-  const begin = Math.max(from, end - AUDIT_LIMITS.auditPages, 0);
+  const start = await oldestPage(reader, head);
+  const begin = Math.max(from, start);
   const stop = Math.min(begin + CHAIN_PAGES, end);
-  const numbers = Array.from({ length: Math.max(0, stop - begin) }, (_, index) => begin + index);
-  const known = await loadRecords(
-    reader,
-    'audit',
-    numbers.map((number) => pageId(node, number)),
-  );
-  const full = numbers.flatMap((number) => {
-    const page = pageIn(known.get(pageId(node, number)));
-    return page?.page === number ? [page] : [];
-  });
-  return stop < end ? { pages: full, next: stop } : { pages: [...full, head.page], next: null };
+  const found = await loadPages(reader, node, begin, stop);
+  const pages = found.filter((page) => typeof page === 'object');
+  // The ring may have moved on in the meantime.
+  const overwritten = found.lastIndexOf('overwritten');
+  const oldest = overwritten === -1 ? start : begin + overwritten + 1;
+  return stop < end
+    ? { pages, oldest, next: stop }
+    : { pages: [...pages, head.page], oldest, next: null };
 }
 
 /** The open (last) page of each chain, sorted by node. */
@@ -143,6 +182,22 @@ export async function loadHeads(reader: Reader, node?: string): Promise<readonly
     next = records.length < HEADS_AT_ONCE ? undefined : `${records.at(-1)?.id} `;
   }
   return heads;
+}
+
+/** The chains that have full pages but no open one, which the ring never removes. */
+export async function findHeadless(
+  reader: Reader,
+  heads: readonly Head[],
+): Promise<readonly string[]> {
+  const headless: string[] = [];
+  for (let from = 'page/'; ; ) {
+    const [record] = await recordsWhere(reader, 'audit', 'id > ? ORDER BY id LIMIT 1', [from]);
+    const [, chain] = /^page\/([^/]+)\/\d/.exec(record?.id ?? '') ?? [];
+    if (chain === undefined) return headless;
+    if (!heads.some(({ node }) => node === chain)) headless.push(chain);
+    // A colon sorts after every digit.
+    from = `page/${chain}/:`;
+  }
 }
 
 /** The newest line not yet examined, across all chains. */
@@ -166,55 +221,75 @@ function isBeyond(position: Position, atMs: number, id: string): boolean {
   return atMs < position.atMs || (atMs === position.atMs && id < position.id);
 }
 
+/** The first page that the ring has not overwritten, by binary search. */
+async function oldestPage(reader: Reader, { node, page: { page: end } }: Head): Promise<number> {
+  let low = Math.max(0, end - AUDIT_LIMITS.auditSmallPages);
+  let high = end - AUDIT_LIMITS.auditPages;
+  // Try the lowest first: it is the answer unless the ring of large pages has wrapped around.
+  for (let middle = low; low < high; middle = Math.floor((low + high) / 2)) {
+    const [page] = await loadPages(reader, node, middle, middle + 1);
+    if (page === 'overwritten') low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 /** The last page that starts at or before `atMs`. Binary search, as lines are in time order. */
-async function pageOfMoment(reader: Reader, head: Head, atMs: number): Promise<AuditPage> {
+async function pageOfMoment(
+  reader: Reader,
+  head: Head,
+  oldest: number,
+  atMs: number,
+): Promise<AuditPage> {
   const { node, page: end } = head;
   const isEarly = ({ lines: [text = '{}'] }: AuditPage): boolean => {
     return Date.parse((JSON.parse(text) as { readonly at: string }).at) <= atMs;
   };
   if (isEarly(end)) return end;
   let found = EMPTY_PAGE;
-  let [low, high] = [Math.max(0, end.page - AUDIT_LIMITS.auditPages), end.page - 1];
+  let [low, high] = [oldest, end.page - 1];
   while (low <= high) {
     const middle = Math.floor((low + high) / 2);
-    const id = pageId(node, middle);
-    const page = pageIn((await loadRecords(reader, 'audit', [id])).get(id));
-    const exists = page?.page === middle;
-    if (exists) found = isEarly(page) ? page : found;
-    if (exists && !isEarly(page)) high = middle - 1;
-    else low = middle + 1;
+    const [page] = await loadPages(reader, node, middle, middle + 1);
+    if (typeof page === 'object' && !isEarly(page)) high = middle - 1;
+    else {
+      found = typeof page === 'object' ? page : { ...EMPTY_PAGE, page: middle };
+      low = middle + 1;
+    }
   }
   return found;
 }
 
-/** Moves to the previous page. Returns how many pages it had to read. */
+/** Moves to the previous page, skipping missing ones. Returns how many pages it had to read. */
 async function goBack(reader: Reader, trail: Trail): Promise<number> {
   let read = 0;
-  if (trail.ahead.length === 0 && trail.page.page > 0) {
-    const newest = trail.page.page - 1;
-    const numbers = Array.from(
-      { length: Math.min(PAGES_AT_ONCE, newest + 1) },
-      (_, i) => newest - i,
-    );
-    const ids = numbers.map((number) => pageId(trail.node, number));
-    const found = await loadRecords(reader, 'audit', ids);
-    read = found.size;
-    for (const [index, number] of numbers.entries()) {
-      const page = pageIn(found.get(ids[index]!));
-      // Overwritten by a newer page, so the retained log starts after it.
-      if (page?.page !== number) break;
-      trail.ahead.push(page);
-    }
+  while (trail.ahead.length === 0 && trail.unread > trail.oldest) {
+    const begin = Math.max(trail.oldest, trail.unread - PAGES_AT_ONCE);
+    const found = await loadPages(reader, trail.node, begin, trail.unread);
+    read = trail.ahead.push(...found.filter((page) => typeof page === 'object'));
+    trail.unread = begin;
   }
-  const next = trail.ahead.shift();
+  const next = trail.ahead.pop();
   if (next === undefined) return read;
   trail.page = next;
   trail.left = next.lines.length;
   return read;
 }
 
-function pageIn(record: Record | undefined): AuditPage | undefined {
-  return record && readAuditPage(record);
+/** The full pages from `begin` up to but excluding `end`. */
+async function loadPages(
+  reader: Reader,
+  node: string,
+  begin: number,
+  end: number,
+): Promise<readonly PageLookup[]> {
+  const numbers = Array.from({ length: Math.max(0, end - begin) }, (_, index) => begin + index);
+  const records = await loadRecords(
+    reader,
+    'audit',
+    numbers.flatMap((number) => pageIds(node, number)),
+  );
+  return numbers.map((number) => findPage(node, number, (id) => records.get(id)));
 }
 
 function lineAt({ node, page, left }: Trail): Line {

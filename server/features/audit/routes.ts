@@ -5,7 +5,8 @@ import { done } from '../../../core/runtime/result.ts';
 import { route } from '../../api/route.ts';
 import { found, PAGING, parsePaging, parseTimeParameter } from '../../api/search.ts';
 import { optionalText } from '../../api/shape.ts';
-import { auditChain, findAudit, loadHeads } from './queries.ts';
+import { AUDIT_FILTERS } from './parameters.ts';
+import { auditChain, findAudit, findHeadless, loadHeads } from './queries.ts';
 import { AUDIT_CHAIN, AUDIT_CHAINS, AUDIT_ENTRY_PAGE } from './schemas.ts';
 
 declare module '../../api/route.ts' {
@@ -31,11 +32,12 @@ export const AUDIT_ROUTES = [
       },
       node: optionalText('ID', 'Filter by the ID of the node that wrote the entry.'),
       since: optionalText('2027-01-31', 'Only entries at or after this UTC date or time.'),
+      ...AUDIT_FILTERS,
       ...PAGING,
     },
-    run: async ({ query: { text = [], since, node, ...rest }, server }) => {
+    run: async ({ query: { text = [], since, ...rest }, server }) => {
       const sinceMs = parseTimeParameter('since', since);
-      const search = { words: text, node, sinceMs, ...parsePaging(rest) };
+      const search = { ...rest, words: text, sinceMs, ...parsePaging(rest) };
       return found(findAudit(server.reader, search));
     },
   }),
@@ -51,6 +53,7 @@ export const AUDIT_ROUTES = [
         chains: heads.map(({ node, page: { first, lines } }) => {
           return { node, last: first + lines.length - 1 };
         }),
+        headless: await findHeadless(server.reader, heads),
       });
     },
   }),

@@ -29,7 +29,8 @@ const HEAD = s.object('AuditChainHead', 'The end of a hash chain.', {
 });
 
 export const AUDIT_CHAINS = s.object('AuditChains', 'All hash chains of the audit log.', {
-  chains: s.list(HEAD, 'Up to two chains per node.'),
+  chains: s.list(HEAD, 'Up to two chains per node, and their forks.'),
+  headless: s.addedLater(s.texts('Damaged chains: they have pages, but the last one is missing.')),
 });
 
 const POSITION = s.object<AuditPosition>('AuditPosition', 'A position in a hash chain.', {
@@ -48,5 +49,6 @@ const STORED_PAGE = s.object<AuditPage>('AuditChainPage', 'Consecutive lines, ex
 
 export const AUDIT_CHAIN = s.object('AuditChain', 'Part of a hash chain.', {
   pages: s.list(STORED_PAGE, 'Pages, oldest first.'),
+  oldest: s.integer('Pages before this one may have been overwritten. Later ones must exist.'),
   next: s.nullable(s.integer('Send as `page` to continue. Null at the end of the chain.')),
 });

@@ -78,7 +78,8 @@ export function verifyCopy(text: string): VerifiedCopy {
     } else if (chains.has(entry.node)) chains.get(entry.node)!.push(entry);
     else chains.set(entry.node, [entry]);
   }
-  if (chains.size === 0 && skipped > 0) faults.push('the file has no audit log entries');
+  if (chains.size === 0 && (skipped > 0 || faults.length === 0))
+    faults.push('the file has no audit log entries');
   const ofFile = faults.length === 0 ? [] : [{ node: '', first: 0, last: 0, hash: '', faults }];
   return { verdicts: [...[...chains.values()].map(verifyChain), ...ofFile], skipped };
 }

@@ -121,14 +121,13 @@ function answerRequest(
   { driver, calls, handover }: PeerSide,
   { socket }: Caller,
   from: string,
-  { target, isSpent, body, client }: Extract<FastCall, { kind: 'relay' }>,
+  { kind: _, isSpent, ...post }: Extract<FastCall, { kind: 'relay' }>,
 ): Promise<Relayed | Unanswered> {
   // This node's clock is wrong.
   if (calls.clockError !== undefined) return Promise.resolve('not taken');
   // The forwarding node will serve the client itself, so send it our writes first.
   if (handover.hasBegun) return driver.command({ kind: 'leave', to: from }).then(() => 'not taken');
-  const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
-  const web = client === undefined ? plain : { ...plain, client };
+  const web = { method: 'POST', contentType: 'application/jose+json', ...post };
   const outcome = new Promise<Relayed | Unanswered>((resolve) => {
     let abandon = (): void => {};
     const hangUp = (): void => {

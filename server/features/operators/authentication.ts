@@ -162,6 +162,10 @@ export class Authentication implements Authenticator {
       if (known !== undefined) this.#lockouts.succeeded(operator, performance.now());
       return known;
     }
+    if (known.refused.code === 'token_expired') {
+      this.#fail(message, 'the token has expired', operator);
+      return known;
+    }
     if (untilMs !== undefined && httpStatus(known.refused) === 401) {
       const error = 'invalid token, and too many failed attempts for this operator';
       const fix =

@@ -198,4 +198,20 @@ test('--grant can be repeated, and the list shows the grants', async () => {
   assert.match((await akamu('eab', 'create', '--profile', 'x')).err, /unknown profile "x"/);
 });
 
+test('the list shows every way in which an operator can log in', async () => {
+  const certificate = ['--certificate', join(directory, 'ca', 'cert.pem')];
+  for (const days of ['soon', '9999']) {
+    assert.match((await akamu('operator', 'create', 'both', '--days', days)).err, /days.* must be/);
+  }
+  const { err } = await akamu('operator', 'create', 'both', '--days', '30', ...certificate);
+  assert.match(err, /It expires on [\d-]+\.\nThey can also log in with their client certificate/);
+  const list = async () => (await akamu('operator', 'list')).out;
+  assert.match(
+    await list(),
+    /^both .*\n {2}token, expires [\d-]+\n {2}client certificate \w{16}$/m,
+  );
+  await akamu('operator', 'token', 'both', '--days', '0');
+  assert.match(await list(), /^both .*\n {2}token, never expires$/m);
+});
+
 test.run();

@@ -11,6 +11,7 @@ import { callRoute } from '../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../cli/command.ts';
 import { table } from '../../cli/search-results.ts';
 import { findServer, report, show } from '../../cli/server-command.ts';
+import { loginMethods } from './login-methods.ts';
 import type { Operator } from './schemas.ts';
 
 const INVALID_ROLE = `--role must be one of ${ROLES.join(', ')}`;
@@ -21,7 +22,13 @@ export async function createOperator(values: OptionValues, context: Context): Pr
   if (!isRole(role)) throw new UsageError(INVALID_ROLE);
   const config = await findServer(values, context);
   const file = textOption(values, 'certificate');
-  const input = { name, role, cas: casIn(values), certificate: file && fingerprintOf(file) };
+  const input = {
+    name,
+    role,
+    days: daysOption(values),
+    cas: casIn(values),
+    certificate: file && fingerprintOf(file),
+  };
   showToken(values, context, await callRoute(config, 'POST /admin/operators', input, 'token'));
 }
 
@@ -29,6 +36,10 @@ export async function createOperator(values: OptionValues, context: Context): Pr
 export async function replaceCredential(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'certificate');
   const isRemoval = values.has('remove-certificate');
+  const days = daysOption(values);
+  if (days !== undefined && (file !== undefined || isRemoval)) {
+    throw new UsageError('--days applies only to a new token, not to a client certificate');
+  }
   if (file !== undefined && isRemoval) {
     throw new UsageError('use either --certificate or --remove-certificate');
   }
@@ -36,7 +47,7 @@ export async function replaceCredential(values: OptionValues, context: Context):
   const operator = textOption(values, 'NAME')!;
   if (file === undefined && !isRemoval) {
     const route = 'POST /admin/operators/{operator}/token';
-    showToken(values, context, await callRoute(config, route, { operator }, 'token'));
+    showToken(values, context, await callRoute(config, route, { operator, days }, 'token'));
     return;
   }
   const input = { operator, certificate: file === undefined ? '' : fingerprintOf(file) };
@@ -93,9 +104,19 @@ function casIn(values: OptionValues): readonly string[] | undefined {
   return cas?.split(',').map((id) => id.trim());
 }
 
+function daysOption(values: OptionValues): number | undefined {
+  const days = textOption(values, 'days');
+  if (days === undefined) return undefined;
+  if (!/^\d{1,9}$/.test(days)) throw new UsageError('--days must be a whole number, such as 90');
+  return Number(days);
+}
+
 function showToken(values: OptionValues, context: Context, response: Operator & { token: string }) {
   report(values, context, response, (operator) => {
-    return `Token for ${operator.name} (${roleOf(operator)}). Save it now: it will not be shown again.\n`;
+    const { tokenExpiresMs, hasCertificate } = operator;
+    const expiry = tokenExpiresMs ? `It expires on ${formatDate(tokenExpiresMs)}.\n` : '';
+    const other = hasCertificate ? 'They can also log in with their client certificate.\n' : '';
+    return `Token for ${operator.name} (${roleOf(operator)}). Save it now: it will not be shown again.\n${expiry}${other}`;
   });
   if (!values.has('json')) context.print(`${response.token}\n`);
 }
@@ -109,7 +130,11 @@ function listOf(operators: readonly Operator[]): string {
     const created = createdMs === null ? '-' : formatDate(createdMs);
     return [name, roleOf(operator), status, created, createdBy ?? '-'];
   });
-  return `${table([['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows]).join('\n')}\n`;
+  const [header, ...lines] = table([['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows]);
+  const entries = operators.map((operator, index) => {
+    return [lines[index], ...loginMethods(operator, Date.now())].join('\n  ');
+  });
+  return `${[header, ...entries].join('\n')}\n`;
 }
 
 /** The file may contain a whole chain, in any order. Throws FileError. */

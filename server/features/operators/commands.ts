@@ -37,6 +37,7 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
       ...SERVER_OPTIONS,
       { ...ROLE, doc: `${ROLE.doc} Default: auditor.` },
       CA,
+      { name: 'days', value: 'DAYS', doc: 'Days until the token expires. Default: never.' },
       {
         name: 'certificate',
         value: 'FILE',
@@ -49,7 +50,10 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
   {
     words: ['operator', 'list'],
     summary: 'List operators and their roles.',
-    details: ['Disabled operators are listed until you delete them.'],
+    details: [
+      'Shows every way in which each operator can log in. Disabled operators are listed until you',
+      "delete them. Anyone who can read the cluster secret on a node's host needs no login.",
+    ],
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./cli.ts')).listOperators),
   },
@@ -73,6 +77,11 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
     argument: NAME,
     options: [
       ...SERVER_OPTIONS,
+      {
+        name: 'days',
+        value: 'DAYS',
+        doc: 'Days until the new token expires, or 0 for never. Default: as many as the old one had.',
+      },
       {
         name: 'certificate',
         value: 'FILE',

@@ -4,10 +4,11 @@
 import { ROLES } from '../../../core/lib/role.ts';
 import { renderDialog, renderSelect } from '../../console/controls.ts';
 import { badge, capitalized, day, roleName } from '../../console/format.ts';
-import { heading } from '../../console/frame.ts';
+import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
 import type { ConsolePage } from '../../console/page.ts';
 import { type Column, empty, renderTable } from '../../console/tables.ts';
+import { loginMethods } from './login-methods.ts';
 import type { Operator } from './schemas.ts';
 
 export const OPERATOR_PAGES: readonly ConsolePage[] = [
@@ -21,18 +22,21 @@ export const OPERATOR_PAGES: readonly ConsolePage[] = [
 ];
 
 const COLUMNS: readonly Column[] = [
-  ['Name', 'cut'],
+  ['Name and login', 'wrap'],
   'Status',
   'Role',
-  ['CAs', 'cut'],
+  'CAs',
   'Created',
   ['Created by', 'cut'],
   ['', 'end'],
 ];
 
-function operatorsPage({ operators }: { readonly operators: readonly Operator[] }): Html {
+function operatorsPage(
+  { operators }: { readonly operators: readonly Operator[] },
+  { nowMs }: Viewer,
+): Html {
   const rows = operators.map((operator) => [
-    operator.name,
+    html`${operator.name}${loginMethods(operator, nowMs).map((method) => html`<span class="detail">${capitalized(method)}</span>`)}`,
     badge(operator.status),
     capitalized(roleName(operator.role)),
     operator.cas?.join(', ') ?? 'All',
@@ -48,7 +52,8 @@ function operatorsPage({ operators }: { readonly operators: readonly Operator[] 
     text: 'Their token is shown only once. Send it to them over a secure channel.',
     call: 'POST /admin/operators',
     fields: html`<label>Name <input name="name" required maxlength="64" autocomplete="off"></label>
-${rightsFields('auditor', null)}`,
+${rightsFields('auditor', null)}
+${daysField('Never, if left empty')}`,
   });
   return html`${heading('Operators', { lead: 'People and programs that can use the web console and the admin API.', actions })}
 ${rows.length === 0 ? empty('No operators yet.') : renderTable(COLUMNS, rows)}`;
@@ -72,6 +77,7 @@ function actionsOn({ id, name, role, cas }: Operator): Html {
     title: `Replace the token of ${name}?`,
     text: 'The old token stops working, and all of their sessions end.',
     call: `POST ${path}/token`,
+    fields: daysField('As before; 0 for never'),
   })} ${renderDialog({
     id: `disable-${id}`,
     kind: 'destructive',
@@ -87,4 +93,8 @@ function rightsFields(role: string, cas: readonly string[] | null): Html {
   return html`<label>Role ${renderSelect('role', choices, role)}</label>
 <label>Limit to these CAs <input name="cas:texts" value="${cas?.join(', ')}" placeholder="CA IDs, or * for no limit" autocomplete="off">
 <span class="note">Only the Auditor and CA RA roles can be limited.</span></label>`;
+}
+
+function daysField(placeholder: string): Html {
+  return html`<label>Days until the token expires <input type="number" name="days:integer" min="0" placeholder="${placeholder}"></label>`;
 }

@@ -28,6 +28,14 @@ const CAS = {
   example: ['internal'],
   doc: 'Restrict the operator to viewing and revoking certificates from these CAs. `["*"]` means no restriction.',
 } as const satisfies Member;
+const DAYS = {
+  type: 'integer',
+  min: 0,
+  max: 3_650,
+  optional: true,
+  example: 90,
+  doc: 'Days until the token expires, or 0 for never (default: as many as the previous token had, or 0).',
+} as const satisfies Member;
 const CERTIFICATE = optionalText(
   'SHA-256 in hex',
   'SHA-256 fingerprint of a client certificate for mTLS, in hex. An empty string means none.',
@@ -65,14 +73,15 @@ export const OPERATOR_ROUTES = [
       role: ROLE,
       cas: CAS,
       certificate: CERTIFICATE,
+      days: DAYS,
     },
-    run: async ({ node, server, body: { name, role, cas, certificate } }) => {
+    run: async ({ node, server, body: { name, role, cas, certificate, days } }) => {
       const { text, operator, credential } = newToken();
       const more = {
         ...(certificate && { certificate: fingerprintOf(certificate) }),
         ...(cas !== undefined && { cas: knownCas(cas, server.caIds()) }),
       };
-      const command = { kind: 'create-operator', operator, name, role, credential } as const;
+      const command = { kind: 'create-operator', operator, name, role, credential, days } as const;
       return withToken(await node.command({ ...command, ...more }), text);
     },
   }),
@@ -99,7 +108,8 @@ export const OPERATOR_ROUTES = [
     description:
       "Replace an operator's token and end their sessions. The new token is returned only once.",
     returns: OPERATOR_WITH_TOKEN,
-    run: async ({ node, params }) => {
+    body: { days: DAYS },
+    run: async ({ node, params, body: { days } }) => {
       // The token embeds the operator's ID, but the path may give a name instead.
       const answer = await node.command({ kind: 'operators' });
       if (!answer?.ok) return answer;
@@ -107,7 +117,7 @@ export const OPERATOR_ROUTES = [
       const named = operators.filter(({ id, name }) => [id, name].includes(params.operator));
       const [only = { id: params.operator }] = named.length === 1 ? named : [];
       const { text, credential } = newToken(only.id);
-      const command = { kind: 'change-operator', operator: only.id, credential } as const;
+      const command = { kind: 'change-operator', operator: only.id, credential, days } as const;
       return withToken(await node.command(command), text);
     },
   }),

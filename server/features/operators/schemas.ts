@@ -21,6 +21,8 @@ const MEMBERS = {
   createdMs: s.nullable(s.time('Creation time')),
   createdBy: s.nullable(s.text('Who created the operator.')),
   hasCertificate: s.flag('True if a client certificate is registered for mTLS.'),
+  certificateFingerprint: s.nullable(s.text('SHA-256 fingerprint of that certificate, in hex.')),
+  tokenExpiresMs: s.nullable(s.time('Expiry of the token, if it has one')),
 };
 
 export const OPERATOR = s.object('Operator', 'An operator.', MEMBERS);

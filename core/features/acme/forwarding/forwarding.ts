@@ -17,6 +17,7 @@
 import type { RecordKey } from '../../../crdt/record.ts';
 import { covers, EMPTY_VECTOR } from '../../../crdt/version-vector.ts';
 import { nonceIssuerId } from '../../../gossip/descriptor.ts';
+import { supports } from '../../../gossip/gates.ts';
 import type { Gossip } from '../../../gossip/gossip.ts';
 import { toHex } from '../../../lib/bytes.ts';
 import { nodeTag } from '../../../lib/id.ts';
@@ -186,7 +187,8 @@ function send(
 ): Elsewhere {
   const url = cluster.membership.urlOf(peer);
   const { target, client } = web;
-  const from = client === undefined ? {} : { client };
+  const sender = supports(cluster.membership, peer, 'client-details') && web.sender;
+  const from = { ...(client !== undefined && { client }), ...(sender && { sender }) };
   const body = { target, body: String(web.body), isSpent, ...from };
   progressOf(tx.memory).forwarding = { to: peer, isSpent };
   return startCall(tx, { kind: 'call', method: 'relay', request, peer, url, body });

@@ -3,7 +3,7 @@
 // on every read.
 // Invariant: reading changes nothing.
 
-import { registerMember, storedStatus } from '../../../crdt/fields.ts';
+import { registerMember, registerObject, storedStatus } from '../../../crdt/fields.ts';
 import { isTimestamp, timestampMs } from '../../../crdt/hlc.ts';
 import type { Patch, Value } from '../../../crdt/kind.ts';
 import { boundedUnion } from '../../../crdt/lattice.ts';
@@ -12,6 +12,7 @@ import { toBase64Url } from '../../../lib/bytes.ts';
 import { LIMITS } from '../../../lib/limits.ts';
 import { identifierKey } from '../../../lib/names/identifier.ts';
 import type { Primitives } from '../../../lib/primitives.ts';
+import { readSender, type Sender } from '../../../lib/sender.ts';
 import type { Transaction } from '../app.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
 import { ACCOUNT, AUTHORIZATION, CERTIFICATE, ORDER } from './kinds.ts';
@@ -210,4 +211,9 @@ export function eabKeyOf(
 export function externalKeyId(primitives: RecordSource['primitives'], kid: string): string {
   if (kid.length <= MAX_ID && /^[\x21-\x7e]+$/.test(kid)) return kid;
   return `sha256=${toBase64Url(primitives.sha256(kid))}`;
+}
+
+/** Who requested an account, an order or a certificate. Released nodes accept any JSON here. */
+export function storedSender({ fields }: Pick<Draft, 'fields'>): Sender | undefined {
+  return readSender(registerObject(fields['made'])['sender']);
 }

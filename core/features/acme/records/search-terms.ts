@@ -16,6 +16,7 @@ export const TERMS = {
   name: 'name:',
   account: 'account:',
   key: 'key:',
+  address: 'from:',
   ends: 'ends',
   revoked: 'revoked',
   recall: 'recall:',
@@ -25,6 +26,7 @@ export const TERMS = {
   /** Accounts. */
   opened: 'opened',
   contact: 'contact:',
+  accountAddress: 'opened-from:',
   thumbprint: 'thumbprint:',
   /** Failed authorizations and orders, with the problem type. */
   failed: 'failed:',
@@ -40,7 +42,7 @@ const FAILURE_RETENTION_MS = 90 * DAY_MS;
 const NONE: readonly SearchTerm[] = [];
 
 export function certificateTerms(fields: Fields): readonly SearchTerm[] {
-  const { notBeforeMs, notAfterMs, identifiers, account, spkiHash } = membersOf(
+  const { notBeforeMs, notAfterMs, identifiers, account, spkiHash, sender } = membersOf(
     registerValue(fields['made']),
   );
   const names = listOf(identifiers).map((identifier) => membersOf(identifier)['value']);
@@ -48,6 +50,7 @@ export function certificateTerms(fields: Fields): readonly SearchTerm[] {
     ...names.flatMap((name) => at(notAfterMs, TERMS.name, name)),
     ...at(notAfterMs, TERMS.account, account),
     ...at(notAfterMs, TERMS.key, spkiHash),
+    ...at(notAfterMs, TERMS.address, membersOf(sender)['from']),
     ...at(notAfterMs, TERMS.ends),
     ...at(notBeforeMs, TERMS.issued),
     ...(fields['status'] === 'revoked' ? at(notAfterMs, TERMS.revoked) : NONE),
@@ -57,9 +60,10 @@ export function certificateTerms(fields: Fields): readonly SearchTerm[] {
 }
 
 export function accountTerms(fields: Fields): readonly SearchTerm[] {
-  const { createdMs } = membersOf(registerValue(fields['made']));
+  const { createdMs, sender } = membersOf(registerValue(fields['made']));
   return [
     ...at(createdMs, TERMS.opened),
+    ...at(createdMs, TERMS.accountAddress, membersOf(sender)['from']),
     ...listOf(registerValue(fields['contact'])).flatMap((each) =>
       at(createdMs, TERMS.contact, each),
     ),

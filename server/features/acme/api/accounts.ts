@@ -9,6 +9,7 @@ import { route } from '../../../api/route.ts';
 import { found, PAGING, parsePaging } from '../../../api/search.ts';
 import { optionalText } from '../../../api/shape.ts';
 import { findAccounts, showAccount } from '../queries/accounts.ts';
+import { addressFilter } from '../queries/clients.ts';
 import { findBindings } from '../queries/eab-keys.ts';
 import { refuseEabPolicy } from './eab-access.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY } from './parameters.ts';
@@ -38,7 +39,7 @@ export const ACCOUNT_ROUTES = [
     returns: ACCOUNT_PAGE,
     query: { ...ACCOUNT_QUERY, ...PAGING },
     run: async ({ query, server }) => {
-      const search = { ...query, ...parsePaging(query) };
+      const search = { ...query, ...addressFilter(query), ...parsePaging(query) };
       return found(findAccounts(server.reader, search, Date.now()));
     },
   }),

@@ -6,6 +6,7 @@ import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { BadRequest } from '../../../api/shape.ts';
 import { showCertificate } from '../queries/certificates.ts';
+import { addressFilter } from '../queries/clients.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
@@ -47,7 +48,14 @@ export const CERTIFICATE_ROUTES = [
         issuedAfterMs: parseTimeParameter('issuedAfter', issuedAfter),
         issuedBeforeMs: parseTimeParameter('issuedBefore', issuedBefore),
       };
-      const search = { ...rest, serial, ...span, cas, ...parsePaging(query) };
+      const search = {
+        ...rest,
+        serial,
+        ...span,
+        cas,
+        ...addressFilter(query),
+        ...parsePaging(query),
+      };
       return listCertificates(server.reader, search);
     },
   }),

@@ -2,6 +2,7 @@
 
 import { route } from '../../../api/route.ts';
 import { found, PAGING, parsePaging } from '../../../api/search.ts';
+import { addressFilter } from '../queries/clients.ts';
 import { findOrders, showOrder } from '../queries/orders.ts';
 import { withRequester, withRequesters } from '../queries/requesters.ts';
 import { ORDER_QUERY } from './parameters.ts';
@@ -22,7 +23,7 @@ export const ORDER_ROUTES = [
     returns: ORDER_PAGE,
     query: { ...ORDER_QUERY, ...PAGING },
     run: async ({ query, server }) => {
-      const search = { ...query, ...parsePaging(query) };
+      const search = { ...query, ...addressFilter(query), ...parsePaging(query) };
       const lookup = findOrders(server.reader, search, Date.now()).then(async ({ items, next }) => {
         return { items: await withRequesters(server.reader, items), next };
       });

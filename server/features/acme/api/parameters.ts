@@ -10,6 +10,12 @@ const NAME = {
   doc: "Filter by name: a substring, or a pattern such as '*.example.com'.",
 };
 const ACCOUNT = optionalText('ID', 'Filter by account ID.', { value: 'ID' });
+const CLIENT = {
+  address: optionalText('10.0.0.7', "Filter by the client's IP address.", { value: 'IP' }),
+  userAgent: optionalText('certbot', "Filter by a substring of the client's user agent.", {
+    value: 'TEXT',
+  }),
+};
 
 export const CERTIFICATE_QUERY = {
   name: optionalText(
@@ -26,6 +32,7 @@ export const CERTIFICATE_QUERY = {
     value: 'HASH',
     doc: 'Filter by public key hash, as shown by `akamu cert show`.',
   }),
+  ...CLIENT,
   state: stateFilter(CERTIFICATE_STATES, 'valid', 'Filter by state.'),
   endsAfter: optionalText(
     '2027-01-01',
@@ -70,6 +77,7 @@ export const ACCOUNT_QUERY = {
     value: 'HASH',
     doc: 'Filter by account key thumbprint (RFC 7638).',
   }),
+  ...CLIENT,
   state: stateFilter(ACCOUNT_STATES, 'valid', 'Filter by state.'),
 };
 
@@ -80,6 +88,7 @@ export const ORDER_QUERY = {
     NAME,
   ),
   account: ACCOUNT,
+  ...CLIENT,
   state: stateFilter(ORDER_STATES, 'invalid', 'Filter by state. Failed orders are `invalid`.'),
 };
 

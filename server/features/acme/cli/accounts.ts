@@ -69,6 +69,8 @@ export async function showAccount(values: OptionValues, context: Context): Promi
       ['contact', account.contact.map(plainContact).join(', ')],
       ['created', `${formatTimestamp(account.createdMs)} UTC`],
       ['EAB key', account.binding],
+      ['client', account.address ?? null],
+      ['user agent', account.userAgent ?? null],
       ['thumbprint', account.thumbprint],
       ['certificates', `${account.certificates} valid`],
       ['list them', `akamu cert list --account ${account.id}`],
@@ -93,6 +95,8 @@ export async function showOrder(values: OptionValues, context: Context): Promise
       ['names', order.names.join(', ')],
       ['state', order.state],
       ['account', order.account],
+      ['client', order.address ?? null],
+      ['user agent', order.userAgent ?? null],
       ['profile', profile],
       [
         'created',

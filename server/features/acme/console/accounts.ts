@@ -17,6 +17,7 @@ import { type Column, renderDetails, renderResults } from '../../../console/tabl
 import type { AccountDetails, AccountItem } from '../queries/accounts.ts';
 import { contactText } from '../queries/requesters.ts';
 import { ACCOUNT_STATES } from '../queries/states.ts';
+import { clientRows, eabKeyRow } from './requester.ts';
 
 const COLUMNS: readonly Column[] = [
   ['Contact', 'wide'],
@@ -42,6 +43,8 @@ export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
   return html`${heading('Accounts', { lead: 'Each ACME client creates an account before it orders certificates.' })}
 ${filterForm(
   searchField(query, 'contact', 'Contact', 'ops@example.com'),
+  searchField(query, 'address', 'Client address', '10.0.0.7'),
+  searchField(query, 'userAgent', 'User agent', 'certbot'),
   html`<label>Status ${renderSelect('state', STATES, query.get('state'))}</label>`,
 )}
 ${results}`;
@@ -59,10 +62,8 @@ ${renderDetails([
   ['Contact', contactText(contact)],
   ['Account ID', copyable(id, 'account ID')],
   ['Created', dateTime(createdMs)],
-  [
-    'EAB key',
-    binding && html`<a href="${UI}/keys?kid=${encodeURIComponent(binding)}">${binding}</a>`,
-  ],
+  ...clientRows(account, '/accounts'),
+  eabKeyRow(binding),
   ['Key thumbprint', copyable(thumbprint, 'key thumbprint')],
   [
     'Certificates',

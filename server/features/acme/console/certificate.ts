@@ -17,7 +17,7 @@ import { UI } from '../../../console/paths.ts';
 import { type Detail, renderDetails } from '../../../console/tables.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
 import { statusBadge } from './certificates.ts';
-import { renderRequester } from './requester.ts';
+import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 
 const REASONS: readonly Choice[] = (
   [
@@ -84,7 +84,8 @@ function issuanceOf(certificate: CertificateDetails, viewer: Viewer): Detail[] {
   return [
     ['Issued', dateTime(issuedMs)],
     ['Requested by', renderRequester(certificate, viewer)],
-    ['EAB key', requester?.binding],
+    ...clientRows(certificate, '/certificates'),
+    eabKeyRow(requester?.binding),
     ['Order', account === SERVER || account === MANUAL ? null : orderLink],
     ['CA', html`<a href="${UI}/cas/${encodeURIComponent(caId)}">${ca}</a>`],
     ['Profile', profile],

@@ -110,10 +110,12 @@ function filters(query: URLSearchParams): Html {
   const isChecked = query.get('notRenewed') === 'true';
   return filterForm(
     searchField(query, 'name', 'Name', '*.example.com'),
+    searchField(query, 'address', 'Client address', '10.0.0.7'),
     ...activeFields(query, [
       ['serial', 'Serial'],
       ['account', 'Account ID'],
       ['key', 'Public key hash'],
+      ['userAgent', 'User agent'],
       ['ca', 'CA'],
       ['issuedAfter', 'Issued from'],
       ['issuedBefore', 'Issued before'],

@@ -17,6 +17,7 @@ const COLUMNS: readonly Column[] = [
   'Grants',
   'Profile',
   'Created',
+  'Created by',
   ['', 'end'],
 ];
 
@@ -37,7 +38,7 @@ const STATES: ReadonlyMap<string, readonly [tone: Tone, meaning: string]> = new 
 export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
   const canRevoke = may(viewer, 'POST /admin/eab/{kid}/revoke');
   const results = renderResults(found, viewer, 'EAB keys', COLUMNS, (item) => {
-    const { kid, state, account, grants, profile, createdMs } = item;
+    const { kid, state, account, grants, profile, createdMs, createdBy } = item;
     const [tone, meaning] = STATES.get(state) ?? ['plain', ''];
     return [
       html`<span class="mono" title="${kid}">${kid}</span>`,
@@ -48,6 +49,7 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
       grants.length === 0 ? '' : grantList(grants, state === 'revoked'),
       profile ?? '',
       createdMs === null ? '' : day(createdMs),
+      html`<a href="${UI}/audit?type=eab&amp;text=${encodeURIComponent(`"kid":${JSON.stringify(kid)}`)}">${createdBy ?? 'See audit log'}</a>`,
       canRevoke && state !== 'revoked' ? revocation(kid) : '',
     ];
   });

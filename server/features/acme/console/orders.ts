@@ -10,15 +10,15 @@ import { UI } from '../../../console/paths.ts';
 import {
   type Cell,
   type Column,
-  hrefWith,
   renderDetails,
   renderResults,
   renderTable,
+  renderTabs,
 } from '../../../console/tables.ts';
 import type { AuthorizationItem, OrderDetails, OrderItem } from '../queries/orders.ts';
 import type { Failure } from '../queries/problems.ts';
 import { ORDER_STATES } from '../queries/states.ts';
-import { renderRequester } from './requester.ts';
+import { clientRows, renderRequester } from './requester.ts';
 
 type Reason = Pick<Failure, 'words' | 'detail'>;
 
@@ -63,6 +63,8 @@ ${tabs(viewer, state)}
 ${filterForm(
   html`<input type="hidden" name="state" value="${state}">`,
   searchField(query, 'name', 'Name', 'www.example.com'),
+  searchField(query, 'address', 'Client address', '10.0.0.7'),
+  searchField(query, 'userAgent', 'User agent', 'certbot'),
   ...activeFields(query, [['account', 'Account ID']]),
 )}
 ${results}`;
@@ -78,6 +80,7 @@ ${renderDetails([
   ['Error type', order.failure?.type],
   ['Names', names.join(', ')],
   ['Requested by', renderRequester(order, viewer)],
+  ...clientRows(order, '/orders'),
   ['Created', dateTime(createdMs)],
   ['Order expires', dateTime(expiresMs)],
   [
@@ -94,12 +97,10 @@ ${renderTable([['Name', 'cut'], 'Status', 'Challenge', ['Error', 'wrap']], order
 
 function tabs(viewer: Viewer, current: string): Html {
   const others = ORDER_STATES.filter((state) => state !== 'invalid');
-  const links = ['', 'invalid', ...others].map((state) => {
-    const text = state === 'invalid' ? 'Failed (invalid)' : capitalized(state || 'all');
-    const href = hrefWith(viewer, { state: state || null });
-    return html`<a href="${href}"${state === current ? html` aria-current="true"` : undefined}>${text}</a>`;
+  const choices = ['', 'invalid', ...others].map((state) => {
+    return [state, state === 'invalid' ? 'Failed (invalid)' : capitalized(state || 'all')] as const;
   });
-  return html`<div class="tabs" role="group" aria-label="Status">${links}</div>`;
+  return renderTabs(viewer, 'Status', 'state', choices, current);
 }
 
 /** An order can also become invalid without an error being recorded. */

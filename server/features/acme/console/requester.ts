@@ -6,21 +6,39 @@ import { mono } from '../../../console/format.ts';
 import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
+import type { Detail } from '../../../console/tables.ts';
+import type { ClientDetails } from '../queries/clients.ts';
 import { contactText, type WithRequester } from '../queries/requesters.ts';
 
-/** The account's contact, or else its EAB key, or else its ID. */
+/** The account's contact, or else its EAB key, the client's address or the account's ID. */
 export function renderRequester(
   {
     account,
     operator,
+    address,
     requester,
-  }: WithRequester<{ readonly account: string; readonly operator?: string }>,
+  }: WithRequester<{ readonly account: string; readonly operator?: string } & ClientDetails>,
   viewer: Viewer,
 ): Html {
   if (account === SERVER) return html`<span class="note">Akamu itself</span>`;
   if (account === MANUAL) return html`${operator} <span class="note">manually</span>`;
   if (!may(viewer, 'GET /admin/accounts/{account}')) return mono(account);
   const { contact = [], binding = null } = requester ?? {};
-  const name = contactText(contact) || (binding && `EAB key ${binding}`);
+  const name = contactText(contact) || (binding && `EAB key ${binding}`) || address;
   return html`<a class="quiet" href="${UI}/accounts/${encodeURIComponent(account)}" title="${name ?? account}">${name ?? mono(account)}</a>`;
+}
+
+/** The address and the user agent, each linked to a search of the list at `path`. */
+export function clientRows({ address, userAgent }: ClientDetails, path: string): readonly Detail[] {
+  const link = (name: string, value: string | undefined) =>
+    value &&
+    html`<a href="${UI}${path}?${new URLSearchParams([[name, value]]).toString()}">${value}</a>`;
+  return [
+    ['Client address', link('address', address)],
+    ['User agent', link('userAgent', userAgent)],
+  ];
+}
+
+export function eabKeyRow(kid: string | null | undefined): Detail {
+  return ['EAB key', kid && html`<a href="${UI}/keys?kid=${encodeURIComponent(kid)}">${kid}</a>`];
 }

@@ -7,11 +7,11 @@ import { isDisconnected } from '../../../api/caller.ts';
 import { HTTP_LIMITS, type Observer, readBody, STOPPED, send } from '../../../http/server.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
 import { negotiateChainFormat } from '../../issuance-log/chain-format.ts';
-import type { ClientDetails } from './client.ts';
+import type { RequestOrigin } from './client.ts';
 
 export interface EdgeOptions {
   readonly maxBodyBytes: number;
-  readonly client?: (message: IncomingMessage) => ClientDetails;
+  readonly client?: (message: IncomingMessage) => RequestOrigin;
 }
 
 /** A request listener in front of the core. */
@@ -39,7 +39,7 @@ export function edge(
 function toWebRequest(
   message: IncomingMessage,
   body: string | BodyError,
-  client: ClientDetails | undefined,
+  client: RequestOrigin | undefined,
 ): WebRequest {
   const target = message.url ?? '/';
   const contentType = message.headers['content-type'] ?? '';

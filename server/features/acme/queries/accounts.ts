@@ -26,6 +26,7 @@ import type { Paging } from '../../../api/search.ts';
 import type { Inputs } from '../../../api/shape.ts';
 import type { ACCOUNT_QUERY } from '../api/parameters.ts';
 import type { ACCOUNT_DETAILS, ACCOUNT_PAGE } from '../api/schemas/accounts.ts';
+import { clientDetails, matchesClient } from './clients.ts';
 import { isLike, termsLike } from './patterns.ts';
 import { recordSource } from './record-reader.ts';
 import { requesterOf } from './requesters.ts';
@@ -48,14 +49,18 @@ async function findPage(
   search: AccountSearch,
   nowMs: number,
 ): Promise<Page<AccountItem>> {
-  const { contact, key, state, limit } = search;
+  const { contact, key, address, state, limit } = search;
+  const exact = [
+    ...(key === undefined ? [] : [TERMS.thumbprint + key]),
+    ...(address === undefined ? [] : [TERMS.accountAddress + address]),
+  ];
   const base: Sql =
     contact !== undefined
       ? termsLike(TERMS.contact, contact)
-      : { sql: 't.term = ?', values: [key === undefined ? TERMS.opened : TERMS.thumbprint + key] };
+      : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.opened] };
   const conditions = all([
     base,
-    ...(contact !== undefined && key !== undefined ? [withKey(key)] : []),
+    ...exact.map(withTerm),
     ...(state === undefined ? [] : [inState(state)]),
     afterCursor(search.after, 'DESC'),
   ]);
@@ -72,7 +77,8 @@ async function findPage(
 }
 
 /** Earlier releases never deleted terms, so a hit counts only if the current record confirms it. */
-function matches(record: Record, { contact, key }: AccountSearch): boolean {
+function matches(record: Record, { contact, key, ...client }: AccountSearch): boolean {
+  if (!matchesClient(clientDetails(record), client)) return false;
   const terms = accountTerms(record.fields).map(({ term }) => term);
   if (key !== undefined && !terms.includes(TERMS.thumbprint + key)) return false;
   return contact === undefined || terms.some((term) => isLike(term, TERMS.contact, contact));
@@ -92,10 +98,10 @@ export async function showAccount(
   return { ...found.item, thumbprint, certificates: Number(row?.[0]) };
 }
 
-function withKey(key: string): Sql {
+function withTerm(term: string): Sql {
   const sql = `EXISTS (SELECT 1 FROM search_terms k
     WHERE k.term = ? AND k.at_ms = t.at_ms AND k.id = t.id)`;
-  return { sql, values: [TERMS.thumbprint + key] };
+  return { sql, values: [term] };
 }
 
 /** Filters by the stored state. Losing its EAB key to another account shows only in the result. */
@@ -124,6 +130,7 @@ async function itemsOf(
       id: record.id,
       state: accountStatus(source, record),
       ...requesterOf(record),
+      ...clientDetails(record),
       createdMs,
     };
     return [[record.id, { item, record }] as const];

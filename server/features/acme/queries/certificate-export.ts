@@ -40,6 +40,8 @@ const COLUMNS: readonly Column[] = [
   ['account', ({ account }) => account],
   ['contact', ({ requester }) => contactText(requester?.contact ?? [])],
   ['eab_key_id', ({ requester }) => requester?.binding ?? ''],
+  ['client_address', ({ address }) => address ?? ''],
+  ['user_agent', ({ userAgent }) => userAgent ?? ''],
 ];
 
 const exporting = new WeakSet<Reader>();

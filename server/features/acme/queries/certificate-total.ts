@@ -30,8 +30,8 @@ export async function countCertificates(
   nowMs: number,
   caps: Caps = CAPS,
 ): Promise<Total> {
-  const { cas, notRenewed, ca, issuedAfterMs, issuedBeforeMs } = search;
-  const needsRecords = (ca ?? issuedAfterMs ?? issuedBeforeMs) !== undefined;
+  const { cas, notRenewed, ca, userAgent, issuedAfterMs, issuedBeforeMs } = search;
+  const needsRecords = (ca ?? userAgent ?? issuedAfterMs ?? issuedBeforeMs) !== undefined;
   if (!needsRecords && cas === undefined && notRenewed !== true) {
     const { sql, values } = all(filtersOf(search, nowMs));
     const counting = `SELECT count(*) FROM

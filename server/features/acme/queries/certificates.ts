@@ -33,6 +33,7 @@ import type { Paging } from '../../../api/search.ts';
 import type { Inputs } from '../../../api/shape.ts';
 import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
+import { clientDetails, matchesClient } from './clients.ts';
 import { termsLike } from './patterns.ts';
 import { type Hit, queryHits, Renewals } from './renewals.ts';
 import type { CertificateSource } from './states.ts';
@@ -40,7 +41,7 @@ import type { CertificateSource } from './states.ts';
 type DateFilter = 'issuedAfter' | 'issuedBefore' | 'endsAfter' | 'endsBefore';
 type ParsedDates = { readonly [name in `${DateFilter}Ms`]?: number | undefined };
 
-/** `ca` and the issue times filter a page after it was read, so they can make it shorter. */
+/** `ca`, `userAgent` and the issue times filter a page after it was read, so they can make it shorter. */
 export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilter> &
   ParsedDates &
   Paging & {
@@ -134,8 +135,9 @@ export async function findPositions(
 /** Applies the filters that the search index cannot answer. */
 export function matchesFilters(
   record: Record,
-  { ca, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
+  { ca, userAgent, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
 ): boolean {
+  if (!matchesClient(clientDetails(record), { userAgent })) return false;
   const issuedMs = issuedMsOf(record);
   const { ca: own } = certificateSpec(record);
   // `ca` may also name one specific key of a CA.
@@ -172,12 +174,13 @@ export function filtersOf(search: CertificateSearch, nowMs: number): readonly Sq
 
 /** The conditions on index terms, starting from the most selective one. */
 function sourceOf(search: CertificateSearch): readonly Sql[] {
-  const { name, account, key, state, source, notRenewed } = search;
+  const { name, account, key, address, state, source, notRenewed } = search;
   const exact = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
     ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
     ...(account === undefined ? [] : [TERMS.account + account]),
     ...(key === undefined ? [] : [TERMS.key + key]),
+    ...(address === undefined ? [] : [TERMS.address + address]),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
   const isNamed = name !== undefined || notRenewed === true;
@@ -241,6 +244,7 @@ function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateIte
     notAfterMs,
     account,
     ...(operator !== undefined && { operator }),
+    ...clientDetails(record),
     ca,
     revokedMs: CERTIFICATE.read(record, 'revocation')?.atMs ?? null,
     reason: isRevoked ? reasonOf(record) : null,

@@ -43,6 +43,7 @@ export async function findBindings(
 
 function itemOf(record: Record, config: Config | undefined): BindingItem {
   const { grants = [], profile = null } = eabPolicyOf(record);
+  const createdBy = registerMember(record, 'made', 'by');
   return {
     kid: record.id,
     state: stateOf(record, config?.server.sharedEabKeys ?? []),
@@ -50,6 +51,7 @@ function itemOf(record: Record, config: Config | undefined): BindingItem {
     grants,
     profile: config?.policy.bindings.get(record.id)?.profile ?? profile,
     createdMs: (registerMember(record, 'made', 'createdMs') ?? null) as number | null,
+    ...(typeof createdBy === 'string' && { createdBy }),
   };
 }
 

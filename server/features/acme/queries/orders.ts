@@ -27,6 +27,7 @@ import type { Paging } from '../../../api/search.ts';
 import type { Inputs } from '../../../api/shape.ts';
 import type { ORDER_QUERY } from '../api/parameters.ts';
 import type { AUTHORIZATION_ITEM, ORDER_DETAILS, ORDER_PAGE } from '../api/schemas/orders.ts';
+import { clientDetails, matchesClient } from './clients.ts';
 import { patternOf } from './patterns.ts';
 import { parseFailure } from './problems.ts';
 import { recordSource } from './record-reader.ts';
@@ -38,7 +39,7 @@ export type OrderDetails = Infer<typeof ORDER_DETAILS>;
 export type AuthorizationItem = Infer<typeof AUTHORIZATION_ITEM>;
 
 /**
- * An order's state also depends on its authorizations, so a search by state has to read the candidates.
+ * A search by client has to read the candidates. So does one by state, which depends on authorizations.
  * After this many it returns what it has, and `next` continues it.
  */
 const MAX_EXAMINED = 1_000;
@@ -49,8 +50,9 @@ export async function findOrders(
   search: OrderSearch,
   nowMs: number,
 ): Promise<Page<OrderItem>> {
-  const { limit, state } = search;
-  const examined = state === undefined ? limit : Math.max(limit, MAX_EXAMINED);
+  const { limit, state, address, userAgent } = search;
+  const examined =
+    (state ?? address ?? userAgent) === undefined ? limit : Math.max(limit, MAX_EXAMINED);
   const conditions = all([...conditionsOf(search, nowMs), afterCursor(search.after, 'DESC')]);
   const sql = `SELECT t.at_ms, t.id FROM (SELECT created_ms AS at_ms, id, account AS owner, names AS name,
       status, expires_ms FROM orders WHERE created_ms IS NOT NULL) t
@@ -67,6 +69,7 @@ export async function findOrders(
       seen++;
       const order = details.get(id);
       if (order === undefined || (state !== undefined && order.state !== state)) continue;
+      if (!matchesClient(order, search)) continue;
       const { authorizations: _, ...item } = order;
       items.set(id, item);
     }
@@ -127,6 +130,7 @@ async function detailsOf(
     return {
       ...{ id: order.id, names: identifiers.map(({ value }) => value), state, account },
       ...{ createdMs, expiresMs, certificate },
+      ...clientDetails(order),
       ...(profile !== undefined && { profile }),
       failure: state === 'invalid' ? why : null,
       authorizations: items,

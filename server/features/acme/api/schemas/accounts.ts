@@ -3,12 +3,18 @@
 import * as s from '../../../../api/schema.ts';
 import { ACCOUNT_STATES } from '../../queries/states.ts';
 
+export const CLIENT = {
+  address: s.optional(s.text('IP address of the client that requested it, if recorded.')),
+  userAgent: s.optional(s.text('User agent of that client, if recorded.')),
+};
+
 const ACCOUNT = {
   id: s.text('Account ID: the last part of the account URL.'),
   state: s.choice(ACCOUNT_STATES, 'Account state.'),
   contact: s.texts('Contacts that the client registered.'),
   createdMs: s.time('Creation time'),
   binding: s.nullable(s.text('ID of the EAB key that the account registered with.')),
+  ...CLIENT,
 };
 
 export const ACCOUNT_PAGE = s.page(s.object('Account', 'An ACME account.', ACCOUNT));
@@ -43,6 +49,7 @@ export const EAB_KEY_PAGE = s.page(
     grants: GRANTS,
     profile: PROFILE,
     createdMs: s.nullable(s.time('Creation time')),
+    createdBy: s.optional(s.text('The operator who created the key, if recorded.')),
   }),
 );
 

@@ -3,7 +3,7 @@
 import * as s from '../../../../api/schema.ts';
 import { X509_MEMBERS } from '../../../ca/api/x509-schemas.ts';
 import { CERTIFICATE_STATES } from '../../queries/states.ts';
-import { REQUESTER } from './accounts.ts';
+import { CLIENT, REQUESTER } from './accounts.ts';
 
 const CERTIFICATE = {
   serial: s.text('Serial number, in lowercase hex.'),
@@ -15,6 +15,7 @@ const CERTIFICATE = {
   account: s.text('ID of the account that ordered the certificate, or `manual`, or `server`.'),
   operator: s.optional(s.text('Name of the operator who issued the certificate manually.')),
   requester: s.optional(REQUESTER),
+  ...CLIENT,
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
   revokedMs: s.nullable(s.time('Revocation time')),
   reason: s.nullable(s.text('Name of the revocation reason, such as `keyCompromise`.')),

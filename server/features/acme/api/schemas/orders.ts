@@ -2,7 +2,7 @@
 
 import * as s from '../../../../api/schema.ts';
 import { ORDER_STATES } from '../../queries/states.ts';
-import { REQUESTER } from './accounts.ts';
+import { CLIENT, REQUESTER } from './accounts.ts';
 
 export const FAILURE = s.object('Failure', 'Why an order or a validation failed.', {
   type: s.text('ACME problem type without the URN prefix, such as `connection`.'),
@@ -16,6 +16,7 @@ const ORDER = {
   state: s.choice(ORDER_STATES, 'Order state.'),
   account: s.text('Account ID.'),
   requester: s.optional(REQUESTER),
+  ...CLIENT,
   createdMs: s.time('Creation time'),
   expiresMs: s.time('Expiry of the order'),
   profile: s.optional(s.text('The profile that the client requested, if any.')),

@@ -1,0 +1,34 @@
+// Shows, and filters by, the address and user agent of the client that requested a record.
+
+import type { Record } from '../../../../core/crdt/record.ts';
+import { storedSender } from '../../../../core/features/acme/records/records.ts';
+import { canonicalIp, mappedIpv4 } from '../../../../core/lib/names/ip-address.ts';
+import { BadRequest } from '../../../api/shape.ts';
+
+export interface ClientDetails {
+  readonly address?: string;
+  readonly userAgent?: string;
+}
+
+type ClientFilter = { readonly [name in keyof ClientDetails]?: string | undefined };
+
+export function clientDetails(record: Record): ClientDetails {
+  const { from, agent } = storedSender(record) ?? {};
+  return { ...(from && { address: from }), ...(agent && { userAgent: agent }) };
+}
+
+export function matchesClient(
+  client: ClientDetails,
+  { address, userAgent = '' }: ClientFilter,
+): boolean {
+  if (address !== undefined && client.address !== address) return false;
+  return (client.userAgent ?? '').toLowerCase().includes(userAgent.toLowerCase());
+}
+
+/** A query's `address`, spelled as it is stored. Throws BadRequest. */
+export function addressFilter({ address }: ClientFilter): Pick<ClientDetails, 'address'> {
+  if (address === undefined) return {};
+  const canonical = mappedIpv4(address.trim()) ?? canonicalIp(address.trim());
+  if (canonical !== undefined) return { address: canonical };
+  throw new BadRequest('"address" is not an IP address', 'use a whole address, such as 10.0.0.7');
+}

@@ -1,0 +1,37 @@
+// Downloads the stored chains of the audit log from a node, for the commands.
+
+import { AdminFailure, type AdminServer, callRoute } from '../../cli/admin-client.ts';
+import type { ChainPart } from './queries.ts';
+
+export async function listChains(server: AdminServer) {
+  const { chains, headless = [] } = await callRoute(
+    server,
+    'GET /admin/audit/chains',
+    {},
+    'chains',
+  );
+  return { chains: chains.map(({ node }) => node), headless };
+}
+
+/** Expands an id prefix, since the listing shows only prefixes. */
+export async function resolveNodeId(server: AdminServer, beginning: string): Promise<string> {
+  const { chains } = await listChains(server);
+  const begun = chains.filter((node) => node.startsWith(beginning));
+  const [first = beginning] = begun;
+  // Client events have a separate chain, whose name starts with the same id.
+  if (begun.every((node) => node.startsWith(first))) return first;
+  throw new AdminFailure(`more than one node ID starts with "${beginning}"; give more of the ID`);
+}
+
+export async function* downloadChain(server: AdminServer, node: string): AsyncGenerator<ChainPart> {
+  for (let page: number | null = 0; page !== null; ) {
+    const part: ChainPart = await callRoute(
+      server,
+      'GET /admin/audit/chains/{node}',
+      { node, page },
+      'pages',
+    );
+    yield part;
+    page = part.next;
+  }
+}

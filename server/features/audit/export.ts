@@ -1,0 +1,81 @@
+// `akamu audit export`: streams the stored chains to a file, in the format of `audit_log_file`.
+// Invariant: it never overwrites a file, and leaves none if it fails.
+
+import { createWriteStream, openSync, rmSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import { computeEndHash } from '../../../core/features/audit/page.ts';
+import { FileError } from '../../../io/files/operator-file.ts';
+import { printable } from '../../../io/printable.ts';
+import { parseTimeParameter } from '../../api/search.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+  UsageError,
+} from '../../cli/command.ts';
+import { findServer } from '../../cli/server-command.ts';
+import { downloadChain, listChains, resolveNodeId } from './download.ts';
+import { positionLines } from './feed.ts';
+import { isSelected } from './queries.ts';
+import { SHA256 } from './verify-copy.ts';
+
+/** Exits with 1 if a page was altered, because the file gets freshly computed hashes. */
+export async function exportAudit(values: OptionValues, context: Context): Promise<ExitCode> {
+  const file = textOption(values, 'FILE')!;
+  const sinceMs = sinceOption(values);
+  const server = await findServer(values, context);
+  const prefix = textOption(values, 'node');
+  const node = prefix && (await resolveNodeId(server, prefix));
+  const chains = (await listChains(server)).chains.filter((name) => isSelected(name, { node }));
+  let count = 0;
+  let isAltered = false;
+  async function* chunks(): AsyncGenerator<string> {
+    for (const chain of chains) {
+      // Take every line after the first match, so that a clock that was set back leaves no gap.
+      let hasStarted = false;
+      for await (const { pages } of downloadChain(server, chain)) {
+        isAltered ||= pages.some((page) => computeEndHash(SHA256, page) !== page.end);
+        const lines = pages
+          .flatMap((page) => positionLines({ ...page, chain }))
+          .filter(({ atMs }) => (hasStarted ||= atMs >= sinceMs));
+        count += lines.length;
+        yield lines.map(({ text }) => `${text}\n`).join('');
+      }
+    }
+  }
+  await writeNewFile(file, chunks());
+  context.stderr(`wrote ${count} ${count === 1 ? 'entry' : 'entries'} to ${printable(file)}\n`);
+  if (isAltered) context.stderr('some stored entries were changed; run: akamu audit verify\n');
+  return isAltered ? EXIT.failure : EXIT.ok;
+}
+
+function sinceOption(values: OptionValues): number {
+  try {
+    return parseTimeParameter('since', textOption(values, 'since')) ?? 0;
+  } catch {
+    throw new UsageError('--since must be a UTC date or time, such as 2027-01-31');
+  }
+}
+
+async function writeNewFile(file: string, chunks: AsyncIterable<string>): Promise<void> {
+  let fd: number | undefined;
+  try {
+    fd = openSync(file, 'wx', 0o600);
+    const encoder = file.endsWith('.gz') ? createGzip() : new PassThrough();
+    await pipeline(chunks, encoder, createWriteStream(file, { fd, flush: true }));
+  } catch (error) {
+    if (fd !== undefined) rmSync(file, { force: true });
+    const { code, syscall } = error as NodeJS.ErrnoException;
+    if (syscall === undefined) throw error;
+    if (code === 'EEXIST') throw new FileError(file, 'already exists', 'choose another name');
+    throw new FileError(
+      file,
+      `cannot be written (${code})`,
+      'choose a writable directory with free space',
+    );
+  }
+}

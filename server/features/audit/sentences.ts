@@ -1,0 +1,105 @@
+// Reads a stored audit event as a sentence: who did what, and which type of event that is.
+// Invariant: it works from the stored name and fields alone, so it covers entries of every release.
+// An event that it does not know is shown by its name.
+
+import type { EventType } from './parameters.ts';
+
+export type Event = { readonly event: string; readonly [field: string]: unknown };
+
+/** What follows the actor, by type and event name. `{field}` stands for a field's value. */
+const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: string } } = {
+  certificate: {
+    'ca: certificate issued': 'obtained certificate {serial} for {names}',
+    'ca: certificate issued manually': 'manually issued certificate {serial} for {names}',
+    'ca: certificate revoked': 'revoked certificate {serial}',
+    'ca: issuance failed': 'could not issue a certificate: {detail}',
+    'ca: certificates recalled': 'recalled certificates',
+    'ca: certificates recalled no more': 'ended a recall',
+    'acme: auto-renewal canceled': 'canceled the auto-renewal of order {order}',
+  },
+  account: {
+    'acme: account created': 'registered',
+    'acme: account deactivated': 'deactivated account {account}',
+    'acme: account contact changed': 'changed its contact',
+    'acme: account key changed': 'changed its key',
+    'acme: device attestation accepted': 'attested the device {name}',
+    'acme: device attestation rejected': 'failed to attest the device {name}',
+    'acme: email address validated': 'validated the email address {name}',
+    'acme: email validation failed': 'failed to validate the email address {name}',
+  },
+  eab: {
+    'acme: external account key created': 'created EAB key {kid}',
+    'acme: external account key revoked': 'revoked EAB key {kid}',
+    'acme: EAB key configured': 'loaded EAB key {kid} from the config file',
+    'acme: EAB key disabled': 'disabled EAB key {kid}, which was removed from the config file',
+    'acme: names authorized by a grant': 'was granted {names} by EAB key {kid}',
+  },
+  operator: {
+    'operator: operator created': 'created operator {operator} with the role {role}',
+    'operator: role of an operator changed': 'gave {operator} the role {role}',
+    'operator: operator has a new token': 'replaced the token of {operator}',
+    'operator: certificate of an operator changed': 'changed the client certificate of {operator}',
+    'operator: operator disabled': 'disabled operator {operator}',
+    'operator: operator deleted': 'deleted operator {operator}',
+    'operator: act refused': 'was denied {act}',
+    'operator: the first administrator has a certificate':
+      'wrote the client certificate of {operator} to {file}',
+    'operator: the first administrator has no certificate':
+      "could not create the first administrator's certificate",
+  },
+  login: {
+    'operator: logged in': 'logged in',
+    'operator: logged out': 'logged out',
+    'operator: login failed': 'failed to log in: {reason}',
+  },
+  ca: {
+    'ca: took over what was signed for a CA': 'imported a file for CA {id}',
+    'ca: intermediate renewed': 'renewed the intermediate of CA {id}',
+    'ca: chain changed': 'changed the chain of CA {id}',
+    'ca: new intermediate key added': 'added a new key to CA {id}',
+    'ca: intermediate revoked': 'revoked the intermediate {serial} of CA {id}',
+    'ca: key exported': 'exported the CA key to the {to} {file}',
+  },
+  node: {
+    'node: listening': 'started',
+    'node: stopping': 'stopped on {signal}',
+    'config: reloaded': 'reloaded the configuration',
+    'audit: lines were left out': 'dropped audit events that it could not store',
+    'gossip: node registered': 'registered node {node} at {url}',
+    'gossip: node removed for good': 'removed node {node} permanently',
+    'gossip: node replaced': 'replaced node {node} with {successor}',
+    'gossip: node reinstated': 'reinstated node {node}',
+    'gossip: this node has replaced its KEM key': 'rotated the KEM key of node {node}',
+    'gossip: cluster secret rotated': 'rotated the cluster secret',
+    'gossip: peer introduced itself': 'accepted node {node} as a peer',
+  },
+};
+
+const KNOWN = new Map(
+  Object.entries(SENTENCES).flatMap(([type, sentences]) =>
+    Object.entries(sentences).map(([name, text]) => [name, { type: type as EventType, text }]),
+  ),
+);
+
+export function eventType({ event }: Event): EventType | undefined {
+  return KNOWN.get(event)?.type;
+}
+
+/** The operator, the ACME account or the address that caused an event, or else Akamu itself. */
+export function actorOf(event: Event): string {
+  const { by, via, operator, account, from } = event;
+  if (via === 'acme' && by === 'its key') return 'key holder';
+  if (typeof by === 'string' && !(via === 'acme' && by === 'itself')) return by;
+  // A failed login only claims to be an operator.
+  if (event.event === 'operator: login failed') return String(from);
+  if (eventType(event) === 'login') return String(operator);
+  if (typeof account === 'string' && account !== 'server') return `account ${account}`;
+  return eventType(event) === 'account' ? String(from ?? 'client') : 'Akamu';
+}
+
+/** What the actor did. The odd elements are names of fields, and the even ones text. */
+export function sentenceParts(event: Event): readonly string[] {
+  const parts = KNOWN.get(event.event)?.text.split(/[{}]/);
+  const isComplete = parts?.every((part, index) => index % 2 === 0 || event[part] !== undefined);
+  return parts && isComplete ? parts : [`caused the event “${event.event}”`];
+}

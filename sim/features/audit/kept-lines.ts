@@ -1,0 +1,55 @@
+// Checks that a disk keeps every audit line that it has held, also when a restore or a clone forks a chain.
+// Detects: a merge that drops the losing branch, and full pages that no head leads to any more.
+// Misses: lines that were only on a disk that was replaced. No run is long enough to fill a ring.
+
+import type { Record } from '../../../core/crdt/record.ts';
+import { headId, readAuditPage } from '../../../core/features/audit/page.ts';
+import type { Checker } from '../../check/checker.ts';
+import { isExempt } from '../../world/release.ts';
+
+export function keptAuditLines(): Checker {
+  /** By node: the lines that it has written to its disk. */
+  const held = new Map<number, Set<string>>();
+  return {
+    name: 'kept-audit-lines',
+    watches: ['durable', 'disk'],
+    assumesHonestPeers: true,
+    observe: (observation, world) => {
+      if (observation.kind === 'disk') held.delete(observation.node);
+      if (observation.kind !== 'durable') return undefined;
+      const { node, changes } = observation;
+      if (isExempt(world.nodes[node]!, 'audit-log')) held.delete(node);
+      else {
+        const lines = held.get(node) ?? new Set();
+        held.set(node, lines);
+        for (const record of changes.flatMap(({ records }) => records).filter(isAudit)) {
+          for (const line of readAuditPage(record).lines) lines.add(line);
+        }
+      }
+      return undefined;
+    },
+    unsettled: (world) => {
+      for (const [node, lines] of held) {
+        const readable = readableLines([...world.nodes[node]!.disk.records()].filter(isAudit));
+        const lost = [...lines].find((line) => !readable.has(line));
+        if (lines.size > 0) world.judged();
+        if (lost !== undefined) return `n${node} has lost the audit line ${lost}`;
+      }
+      return undefined;
+    },
+  };
+}
+
+function isAudit({ kind }: Record): boolean {
+  return kind === 'audit';
+}
+
+/** The lines of each head, and of the pages before it. */
+function readableLines(records: readonly Record[]): ReadonlySet<string> {
+  const pages = new Map(records.map((record) => [record.id, readAuditPage(record)]));
+  const readable = [...pages].filter(([id, page]) => {
+    const head = pages.get(headId(id.split('/')[1]!));
+    return page === head || page.page < (head?.page ?? 0);
+  });
+  return new Set(readable.flatMap(([, { lines }]) => lines));
+}
