@@ -76,6 +76,7 @@ const EMPTY_DISKS: Focus = {
     ...LIGHT,
     emptiesPerHour: [30, 60],
     rebuilds: [0, 1, 1],
+    damagesPerHour: [0, 40, 40],
     pageRecords: [50, 3],
   },
 };
@@ -207,7 +208,7 @@ const LOG_WRITERS: Focus = {
     logSecs: [1],
     older: [0],
     gossipIntervalMs: [1000],
-    ownershipTtlSecs: [3, 5],
+    ownershipTtlSecs: [2],
     delayUs: [300_000],
     partitionsPerHour: [240],
     linkFaultsPerHour: [60],
