@@ -1,4 +1,5 @@
-// Follows the syncs of one process, so that checkers can tell a fresh answer from a stale one.
+// Follows the contact of one process with each member, so that a checker can tell a fresh answer from
+// a stale one. Times are the numbers of the process's steps.
 // Invariant: a response is fresh for a question only if its request was sent after the question
 // arose, and it leaves no records to fetch. An earlier one may predate the write that a client saw.
 
@@ -7,61 +8,81 @@ import type { Observed } from './checker.ts';
 
 /** Marks a response that carries no delta, because one side lacked a base vector. */
 const UNKNOWN_BASE = 'a vector had to be said in full again';
+const REJECTED = 'rejected invalid data from peer';
+
+export class Link {
+  readonly peer: string;
+  readonly memberSince: number;
+  /** Since when the peer has been reachable; infinite between a failed sync and its next message. */
+  reachableSince: number;
+  /** When the last sync request was sent, and the last one that was answered in full. */
+  requested = 0;
+  answered = 0;
+  respondedMonoMs = -Infinity;
+  /** The responses since a call last failed or had to be reversed; infinite if none has. */
+  streak = Infinity;
+
+  constructor(peer: string, now: number) {
+    this.peer = peer;
+    this.memberSince = now;
+    this.reachableSince = now;
+  }
+
+  /** A response may wait for the disk, so only the next proves that the node has taken it in. */
+  get isSteady(): boolean {
+    return this.streak >= 2;
+  }
+
+  fail(): void {
+    this.reachableSince = Infinity;
+    this.streak = 0;
+  }
+}
 
 export class Syncs {
-  /** The number of steps so far. A question is dated by the step in which it arose. */
   now = 0;
-  /** By peer: the step that sent the last request. */
-  readonly #lastRequestStep = new Map<string, number>();
-  /** By peer: the step that sent the last request that was answered in full. */
-  readonly #answered = new Map<string, number>();
-  /** By peer: the step in which a sync last failed. */
-  readonly #failed = new Map<string, number>();
-  readonly #reachable = new Set<string>();
+  /** One for each member, as the node has told its host. */
+  links: readonly Link[] = [];
+
+  to(peer: unknown): Link | undefined {
+    return this.links.find((link) => link.peer === peer);
+  }
 
   /** Call this first in each step. */
-  see({ input, effects }: Observed<'step'>): void {
+  see(step: Observed<'step'>): void {
     this.now++;
-    if (input.kind === 'unreachable') this.#fail(input.peer);
-    if (input.kind === 'sync-request') this.#reachable.add(input.from);
-    if (input.kind === 'sync-response') {
-      const { from, page } = input;
-      this.#reachable.add(from);
-      // During a key scan, a delta with all the records still has a cursor.
-      const isPartial = isJsonObject(page) && page['next'] != null && page['complete'] == null;
-      const isUnreadable = effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE);
-      const isRepeated = effects.some((one) => one.kind === 'send-sync' && one.peer === from);
-      if (isUnreadable && !isRepeated) this.#fail(from);
-      if (!isPartial && !isUnreadable)
-        this.#answered.set(from, this.#lastRequestStep.get(from) ?? 0);
-    }
-    for (const effect of effects) {
-      if (effect.kind === 'send-sync') this.#lastRequestStep.set(effect.peer, this.now);
+    this.#receive(step);
+    for (const effect of step.effects) {
+      if (effect.kind === 'members') {
+        const members = effect.members.filter(({ node }) => !effect.farewells.includes(node));
+        this.links = members.map(({ node }) => this.to(node) ?? new Link(node, this.now));
+      }
+      if (effect.kind === 'log' && effect.message === REJECTED)
+        this.to(effect.fields['peer'])?.fail();
+      const called = effect.kind === 'send-sync' && this.to(effect.peer);
+      if (called) called.requested = this.now;
     }
   }
 
-  /** Whether the peer has fully answered a request that was sent in step `since` or later. */
-  hasAnswered(peer: string, since: number): boolean {
-    return (this.#answered.get(peer) ?? 0) >= since;
-  }
-
-  /** Whether the last sync with the peer failed, and it has not called since. */
-  isSilent(peer: string): boolean {
-    return this.#failed.has(peer) && !this.#reachable.has(peer);
-  }
-
-  /** Whether the peer was heard from after its last failure. */
-  isReachable(peer: string): boolean {
-    return this.#reachable.has(peer);
-  }
-
-  /** Whether a question from step `since` has neither the peer's answer nor a failure to get it. */
-  isOwed(peer: string, since: number): boolean {
-    return !this.hasAnswered(peer, since) && (this.#failed.get(peer) ?? 0) < since;
-  }
-
-  #fail(peer: string): void {
-    this.#failed.set(peer, this.now);
-    this.#reachable.delete(peer);
+  #receive({ input, effects, now }: Observed<'step'>): void {
+    if (input.kind === 'unreachable') this.to(input.peer)?.fail();
+    const missed =
+      'why' in input && 'peer' in input && input.why !== 'yours' && this.to(input.peer);
+    if (missed) missed.streak = 0;
+    if (input.kind !== 'sync-request' && input.kind !== 'sync-response') return;
+    const link = this.to(input.from);
+    if (link === undefined) return;
+    link.reachableSince = Math.min(link.reachableSince, this.now);
+    if (input.kind === 'sync-request') return;
+    link.streak = input.isReversed ? 0 : link.streak + 1;
+    if (effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE)) {
+      if (!effects.some((one) => one.kind === 'send-sync' && one.peer === link.peer)) link.fail();
+      return;
+    }
+    link.respondedMonoMs = now.monoMs;
+    // During a key scan, a delta with all the records still has a cursor.
+    const { page } = input;
+    const isPartial = isJsonObject(page) && page['next'] != null && page['complete'] == null;
+    if (!isPartial) link.answered = link.requested;
   }
 }

@@ -50,7 +50,8 @@ export function perWrite(
   );
 }
 
-function overlayOn(disk: DiskView): { written: Map<string, Record | null>; held: Held } {
+/** `written` takes each version that a process emits, and null for a removal. */
+export function overlayOn(disk: DiskView): { written: Map<string, Record | null>; held: Held } {
   const written = new Map<string, Record | null>();
   const held: Held = (key) => {
     const record = written.get(keyText(key));

@@ -4,7 +4,7 @@ import { Acknowledgements } from '../../core/gossip/acknowledgements.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
 import { type Mutant, onEffect, onStep, patch, UNCHANGED } from '../check/mutant.ts';
 
-const CAUGHT = { catchers: ['two-disks'], seeds: 2 } as const;
+const CAUGHT = { catchers: ['history'], seeds: 2 } as const;
 
 export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   {

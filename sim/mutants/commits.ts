@@ -164,7 +164,7 @@ export const COMMITS: readonly Mutant[] = [
   {
     name: 'a barrier counts a sync that was already in flight',
     what: 'the response may have been built before the client’s write',
-    catchers: ['barriers', 'last-words', 'refusals'],
+    catchers: ['history'],
     seeds: 6,
     options: BARRIERS,
     build: UNCHANGED,

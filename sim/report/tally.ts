@@ -1,6 +1,6 @@
 // Counts what clients achieved and what became of messages, from the observations of a run.
 
-import { shownBy } from '../features/acme/status-rank.ts';
+import { bodyOf } from '../check/response-body.ts';
 import type { WorkloadName } from '../plan/workload.ts';
 import type { Observation, Reply } from '../world/observation.ts';
 import { countText, numberText } from './layout.ts';
@@ -72,8 +72,8 @@ export class Tally {
     if (reply.kind !== 'response') return;
     const { response } = reply;
     if (response.route === 'revoke-cert' && response.status === 200) this.#count('revoked');
-    const shown = shownBy(response);
-    if (shown?.status === 'valid' && shown.object.startsWith('order/')) this.#issued.add(shown.id);
+    const { status, finalize } = bodyOf(response);
+    if (status === 'valid' && typeof finalize === 'string') this.#issued.add(finalize);
   }
 
   #unlessZero(name: string, text: string): readonly string[] {

@@ -2,6 +2,7 @@
 // violated invariant, each text in `shows`, and the golden trace.
 
 import { unreachable } from '../../core/lib/assert.ts';
+import { isNamed } from '../check/contract.ts';
 import type { Result } from '../check/verdict.ts';
 import { TRACERS } from '../features.ts';
 import { run, type Setup } from '../run.ts';
@@ -133,7 +134,7 @@ function refuseOutcome(expectation: Expectation, result: Result): string | undef
     case 'pass':
       return result.verdict === 'pass' ? undefined : `expected to pass, but: ${came}`;
     case 'violates':
-      if (invariants.includes(expectation.invariant)) return undefined;
+      if (invariants.some((name) => isNamed(name, expectation.invariant))) return undefined;
       return `expected to violate ${JSON.stringify(expectation.invariant)}, but: ${came}`;
     default:
       return unreachable(expectation);

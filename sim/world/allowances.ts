@@ -3,8 +3,11 @@
 
 export const ALLOWANCES = [
   'cannot-sign',
-  'certificate-in-transit',
   'disk-repair',
+  'displaced-member',
+  'one-disk',
+  'stale-after-fault',
+  'unreachable-member',
   'duplicated-put',
   'earlier-release',
   'foreign-nonce',

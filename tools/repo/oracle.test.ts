@@ -13,15 +13,7 @@ const READERS = [
   ...['accountKey', 'authorizationSpec', 'certificateSpec', 'orderSpec', 'readCaFile', 'caOf'],
   ...['issuedMsOf', 'replacedMsOf', 'registerMember', 'storedStatus', 'registerValue', 'keyText'],
   ...['fromBase64', 'fromBase64Url', 'fromUtf8', 'toBase64', 'formatTime', 'parseTime'],
-  ...[
-    'identifierKey',
-    'ipToBytes',
-    'sameJson',
-    'serialAt',
-    'parseTaggedTarget',
-    'nodeTag',
-    'leaseOf',
-  ],
+  ...['identifierKey', 'ipToBytes', 'sameJson', 'serialAt', 'nodeTag', 'leaseOf'],
 ];
 
 test('the oracle imports only types, constants and readers from the core', () => {

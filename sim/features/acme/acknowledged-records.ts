@@ -1,4 +1,4 @@
-// Checks that two disks hold what an ACME response or an operator's command acknowledges. The records
+// The records that an ACME response or the result of an operator's command acknowledges. They
 // follow from the request and the response alone, as a client would see it.
 // This does not use the core's own list of answers that wait.
 
@@ -6,18 +6,15 @@ import type { RecordKey } from '../../../core/crdt/record.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { WebRequest, WebResponse } from '../../../core/lib/web.ts';
 import type { Command } from '../../../core/modules.ts';
-import type { Checker } from '../../check/checker.ts';
 import { bodyOf } from '../../check/response-body.ts';
-import { twoDisksChecker } from '../../invariant/two-disks.ts';
+import type { Acknowledges } from '../../invariant/history.ts';
 import { headerOf, idOf, metadataOf, problemOf } from './client/exchange-metadata.ts';
 import type { SimCrypto } from './crypto.ts';
 
-export function twoDisks(): Checker {
-  return twoDisksChecker((input, response, _, { crypto }) => {
-    if (input.kind === 'request') return acknowledgedByResponse(input.web, response, crypto);
-    return input.kind === 'command' ? acknowledgedByResult(input.command, response) : [];
-  });
-}
+export const acknowledgedRecords: Acknowledges = ({ input, response }, { crypto }) => {
+  if (input.kind === 'request') return acknowledgedByResponse(input.web, response, crypto);
+  return acknowledgedByResult(input.command, response);
+};
 
 function acknowledgedByResponse(
   web: WebRequest,

@@ -1,30 +1,23 @@
 // The ACME server in the simulator.
 
 import type { Feature } from '../feature.ts';
-import { twoDisks } from './acknowledged-records.ts';
 import { answers } from './invariant/answers.ts';
 import { availability } from './invariant/availability.ts';
-import { barriers } from './invariant/barriers.ts';
 import { control } from './invariant/control.ts';
 import { durableBeforeVisible } from './invariant/durable-before-visible.ts';
 import { grants } from './invariant/grants.ts';
+import { history } from './invariant/history.ts';
 import { leases } from './invariant/leases.ts';
 import { liveness } from './invariant/liveness.ts';
 import { manualIssuance } from './invariant/manual-issuance.ts';
-import { monotonicitySeen } from './invariant/monotonicity-seen.ts';
 import { nonceSingleUse } from './invariant/nonce-single-use.ts';
 import { oneCertificate } from './invariant/one-certificate.ts';
-import { readYourWrites } from './invariant/read-your-writes.ts';
 import { reasonsFor503 } from './invariant/reasons-for-503.ts';
-import { refusals } from './invariant/refusals.ts';
 import { reportedKeys } from './invariant/reported-keys.ts';
 import { rollover } from './invariant/rollover.ts';
 import { rules } from './invariant/rules.ts';
-import { sessions } from './invariant/sessions.ts';
 import { signerOutages } from './invariant/signer-outages.ts';
-import { staleReads } from './invariant/stale-reads.ts';
 import { takeovers } from './invariant/takeovers.ts';
-import { unreachableCreator } from './invariant/unreachable-creator.ts';
 import { AVAILABILITY } from './mutants/availability.ts';
 import { CLUSTER } from './mutants/cluster.ts';
 import { GRANTS } from './mutants/grants.ts';
@@ -45,22 +38,15 @@ export const ACME: Feature = {
     rollover,
     leases,
     situations,
-    twoDisks,
-    monotonicitySeen,
     oneCertificate,
     nonceSingleUse,
-    readYourWrites,
     liveness,
     answers,
     control,
-    sessions,
-    refusals,
-    unreachableCreator,
-    staleReads,
+    history,
     rules,
     reportedKeys,
     signerOutages,
-    barriers,
     takeovers,
     grants,
     manualIssuance,

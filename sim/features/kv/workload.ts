@@ -10,6 +10,7 @@ import { durability } from '../../invariant/durability.ts';
 import { durableBeforeVisibleChecker } from '../../invariant/durable-before-visible.ts';
 import { expiryVotes } from '../../invariant/expiry-votes.ts';
 import { firstContact } from '../../invariant/first-contact.ts';
+import { type Acknowledges, historyChecker } from '../../invariant/history.ts';
 import { leaseEpochs } from '../../invariant/lease-epochs.ts';
 import { leaseChecker } from '../../invariant/leases.ts';
 import { members } from '../../invariant/members.ts';
@@ -20,7 +21,6 @@ import { selfRepair } from '../../invariant/self-repair.ts';
 import { storms } from '../../invariant/storms.ts';
 import { timestamps } from '../../invariant/timestamps.ts';
 import { tombstones } from '../../invariant/tombstones.ts';
-import { type Acknowledges, twoDisksChecker } from '../../invariant/two-disks.ts';
 import { vector } from '../../invariant/vector.ts';
 import { watermarks } from '../../invariant/watermarks.ts';
 import { planDestruction } from '../../plan/destruction.ts';
@@ -32,7 +32,7 @@ import { KvClients, planKv } from './clients.ts';
 import { kvHolders } from './holders.ts';
 import { kvReads } from './reads.ts';
 
-const acknowledged: Acknowledges = (input, { status }, written) => {
+const acknowledged: Acknowledges = ({ input, response: { status }, written }) => {
   const isWrite = input.kind === 'command' && /^kv-(put|delete)$/.test(input.command.kind);
   return isWrite && status === 200 ? written.filter(({ kind }) => kind === 'kv-entry') : [];
 };
@@ -65,7 +65,7 @@ export const KV: Workload = {
     selfRepair,
     storms,
     expiryVotes,
-    () => twoDisksChecker(acknowledged),
+    () => historyChecker(acknowledged),
   ],
   requiredMarks: [
     'kv-put removed a value',

@@ -2,12 +2,14 @@
 // give from the node's current records (sim/features/acme/model/model.ts).
 // Detects: wrongly rejected or granted requests, including deferred responses; bodies that disagree
 // with the records; missing headers. Misses: wrong records (left to other checkers); CRL and
-// directory bodies beyond their form. Allows: state changes while a request was parked.
+// directory bodies beyond their form. history.ts checks that the records are recent enough.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
+import { accountKey } from '../../../../core/features/acme/records/records.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
-import type { Command, Effect } from '../../../../core/modules.ts';
+import type { Command, EffectOf } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { explainRecord } from '../../../check/explanation.ts';
 import { schemaOf } from '../../../release/modules.ts';
@@ -29,6 +31,8 @@ interface AtNode {
   readonly model: NodeModelStore;
   /** Requests that have not been answered yet. */
   readonly open: Map<number, WebRequest>;
+  /** Open requests whose key was their account's when it changed. A signature is checked once. */
+  readonly authenticated: WeakSet<WebRequest>;
   /** Commands that have not been answered yet. */
   readonly commands: Map<number, Judged>;
 }
@@ -49,7 +53,7 @@ export function answers(): Checker {
       ({ node, disk }, world): AtNode => {
         const { policy, release } = world.nodes[node]!;
         const model = new NodeModelStore(disk, origins, policy, release && schemaOf(release));
-        return { model, open: new Map(), commands: new Map() };
+        return { model, open: new Map(), authenticated: new WeakSet(), commands: new Map() };
       },
       (node, step, world) => follow(node, responses, step, world),
     ),
@@ -57,11 +61,12 @@ export function answers(): Checker {
 }
 
 function follow(
-  { model, open, commands }: AtNode,
+  at: AtNode,
   responses: ResponseHistory,
   { node, input, effects, now }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
+  const { model, open, commands } = at;
   if (isExempt(world.nodes[node]!, 'answers')) {
     // The other models still need to learn which key created each account.
     for (const one of effects) if (one.kind === 'persist') model.apply(one.records, one.forget);
@@ -73,10 +78,10 @@ function follow(
   if (input.kind === 'command' && isJudged(input.command)) {
     commands.set(input.request, input.command);
   }
-  let finding =
-    input.kind === 'request' ? taken(input.web, effects, model, now, node, world) : undefined;
+  let finding: Finding | undefined;
   for (const effect of effects) {
-    if (effect.kind === 'persist') model.apply(effect.records, effect.forget);
+    if (effect.kind === 'persist') persist(at, effect);
+    if (effect.kind === 'issue') finding ??= taken(at, effect.request, now, node, world);
     if (effect.kind === 'release' && effect.outcome !== 'rejected') open.delete(effect.request);
     if (effect.kind !== 'respond') continue;
     const web = open.get(effect.request);
@@ -92,10 +97,11 @@ function follow(
       if (wrong !== undefined) finding ??= foundOf(world, node, command, wrong);
     }
     if (web !== undefined && effect.response.handedBack === undefined) {
+      world.judged();
       const { response } = effect;
       const wrong =
         response.from === undefined
-          ? wrongWith(model, web, response, now, isNew)
+          ? wrongWith(at, web, response, now, isNew)
           : wrongRelay(responses.get(web) ?? [], response);
       if (response.from === undefined)
         responses.set(web, [...(responses.get(web) ?? []), response]);
@@ -107,26 +113,52 @@ function follow(
   return finding;
 }
 
-/** Checks a finalize request when issuance starts; by response time the state looks correct. */
+function persist(
+  { model, open, authenticated }: AtNode,
+  { records, forget }: EffectOf<'persist'>,
+): void {
+  for (const web of records.some(({ kind }) => kind === 'account') ? open.values() : []) {
+    const { account, thumbprint } = metadataOf(web);
+    if (thumbprint !== undefined && keyOf(model, account) === thumbprint) authenticated.add(web);
+  }
+  model.apply(records, forget);
+}
+
+function keyOf(model: NodeModelStore, id = ''): string | undefined {
+  const account = model.get('account', id);
+  return account && accountKey(account).thumbprint;
+}
+
+/** The valid outcomes of a request, which may have been authenticated before a key change. */
+function outcomesOf({ model, authenticated }: AtNode, web: WebRequest, { wallMs }: Now) {
+  const metadata = metadataOf(web);
+  const signers = [metadata];
+  if (authenticated.has(web))
+    signers.push({ ...metadata, thumbprint: keyOf(model, metadata.account) });
+  return signers.map((signer) => validOutcomes(signer, model, wallMs));
+}
+
+/** Checks a finalize request when its CSR is stored; by response time the state looks correct. */
 function taken(
-  web: WebRequest,
-  effects: readonly Effect[],
-  model: NodeModelStore,
-  { wallMs }: Now,
+  at: AtNode,
+  { order, csr }: EffectOf<'issue'>['request'],
+  now: Now,
   node: number,
   world: WorldView,
 ): Finding | undefined {
-  const metadata = metadataOf(web);
-  const isTaken = effects.some((effect) => {
-    return (
-      effect.kind === 'issue' &&
-      metadata.route === 'finalize' &&
-      effect.request.order === metadata.ids[0]
-    );
+  const requests = [...at.open.values()].filter((web) => {
+    const { route, ids, payload } = metadataOf(web);
+    return route === 'finalize' && ids[0] === order && payload?.['csr'] === csr;
   });
-  const right = isTaken ? validOutcomes(metadata, model, wallMs) : [];
-  if (right.length === 0) return undefined;
-  return found(world, node, web, `taken where a correct CA answers ${right.join(' or ')}`);
+  return at.model.lookingBack(() => {
+    const before = at.model.get('order', order);
+    if (requests.length === 0 || (before && registerMember(before, 'csr', 'csr') === csr))
+      return undefined;
+    const right = requests.flatMap((web) => outcomesOf(at, web, now));
+    if (right.some((errors) => errors.length === 0)) return undefined;
+    const wrong = `taken where a correct CA answers ${right.flat().join(' or ')}`;
+    return found(world, node, requests[0]!, wrong);
+  });
 }
 
 function isJudged(command: Command): command is Judged {
@@ -146,7 +178,7 @@ function wrongEffect(
 }
 
 function wrongWith(
-  model: NodeModelStore,
+  at: AtNode,
   web: WebRequest,
   response: WebResponse,
   now: Now,
@@ -158,13 +190,11 @@ function wrongWith(
   if (problem === 'badNonce' || response.status === 503) return undefined;
   const metadata = metadataOf(web);
   const actual = problem === undefined ? String(response.status) : `${response.status} ${problem}`;
-  const before = model.lookingBack(() => validOutcomes(metadata, model, now.wallMs));
+  const { model } = at;
+  const before = model.lookingBack(() => outcomesOf(at, web, now).flat());
   // A parked request may have been woken by the preceding persist, and so have seen it.
-  const right = isNew ? before : [...before, ...validOutcomes(metadata, model, now.wallMs)];
-  const isRight = right.some((outcome) => matches(outcome, actual));
-  // A parked request was authenticated, and its rows were read, against earlier state.
-  const isExcused = !isNew && (problem === undefined || right.includes('400 malformed'));
-  if (!isRight && !isExcused) {
+  const right = isNew ? before : [...before, ...outcomesOf(at, web, now).flat()];
+  if (!right.some((outcome) => matches(outcome, actual))) {
     return `${actual} where a correct CA answers ${right.join(' or ') || 'later'}`;
   }
   return problem === undefined ? wrongBody(metadata, response, model, now.wallMs) : undefined;

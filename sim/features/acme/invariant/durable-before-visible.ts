@@ -13,6 +13,7 @@ import {
   type Ahead,
   durableBeforeVisibleChecker,
 } from '../../../invariant/durable-before-visible.ts';
+import type { LedgerView } from '../../../world/ledger-view.ts';
 import type { DiskView } from '../../../world/observation.ts';
 import type { Effect } from '../../../world/types.ts';
 import { headerOf, idOf } from '../client/exchange-metadata.ts';
@@ -21,23 +22,14 @@ import { headerOf, idOf } from '../client/exchange-metadata.ts';
 interface Seen {
   readonly disk: DiskView;
   readonly schema: Schema;
-  /**
-   * Whether a certificate was durable on another node, or on a former disk of this one. An order
-   * can arrive one delta before its certificate, and the sender's disk can be lost in between.
-   */
-  readonly isFromElsewhere: (serial: string) => boolean;
+  readonly ledger: LedgerView;
 }
 
 export function durableBeforeVisible(): Checker {
   return durableBeforeVisibleChecker({
     goesAhead,
     responseAhead: (response, node, { nodes, schema, ledger }) => {
-      const isFromElsewhere = (id: string): boolean => {
-        return ledger.writesOf({ kind: 'certificate', id }).some(({ copies }) => {
-          return [...copies.keys()].some((volume) => volume !== ledger.volume(node));
-        });
-      };
-      return answerAhead(response, { disk: nodes[node]!.disk, schema, isFromElsewhere });
+      return answerAhead(response, { disk: nodes[node]!.disk, schema, ledger });
     },
   });
 }
@@ -73,7 +65,7 @@ function answerAhead(response: WebResponse, seen: Seen): Ahead | undefined {
 }
 
 function orderAhead(id: string, body: JsonObject, seen: Seen): Ahead | undefined {
-  const { disk, isFromElsewhere } = seen;
+  const { disk, ledger } = seen;
   const status = body['status'];
   const isStored = status === 'valid' || status === 'processing';
   const ahead = behind(seen, 'order', id, isStored ? status : undefined);
@@ -83,8 +75,9 @@ function orderAhead(id: string, body: JsonObject, seen: Seen): Ahead | undefined
   const isShown = status === 'valid' && body['star-certificate'] === undefined;
   if (ahead !== undefined || !isShown) return ahead;
   const serial = idOf(body['certificate']);
-  const missing = behind(seen, 'certificate', serial, undefined);
-  return missing && isFromElsewhere(serial) ? undefined : missing;
+  // An order can arrive one delta before its certificate, so any disk counts.
+  const isDurable = ledger.writesOf({ kind: 'certificate', id: serial }).length > 0;
+  return isDurable ? undefined : { id: serial, what: `certificate ${serial}` };
 }
 
 /** Reports an object that the disk lacks, or holds with a lower status than the one shown. */

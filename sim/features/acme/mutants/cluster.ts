@@ -75,7 +75,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'nonces of other nodes are accepted unasked',
     what: 'a node takes every genuine nonce of another one, and asks nobody',
-    catchers: ['nonce-single-use', 'sessions'],
+    catchers: ['nonce-single-use', 'history'],
     seeds: 2,
     failure: 17,
     options: { ...OLDER, duplicatePpm: 100_000 },
@@ -84,7 +84,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'a redemption brings no records',
     what: 'of the answer about a nonce a node keeps the verdict and throws the page away',
-    catchers: ['sessions'],
+    catchers: ['history'],
     seeds: 2,
     options: OLDER,
     build: onInput((input) => {
@@ -116,7 +116,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'requests do not go to the maker',
     what: 'the node that has spent a nonce serves whatever it is asked, though the maker is there',
-    catchers: ['old-states'],
+    catchers: ['history'],
     seeds: 4,
     options: { ...ANYWHERE, clients: 20 },
     build: onStep(servesItself),
@@ -124,7 +124,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'nobody is asked before a refusal',
     what: 'a wave of asks is over as soon as a request waits for it, and asks nobody',
-    catchers: ['barriers', 'last-words', 'sessions'],
+    catchers: ['history'],
     seeds: 32,
     options: FAST_CLIENTS,
     build: UNCHANGED,
@@ -133,7 +133,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'beside an older node nobody is asked before a refusal',
     what: 'as above, where requests cannot be handed on to the maker of an object',
-    catchers: ['barriers', 'refusals'],
+    catchers: ['history'],
     seeds: 32,
     options: { ...FAST_CLIENTS, older: 1 },
     build: UNCHANGED,
@@ -142,7 +142,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'an account is unknown as soon as its node is away',
     what: 'before a refusal only those members count that can be reached',
-    catchers: ['last-words'],
+    catchers: ['history'],
     seeds: 8,
     options: PARTITIONED,
     build: UNCHANGED,
@@ -157,7 +157,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'an order is unknown as soon as its maker is away',
     what: 'a node forgets that it serves in the place of the maker, and says 404 for what it lacks',
-    catchers: ['last-words'],
+    catchers: ['history'],
     seeds: 8,
     options: PARTITIONED,
     build: UNCHANGED,

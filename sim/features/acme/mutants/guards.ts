@@ -2,6 +2,8 @@
 // The rules in sim/check/mutant.ts apply.
 
 import { DeltaMerge } from '../../../../core/crdt/delta-merge.ts';
+import type { Draft } from '../../../../core/crdt/record.ts';
+import { signedOf } from '../../../../core/features/acme/routes.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -25,6 +27,24 @@ import { EPOCH_MS } from '../../../lib/clock.ts';
 const ALONE = { nodes: 1, flowsPerHour: 2400, livenessSecs: 600 } as const;
 
 export const GUARDS: readonly Mutant[] = [
+  {
+    name: 'a request that had to wait may use the order of another account',
+    what: 'the owner of an order is checked only on the first attempt',
+    catchers: ['answers'],
+    seeds: 12,
+    options: { nodes: 3, sticky: 0, flowsPerHour: 2400, cacheRecords: 16 },
+    build: UNCHANGED,
+    patches: [
+      patch(Transaction, 'get', (real) => {
+        return function (this: Transaction, kind, id) {
+          const order = real.call(this, kind, id);
+          const account = signedOf(this.memory).request?.account?.id;
+          if (kind !== 'order' || !order || !account || this.memory.isFirstAttempt) return order;
+          return { ...order, fields: withSpec(order.fields, { account }) };
+        };
+      }),
+    ],
+  },
   {
     name: 'two orders replace one certificate',
     what: 'nobody sees that a certificate has been replaced, or is about to be',
@@ -51,9 +71,7 @@ export const GUARDS: readonly Mutant[] = [
     patches: [
       reading('authorization', (fields) => {
         if (fields['status'] !== 'valid') return fields;
-        const register = fields['made'] as Members;
-        const value = { ...asObject(register['value']), expiresMs: EPOCH_MS + 365 * DAY_MS };
-        return { ...fields, made: { ...register, value } };
+        return withSpec(fields, { expiresMs: EPOCH_MS + 365 * DAY_MS });
       }),
     ],
   },
@@ -204,4 +222,9 @@ function belongsToAll(): () => void {
       return { ...found, fields: { ...found.fields, made: { ...register, value } } };
     };
   })();
+}
+
+function withSpec(fields: Draft['fields'], changes: Members): Draft['fields'] {
+  const made = asObject(fields['made'])!;
+  return { ...fields, made: { ...made, value: { ...asObject(made['value']), ...changes } } };
 }

@@ -29,7 +29,7 @@ export const HISTORY: readonly Mutant[] = [
   {
     name: 'a periodic persist overwrites newer rows',
     what: 'every twentieth tick all rows are persisted as they were at the one before',
-    catchers: ['monotonicity-stored', 'monotonicity-seen'],
+    catchers: ['monotonicity-stored', 'history'],
     seeds: 1,
     failure: 2,
     build: persistsPeriodically,
@@ -46,7 +46,7 @@ export const HISTORY: readonly Mutant[] = [
   {
     name: 'a deactivated account comes back',
     what: 'the next tick after a deactivation persists the account as it was before',
-    catchers: ['monotonicity-stored', 'monotonicity-seen', 'answers'],
+    catchers: ['monotonicity-stored', 'history', 'answers'],
     seeds: 4,
     build: writesBack('account', 'deactivated'),
   },
@@ -93,7 +93,7 @@ export const HISTORY: readonly Mutant[] = [
   {
     name: 'changed contacts are answered but not kept',
     what: 'the record of an account goes to the disk with its first contacts',
-    catchers: ['read-your-writes', 'answers', 'durability'],
+    catchers: ['history', 'answers', 'durability'],
     seeds: 2,
     build: onStep(keepsContacts),
   },

@@ -55,7 +55,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
   {
     name: 'a manual certificate is handed out from one disk',
     what: 'the answer does not wait for a peer, so a dead machine takes the certificate with it',
-    catchers: ['two-disks'],
+    catchers: ['history'],
     seeds: 1,
     options,
     build: UNCHANGED,

@@ -106,7 +106,7 @@ export const PROTOCOL: readonly Mutant[] = [
   {
     name: 'a client is shown less than before',
     what: 'each second look at a valid order shows it as being processed',
-    catchers: ['monotonicity-seen', 'answers'],
+    catchers: ['history', 'answers'],
     options: { flowsPerHour: 2400 },
     seeds: 8,
     build: (base) => {
@@ -137,7 +137,7 @@ export const PROTOCOL: readonly Mutant[] = [
   {
     name: 'what was made is not found again',
     what: 'each second look at an order is answered as if there were none',
-    catchers: ['read-your-writes', 'answers'],
+    catchers: ['history', 'answers'],
     seeds: 3,
     options: { flowsPerHour: 2400 },
     build: (base) => {

@@ -1,0 +1,159 @@
+// The rules of the contract in docs/replication.md that say which writes an ACME answer must reflect.
+// answers.ts checks that it follows from the node's records; these check that they were recent enough.
+// Misses: order lists. With Byzantine nodes, only the rule for one node applies.
+
+import { keyText, type Record } from '../../../../core/crdt/record.ts';
+import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
+import { nodeTag } from '../../../../core/lib/id.ts';
+import { LIMITS } from '../../../../core/lib/limits.ts';
+import type { Checker, Finding } from '../../../check/checker.ts';
+import { includes } from '../../../check/content.ts';
+import { CONTRACT } from '../../../check/contract.ts';
+import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
+import { type Answer, historyChecker, isDisplaced, type Past } from '../../../invariant/history.ts';
+import { asSeenBy } from '../../../world/release.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { acknowledgedRecords } from '../acknowledged-records.ts';
+import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
+import { type Reading, readingOf } from '../reading.ts';
+
+/** By nonce: the ID of its issuer, and the writes of the response that carried it. */
+type Sessions = Map<string, { readonly issuer: string; readonly records: readonly Record[] }>;
+
+export function history(): Checker {
+  const sessions: Sessions = new Map();
+  return historyChecker(acknowledgedRecords, (answer, world, past) => {
+    const reading = readingOf(answer, world);
+    const finding = reading && oneNode(answer, reading, world);
+    // A forwarded response was checked on the node that produced it.
+    if (finding || answer.response.from !== undefined || world.options.liars > 0) return finding;
+    const rule = reading?.status === 'missing' ? absence : switching;
+    return session(answer, sessions, world) ?? (reading && rule(answer, reading, world, past));
+  });
+}
+
+function oneNode(
+  { node, arrived, response }: Answer,
+  { key, status, predates }: Reading,
+  world: WorldView,
+): Finding | undefined {
+  const { ledger, nodes, options } = world;
+  // Another node may lag behind this one, but must sync before it denies a record.
+  const isOwn = response.from === undefined;
+  if (!isOwn && (status !== 'missing' || options.liars > 0)) return undefined;
+  world.judged();
+  const write = ledger.writesOf(key).findLast(({ record, copies }) => {
+    const wasStored = (copies.get(ledger.volume(node)) ?? Infinity) < arrived.atUs;
+    return wasStored && predates(asSeenBy(nodes[node]!.release, record));
+  });
+  if (!write || ledger.mayLack(node, write.record, { isOnDisk: isOwn })) return undefined;
+  const what = `shows ${keyText(key)} as ${status}, but had stored ${recordText(write.record)}`;
+  return recordFinding(world, CONTRACT.oneNode, node, key, what);
+}
+
+function session(answer: Answer, sessions: Sessions, world: WorldView): Finding | undefined {
+  const { node, input, response, process, arrived, call } = answer;
+  const { id, disk } = world.nodes[node]!;
+  const next = headerOf(response, 'Replay-Nonce');
+  if (input.kind !== 'request' || next === undefined) return undefined;
+  const own = answer.written.filter(({ dot }) => dot.origin === originOf(disk));
+  sessions.set(next, { issuer: id, records: own });
+  const { nonce = '', defect, isGenuine } = metadataOf(input.web);
+  const { issuer = id, records = [] } = sessions.get(nonce) ?? {};
+  // nonce-single-use.ts judges the issuer's own verdict.
+  if (issuer === id || defect !== undefined || !isGenuine) return undefined;
+  world.judged();
+  const problem = problemOf(response);
+  if (problem === 'badNonce') {
+    const link = process.syncs.to(issuer);
+    const isReachable = link?.isSteady && link.memberSince < arrived.step && call !== 'sent';
+    if (world.excused('unreachable-member', !isReachable) || isDisplaced(issuer, world))
+      return undefined;
+    const what = `rejects a nonce of ${issuer}, which it can reach`;
+    return recordFinding(world, CONTRACT.sessions, node, nonce, what);
+  }
+  // Other errors can precede the nonce check. An object's creator needs no other records.
+  if (problem !== undefined && problem !== 'accountDoesNotExist') return undefined;
+  if (input.via !== undefined || call === 'handed back') return undefined;
+  const lacking = records.find((record) => {
+    return (
+      !includes(world.schema, process.held(record), record) && !world.ledger.mayLack(node, record)
+    );
+  });
+  const isLate = answer.monoMs - arrived.monoMs >= ACME_LIMITS.coverageMs;
+  if (lacking === undefined || world.excused('unreachable-member', isLate)) return undefined;
+  const what = `accepts a nonce that ${issuer} issued with ${recordText(lacking)}, which it lacks`;
+  return recordFinding(world, CONTRACT.sessions, node, lacking, what);
+}
+
+/** The node cannot know what a member has, so this fails even if no member has the record. */
+function absence(
+  { node, process, arrived, monoMs }: Answer,
+  { key }: Reading,
+  world: WorldView,
+): Finding | undefined {
+  const waitsForGone = key.id !== '' && world.nodes[node]!.release === undefined;
+  const skipped = process.syncs.links.find((link) => {
+    if (link.answered >= arrived.step || link.memberSince >= arrived.step) return false;
+    const isJustGone = waitsForGone && monoMs - link.respondedMonoMs < LIMITS.recentlyGoneMs;
+    const isGone = link.reachableSince > arrived.step && !isJustGone;
+    return !world.excused('unreachable-member', isGone) && !isDisplaced(link.peer, world);
+  });
+  if (skipped === undefined) return undefined;
+  const what = `reports ${key.id ? keyText(key) : 'an account'} as missing, but ${skipped.peer} has not fully answered a sync request sent since the client asked`;
+  const peers = world.nodes.filter(({ id }) => id === skipped.peer).map(({ index }) => index);
+  const finding = recordFinding(world, CONTRACT.absence, node, key.id ? key : '/new-account', what);
+  return { ...finding, nodes: [node, ...peers] };
+}
+
+function switching(
+  answer: Answer,
+  reading: Reading,
+  world: WorldView,
+  { acknowledged, hadFault }: Past,
+): Finding | undefined {
+  const [{ node, arrived, process }, { key, status }] = [answer, reading];
+  if (key.kind !== 'order' && key.kind !== 'authorization') return undefined;
+  for (const [record, atUs] of acknowledged.get(keyText(key)) ?? []) {
+    if (atUs >= arrived.atUs || !reading.predates(record)) continue;
+    if (world.ledger.mayLack(node, record)) continue;
+    if (world.excused('earlier-release', world.options.older > 0)) continue;
+    const { links } = process.syncs;
+    const isHealthy =
+      !hadFault &&
+      links.filter(({ streak }) => streak === Infinity).length === world.cluster.length - 1;
+    const mustKnow =
+      mustSync(answer, reading, atUs, world) && canFetch(answer, record, atUs, world);
+    if (world.excused('stale-after-fault', !isHealthy && !mustKnow)) continue;
+    const what = `shows ${keyText(key)} as ${status}, after ${recordText(record)} was acknowledged`;
+    return recordFinding(world, CONTRACT.switching, node, key, what);
+  }
+  return undefined;
+}
+
+/** Whether the node has reason to think that another has served the object at `atUs`. */
+function mustSync(
+  { node, process }: Answer,
+  { key, status }: Reading,
+  atUs: number,
+  { nodes, ledger }: WorldView,
+): boolean {
+  const isCreator = (id: string): boolean => key.id.startsWith(nodeTag(id));
+  if (isCreator(nodes[node]!.id))
+    return process.startUs > atUs && ['pending', 'ready', 'processing'].includes(status);
+  if (key.kind === 'order' && status === 'valid') return false;
+  return process.syncs.links.some(({ peer }) => isCreator(peer) && !ledger.wasDisplaced(peer));
+}
+
+/** Whether two members still have the disks that held a write at `atUs`, and one is reachable. */
+function canFetch(
+  { process, arrived }: Answer,
+  record: Record,
+  atUs: number,
+  { ledger }: WorldView,
+): boolean {
+  const links = ledger.holders(record, atUs).flatMap(({ id = '', isReplaced }) => {
+    return (!isReplaced && !ledger.wasDisplaced(id) && process.syncs.to(id)) || [];
+  });
+  return new Set(links).size >= 2 && links.some((link) => link.reachableSince < arrived.step);
+}

@@ -1,0 +1,181 @@
+// Checks the history of requests and answers against the contract in docs/replication.md. It pairs
+// each answer with its request, however long that waited, and checks that another machine has stored
+// what the answer acknowledges. durability.ts then sees to it that the write reaches every node.
+// The workload says what an answer acknowledges, and adds the rules for what it reads.
+
+import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { CONTRACT } from '../check/contract.ts';
+import { nodeHistory, recordFinding, recordText } from '../check/explanation.ts';
+import { Syncs } from '../check/syncs.ts';
+import { overlayOn } from '../check/writes.ts';
+import { durabilityOf } from '../world/build.ts';
+import type { Input } from '../world/types.ts';
+import type { WorldView } from '../world/world.ts';
+
+interface Request {
+  readonly input: Extract<Input, { kind: 'request' | 'command' }>;
+  readonly arrived: { readonly atUs: number; readonly step: number; readonly monoMs: number };
+  /** What became of its last call to a peer. */
+  call?: 'sent' | 'handed back';
+}
+
+/** An answer in the step that emits it. */
+export interface Answer extends Request {
+  readonly node: number;
+  readonly process: Process;
+  readonly monoMs: number;
+  readonly response: WebResponse;
+  /** The records of the last commit before it, in the same step. */
+  readonly written: readonly Record[];
+}
+
+/** An answer that has not left its node yet. */
+interface Unsent {
+  readonly records: readonly Record[];
+  readonly monoMs: number;
+  mayBeOnOneDisk: boolean;
+}
+
+interface Process extends ReturnType<typeof overlayOn> {
+  readonly startUs: number;
+  readonly syncs: Syncs;
+  readonly open: Map<number, Request>;
+  readonly unsent: Map<number, Unsent>;
+}
+
+/** The run so far. */
+export interface Past {
+  /** By key: each version that an answer has acknowledged, and when that first left a node. */
+  readonly acknowledged: Map<string, Map<Record, number>>;
+  hadFault: boolean;
+}
+
+export type Acknowledges = (answer: Answer, world: WorldView) => readonly RecordKey[];
+export type Rule = (answer: Answer, world: WorldView, past: Past) => Finding | undefined;
+
+export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checker {
+  const processes: Process[] = [];
+  const past: Past = { acknowledged: new Map(), hadFault: false };
+  const answered = (request: number, answer: Answer, world: WorldView): Finding | undefined => {
+    const { process, response, monoMs } = answer;
+    // A forwarded response was held by the node that produced it.
+    const keys = response.from === undefined ? acknowledges(answer, world) : [];
+    const records = keys.flatMap((key) => process.held(key) ?? []);
+    process.unsent.set(request, { records, monoMs, mayBeOnOneDisk: !process.syncs.links.length });
+    return reads?.(answer, world, past);
+  };
+  return {
+    name: 'history',
+    watches: ['start', 'step', 'visible', 'fault', 'crash', 'stop', 'dropped'],
+    observe: (seen, world) => {
+      if (seen.kind === 'step') return follow(processes[seen.node]!, seen, world, answered);
+      if (seen.kind === 'visible') return send(processes[seen.node]!, seen, world, past);
+      if (seen.kind === 'start') {
+        const empty = { syncs: new Syncs(), open: new Map(), unsent: new Map() };
+        processes[seen.node] = { ...empty, ...overlayOn(seen.disk), startUs: seen.atUs };
+      } else past.hadFault = true;
+      return undefined;
+    },
+  };
+}
+
+function follow(
+  process: Process,
+  step: Observed<'step'>,
+  world: WorldView,
+  answered: (request: number, answer: Answer, world: WorldView) => Finding | undefined,
+): Finding | undefined {
+  const { syncs, open } = process;
+  const { node, input, atUs } = step;
+  const { monoMs } = step.now;
+  syncs.see(step);
+  if (input.kind === 'request' || input.kind === 'command')
+    open.set(input.request, { input, arrived: { atUs, monoMs, step: syncs.now } });
+  if (input.kind === 'abandon') open.delete(input.request);
+  const returned =
+    'why' in input && input.method === 'relay' && input.why === 'yours' && open.get(input.request);
+  if (returned) returned.call = 'handed back';
+  let finding: Finding | undefined;
+  let written: readonly Record[] = [];
+  for (const effect of step.effects) {
+    if (effect.kind === 'persist') {
+      written = effect.records;
+      for (const record of written) process.written.set(keyText(record), record);
+      for (const key of effect.forget) process.written.set(keyText(key), null);
+    } else if (effect.kind === 'call' && 'request' in effect) {
+      const request = open.get(effect.request);
+      if (request !== undefined) request.call = 'sent';
+    } else if (effect.kind === 'release' && effect.outcome !== 'replicated') {
+      finding = giveUp(process, effect.request, step, world) ?? finding;
+    } else if (effect.kind === 'respond') {
+      const request = open.get(effect.request);
+      open.delete(effect.request);
+      const answer = request && {
+        ...request,
+        node,
+        process,
+        monoMs,
+        response: effect.response,
+        written,
+      };
+      finding = (answer && answered(effect.request, answer, world)) ?? finding;
+      written = [];
+    }
+  }
+  return finding;
+}
+
+/** A node stops waiting for a second disk. That takes a timeout, overload, or no peer to wait for. */
+function giveUp(
+  { unsent, syncs }: Process,
+  request: number,
+  { node, now }: Observed<'step'>,
+  world: WorldView,
+): Finding | undefined {
+  const answer = unsent.get(request);
+  if (answer === undefined || world.options.liars > 0) return undefined;
+  answer.mayBeOnOneDisk = true;
+  const waitedMs = now.monoMs - answer.monoMs;
+  if (waitedMs >= LIMITS.acknowledgeMs || unsent.size > LIMITS.parkedInputs) return undefined;
+  const link = syncs.links.find(({ isSteady, peer }) => isSteady && !isDisplaced(peer, world));
+  if (link === undefined) return undefined;
+  const end = `n${node} stops waiting after ${waitedMs} ms, although ${link.peer} responds`;
+  const explanation = nodeHistory(world, node, end);
+  return { invariant: CONTRACT.acknowledgements, nodes: [node], explanation };
+}
+
+function send(
+  { unsent }: Process,
+  { node, effect, atUs }: Observed<'visible'>,
+  world: WorldView,
+  { acknowledged }: Past,
+): Finding | undefined {
+  if (effect.kind !== 'respond') return undefined;
+  const answer = unsent.get(effect.request);
+  unsent.delete(effect.request);
+  const { ledger, nodes, options } = world;
+  // In strict mode, a 503 can take the place of a held answer.
+  if (!answer || effect.response.status === 503) return undefined;
+  if (nodes.length < 2 || options.liars > 0) return undefined;
+  const durability = durabilityOf(nodes[node]!, options);
+  for (const record of answer.records) {
+    const versions = acknowledged.get(keyText(record)) ?? new Map<Record, number>();
+    if (!versions.has(record)) acknowledged.set(keyText(record), versions.set(record, atUs));
+    if (durability === 'local') continue;
+    world.judged();
+    if (ledger.holders(record).some((volume) => volume.node !== node)) continue;
+    if (world.excused('one-disk', answer.mayBeOnOneDisk && durability !== 'strict')) continue;
+    if (nodes.some(({ index }) => index !== node && ledger.mayLack(index, record))) continue;
+    const what = `acknowledges ${recordText(record)}, which no other machine has`;
+    return recordFinding(world, CONTRACT.acknowledgements, node, record, what);
+  }
+  return undefined;
+}
+
+/** Nodes stop calling a member whose URL another node has taken. Counts the allowance. */
+export function isDisplaced(peer: string, world: WorldView): boolean {
+  return world.excused('displaced-member', world.ledger.wasDisplaced(peer));
+}
