@@ -113,7 +113,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "8081"
     spec:
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 55
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -142,6 +142,11 @@ spec:
               containerPort: 8081
             - name: lists
               containerPort: 8080
+          # Keep serving until the Service and the load balancer have stopped routing to this pod.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "10"]
           readinessProbe:
             httpGet:
               path: /readyz

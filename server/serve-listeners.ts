@@ -25,6 +25,7 @@ import { withStartPage } from './features/acme/welcome/start-page.ts';
 import { ownNames } from './features/cluster/options.ts';
 import { withLog } from './features/issuance-log/route.ts';
 import { FirstLogin } from './features/operators/first-login.ts';
+import { withCrlHealth } from './features/revocation/crl-health.ts';
 import { caServer } from './features/revocation/listener.ts';
 import { OcspResponses } from './features/revocation/ocsp.ts';
 import { withOcsp } from './features/revocation/ocsp-http.ts';
@@ -32,7 +33,6 @@ import { isRevoked, isWithdrawn } from './features/revocation/own-revocation.ts'
 import { thisMachine } from './host/machine.ts';
 import { acceptProxyProtocol } from './http/client-address.ts';
 import { acceptTlsOnSamePort } from './http/dual-protocol.ts';
-import { withHealth } from './http/health.ts';
 import { type Listeners, openListeners } from './http/listeners.ts';
 import { createServer } from './http/server.ts';
 import { ListenerTls } from './http/tls.ts';
@@ -163,7 +163,11 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     () => node.policy.cas[0],
     routes,
   );
-  const server = createServer(underBasePath(config, withHealth(engine, front)), log, tls?.options);
+  const server = createServer(
+    underBasePath(config, withCrlHealth(config, engine, front)),
+    log,
+    tls?.options,
+  );
   admitClients(
     server,
     config,

@@ -79,4 +79,13 @@ test('the container configurations are valid', () => {
   }
 });
 
+test('a pod waits before it stops, and then has as long as the systemd service', () => {
+  const seconds = (name: string, pattern: RegExp) => Number(pattern.exec(read(name))?.[1]);
+  const wait = seconds('kubernetes.yaml', /preStop:\s+exec:\s+command: \[sleep, "(\d+)"/);
+  assert.ok(
+    seconds('kubernetes.yaml', /GracePeriodSeconds: (\d+)/) >=
+      wait + seconds('akamu.service', /TimeoutStopSec=(\d+)/),
+  );
+});
+
 test.run();

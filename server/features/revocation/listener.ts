@@ -6,15 +6,16 @@
 import type { RequestListener, Server } from 'node:http';
 import type { Log } from '../../../io/log.ts';
 import type { Config } from '../../config/config.ts';
-import { NOT_FOUND, USE_GET, withHealth } from '../../http/health.ts';
+import { NOT_FOUND, USE_GET } from '../../http/health.ts';
 import { createServer, send } from '../../http/server.ts';
 import type { Engine } from '../../node/engine.ts';
 import { underBasePath } from '../acme/http/base-path.ts';
+import { withCrlHealth } from './crl-health.ts';
 import { isOcspPost } from './ocsp-http.ts';
 
 /** Creates a server that answers health checks and passes /ca/ reads and OCSP to `next`. */
 export function caServer(config: Config, engine: Engine, next: RequestListener, log: Log): Server {
-  const routes = withHealth(engine, (message, reply) => {
+  const routes = withCrlHealth(config, engine, (message, reply) => {
     const { method, url = '' } = message;
     const isRead = method === 'GET' || method === 'HEAD' || isOcspPost(message);
     if (!url.startsWith('/ca/')) send(message, reply, NOT_FOUND);

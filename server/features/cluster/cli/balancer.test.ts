@@ -7,6 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { put } from '../../../cli/testing/node-directory.ts';
+import { resolveNodes } from '../setup/node-addresses.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-balancer-'));
 const CLUSTER = `listen_addr = "[::]:8443"
@@ -20,7 +21,7 @@ test.after(() => rmSync(directory, { recursive: true }));
 function balancer(
   program: string,
   config: string,
-  nodes = 'b.test, [fd00::1]',
+  nodes = `${program === 'nginx' ? '10.0.0.2' : 'b.test'}, [fd00::1]`,
 ): Promise<CommandRun> {
   const file = join(directory, 'akamu.toml');
   put({ [file]: config });
@@ -50,12 +51,12 @@ test('the ports in URLs map to the ports of the nodes, with health checks', asyn
       'listen 443;',
       'listen 80;',
       'server [fd00::1]:8443 max_fails=1',
-      'server b.test:8080 ',
+      'server 10.0.0.2:8080 ',
     ],
     [
       'caddy',
-      'https://ca.test:443 {',
-      'http://ca.test:80 {',
+      'https://:443 {',
+      'http://:80 {',
       'b.test:8443 [fd00::1]:8443',
       'health_uri /readyz',
       'tls_server_name ca.test',
@@ -102,6 +103,36 @@ test('no configuration is printed for a setup that cannot be balanced', async ()
     assert.equal([code === 0, out], [false, '']);
     assert.match(err, message);
   }
+});
+
+test('the PROXY protocol is sent only if the nodes accept it', async () => {
+  const accepting = `${CLUSTER}[server]\nproxy_protocol = true\ntrusted_proxies = ["10.0.0.9"]\n`;
+  const [sends, advice] = [/send-proxy-v2|proxy_protocol on/, /^#.*proxy_protocol = true/m];
+  for (const program of ['haproxy', 'nginx']) {
+    for (const config of [CLUSTER, accepting]) {
+      const { out } = await balancer(program, config);
+      assert.equal([sends.test(out), advice.test(out)], [config === accepting, config === CLUSTER]);
+    }
+  }
+});
+
+test('every port in a certificate is served', async () => {
+  const { out } = await balancer(
+    'haproxy',
+    `${CLUSTER}ocsp_url = "http://ocsp.test:2560/ca/ocsp"\n`,
+  );
+  assert.match(out, 'bind :80\n  bind :2560\n');
+});
+
+test('names that do not resolve are left out with a warning, unless none does', async () => {
+  const warnings: string[] = [];
+  const lookup = async (name: string) =>
+    name === 'a' ? { address: '10.0.0.1' } : Promise.reject(new Error(name));
+  const resolve = (...nodes: string[]) =>
+    resolveNodes(nodes, (text) => warnings.push(text), lookup);
+  assert.equal(await resolve('a', 'gone', 'fd00::1'), ['10.0.0.1', 'fd00::1']);
+  assert.equal(await resolve('gone'), ['gone']);
+  assert.match(warnings.join(), /gone, and it was left out.*gone, and nginx will not start/);
 });
 
 test.run();

@@ -4,8 +4,9 @@
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { findServer } from '../../../cli/server-command.ts';
+import { findServer, warn } from '../../../cli/server-command.ts';
 import { caddy, haproxy, layoutOf, nginx } from '../setup/balancer.ts';
+import { resolveNodes } from '../setup/node-addresses.ts';
 import { nodeUrls } from './node-urls.ts';
 
 const PROGRAMS = new Map(Object.entries({ haproxy, nginx, caddy }));
@@ -20,7 +21,12 @@ export async function printBalancer(values: OptionValues, context: Context): Pro
   const hosts = (listed ?? (await knownHosts(config))).map((host) => {
     return host.trim().replace(/^\[(.*)\]$/, '$1');
   });
-  context.print(render(layoutOf(config, [...new Set(hosts)].sort())));
+  const layout = layoutOf(config, [...new Set(hosts)].sort());
+  const nodes =
+    render === nginx
+      ? await resolveNodes(layout.nodes, (text) => warn(context, text))
+      : layout.nodes;
+  context.print(render({ ...layout, nodes }));
 }
 
 async function knownHosts(config: AdminServer): Promise<readonly string[]> {

@@ -1,16 +1,18 @@
 // Load balancer configurations for a cluster: HAProxy, nginx and Caddy.
 // Invariant: a balancer passes TLS through wherever it can, so that it needs no certificate. Only
-// validated host names and numbers are written into a configuration.
+// validated host names and numbers are written into a configuration. While no node is ready, requests
+// go to the nodes that can still serve CRLs.
 
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
 import { caAddresses } from '../../ca/addresses.ts';
+import { CRL_HEALTH } from '../../revocation/crl-health.ts';
 
-/** A port of the balancer, and the port of the nodes that it forwards to. */
+/** Ports of the balancer, and the port of the nodes that they forward to. */
 interface Route {
-  readonly front: number;
+  readonly fronts: readonly number[];
   readonly back: number;
 }
 
@@ -26,8 +28,11 @@ export interface Layout {
   /** Which side holds the certificate that clients see. */
   readonly tls: 'nodes' | 'balancer' | 'none';
   readonly requiresClientCertificate: boolean;
+  readonly acceptsProxyProtocol: boolean;
 }
 
+const FALLBACK =
+  '# Used while no node is ready, for example in an HSM outage, so that CRLs stay available.';
 const HOST = /^(?:\w[\w.-]*|[0-9a-f]*:[0-9a-f:.]+)$/i;
 
 /** `nodes` are host names or IP addresses. Throws an OperatorError if they cannot be balanced. */
@@ -47,7 +52,7 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
         'address such as "0.0.0.0:8443" on every node',
     );
   }
-  const acme = { front: portOf(base), back: listener.port };
+  const acme = { fronts: [portOf(base)], back: listener.port };
   return {
     host: base.hostname,
     bind: isLocal ? '127.0.0.1' : undefined,
@@ -56,22 +61,34 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
     plain: plainRoute(config, acme),
     tls: config.tls.enabled ? 'nodes' : base.protocol === 'https:' ? 'balancer' : 'none',
     requiresClientCertificate: config.tls.clientAuth?.required === true,
+    acceptsProxyProtocol: config.server.proxyProtocol,
   };
 }
 
 export function haproxy(layout: Layout): string {
   const { host, acme, plain, tls } = layout;
-  const proxy = (name: string, { front, back }: Route, lines: string[], options: string) => [
-    '',
-    `listen ${name}`,
-    ...indent([
-      `bind ${layout.bind ?? ''}:${front}${name === 'acme' ? certificate : ''}`,
-      ...lines,
-      ...layout.nodes.map(
-        (node, at) => `server node${at + 1} ${listenText(node, back)} ${options}`,
-      ),
-    ]),
-  ];
+  const proxy = (name: string, { fronts, back }: Route, lines: string[], options: string) => {
+    const servers = layout.nodes.map(
+      (node, at) => `server node${at + 1} ${listenText(node, back)} ${options}`,
+    );
+    return [
+      '',
+      `listen ${name}`,
+      ...indent([
+        ...fronts.map(
+          (port) => `bind ${layout.bind ?? ''}:${port}${name === 'acme' ? certificate : ''}`,
+        ),
+        ...lines,
+        ...servers,
+        `use_backend ${name}_fallback if { nbsrv(${name}) eq 0 }`,
+      ]),
+      '',
+      FALLBACK,
+      `backend ${name}_fallback`,
+      ...indent([...lines, `option httpchk GET ${CRL_HEALTH}`, ...servers]),
+    ];
+  };
+  const sendProxy = tls === 'nodes' && layout.acceptsProxyProtocol ? ' send-proxy-v2' : '';
   const certificate = tls === 'balancer' ? ` ssl crt /etc/haproxy/${fileName(host)}.pem` : '';
   const http = ['mode http', 'option forwardfor'];
   return textOf([
@@ -80,6 +97,7 @@ export function haproxy(layout: Layout): string {
     ...(tls === 'balancer'
       ? ['# The file after "crt" must hold your certificate and its key.']
       : []),
+    ...clientAddressAdvice(layout, tls === 'nodes'),
     '',
     'defaults',
     ...indent([
@@ -95,8 +113,10 @@ export function haproxy(layout: Layout): string {
       'option httpchk GET /readyz',
       '# Drop a node within 3 s, well before the shutdown delay of a stopping node ends.',
       'default-server inter 2s fastinter 500ms fall 2 rise 2',
+      '# If the name of a node does not resolve, run without it until the next reload.',
+      'default-server init-addr libc,none',
     ]),
-    ...proxy('acme', acme, tls === 'nodes' ? [] : http, haproxyCheck(layout)),
+    ...proxy('acme', acme, tls === 'nodes' ? [] : http, haproxyCheck(layout) + sendProxy),
     ...(plain ? proxy('crl', plain, http, 'check') : []),
   ]);
 }
@@ -116,15 +136,18 @@ export function nginx(layout: Layout): string {
   const { host, acme, plain, tls } = layout;
   const listen = (port: number) => `listen ${layout.bind ? `${layout.bind}:` : ''}${port}`;
   const upstream = (name: string, port: number) => {
-    const servers = layout.nodes.map((node) => {
-      return `server ${listenText(node, port)} max_fails=1 fail_timeout=10s;`;
-    });
-    return block(`upstream akamu_${name}`, servers);
+    const servers = (options: string) =>
+      layout.nodes.map((node) => `server ${listenText(node, port)} ${options};`);
+    return block(`upstream akamu_${name}`, [
+      ...servers('max_fails=1 fail_timeout=10s'),
+      '# If all have failed, keep trying: a node that cannot issue may still serve CRLs.',
+      ...servers('max_fails=0 backup'),
+    ]);
   };
-  const proxy = (name: string, { front, back }: Route, isTls: boolean) => [
+  const proxy = (name: string, { fronts, back }: Route, isTls: boolean) => [
     ...upstream(name, back),
     ...block('server', [
-      `${listen(front)}${isTls ? ' ssl' : ''};`,
+      ...fronts.map((port) => `${listen(port)}${isTls ? ' ssl' : ''};`),
       ...(isTls ? [`ssl_certificate /etc/nginx/${fileName(host)}.pem;`] : []),
       ...(isTls ? [`ssl_certificate_key /etc/nginx/${fileName(host)}-key.pem;`] : []),
       ...block('location /', [
@@ -139,10 +162,11 @@ export function nginx(layout: Layout): string {
   const stream = [
     ...upstream('acme', acme.back),
     ...block('server', [
-      `${listen(acme.front)};`,
+      ...acme.fronts.map((port) => `${listen(port)};`),
       'proxy_pass akamu_acme;',
       'proxy_connect_timeout 3s;',
       'proxy_next_upstream on;',
+      ...(layout.acceptsProxyProtocol ? ['proxy_protocol on;'] : []),
     ]),
   ];
   const http = [
@@ -158,9 +182,12 @@ export function nginx(layout: Layout): string {
   return textOf([
     `# nginx.conf for the Akamu cluster at ${host}.`,
     '# Open-source nginx has only passive health checks: it skips a node for 10 s after a failure.',
+    ...clientAddressAdvice(layout, tls === 'nodes'),
     ...(tls === 'nodes' ? passthrough : []),
     '',
-    'events {}',
+    'worker_processes auto;',
+    'worker_rlimit_nofile 20000;',
+    ...block('events', ['# Each client takes two.', 'worker_connections 16384;']),
     ...(tls === 'nodes' ? ['', ...block('stream', stream)] : []),
     ...(http.length > 0 ? ['', ...block('http', http)] : []),
   ]);
@@ -173,21 +200,28 @@ export function caddy(layout: Layout): string {
       'Caddy terminates TLS, so client certificates would not reach the nodes; use haproxy or nginx',
     );
   }
-  const site = (scheme: string, { front, back }: Route, lines: string[], transport: string[]) => [
-    '',
-    ...block(`${scheme}://${host}:${front}`, [
-      ...(layout.bind ? [`bind ${layout.bind}`] : []),
-      ...lines,
-      ...block(`reverse_proxy ${layout.nodes.map((node) => listenText(node, back)).join(' ')}`, [
+  // A site has no hostname, because Caddy answers requests for any other name with an empty 200.
+  const site = (scheme: string, { fronts, back }: Route, lines: string[], transport: string[]) => {
+    const proxy = (health: string, retries: string) =>
+      block(`reverse_proxy ${layout.nodes.map((node) => listenText(node, back)).join(' ')}`, [
         'lb_policy round_robin',
-        'lb_try_duration 10s',
-        'health_uri /readyz',
+        retries,
+        `health_uri ${health}`,
         'health_interval 2s',
         'health_timeout 2s',
         ...block('transport http', ['dial_timeout 3s', ...transport]),
+      ]);
+    return [
+      '',
+      ...block(fronts.map((port) => `${scheme}://:${port}`).join(', '), [
+        ...(layout.bind ? [`bind ${layout.bind}`] : []),
+        ...lines,
+        ...proxy('/readyz', `lb_retries ${layout.nodes.length}`),
+        FALLBACK,
+        ...block('handle_errors', proxy(CRL_HEALTH, 'lb_try_duration 10s')),
       ]),
-    ]),
-  ];
+    ];
+  };
   const name = `/etc/caddy/${fileName(host)}`;
   const verify = [
     `tls_server_name ${host.replace(/^\[|\]$/g, '')}`,
@@ -197,6 +231,7 @@ export function caddy(layout: Layout): string {
     `# Caddyfile for the Akamu cluster at ${host}.`,
     ...(tls === 'none' ? [] : ['# Caddy terminates TLS: provide the two files after "tls".']),
     ...(tls === 'nodes' ? ["# Copy a node's root.pem to /etc/caddy/akamu-root.pem."] : []),
+    ...clientAddressAdvice(layout, false),
     '{',
     '  auto_https disable_redirects',
     '}',
@@ -207,15 +242,25 @@ export function caddy(layout: Layout): string {
   ]).replace(/^(?: {2})+/gm, (spaces) => '\t'.repeat(spaces.length / 2));
 }
 
-/** The balancer serves CRLs on the port that certificates point to. */
+function clientAddressAdvice({ acceptsProxyProtocol }: Layout, isPassthrough: boolean): string[] {
+  if (acceptsProxyProtocol) return [];
+  const trust =
+    "# To record clients' addresses, every node needs this balancer in [server] trusted_proxies";
+  if (!isPassthrough) return [`${trust}.`];
+  return [
+    trust,
+    '# and proxy_protocol = true. Then generate this file again, and it will send the PROXY protocol.',
+  ];
+}
+
+/** The balancer serves CRLs and OCSP on every port that certificates point to. */
 function plainRoute(config: Config, acme: Route): Route | undefined {
   const listener = parseListenAddress(config.caListenAddr ?? '');
   if (listener?.kind !== 'tcp') return undefined;
-  const ca = config.ca.find(({ isDefault }) => isDefault)!;
-  const urls = [caAddresses(config, ca).crlUrl, ca.ocspUrl];
-  const url = urls.find((each) => each?.startsWith('http:'));
-  const front = url === undefined ? listener.port : portOf(new URL(url));
-  return front === acme.front ? undefined : { front, back: listener.port };
+  const urls = config.ca.flatMap((ca) => [...Object.values(caAddresses(config, ca)), ca.ocspUrl]);
+  const ports = urls.flatMap((url) => (url?.startsWith('http:') ? portOf(new URL(url)) : []));
+  const fronts = [...new Set(ports)].filter((port) => !acme.fronts.includes(port));
+  return fronts.length === 0 ? undefined : { fronts, back: listener.port };
 }
 
 function portOf({ port, protocol }: URL): number {
