@@ -23,6 +23,7 @@ const context: Context = {
     stderr: process.stderr.hasColors?.() ?? false,
   },
   isTerminal: process.stdout.isTTY === true,
+  canRedraw: process.stderr.isTTY === true && process.env['TERM'] !== 'dumb',
   isRead: () => !left.has(process.stdout),
   isJournal: isJournalStream(process.env['JOURNAL_STREAM'], 2),
   version: programVersion(),

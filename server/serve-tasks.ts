@@ -1,7 +1,9 @@
 // The background tasks of `akamu serve`: the features' jobs, upkeep of the issuance log, and the
 // watchers of the CA files and the disk.
 
+import { errorMessage } from '../core/lib/errors.ts';
 import { parseDatabaseUrl } from '../io/address.ts';
+import { auditPendingExports } from './features/ca/key-export.ts';
 import { holdsJobsLease } from './features/cluster/jobs-lease.ts';
 import { FEATURES } from './features.ts';
 import { readDiskSpace, watchDisk } from './host/disk.ts';
@@ -23,6 +25,9 @@ export class BackgroundTasks {
     await issuanceLog.begin(engine.logSigner, store, changed);
     const config = () => live.current;
     this.#stops.push(caWatch.start());
+    auditPendingExports(config(), engine, this.#node.audit).catch((error: unknown) => {
+      log.warn('ca', 'cannot audit earlier key exports', { reason: errorMessage(error) });
+    });
     const database = parseDatabaseUrl(config().database.url);
     const path = database?.kind === 'sqlite' ? database.path : undefined;
     if (path !== undefined) this.#stops.push(watchDisk(path, metrics, log));

@@ -15,6 +15,10 @@ export interface Source {
   select(selection: Selection): Promise<FoundRow[]>;
 }
 
+export type Progress = (done: number, total: number) => void;
+
+export const COUNT_RECORDS = 'SELECT count(*) FROM records';
+
 /** The metadata key that is set while a copy is incomplete. Its value identifies the source. */
 export const UNFINISHED = 'copy/unfinished';
 
@@ -27,7 +31,11 @@ export async function backupFingerprint(source: Source): Promise<string> {
 const PAGE_RECORDS = 500;
 
 /** Returns the number of records copied. */
-export async function copyAll(source: Source, target: Store): Promise<number> {
+export async function copyAll(
+  source: Source,
+  target: Store,
+  onCopied?: (records: number) => void,
+): Promise<number> {
   const mark = await backupFingerprint(source);
   await target.commit({ records: [], forget: [], meta: new Map([[UNFINISHED, mark]]) });
   let count = 0;
@@ -38,6 +46,7 @@ export async function copyAll(source: Source, target: Store): Promise<number> {
       const records = page.map((row) => rowToRecord(...row));
       await target.commit({ records, forget: [], meta: new Map() });
       count += page.length;
+      onCopied?.(count);
       page = await source.select({ kind, limit: PAGE_RECORDS, afterId: page.at(-1)![1] });
     }
     kind = await source.kindAfter(kind);

@@ -250,6 +250,7 @@ listen_addr = "127.0.0.1:${port}"
     appendFileSync(file, `[notices]\nwebhook_url = "${url}/no-webhook"\n`);
     await api.ok('POST', '/admin/reload');
     await api.ok('POST', '/admin/notifications/test');
+    await api.ok('POST', '/admin/key-exports', { to: 'backup', file: '/backup', user: 'jane' });
     appendFileSync(file, 'no_such_setting = 1\n');
     await api.fails('invalid_config', 'POST', '/admin/reload');
   } finally {

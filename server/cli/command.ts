@@ -84,6 +84,8 @@ export interface Context {
   readonly hasColors: { readonly print: boolean; readonly stderr: boolean };
   /** Whether stdout is a terminal. Tools such as `grep` need one unwrapped line per item. */
   readonly isTerminal: boolean;
+  /** Whether `stderr` is a terminal on which a line can be redrawn. */
+  readonly canRedraw?: boolean;
   /** False once the reader has closed stdout, as `head` does. */
   readonly isRead: () => boolean;
   /** Whether `stderr` writes to the systemd journal. */

@@ -2,9 +2,10 @@
 // Invariant: an existing file is overwritten only with --force, and then atomically, so it is never
 // half written.
 
-import { accessSync, constants, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
+import { createNodeFile, withoutPublicAccess } from '../../io/files/ownership.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { DEFAULT_CONFIG_FILE } from '../config/load.ts';
 import { type OptionValues, textOption } from './command.ts';
@@ -29,7 +30,7 @@ export class ConfigFile {
 
   write(text: string): void {
     this.#attempt(() => {
-      if (this.#isForced) replaceFile(this.path, text);
+      if (this.#isForced && existsSync(this.path)) overwrite(this.path, text);
       else writeFileSync(this.path, text, { flag: 'wx', mode: FILE_MODE });
     });
   }
@@ -49,12 +50,11 @@ export class ConfigFile {
   }
 }
 
-function replaceFile(file: string, text: string): void {
-  const temporary = `${file}.${process.pid}.new`;
-  try {
-    writeFileSync(temporary, text, { flag: 'wx', mode: FILE_MODE });
-    renameSync(temporary, file);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
+/** A service may read the file as its owner or through its group. A public file becomes private. */
+function overwrite(path: string, text: string): void {
+  const before = withoutPublicAccess(statSync(path));
+  createNodeFile(
+    { path, content: Buffer.from(text).toString('latin1'), mode: FILE_MODE },
+    () => before,
+  );
 }

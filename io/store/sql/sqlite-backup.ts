@@ -1,8 +1,9 @@
 // Backups. A backup is a SQLite file with the node's tables, whichever database the node uses.
 // It can be opened with the sqlite3 program, and may also contain an encrypted bundle of files.
 // Invariant: a backup gets its final name only once complete and synced; only its owner can read
-// it. Never here: which files are bundled (server/features/installation/backup-file.ts).
+// it. Never here: which files are bundled (server/features/installation/node-files.ts).
 
+import { once } from 'node:events';
 import {
   accessSync,
   closeSync,
@@ -15,8 +16,9 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import { OperatorError } from '../../operator-error.ts';
-import type { Source } from '../copy.ts';
+import { COUNT_RECORDS, type Progress, type Source } from '../copy.ts';
 import type { FoundRow } from '../row.ts';
 import { StoreError } from '../store.ts';
 import { MIGRATIONS } from './schema.ts';
@@ -27,6 +29,8 @@ import { selectionQuery } from './sqlite-select.ts';
 
 /** How long the copy waits for one of the node's commits. */
 const BUSY_MS = 30_000;
+const PROGRESS_MS = 200;
+const COPY_WORKER = new URL('./sqlite-copy-worker.js', import.meta.url);
 
 /** Writes a backup: `fill` creates the file, then `sealed` is added to it. */
 export async function writeBackup(
@@ -74,26 +78,28 @@ function claim(file: string, lockFile: string): () => void {
 }
 
 /** Takes a snapshot of a SQLite database file, even while a node is writing to it. */
-export async function copySqlite(from: string, to: string): Promise<void> {
+export async function copySqlite(from: string, to: string, progress?: Progress): Promise<void> {
   if (!existsSync(from)) {
     const fix = "run this as the server's user, in the server's working directory";
     throw new OperatorError(
       `${resolve(from)} does not exist or is not accessible to this user; ${fix}`,
     );
   }
-  // Not a prepared statement: with libsql, that would keep the file open until garbage collection.
-  const copy = `VACUUM INTO '${to.replaceAll("'", "''")}'`;
+  const sizeOf = (file: string) => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  const timer = setInterval(() => progress?.(sizeOf(to), sizeOf(from)), PROGRESS_MS);
   try {
-    withConnection(from, (database) => database.exec(copy));
+    await once(new Worker(COPY_WORKER, { workerData: { from, to, busyMs: BUSY_MS } }), 'exit');
   } catch (error) {
     throw explainSqlite(/malformed|not a database/.test(String(error)) ? from : to, error);
+  } finally {
+    clearInterval(timer);
   }
 }
 
 /** Calls `use` with a backup's contents. Throws a `StoreError` if it is invalid or corrupt. */
 export async function readBackup<T>(
   file: string,
-  use: (source: Source, sealed: Uint8Array | undefined) => Promise<T>,
+  use: (source: Source, sealed: Uint8Array | undefined, records: number) => Promise<T>,
 ): Promise<T> {
   const existing = statSync(file, { throwIfNoEntry: false });
   if (existing === undefined) throw new OperatorError(`${file} does not exist`);
@@ -103,7 +109,11 @@ export async function readBackup<T>(
   const database = connectSqlite(file, BUSY_MS);
   try {
     requireIntact(database, file);
-    return await use(sourceOf(database), sealedIn(database));
+    return await use(
+      sourceOf(database),
+      sealedIn(database),
+      Number(database.prepare(COUNT_RECORDS).get()?.[0]),
+    );
   } finally {
     database.close();
   }

@@ -10,6 +10,7 @@ export const caFeature: Feature = {
   routes: async () => [
     ...(await import('./api/authorities.ts')).AUTHORITY_ROUTES,
     ...(await import('./api/files.ts')).CA_ROUTES,
+    ...(await import('./key-export.ts')).KEY_EXPORT_ROUTES,
   ],
   pages: async () => (await import('./pages.ts')).CA_PAGES,
 };

@@ -31,6 +31,8 @@ import { AcmeClient } from '../../testing/acme-client.ts';
 import { loadConfig, readConfig } from '../../testing/config.ts';
 import { receives, withMembers } from '../../testing/members.ts';
 import { backUp } from './backup-file.ts';
+import { sealFiles } from './node-files.ts';
+import { thisSystem } from './systemd/system.ts';
 
 /** Restores a member from a backup; `databaseOf` names the database before and after. */
 async function drill(databaseOf: (directory: string, use: string) => string): Promise<void> {
@@ -48,7 +50,10 @@ async function drill(databaseOf: (directory: string, use: string) => string): Pr
     await client.register(a);
     const early = await client.certificate([a], 'early.test');
     const file = join(directory, 'a.backup');
-    const saved = await runCommand(['backup', file, '--config', configure('before')]);
+    const saved = await runCommand(['backup', file, '--config', configure('before')], {
+      canRedraw: true,
+    });
+    assert.match(saved.err, 'backing up');
     assert.is(saved.code, 0, saved.err);
     assert.is(statSync(file).mode & 0o777, 0o600);
     const late = await client.certificate([a], 'late.test');
@@ -102,7 +107,7 @@ async function withNode(
   const directory = mkdtempSync(join(tmpdir(), 'akamu-backup-'));
   const path = (name: string): string => join(directory, name);
   try {
-    const text = `[database]\nurl = "sqlite://${path('akamu.db')}"\n[[ca]]
+    const text = `[admin]\nlisten_addr = "unix:${path('none.sock')}"\n[database]\nurl = "sqlite://${path('akamu.db')}"\n[[ca]]
 key_file = "${path('key.pem')}"\ncert_file = "${path('cert.pem')}"\n`;
     writeFileSync(path('akamu.toml'), text);
     writeFileSync(path('key.pem'), 'PRIVATE');
@@ -131,7 +136,11 @@ test('a short passphrase is refused for a new backup, but still opens an old one
     assert.not(existsSync(path('b')));
     const loaded = loadConfig(path('akamu.toml'));
     assert.ok(loaded.ok);
-    await backUp(loaded.config, path('b'), 'elevenchars   ');
+    await backUp(
+      loaded.config.database,
+      path('b'),
+      sealFiles(thisSystem(), loaded, 'elevenchars   ', assert.unreachable),
+    );
     for (const name of ['key.pem', 'akamu.db']) rmSync(path(name));
     const restored = await akamu('restore', path('b'), '--ca-files', path('short'));
     assert.is(restored.code, 0, restored.err);
@@ -143,7 +152,7 @@ test('CA files are backed up under a passphrase, and restored if missing', () =>
     writeFileSync(path('log-key.pem'), 'PRIVATE, too');
     const saved = await akamu('backup', path('b'), '--ca-files', path('secret'));
     assert.is(saved.code, 0, saved.err);
-    assert.match(saved.out, 'akamu.db and the CA files to ');
+    assert.match(saved.out, 'akamu.db, the config file and the CA files to ');
     assert.not.match(readFileSync(path('b'), 'latin1'), 'PRIVATE');
     for (const name of ['key.pem', 'log-key.pem', 'akamu.db']) rmSync(path(name));
     writeFileSync(path('wrong'), 'incorrect horse');

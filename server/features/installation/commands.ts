@@ -116,10 +116,10 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
   },
   {
     words: ['backup'],
-    summary: "Back up a node's database, even while it is running.",
+    summary: 'Back up a node, even while it is running.',
     details: [
       'The backup is a consistent snapshot in an SQLite file, whichever database the node uses.',
-      "Run this on the node's host, as the user that runs the server.",
+      "Run this on the node's host, as root or as the user that runs the server.",
     ],
     argument: { name: 'FILE', doc: 'Backup file to create.' },
     options: [
@@ -127,7 +127,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       {
         name: 'ca-files',
         value: 'FILE',
-        doc: 'Include the CA keys and certificates, encrypted with the passphrase in FILE.',
+        doc: 'Include the CA keys, the config file and the files that it names, encrypted with the passphrase in FILE.',
       },
       FORCE,
       JSON_OPTION,
@@ -136,7 +136,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
   },
   {
     words: ['restore'],
-    summary: "Restore a stopped node's database from a backup.",
+    summary: 'Restore a stopped or lost node from a backup.',
     details: [
       'The database must be empty. In a cluster, the node catches up from its peers when it',
       'starts. In single-node mode, changes made after the backup are lost.',
@@ -147,11 +147,11 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       {
         name: 'ca-files',
         value: 'FILE',
-        doc: 'Also restore missing CA keys and certificates, using the passphrase in FILE.',
+        doc: 'Also restore the missing keys, config file and service, using the passphrase in FILE.',
       },
       { name: 'force', doc: 'Rename an existing SQLite database and restore in its place.' },
       JSON_OPTION,
     ],
-    run: lazy(async () => (await import('./backup.ts')).restoreBackup),
+    run: lazy(async () => (await import('./restore.ts')).restoreBackup),
   },
 ];

@@ -34,6 +34,7 @@ import {
   type Question,
   requireAnswer,
 } from '../cluster/cli/questions.ts';
+import { isCredential, makeDirectory } from './systemd/system.ts';
 
 type CaName = Pick<Answers, 'caName' | 'organization'>;
 
@@ -155,8 +156,10 @@ function providePassword(file: string, context: Context): void {
     requireLength(readPassphrase(file));
     return;
   }
-  if (file.startsWith('/run/credentials/')) return;
+  if (isCredential(file)) return;
   try {
+    // The service must be able to enter it, whatever the umask.
+    makeDirectory(dirname(resolve(file)));
     writePending({
       path: file,
       content: `${randomBytes(24).toString('base64url')}\n`,

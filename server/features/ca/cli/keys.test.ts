@@ -101,7 +101,10 @@ test('init generates a password, and the first start writes no plain key', async
 
 test('restore encrypts the files of a backup from before the password was set', async () => {
   const passphrase = 'the backup passphrase';
-  enter(join(directory, 'saved'), { 'akamu.toml': '', passphrase });
+  enter(join(directory, 'saved'), {
+    'akamu.toml': `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n`,
+    passphrase,
+  });
   createCas();
   const secret = firstSecret(issuingKey());
   writeSecretFile(SECRET, { secret, caKeyIds: [] });

@@ -24,6 +24,7 @@ import { callsPeers } from '../../../config/node/gossip.ts';
 import { readConfig } from '../../../config/read.ts';
 import { GOSSIP_PORT } from '../../../config/starter.ts';
 import { machineName, thisMachine } from '../../../host/machine.ts';
+import { auditKeyExport } from '../../ca/cli/key-export.ts';
 import { advertisedUrl } from '../options.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { formatUtcTime, sealBundle } from '../setup/invitation-file.ts';
@@ -65,6 +66,7 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
         'restart this node before they join, for example with: systemctl restart akamu\n',
     );
   }
+  await auditKeyExport(loaded.config, context, 'invitation', output.path);
   output.write(bundle);
   context.stderr(`wrote ${output.path}, valid until ${formatUtcTime(expiresMs)}\n`);
   if (!passphraseFile) {

@@ -20,6 +20,7 @@ import { type Change, withSettings } from '../../../config/edit.ts';
 import { type FileSetting, fileSettings } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { indexToml } from '../../../config/locate.ts';
+import { PENDING_EXPORTS_NAME } from '../../ca/key-export.ts';
 import { SECRET_FILE_NAME } from '../../ca/settings/cas.ts';
 import { logFilesIn } from '../../issuance-log/files.ts';
 import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
@@ -94,10 +95,12 @@ function withCompanions({ path, use }: FileSetting, file: string): readonly stri
   if (use !== 'state') return [file];
   // After a crash, the write-ahead log holds the latest commits.
   if (path[0] === 'database') return [file, `${file}-wal`];
+  const pendingExports = join(dirname(file), PENDING_EXPORTS_NAME);
+  if (path.at(-1) === 'cluster_secret_file') return [file, pendingExports];
   // With a key in a token, they are next to the certificate.
   if (path.at(-1) !== 'key_file' && path.at(-1) !== 'cert_file') return [file];
   const folder = dirname(file);
-  return [file, join(folder, SECRET_FILE_NAME), ...logFilesIn(folder)];
+  return [file, join(folder, SECRET_FILE_NAME), pendingExports, ...logFilesIn(folder)];
 }
 
 function requireFreeDestination({ from, to }: Move, { path, use }: FileSetting): void {

@@ -22,6 +22,7 @@ import { isLogKey } from '../../issuance-log/files.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation } from './relocation.ts';
 import {
+  isCredential,
   isWithin,
   makeDirectory,
   mustRun,
@@ -53,6 +54,11 @@ export async function installService(system: System, installation: Installation)
   }
 
   if (createUser(system)) report(`created the user ${SERVICE_USER}`);
+  for (const { path, file } of plan.outside) {
+    if (path.at(-1) === 'key_password_file' && sharePassword(system, file)) {
+      report(`let the group ${SERVICE_USER} read ${file}`);
+    }
+  }
   const writable = grantAccess(system, plan.outside, loaded.config);
   const program = installProgram(system);
   for (const part of ['node', 'package'] as const) {
@@ -111,13 +117,23 @@ async function requireStopped(config: Config): Promise<void> {
 }
 
 /** Returns whether the user is new. */
-function createUser(system: System): boolean {
+export function createUser(system: System): boolean {
   const exists = (table: string) => system.run('getent', table, SERVICE_USER) === undefined;
   if (!exists('group')) mustRun(system, 'groupadd', '--system', SERVICE_USER);
   if (exists('passwd')) return false;
   const home = ['--home-dir', servicePaths(system).state, '--no-create-home'];
   const rest = ['--gid', SERVICE_USER, '--shell', '/usr/sbin/nologin', SERVICE_USER];
   mustRun(system, 'useradd', '--system', ...home, ...rest);
+  return true;
+}
+
+/** Lets the service read a file that only its owner can, as `init` writes it. Returns whether it did. */
+function sharePassword(system: System, file: string): boolean {
+  const stats = lstatSync(file, { throwIfNoEntry: false });
+  if (isCredential(file) || !stats?.isFile() || (stats.mode & 0o077) !== 0) return false;
+  if (runAsService(system, 'test', '-r', file) === undefined) return false;
+  mustRun(system, 'chgrp', SERVICE_USER, file);
+  chmodSync(file, stats.mode | 0o040);
   return true;
 }
 
@@ -219,10 +235,6 @@ function install(path: string, text: string, mode: number): void {
   writePending({ path, content: bytesOf(text), mode });
   chmodSync(pendingPath(path), mode);
   settle(path);
-}
-
-function isCredential(file: string): boolean {
-  return isWithin('/run/credentials', file);
 }
 
 /** UTF-8, as one character for each byte. */

@@ -56,6 +56,11 @@ export function isHidden({ root }: System, path: string): boolean {
   return HIDDEN.some((directory) => isWithin(join(root, directory), path));
 }
 
+/** systemd provides such a file, and only while the service runs. */
+export function isCredential(file: string): boolean {
+  return isWithin('/run/credentials', file);
+}
+
 export function isWithin(directory: string, path: string): boolean {
   return path === directory || path.startsWith(`${directory}/`);
 }

@@ -1,0 +1,22 @@
+// The worker thread in which sqlite-backup.ts copies a database, since that one statement blocks.
+
+import { isMainThread, workerData } from 'node:worker_threads';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import { connectSqlite } from './sqlite-driver.ts';
+
+function copy({ from, to, busyMs }: { from: string; to: string; busyMs: number }): void {
+  const database = connectSqlite(from, busyMs);
+  try {
+    // Not a prepared statement: with libsql, that would keep the file open until garbage collection.
+    database.exec(`VACUUM INTO '${to.replaceAll("'", "''")}'`);
+  } finally {
+    database.close();
+  }
+}
+
+try {
+  if (!isMainThread) copy(workerData);
+} catch (error) {
+  // A driver's own error class would lose its message between threads.
+  throw new Error(errorMessage(error));
+}

@@ -1,0 +1,44 @@
+// Reports an export of the CA keys to the local server, or leaves it for the server's next start.
+
+import { appendFileSync, closeSync, constants, existsSync, fsyncSync, openSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { errorMessage } from '../../../../core/lib/errors.ts';
+import { createNodeFile } from '../../../../io/files/ownership.ts';
+import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
+import { warn } from '../../../cli/server-command.ts';
+import type { Config } from '../../../config/config.ts';
+import { pendingExportsFile } from '../key-export.ts';
+
+/** Call it before the keys are written. It never fails: a read-only disk needs a backup most. */
+export async function auditKeyExport(
+  config: Config,
+  context: Context,
+  to: 'backup' | 'invitation',
+  file: string,
+): Promise<void> {
+  const { env, hostProof } = context;
+  const user = env['SUDO_USER'] || env['LOGNAME'] || `uid ${process.getuid?.()}`;
+  const entry = { to, file: resolve(file), user };
+  try {
+    await callRoute({ ...config, hostProof }, 'POST /admin/key-exports', entry).catch((error) => {
+      if (!(error instanceof AdminFailure)) throw error;
+      appendLine(pendingExportsFile(config), JSON.stringify({ ...entry, time: new Date() }));
+      if (!error.isDown)
+        warn(context, `this export will be audited at the next start (${error.message})`);
+    });
+  } catch (error) {
+    warn(context, `this export of the CA keys cannot be audited: ${errorMessage(error)}`);
+  }
+}
+
+function appendLine(path: string, line: string): void {
+  if (!existsSync(path)) createNodeFile({ path, content: '', mode: 0o600 });
+  const handle = openSync(path, constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW);
+  try {
+    appendFileSync(handle, `${line}\n`);
+    fsyncSync(handle);
+  } finally {
+    closeSync(handle);
+  }
+}

@@ -1,0 +1,137 @@
+// Restores a lost node into an empty directory. .ci/setup does the same for a service.
+
+import { scryptSync } from 'node:crypto';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { AuditEvent } from '../../../core/lib/event.ts';
+import { SCHEMA } from '../../../core/modules.ts';
+import { skip } from '../../../core/testing/skip.ts';
+import { seal } from '../../../io/pki/crypto/sealing.ts';
+import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
+import { openStore } from '../../node/store.ts';
+import { auditPendingExports } from '../ca/key-export.ts';
+import { backUp } from './backup-file.ts';
+import { resolvePermissions, savePermissions } from './saved-permissions.ts';
+import { thisSystem } from './systemd/system.ts';
+
+const PASSPHRASE = 'correct horse';
+const OPTIONS = ['--ca-files', '../passphrase'];
+const RESTORE = ['restore', '../backup', ...OPTIONS];
+let [home, root] = ['', ''];
+let files: Record<string, string> = {};
+
+test.before(async () => {
+  [home, root] = [process.cwd(), mkdtempSync(join(tmpdir(), 'akamu-restore-'))];
+  files = {
+    'akamu.toml': `# Zoë's CA\nca_listen_addr = "203.0.113.77:80"\n[admin]\nlisten_addr = "unix:${root}/none.sock"
+[database]\nurl = { file = "secrets/url" }\n[[ca]]\nkey_password_file = "password"
+[attestation]\ntpm_roots = ["tpm.pem"]\n[server]\naudit_log_file = "logs/audit"\n`,
+    'secrets/url': 'sqlite://data/akamu.db',
+    'tpm.pem': 'roots',
+    'data/ca/key.pem': 'key',
+    'data/ca/cert.pem': 'certificate',
+  };
+  enter(join(root, 'lost'), { ...files, password: 'secret', '../passphrase': PASSPHRASE });
+  chmodSync('akamu.toml', 0o640);
+  chmodSync('secrets', 0o710);
+  const store = await openStore(SCHEMA, configAt().database, { mustExist: false });
+  await store.commit(batchOf([sampleRecord('order', 'o1', 1)], [], [['node', 'n']]));
+  await store.close();
+  const { code, err } = await runCommand(['backup', '../backup', ...OPTIONS], {
+    env: { SUDO_USER: 'zoë' },
+  });
+  assert.equal([code, err], [0, '']);
+});
+test.after(() => {
+  process.chdir(home);
+  rmSync(root, { recursive: true });
+});
+
+test('everything but the key password comes back, with its modes', async () => {
+  enter(join(root, 'empty'));
+  assert.match((await runCommand(RESTORE)).err, /put it in \S+password, then/);
+  assert.equal(readdirSync('.'), []);
+  put({ password: 'secret' });
+  const { code, err } = await runCommand(RESTORE, { canRedraw: true });
+  assert.is(code, 0, err);
+  assert.match(err, 'restoring: 100%\r\x1b[Kwarning: 203.0.113.77 is not an address of this host');
+  const restored = filesIn('.');
+  for (const [path, content] of Object.entries(files)) assert.is(restored[path], content, path);
+  assert.equal(
+    ['akamu.toml', 'secrets'].map((path) => statSync(path).mode & 0o777),
+    [0o640, 0o710],
+  );
+  assert.ok(existsSync('logs'));
+});
+
+test('an export from a stopped node is audited once, when the node starts', async () => {
+  enter(join(root, 'lost'));
+  const events: AuditEvent[] = [];
+  const audit = { report: (event: AuditEvent) => events.push(event), settled: async () => {} };
+  for (const _ of [1, 2])
+    await auditPendingExports(configAt(), { unreadyReason: undefined }, audit);
+  assert.equal(
+    events.map(({ name, fields }) => [name, fields['to'], fields['user']]),
+    [['ca: key exported', 'backup', 'zoë']],
+  );
+});
+
+test('a backup of an earlier release restores, with a warning about trial mode', async () => {
+  enter(join(root, 'lost'));
+  const salt = Buffer.alloc(16);
+  const key = scryptSync(PASSPHRASE, salt, 32, { N: 2 ** 17, maxmem: 2 ** 28 });
+  const box = seal(key, 'files of certificate authorities', Buffer.from('[["default/key","key"]]'));
+  await backUp(configAt().database, '../old', Buffer.concat([salt, box]));
+  enter(join(root, 'unconfigured'));
+  const { code, err } = await runCommand(['restore', '../old', ...OPTIONS]);
+  assert.equal([code, filesIn('data/ca')], [0, { 'key.pem': 'key' }]);
+  assert.match(err, 'would start in trial mode');
+});
+
+test('an owner is found by name, whatever its ID on the new host', () => {
+  enter(join(root, 'host'), { 'etc/passwd': `pki:x:${statSync(root).uid}:1\n` });
+  const system = { ...thisSystem(), root: '.' };
+  const missing: string[] = [];
+  const former = resolvePermissions(system, savePermissions(system, [root]), (name) =>
+    missing.push(name),
+  );
+  put({ 'etc/passwd': 'pki:x:4242:1\n' });
+  assert.is(former(root)?.uid, 4242);
+  put({ 'etc/passwd': '' });
+  assert.equal([former(root)?.uid, missing], [0, ['pki']]);
+});
+
+const AS_ROOT = "restore and init as root leave the files usable by the server's user";
+if (process.getuid?.() !== 0) skip(test, AS_ROOT, 'this needs root');
+else {
+  test(AS_ROOT, async () => {
+    enter(join(root, 'service'), { 'akamu.toml': '' });
+    mkdirSync('data');
+    chownSync('data', 4242, 4242);
+    assert.match((await runCommand(RESTORE)).err, 'kept akamu.toml, which differs');
+    assert.is((await runCommand(['restore', '../backup', '--force'])).code, 0);
+    for (const name of readdirSync('data', { recursive: true }))
+      assert.is(statSync(`data/${name}`).uid, 4242, `${name}`);
+    chownSync('akamu.toml', 0, 4242);
+    chmodSync('akamu.toml', 0o640);
+    assert.is((await runCommand(['init', '--force'])).code, 0);
+    const { gid, mode } = statSync('akamu.toml');
+    assert.equal([gid, mode & 0o777], [4242, 0o640]);
+  });
+}
+
+test.run();
