@@ -48,7 +48,7 @@ export interface SavedFiles extends Installation {
 }
 
 interface NodeFile {
-  /** Its name in the backup. For a CA file, that is independent of its path on this machine. */
+  /** Its name in the backup. Unless that contains the path, the file can be restored elsewhere. */
   readonly name: string;
   readonly path: string;
   readonly mode: number;
@@ -162,6 +162,7 @@ function caFiles(config: Config): readonly NodeFile[] {
       { name: `${id}/cert`, path: certFile, ...(certFile === keyFile ? key : { mode: PUBLIC }) },
       { name: `${id}/root-key`, path: rootKeyFile, ...key },
       { name: `${id}/root-cert`, path: rootCertFile, mode: PUBLIC },
+      ...ca.nextKeyFiles.map((path) => ({ name: `${id}/next-key/${path}`, path, ...key })),
     ];
   });
   const encrypt = (content: string) => encryptedSecretText(content, config.ca);
@@ -181,9 +182,7 @@ function caFiles(config: Config): readonly NodeFile[] {
 /** Such as TLS certificates and secrets. They are restored only if the config has the same path. */
 function otherFiles(config: Config): readonly NodeFile[] {
   const settings = fileSettings(config).filter(({ path, use }) => {
-    return use === 'input'
-      ? path.at(-1) !== 'key_password_file'
-      : use === 'state' && path[0] === 'ca';
+    return use === 'input' && path.at(-1) !== 'key_password_file';
   });
   const paths = new Set([...settings.map(({ file }) => file), ...databaseFiles(config)]);
   for (const { path } of caFiles(config)) paths.delete(path);

@@ -38,9 +38,10 @@ test.before(async () => {
   [home, root] = [process.cwd(), mkdtempSync(join(tmpdir(), 'akamu-restore-'))];
   files = {
     'akamu.toml': `# Zoë's CA\nca_listen_addr = "203.0.113.77:80"\n[admin]\nlisten_addr = "unix:${root}/none.sock"
-[database]\nurl = { file = "secrets/url" }\n[[ca]]\nkey_password_file = "password"
+[database]\nurl = { file = "secrets/url" }\n[[ca]]\nkey_password_file = "password"\nnext_key_files = ["next.pem", "later.pem"]
 [attestation]\ntpm_roots = ["tpm.pem"]\n[server]\naudit_log_file = "logs/audit"\n`,
     'secrets/url': 'sqlite://data/akamu.db',
+    'next.pem': 'next key',
     'tpm.pem': 'roots',
     'data/ca/key.pem': 'key',
     'data/ca/cert.pem': 'certificate',
@@ -115,7 +116,7 @@ test('an owner is found by name, whatever its ID on the new host', () => {
   assert.equal([former(root)?.uid, missing], [0, ['pki']]);
 });
 
-const AS_ROOT = "restore and init as root leave the files usable by the server's user";
+const AS_ROOT = "commands that run as root leave the files usable by the server's user";
 if (process.getuid?.() !== 0) skip(test, AS_ROOT, 'this needs root');
 else {
   test(AS_ROOT, async () => {
@@ -124,6 +125,10 @@ else {
     chownSync('data', 4242, 4242);
     assert.match((await runCommand(RESTORE)).err, 'kept akamu.toml, which differs');
     assert.is((await runCommand(['restore', '../backup', '--force'])).code, 0);
+    put({
+      'akamu.toml': `[admin]\nlisten_addr = "unix:${root}/none.sock"\n[[ca]]\nkey_file = "data/new/key.pem"\ncert_file = "data/new/cert.pem"\n`,
+    });
+    assert.match((await runCommand(['ca', 'csr'])).err, 'wrote a new key');
     for (const name of readdirSync('data', { recursive: true }))
       assert.is(statSync(`data/${name}`).uid, 4242, `${name}`);
     chownSync('akamu.toml', 0, 4242);

@@ -11,13 +11,14 @@ import {
   writePending,
 } from '../../../../io/files/durable-files.ts';
 import { decodeText, readFileBytes } from '../../../../io/files/operator-file.ts';
+import { createNodeFile } from '../../../../io/files/ownership.ts';
 import { knownDer, splitDerValues } from '../../../../io/pki/der-kind.ts';
 import { CaError } from './config.ts';
 
 /** Replaces the certificates and CRLs in a file, or creates it. Throws CaError with `remedy`. */
 export function saveCertificates(path: string, pem: string, remedy: string): void {
   saveFile(path, remedy, () => {
-    if (!existsSync(path)) return createFile(path, pem, 0o644);
+    if (!existsSync(path)) return createNodeFile({ path, content: pem, mode: 0o644 });
     const bytes = readFileBytes(path);
     const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
     const keys = scanPem(text)
@@ -29,14 +30,19 @@ export function saveCertificates(path: string, pem: string, remedy: string): voi
 }
 
 /** Creates a key file that only its owner can read. Throws CaError with `remedy`. */
-export function saveKey(path: string, content: string, remedy: string): void {
-  saveFile(path, remedy, () => createFile(path, content, 0o600));
-}
-
-function createFile(path: string, content: string, mode: number): void {
-  dropPending(path);
-  writePending({ path, content, mode });
-  settle(path);
+export function saveKey(
+  path: string,
+  content: string,
+  owner: 'server' | 'operator',
+  remedy: string,
+): void {
+  const file = { path, content, mode: 0o600 };
+  saveFile(path, remedy, () => {
+    if (owner === 'server') return createNodeFile(file);
+    dropPending(path);
+    writePending(file);
+    settle(path);
+  });
 }
 
 function hasKey(path: string): boolean {

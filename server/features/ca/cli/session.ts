@@ -126,8 +126,9 @@ export function keyAt(
   const found = openKey(label, location, ca);
   if (found !== undefined) return found;
   const { key, content } = createSigner(location, ca.keyType, ca, caContext.random);
+  const owner = [ca.keyFile, ...(ca.nextKeyFiles ?? [])].includes(location) ? 'server' : 'operator';
   if (content !== undefined)
-    saveKey(location, content, `set ${label} to a path that you can write`);
+    saveKey(location, content, owner, `set ${label} to a path that you can write`);
   context.stderr(`wrote a new key to ${keyName(location)}\n`);
   return key;
 }

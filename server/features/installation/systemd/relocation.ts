@@ -63,9 +63,10 @@ export function planRelocation(
     const isDatabase = path.join('.') === 'database.url';
     if (to !== file && !isDerived) changes.push([path, isDatabase ? `sqlite://${to}` : to]);
     if (stays) continue;
+    const keepsOriginal = use === 'input' && !path.includes('next_key_files');
     const targets = withCompanions(setting, to);
     for (const [index, source] of withCompanions(setting, from).entries()) {
-      const move = { from: source, to: targets[index]!, keepsOriginal: use === 'input' };
+      const move = { from: source, to: targets[index]!, keepsOriginal };
       requireFreeDestination(move, setting);
       if (statSync(source, { throwIfNoEntry: false })?.isFile()) moves.set(source, move);
     }
