@@ -15,8 +15,6 @@ export interface Source {
   select(selection: Selection): Promise<FoundRow[]>;
 }
 
-export type Progress = (done: number, total: number) => void;
-
 export const COUNT_RECORDS = 'SELECT count(*) FROM records';
 
 /** The metadata key that is set while a copy is incomplete. Its value identifies the source. */

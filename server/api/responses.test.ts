@@ -122,6 +122,7 @@ test('responses about certificates, accounts, orders and the logs match their sc
       revokeReplaced: true,
     });
     const samples = { serial, account, order, ca: 'default', node: node.node, tile: 0 };
+    await api.ok('POST', '/admin/key-exports', { to: 'backup', file: '/backup', user: 'jane' });
     await getEverything(api, samples);
 
     await api.ok('POST', '/admin/recalls/incident/end');
@@ -250,7 +251,6 @@ listen_addr = "127.0.0.1:${port}"
     appendFileSync(file, `[notices]\nwebhook_url = "${url}/no-webhook"\n`);
     await api.ok('POST', '/admin/reload');
     await api.ok('POST', '/admin/notifications/test');
-    await api.ok('POST', '/admin/key-exports', { to: 'backup', file: '/backup', user: 'jane' });
     appendFileSync(file, 'no_such_setting = 1\n');
     await api.fails('invalid_config', 'POST', '/admin/reload');
   } finally {

@@ -18,7 +18,8 @@ import {
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { OperatorError } from '../../operator-error.ts';
-import { COUNT_RECORDS, type Progress, type Source } from '../copy.ts';
+import type { Progress } from '../../progress.ts';
+import { COUNT_RECORDS, type Source } from '../copy.ts';
 import type { FoundRow } from '../row.ts';
 import { StoreError } from '../store.ts';
 import { MIGRATIONS } from './schema.ts';

@@ -118,6 +118,17 @@ test('on a terminal, lines wrap at 80 columns with a hanging indent', async () =
   }
 });
 
+test('verification shows progress on a terminal only', async () => {
+  for (const source of [
+    ['--config', join(directory, `${a.port}.toml`)],
+    ['--file', file],
+  ]) {
+    const command = ['audit', 'verify', ...source];
+    assert.match((await runCommand(command, { canRedraw: true })).err, /verifying: \d+%/);
+    assert.is((await runCommand(command)).err, '');
+  }
+});
+
 test('chains are intact on every node, and in the file', async () => {
   for (const [member, ...more] of [[a], [b], [a, '--file', file]] as [Member, ...string[]][]) {
     const { code, out } = await akamu(member, 'audit', 'verify', ...more);

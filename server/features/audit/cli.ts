@@ -16,6 +16,7 @@ import {
   UsageError,
 } from '../../cli/command.ts';
 import { wrapLine } from '../../cli/layout.ts';
+import { withProgress } from '../../cli/progress.ts';
 import { readRouteOptions } from '../../cli/route-options.ts';
 import { findServer } from '../../cli/server-command.ts';
 import { downloadChain, listChains, resolveNodeId } from './download.ts';
@@ -69,13 +70,17 @@ export async function showAudit(values: OptionValues, context: Context): Promise
 export async function verifyAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'file');
   if (file !== undefined) {
-    const { verdicts, skipped } = verifyCopy(readLog(file));
+    const { verdicts, skipped } = await withProgress(context, 'verifying', async (progress) =>
+      verifyCopy(readLog(file), progress),
+    );
     if (skipped > 0) context.stderr(`other syslog messages skipped: ${skipped}\n`);
     return showVerdicts(verdicts, values, context);
   }
   const config = await findServer(values, context);
   const { chains, headless } = await listChains(config);
-  const verdicts = await verifyChains(chains, (name) => downloadChain(config, name));
+  const verdicts = await withProgress(context, 'verifying', (progress) =>
+    verifyChains(chains, (name) => downloadChain(config, name), progress),
+  );
   const lost = headless.map((node) => {
     return { node, first: 0, last: 0, hash: '', faults: ['the last page is missing'] };
   });

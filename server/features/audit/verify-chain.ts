@@ -4,6 +4,7 @@
 
 import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
 import { lineHash, parentChain } from '../../../core/features/audit/page.ts';
+import type { Progress } from '../../../io/progress.ts';
 import type { ChainPart } from './queries.ts';
 import { SHA256, type Verdict } from './verify-copy.ts';
 
@@ -13,6 +14,7 @@ type Parts = AsyncIterable<Pick<ChainPart, 'pages'> & { readonly oldest?: number
 export async function verifyChains(
   names: readonly string[],
   download: (name: string) => Parts,
+  progress?: Progress,
 ): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
   const forkHashes = new Map<string, Set<string>>();
@@ -21,6 +23,7 @@ export async function verifyChains(
     const hashes = forkHashes.get(parentChain(name)) ?? new Set();
     forkHashes.set(parentChain(name), hashes);
     verdicts.push(await verifyChain(name, download(name), hashes));
+    progress?.(verdicts.length, names.length);
   }
   return verdicts.reverse();
 }

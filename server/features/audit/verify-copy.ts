@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import { lineHash } from '../../../core/features/audit/page.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { decodeText, FileError, systemError } from '../../../io/files/operator-file.ts';
+import type { Progress } from '../../../io/progress.ts';
 
 /** The result of verifying one chain. With an empty `node`, the faults are about the file. */
 export interface Verdict {
@@ -65,11 +66,16 @@ export function readLog(file: string): string {
 }
 
 /** The oldest entries may be missing, because logs are rotated. */
-export function verifyCopy(text: string): VerifiedCopy {
+export function verifyCopy(text: string, progress?: Progress): VerifiedCopy {
   const chains = new Map<string, Entry[]>();
   const faults: string[] = [];
   let skipped = 0;
-  for (const [index, row] of text.split('\n').entries()) {
+  const rows = text.split('\n');
+  // Each row is parsed, and then hashed.
+  let steps = 0;
+  const step = () => progress?.(++steps, 2 * rows.length);
+  for (const [index, row] of rows.entries()) {
+    step();
     if (row.trim() === '') continue;
     const entry = entryIn(row);
     if (entry === 'other message') skipped++;
@@ -81,14 +87,18 @@ export function verifyCopy(text: string): VerifiedCopy {
   if (chains.size === 0 && (skipped > 0 || faults.length === 0))
     faults.push('the file has no audit log entries');
   const ofFile = faults.length === 0 ? [] : [{ node: '', first: 0, last: 0, hash: '', faults }];
-  return { verdicts: [...[...chains.values()].map(verifyChain), ...ofFile], skipped };
+  return {
+    verdicts: [...[...chains.values()].map((entries) => verifyChain(entries, step)), ...ofFile],
+    skipped,
+  };
 }
 
-function verifyChain(entries: readonly Entry[]): Verdict {
+function verifyChain(entries: readonly Entry[], step: () => void): Verdict {
   const sorted = entries.toSorted((a, b) => a.line - b.line);
   const errors = new Set<string>();
   let previous: Entry | undefined;
   for (const entry of sorted) {
+    step();
     const { line, hash, event } = entry;
     if (previous?.line === line) {
       if (previous.hash !== hash || previous.event !== event)
