@@ -9,11 +9,12 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
+import { certificatesOnly } from '../../../io/pki/credentials.ts';
 import { seal, unseal } from '../../../io/pki/crypto/sealing.ts';
 import { encryptedKeyText } from '../../../io/pki/signer/key-file.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
-import { fileSettings } from '../../config/file-settings.ts';
+import { fileSettings, isCertificateSetting } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { encryptedSecretText, portableSecretFile } from '../ca/authority/cluster-secret-file.ts';
 import { pendingExportsFile } from '../ca/key-export.ts';
@@ -64,13 +65,21 @@ export function sealFiles(
   passphrase: string,
   warn: (message: string) => void,
 ): Uint8Array {
+  const read = (path: string): string | undefined => {
+    const content = readIfPresent(path);
+    const copy = content && contentToCopy(config, path, content);
+    if (copy !== content)
+      warn(
+        `the backup has only the certificates in ${path}; keep a separate copy of any key in it`,
+      );
+    return copy;
+  };
   const entries = caFiles(config).map(({ name, path }) => {
-    return [name, name === SECRET ? portableSecretFile(path, config.ca) : readIfPresent(path)];
+    return [name, name === SECRET ? portableSecretFile(path, config.ca) : read(path)];
   });
   for (const { name, path } of otherFiles(config)) {
     try {
-      if (statSync(path, { throwIfNoEntry: false })?.isFile())
-        entries.push([name, readIfPresent(path)]);
+      if (statSync(path, { throwIfNoEntry: false })?.isFile()) entries.push([name, read(path)]);
     } catch (error) {
       warn(`${path} is not in the backup: ${errorMessage(error)}`);
     }
@@ -119,27 +128,40 @@ export function missingFiles(config: Config, { contents }: SavedFiles): readonly
     const id = unknown.split('/')[0];
     throw new OperatorError(`the backup contains CA "${id}", which is not in the config file`);
   }
-  return findMissing(wanted, contents);
+  return findMissing(config, wanted, contents);
 }
 
 /** The part of `missingFiles` that a database server's connection needs. */
 export function missingCredentials(config: Config, { contents }: SavedFiles): readonly NewFile[] {
   const paths = databaseFiles(config);
   return findMissing(
+    config,
     allFiles(config).filter(({ path }) => paths.includes(path)),
     contents,
   );
 }
 
+/** A file that only certificate settings name is copied without any private key that it holds. */
+function contentToCopy(config: Config, file: string, content: string): string {
+  const settings = fileSettings(config).filter((each) => resolve(each.file) === resolve(file));
+  const isCertificate =
+    settings.length > 0 &&
+    settings.every(({ path }) => isCertificateSetting(path)) &&
+    !databaseFiles(config).includes(file);
+  return isCertificate ? certificatesOnly(file, content) : content;
+}
+
 function findMissing(
+  config: Config,
   wanted: readonly NodeFile[],
   contents: SavedFiles['contents'],
 ): readonly NewFile[] {
   return wanted.flatMap(({ name, path, mode, encrypt, mayDiffer }) => {
-    const content = contents.get(name);
-    if (content === undefined) return [];
+    const saved = contents.get(name);
+    if (saved === undefined) return [];
+    const content = contentToCopy(config, path, saved);
     if (!existsSync(path)) return [{ path, content: encrypt?.(content) ?? content, mode }];
-    if (mayDiffer || readIfPresent(path) === content) return [];
+    if (mayDiffer || contentToCopy(config, path, readIfPresent(path)!) === content) return [];
     throw new OperatorError(`${path} already exists with different contents; move it away`);
   });
 }
@@ -157,11 +179,13 @@ function caFiles(config: Config): readonly NodeFile[] {
   const files = config.ca.flatMap((ca): readonly NodeFile[] => {
     const { id, keyFile, certFile, rootKeyFile, rootCertFile } = ca;
     const key = { mode: PRIVATE, encrypt: (content: string) => encryptedKeyText(content, ca) };
+    const access = (file: string) =>
+      [keyFile, rootKeyFile].includes(file) ? key : { mode: PUBLIC };
     return [
       { name: `${id}/key`, path: keyFile, ...key },
-      { name: `${id}/cert`, path: certFile, ...(certFile === keyFile ? key : { mode: PUBLIC }) },
+      { name: `${id}/cert`, path: certFile, ...access(certFile) },
       { name: `${id}/root-key`, path: rootKeyFile, ...key },
-      { name: `${id}/root-cert`, path: rootCertFile, mode: PUBLIC },
+      { name: `${id}/root-cert`, path: rootCertFile, ...access(rootCertFile) },
       ...ca.nextKeyFiles.map((path) => ({ name: `${id}/next-key/${path}`, path, ...key })),
     ];
   });

@@ -110,9 +110,12 @@ test('restore encrypts the files of a backup from before the password was set', 
   writeSecretFile(SECRET, { secret, caKeyIds: [] });
   const rootKey = loadKeyFile('data/ca/root-key.pem', {});
   writeFileSync('data/ca/root-key.pem', fromPem(rootKey.toPem())[0]!.der);
+  writeFileSync('data/ca/root.pem', rootKey.toPem(), { flag: 'a' });
   await (await openStore(SCHEMA, configAt().database, { mustExist: false })).close();
   const backup = [join(directory, 'backup'), '--ca-files', 'passphrase'];
-  assert.is((await runCommand(['backup', ...backup])).code, 0);
+  const saved = await runCommand(['backup', ...backup]);
+  assert.is(saved.code, 0);
+  assert.match(saved.err, 'only the certificates');
   const password = 'the first password';
   enter(join(directory, 'restored'), { 'akamu.toml': PROTECTED, passphrase, password });
   const { code, err } = await runCommand(['restore', ...backup]);
