@@ -3,15 +3,21 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fullSyncWith } from '../crdt/replica.ts';
+import { fullSyncWith, reconciler } from '../crdt/replica.ts';
 import { Cluster } from '../testing/cluster.ts';
 
 const PAGE = { records: 4, bytes: 100_000 };
 const ONE_WAY_MS = 100;
 
 /** A cluster with 100 records, whose node `b` has lost one and has begun to fetch all from `a`. */
-function underRepair(names: readonly string[]): Cluster {
+function underRepair(names: readonly string[], operators = 0): Cluster {
   const cluster = new Cluster(names, { durability: 'replicated' }, PAGE);
+  for (let at = 0; at < operators; at++) {
+    const operator = { operator: `op${at}`, name: `op${at}`, credential: 'x'.repeat(43) };
+    cluster
+      .rig(names[at % names.length]!)
+      .administer({ kind: 'create-operator', role: 'administrator', ...operator });
+  }
   const ids = Array.from({ length: 100 }, (_, at) => `notice-${at}`);
   for (const id of ids)
     cluster.rig('a').administer({ kind: 'note-notices', ids: [id], what: 'told', atMs: 1 });
@@ -84,6 +90,25 @@ test('a barrier passes during a full sync', () => {
   hopUntil(cluster, () => rig.response(id) !== undefined);
   assert.is(rig.response(id)!.status, 404);
   assert.ok(repairs(cluster, 'a'));
+});
+
+test("a barrier passes while a full sync waits for another peer's key scan", () => {
+  const cluster = underRepair(['a', 'b', 'c'], 12);
+  const rig = cluster.rig('b');
+  const { context } = rig.node;
+  const scanning = reconciler(context.replica);
+  // The state of a full sync that resumes while another peer has the key scan.
+  const waiting = { cursor: null, everything: true, scan: null, chain: 'waiting' };
+  const pulls = new Map(context.replica.pulls).set(scanning === 'a' ? 'c' : 'a', waiting);
+  Object.assign(context, { replica: { ...context.replica, pulls } });
+  const target = '/acme/renewal-info/Y2EtaWQ.AQ';
+  let barriers = 0;
+  for (; barriers < 100 && repairs(cluster, 'b'); barriers++) {
+    const { id } = rig.request({ method: 'GET', target, contentType: '', body: '' });
+    hopUntil(cluster, () => rig.response(id) !== undefined);
+    assert.is(rig.response(id)!.status, 404);
+  }
+  assert.ok(barriers > 1 && barriers < 100, 'both full syncs end');
 });
 
 for (const names of [

@@ -11,7 +11,7 @@ import {
   encodeRequest,
 } from '../crdt/delta.ts';
 import { syncRequest } from '../crdt/receive.ts';
-import { fullSyncWith, vectorOf } from '../crdt/replica.ts';
+import { fullSyncWith, reconciler, vectorOf } from '../crdt/replica.ts';
 import { type DeltaLimits, isNewcomer, serve } from '../crdt/serve.ts';
 import {
   coversAll,
@@ -52,8 +52,9 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   // Every second request of a full sync is an ordinary one, so that barriers and confirmations
   // continue.
   const running = store.replica.pulls.get(peer);
+  const hasBegun = running?.cursor !== null || waitsForKeyScan(store, peer);
   const isOrdinaryTurn =
-    running?.everything && running.cursor !== null && sessions.lastRequestWasFullSync.has(peer);
+    running?.everything && hasBegun && sessions.lastRequestWasFullSync.has(peer);
   const pull = isOrdinaryTurn ? undefined : running;
   const request = syncRequest(store.replica, pull && peer);
   if (reason === 'removal') {
@@ -162,9 +163,17 @@ export function receiveResponse(
     return { followUp: 'rest', isDeferred: true, seen: undefined, clockMs: delta.clockMs };
   }
   const fullSync = fullSyncWith(store.replica, peer);
-  const resumesFullSync = fullSync !== undefined && fullSync.chain !== delta.chain;
-  const result = mergeDelta(store, out, sessions, peer, delta);
-  return { ...result, resumesFullSync, protocol: readProtocol(json) };
+  const isFullSync = fullSync?.chain === delta.chain;
+  const resumesFullSync = fullSync !== undefined && !isFullSync && !waitsForKeyScan(store, peer);
+  const result = { ...mergeDelta(store, out, sessions, peer, delta), protocol: readProtocol(json) };
+  // A full sync that has to wait must not fail a barrier, so an ordinary request follows.
+  if (isFullSync && result.isDeferred) return { ...result, followUp: 'again', isDeferred: false };
+  return { ...result, resumesFullSync };
+}
+
+/** Whether a key scan with another peer holds up this peer's deletable records. */
+function waitsForKeyScan({ replica }: Store, peer: string): boolean {
+  return (reconciler(replica) ?? peer) !== peer;
 }
 
 function pushFor(store: Store, out: Effects, sessions: Sessions, vector: VersionVector): Delta {

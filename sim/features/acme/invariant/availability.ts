@@ -27,6 +27,7 @@ export function availability(): Checker {
         if (isUnconfirmed) return finding(seen.node, 'finds no peer to confirm a write', world);
       }
       if (seen.kind !== 'reply' || seen.reply.kind !== 'response') return undefined;
+      world.judged();
       const { response } = seen.reply;
       if (response.status >= 500) return finding(seen.node, `returns ${response.status}`, world);
       if (problemOf(response) !== 'badNonce') return undefined;

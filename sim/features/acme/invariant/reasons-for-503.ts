@@ -4,9 +4,11 @@
 
 import { orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { DURABILITIES } from '../../../../core/gossip/contract.ts';
+import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Input } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
-import { nodeHistory } from '../../../check/explanation.ts';
+import { recordsIn } from '../../../check/deltas.ts';
+import { nodeFinding } from '../../../check/explanation.ts';
 import { schemaOf } from '../../../release/modules.ts';
 import type { Allowance } from '../../../world/allowances.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -38,6 +40,8 @@ interface AtNode {
   readonly failing: Map<string, number>;
   peers: readonly string[];
   signerFailedMs: number;
+  /** The peer of its latest key scan, which holds up the deletable records of the others. */
+  scanning?: string;
   /** Its parked tasks before this step. */
   parked: number;
 }
@@ -61,7 +65,7 @@ export function reasonsFor503(): Checker {
 
 function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   const { node, effects } = step;
-  follow(at, step);
+  follow(at, step, world);
   for (const effect of effects) {
     if (effect.kind === 'persist') at.model.apply(effect.records, effect.forget);
     if (effect.kind === 'members') at.peers = effect.members.map((member) => member.node);
@@ -80,18 +84,14 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
     world.judged();
     const reason = findReason(at, open, step, world);
     if (reason !== undefined && world.excused(reason)) continue;
-    const end = `n${node} answers ${routeOf(open)} with 503 after ${step.now.monoMs - open.sinceMs} ms: ${body}`;
-    return {
-      invariant: 'every 503 has a reason',
-      nodes: [node],
-      explanation: nodeHistory(world, node, end),
-    };
+    const what = `answers ${routeOf(open)} with 503 after ${step.now.monoMs - open.sinceMs} ms: ${body}`;
+    return nodeFinding(world, 'every 503 has a reason', node, what);
   }
   at.parked = world.nodes[node]!.parked ?? 0;
   return undefined;
 }
 
-function follow(at: AtNode, { input, now }: Observed<'step'>): void {
+function follow(at: AtNode, { input, now }: Observed<'step'>, { schema }: WorldView): void {
   const { kind } = input;
   if (kind === 'request' || kind === 'command') {
     const silent = new Set(at.peers.filter((peer) => at.failing.has(peer)));
@@ -101,7 +101,15 @@ function follow(at: AtNode, { input, now }: Observed<'step'>): void {
   if (kind === 'configure') at.model.policy = input.policy;
   if (kind === 'unsigned' || kind === 'crl-unsigned' || (kind === 'issued' && !input.result.ok))
     at.signerFailedMs = now.monoMs;
-  if (kind === 'sync-response') at.failing.delete(input.from);
+  if (kind === 'sync-response') {
+    at.failing.delete(input.from);
+    const { listing, base } = input.page as JsonObject;
+    if (listing) at.scanning = input.from;
+    const isFullSync = Array.isArray(base) && base.length === 0;
+    const mayWait = at.scanning !== undefined && at.scanning !== input.from && !isFullSync;
+    if (mayWait && recordsIn(input).some((record) => schema.isDeletable(record.kind)))
+      for (const { silent } of at.open.values()) silent.add(input.from);
+  }
   const from = kind === 'request' ? input.via?.from : 'from' in input && input.from;
   if (from && at.failing.has(from)) at.failing.set(from, Infinity);
   if (kind !== 'unreachable' && !(kind === 'call-ended' && 'why' in input && input.why !== 'yours'))
