@@ -106,9 +106,10 @@ function follow(at: AtNode, { input, now }: Observed<'step'>, { schema }: WorldV
     const { listing, base } = input.page as JsonObject;
     if (listing) at.scanning = input.from;
     const isFullSync = Array.isArray(base) && base.length === 0;
-    const mayWait = at.scanning !== undefined && at.scanning !== input.from && !isFullSync;
-    if (mayWait && recordsIn(input).some((record) => schema.isDeletable(record.kind)))
-      for (const { silent } of at.open.values()) silent.add(input.from);
+    const isOther = at.scanning !== undefined && at.scanning !== input.from;
+    const mayWait =
+      listing || (isOther && recordsIn(input).some((row) => schema.isDeletable(row.kind)));
+    if (mayWait && !isFullSync) for (const { silent } of at.open.values()) silent.add(input.from);
   }
   const from = kind === 'request' ? input.via?.from : 'from' in input && input.from;
   if (from && at.failing.has(from)) at.failing.set(from, Infinity);
