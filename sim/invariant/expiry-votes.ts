@@ -9,6 +9,7 @@ import { type Checker, type Finding, type Observed, perProcess } from '../check/
 import { deletedMs } from '../check/content.ts';
 import { recordFinding, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
+import { isDisplaced } from './history.ts';
 
 const INVARIANT = 'nothing is collected before it is due on the clock of every live member';
 /** A peer must have been responding for this many sweep intervals, since a sweep takes time. */
@@ -72,7 +73,7 @@ function judge(
         const earlyMs = dueMs - latestMs.get(peer)!;
         if (!isSteady || !isCurrent(streak, now.monoMs, world)) continue;
         world.judged();
-        if (earlyMs <= 0) continue;
+        if (earlyMs <= 0 || isDisplaced(peer, world)) continue;
         const what = `removes ${recordText(record!)} ${earlyMs} ms before it is due on ${peer}`;
         return recordFinding(world, INVARIANT, node, record!, what);
       }

@@ -28,6 +28,8 @@ interface Open {
   readonly sinceMs: number;
   /** The peers to which a call was failing at some time since. */
   readonly silent: Set<string>;
+  /** A call failed while it was waiting. */
+  sawFailure?: boolean;
   isLost?: boolean;
   isUnconfirmed?: boolean;
 }
@@ -119,6 +121,7 @@ function follow(at: AtNode, { input, now }: Observed<'step'>, { schema }: WorldV
   at.failing.set(input.peer, Math.min(at.failing.get(input.peer) ?? Infinity, failedMs));
   for (const [request, open] of at.open) {
     open.silent.add(input.peer);
+    open.sawFailure = true;
     open.isLost ||= 'request' in input && input.request === request && input.why === 'lost';
   }
 }
@@ -144,6 +147,7 @@ function findReason(
   // A client must learn that its account is lost, so that it can register again.
   const fromMs = route === 'new-order' ? open.sinceMs - world.options.recentlyGoneMs : -Infinity;
   const isPeerOut =
+    open.sawFailure ||
     [...open.silent].some((peer) => (at.failing.get(peer) ?? Infinity) >= fromMs) ||
     waitedMs >= barrierMs;
   if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
