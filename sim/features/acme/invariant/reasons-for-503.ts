@@ -141,6 +141,13 @@ function findReason(
     return isAlone && DURABILITIES[durability] === 'strict' ? 'no-second-disk' : undefined;
   }
   if (open.isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
+  if (open.input.kind === 'request' && route === 'star-certificate') {
+    const [id] = metadataOf(open.input.web).ids;
+    const renewals = [...world.nodes[node]!.disk.records()].filter(
+      (row) => row.kind === 'order' && orderSpec(row).renewalOf === id,
+    );
+    if (renewals.some(({ fields }) => fields['status'] !== 'valid')) return 'renewal-pending';
+  }
   const isSignerOut =
     at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || waitedMs >= finalizeWaitMs;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
@@ -151,13 +158,6 @@ function findReason(
     [...open.silent].some((peer) => (at.failing.get(peer) ?? Infinity) >= fromMs) ||
     waitedMs >= barrierMs;
   if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
-  if (open.input.kind === 'request' && route === 'star-certificate') {
-    const [id] = metadataOf(open.input.web).ids;
-    const renewals = [...world.nodes[node]!.disk.records()].filter(
-      (row) => row.kind === 'order' && orderSpec(row).renewalOf === id,
-    );
-    if (renewals.some(({ fields }) => fields['status'] !== 'valid')) return 'renewal-pending';
-  }
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
 }
 
