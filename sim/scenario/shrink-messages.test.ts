@@ -55,7 +55,7 @@ test('a bug that needs a duplicate shrinks to one duplicated message', () => {
   const attempt: Attempt = (plan, maxEvents) => {
     return outcomeOf(runDefective(mutant, plan, { maxEvents, maxViolations: 1 }));
   };
-  const plan = planWith(1, { nodes: 1, safetySecs: 2, duplicatePpm: 500_000 });
+  const plan = planWith(3, { nodes: 1, safetySecs: 2, duplicatePpm: 500_000 });
   const order: Decision = {
     kind: 'client',
     atUs: 500_000,
