@@ -5,7 +5,6 @@ import { createWriteStream, openSync, rmSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { computeEndHash } from '../../../core/features/audit/page.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
 import { printable } from '../../../io/printable.ts';
 import { parseTimeParameter } from '../../api/search.ts';
@@ -21,24 +20,23 @@ import { findServer } from '../../cli/server-command.ts';
 import { downloadChain, listChains, resolveNodeId } from './download.ts';
 import { positionLines } from './feed.ts';
 import { isSelected } from './queries.ts';
-import { SHA256 } from './verify-copy.ts';
+import { verifyChains } from './verify-chain.ts';
 
-/** Exits with 1 if a page was altered, because the file gets freshly computed hashes. */
+/** Exits with 1 if a stored chain is broken, which the file, with its fresh hashes, may not show. */
 export async function exportAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'FILE')!;
   const sinceMs = sinceOption(values);
   const server = await findServer(values, context);
   const prefix = textOption(values, 'node');
   const node = prefix && (await resolveNodeId(server, prefix));
-  const chains = (await listChains(server)).chains.filter((name) => isSelected(name, { node }));
+  const stored = await listChains(server);
+  const chains = stored.chains.filter((name) => isSelected(name, { node }));
   let count = 0;
-  let isAltered = false;
   async function* chunks(): AsyncGenerator<string> {
     for (const chain of chains) {
       // Take every line after the first match, so that a clock that was set back leaves no gap.
       let hasStarted = false;
       for await (const { pages } of downloadChain(server, chain)) {
-        isAltered ||= pages.some((page) => computeEndHash(SHA256, page) !== page.end);
         const lines = pages
           .flatMap((page) => positionLines({ ...page, chain }))
           .filter(({ atMs }) => (hasStarted ||= atMs >= sinceMs));
@@ -49,8 +47,11 @@ export async function exportAudit(values: OptionValues, context: Context): Promi
   }
   await writeNewFile(file, chunks());
   context.stderr(`wrote ${count} ${count === 1 ? 'entry' : 'entries'} to ${printable(file)}\n`);
-  if (isAltered) context.stderr('some stored entries were changed; run: akamu audit verify\n');
-  return isAltered ? EXIT.failure : EXIT.ok;
+  const verdicts = await verifyChains(chains, (chain) => downloadChain(server, chain));
+  if (stored.headless.length === 0 && verdicts.every(({ faults }) => faults.length === 0))
+    return EXIT.ok;
+  context.stderr('some stored entries are changed or missing; run: akamu audit verify\n');
+  return EXIT.failure;
 }
 
 function sinceOption(values: OptionValues): number {
