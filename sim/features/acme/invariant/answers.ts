@@ -195,7 +195,7 @@ function wrongWith(
   // A parked request may have been woken by the preceding persist, and so have seen it.
   const right = isNew ? before : [...before, ...outcomesOf(at, web, now).flat()];
   if (!right.some((outcome) => matches(outcome, actual))) {
-    return `${actual} where a correct CA answers ${right.join(' or ') || 'later'}`;
+    return `${actual} where a correct CA answers ${[...new Set(right)].join(' or ') || 'later'}`;
   }
   return problem === undefined ? wrongBody(metadata, response, model, now.wallMs) : undefined;
 }
