@@ -3,9 +3,9 @@
 // Detects: serving partway through the first sync. Misses: nodes without configured peers.
 // A peer whose disk is replaced meanwhile counts as empty.
 
-import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
+import type { Volume } from '../world/ledger-view.ts';
 import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -14,22 +14,18 @@ const ESTABLISHED = 'replica/established';
 
 type Vector = ReadonlyMap<string, number>;
 
-/** By node index: each peer's vector when it was first up together with this process. */
-type Others = Map<number, Vector>;
+/** By disk: each peer's vector when it was first up together with this process. */
+type Others = Map<Volume, Vector>;
 
 export function firstContact(): Checker {
   /** By node, until it starts serving. */
   const had = new Map<number, Others>();
   return {
     name: 'first-contact',
-    watches: ['start', 'durable', 'disk'],
+    watches: ['start', 'durable'],
     assumesHonestPeers: true,
     observe: (observation, world) => {
       if (observation.kind === 'start') begin(observation, had, world);
-      // The old data is gone, so any sync with this node now counts as complete.
-      if (observation.kind === 'disk') {
-        for (const others of had.values()) others.set(observation.node, EMPTY_VECTOR);
-      }
       return observation.kind === 'durable' ? judge(observation, had, world) : undefined;
     },
   };
@@ -40,8 +36,9 @@ function begin(
   had: Map<number, Others>,
   world: WorldView,
 ): void {
+  const volume = world.ledger.volume(node);
   for (const [other, others] of had) {
-    if (other !== node && !others.has(node)) others.set(node, vectorOfDisk(disk));
+    if (other !== node && !others.has(volume)) others.set(volume, vectorOfDisk(disk));
   }
   const isInformed = world.nodes.some(({ index }) => {
     return index !== node && mayCall(node, index, world.options);
@@ -51,7 +48,10 @@ function begin(
     return;
   }
   const others = world.nodes.filter(({ index, isUp }) => index !== node && isUp);
-  had.set(node, new Map(others.map((other) => [other.index, vectorOfDisk(other.disk)])));
+  had.set(
+    node,
+    new Map(others.map((other) => [world.ledger.volume(other.index), vectorOfDisk(other.disk)])),
+  );
 }
 
 function judge(
@@ -72,6 +72,13 @@ function judge(
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
+  if (
+    world.excused(
+      'lost-disk',
+      [...others.keys()].some(({ isReplaced }) => isReplaced),
+    )
+  )
+    return undefined;
   const what = `starts to serve, but its vector is behind the one that each peer had when it started`;
   return nodeFinding(world, INVARIANT, node, what);
 }

@@ -4,24 +4,22 @@
 
 import type { Record } from '../../../core/crdt/record.ts';
 import { headId, readAuditPage } from '../../../core/features/audit/page.ts';
-import type { Checker } from '../../check/checker.ts';
+import { type Checker, perDisk } from '../../check/checker.ts';
 import { isExempt } from '../../world/release.ts';
 
 export function keptAuditLines(): Checker {
-  /** By node: the lines that it has written to its disk. */
-  const held = new Map<number, Set<string>>();
+  /** The lines that have been written to each disk. */
+  const linesOn = perDisk(() => new Set<string>());
   return {
     name: 'kept-audit-lines',
-    watches: ['durable', 'disk'],
+    watches: ['durable'],
     assumesHonestPeers: true,
     observe: (observation, world) => {
-      if (observation.kind === 'disk') held.delete(observation.node);
       if (observation.kind !== 'durable') return undefined;
       const { node, changes } = observation;
-      if (isExempt(world.nodes[node]!, 'audit-log')) held.delete(node);
+      const lines = linesOn(node, world);
+      if (isExempt(world.nodes[node]!, 'audit-log')) lines.clear();
       else {
-        const lines = held.get(node) ?? new Set();
-        held.set(node, lines);
         for (const record of changes.flatMap(({ records }) => records).filter(isAudit)) {
           for (const line of readAuditPage(record).lines) lines.add(line);
         }
@@ -29,8 +27,9 @@ export function keptAuditLines(): Checker {
       return undefined;
     },
     unsettled: (world) => {
-      for (const [node, lines] of held) {
-        const readable = readableLines([...world.nodes[node]!.disk.records()].filter(isAudit));
+      for (const { index: node, disk } of world.nodes) {
+        const lines = linesOn(node, world);
+        const readable = readableLines([...disk.records()].filter(isAudit));
         const lost = [...lines].find((line) => !readable.has(line));
         if (lines.size > 0) world.judged();
         if (lost !== undefined) return `n${node} has lost the audit line ${lost}`;
