@@ -170,7 +170,7 @@ export const GUARDS: readonly Mutant[] = [
   {
     name: 'an order belongs to whoever asks for it',
     what: 'each order is read as if the account that signed last had made it',
-    catchers: ['answers'],
+    catchers: ['answers', 'reasons-for-503'],
     seeds: 10,
     options: ALONE,
     build: UNCHANGED,
