@@ -25,7 +25,7 @@ interface Request {
 /** An answer in the step that emits it. */
 export interface Answer extends Request {
   readonly node: number;
-  readonly process: Process;
+  readonly server: Process;
   readonly monoMs: number;
   readonly response: WebResponse;
   /** The records of the last commit before it, in the same step. */
@@ -60,11 +60,11 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
   const processes: Process[] = [];
   const past: Past = { acknowledged: new Map(), hadFault: false };
   const answered = (request: number, answer: Answer, world: WorldView): Finding | undefined => {
-    const { process, response, monoMs } = answer;
+    const { server, response, monoMs } = answer;
     // A forwarded response was held by the node that produced it.
     const keys = response.from === undefined ? acknowledges(answer, world) : [];
-    const records = keys.flatMap((key) => process.held(key) ?? []);
-    process.unsent.set(request, { records, monoMs, mayBeOnOneDisk: !process.syncs.links.length });
+    const records = keys.flatMap((key) => server.held(key) ?? []);
+    server.unsent.set(request, { records, monoMs, mayBeOnOneDisk: !server.syncs.links.length });
     return reads?.(answer, world, past);
   };
   return {
@@ -83,12 +83,12 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
 }
 
 function follow(
-  process: Process,
+  server: Process,
   step: Observed<'step'>,
   world: WorldView,
   answered: (request: number, answer: Answer, world: WorldView) => Finding | undefined,
 ): Finding | undefined {
-  const { syncs, open } = process;
+  const { syncs, open } = server;
   const { node, input, atUs } = step;
   const { monoMs } = step.now;
   syncs.see(step);
@@ -103,20 +103,20 @@ function follow(
   for (const effect of step.effects) {
     if (effect.kind === 'persist') {
       written = effect.records;
-      for (const record of written) process.written.set(keyText(record), record);
-      for (const key of effect.forget) process.written.set(keyText(key), null);
+      for (const record of written) server.written.set(keyText(record), record);
+      for (const key of effect.forget) server.written.set(keyText(key), null);
     } else if (effect.kind === 'call' && 'request' in effect) {
       const request = open.get(effect.request);
       if (request !== undefined) request.call = 'sent';
     } else if (effect.kind === 'release' && effect.outcome !== 'replicated') {
-      finding = giveUp(process, effect.request, step, world) ?? finding;
+      finding = giveUp(server, effect.request, step, world) ?? finding;
     } else if (effect.kind === 'respond') {
       const request = open.get(effect.request);
       open.delete(effect.request);
       const answer = request && {
         ...request,
         node,
-        process,
+        server,
         monoMs,
         response: effect.response,
         written,

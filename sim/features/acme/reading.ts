@@ -42,7 +42,7 @@ const STATUSES: { readonly [kind: string]: readonly unknown[] } = {
 };
 
 export function readingOf(answer: Answer, { schema }: WorldView): Reading | undefined {
-  const { input, response, process } = answer;
+  const { input, response, server } = answer;
   const body = bodyOf(response);
   if (input.kind === 'command')
     return isAct(input.command.kind) ? change(input.command as CaCommand, body, answer) : undefined;
@@ -58,13 +58,13 @@ export function readingOf(answer: Answer, { schema }: WorldView): Reading | unde
     const stored = 'canceled' in version.fields ? 'canceled' : version.fields['status'];
     if (STATUSES[kind]!.indexOf(status) < STATUSES[kind]!.indexOf(stored)) return true;
     if (kind !== 'account' || hasContacts(version)) return false;
-    const latest = process.held(key);
+    const latest = server.held(key);
     return !(includes(schema, latest, version) && hasContacts(latest!));
   };
   return { key, status, predates };
 }
 
-function denial(web: WebRequest, { response, process }: Answer): Reading | undefined {
+function denial(web: WebRequest, { response, server }: Answer): Reading | undefined {
   const { route, ids, account = '', defect } = metadataOf(web);
   if (problemOf(response) === 'accountDoesNotExist') {
     const key = { kind: 'account', id: defect === undefined ? account : '' };
@@ -73,15 +73,15 @@ function denial(web: WebRequest, { response, process }: Answer): Reading | undef
   const [kind, id] = [KINDS[route], ids[0]];
   if (response.status !== 404 || !kind || !id || defect !== undefined) return undefined;
   // A 404 for a challenge can just mean that the authorization does not offer it.
-  if (route === 'challenge' && process.held({ kind, id })) return undefined;
+  if (route === 'challenge' && server.held({ kind, id })) return undefined;
   // The note that a certificate was replaced can arrive before the certificate.
   const predates = ({ fields }: Record): boolean => kind !== 'certificate' || 'made' in fields;
   return { key: { kind, id }, status: 'missing', predates };
 }
 
 /** A command that reports a change has found its record unchanged. */
-function change(command: CaCommand, body: JsonObject, { process }: Answer): Reading | undefined {
-  const key = targetRecord({ get: (kind, id) => process.held({ kind, id }) }, command);
+function change(command: CaCommand, body: JsonObject, { server }: Answer): Reading | undefined {
+  const key = targetRecord({ get: (kind, id) => server.held({ kind, id }) }, command);
   if (key === undefined || body['changed'] !== true) return undefined;
   // A certificate that was revoked for another reason can still be marked as compromised, once.
   const isCompromise =

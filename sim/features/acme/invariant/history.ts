@@ -52,7 +52,7 @@ function oneNode(
 }
 
 function session(answer: Answer, sessions: Sessions, world: WorldView): Finding | undefined {
-  const { node, input, response, process, arrived, call } = answer;
+  const { node, input, response, server, arrived, call } = answer;
   const { id, disk } = world.nodes[node]!;
   const next = headerOf(response, 'Replay-Nonce');
   if (input.kind !== 'request' || next === undefined) return undefined;
@@ -65,7 +65,7 @@ function session(answer: Answer, sessions: Sessions, world: WorldView): Finding 
   world.judged();
   const problem = problemOf(response);
   if (problem === 'badNonce') {
-    const link = process.syncs.to(issuer);
+    const link = server.syncs.to(issuer);
     const isReachable = link?.isSteady && link.memberSince < arrived.step && call !== 'sent';
     if (world.excused('unreachable-member', !isReachable) || isDisplaced(issuer, world))
       return undefined;
@@ -77,7 +77,7 @@ function session(answer: Answer, sessions: Sessions, world: WorldView): Finding 
   if (input.via !== undefined || call === 'handed back') return undefined;
   const lacking = records.find((record) => {
     return (
-      !includes(world.schema, process.held(record), record) && !world.ledger.mayLack(node, record)
+      !includes(world.schema, server.held(record), record) && !world.ledger.mayLack(node, record)
     );
   });
   const isLate = answer.monoMs - arrived.monoMs >= ACME_LIMITS.coverageMs;
@@ -88,12 +88,12 @@ function session(answer: Answer, sessions: Sessions, world: WorldView): Finding 
 
 /** The node cannot know what a member has, so this fails even if no member has the record. */
 function absence(
-  { node, process, arrived, monoMs }: Answer,
+  { node, server, arrived, monoMs }: Answer,
   { key }: Reading,
   world: WorldView,
 ): Finding | undefined {
   const waitsForGone = key.id !== '' && world.nodes[node]!.release === undefined;
-  const skipped = process.syncs.links.find((link) => {
+  const skipped = server.syncs.links.find((link) => {
     if (link.answered >= arrived.step || link.memberSince >= arrived.step) return false;
     const isJustGone = waitsForGone && monoMs - link.respondedMonoMs < LIMITS.recentlyGoneMs;
     const isGone = link.reachableSince > arrived.step && !isJustGone;
@@ -112,13 +112,13 @@ function switching(
   world: WorldView,
   { acknowledged, hadFault }: Past,
 ): Finding | undefined {
-  const [{ node, arrived, process }, { key, status }] = [answer, reading];
+  const [{ node, arrived, server }, { key, status }] = [answer, reading];
   if (key.kind !== 'order' && key.kind !== 'authorization') return undefined;
   for (const [record, atUs] of acknowledged.get(keyText(key)) ?? []) {
     if (atUs >= arrived.atUs || !reading.predates(record)) continue;
     if (world.ledger.mayLack(node, record)) continue;
     if (world.excused('earlier-release', world.options.older > 0)) continue;
-    const { links } = process.syncs;
+    const { links } = server.syncs;
     const isHealthy =
       !hadFault &&
       links.filter(({ streak }) => streak === Infinity).length === world.cluster.length - 1;
@@ -133,27 +133,27 @@ function switching(
 
 /** Whether the node has reason to think that another has served the object at `atUs`. */
 function mustSync(
-  { node, process }: Answer,
+  { node, server }: Answer,
   { key, status }: Reading,
   atUs: number,
   { nodes, ledger }: WorldView,
 ): boolean {
   const isCreator = (id: string): boolean => key.id.startsWith(nodeTag(id));
   if (isCreator(nodes[node]!.id))
-    return process.startUs > atUs && ['pending', 'ready', 'processing'].includes(status);
+    return server.startUs > atUs && ['pending', 'ready', 'processing'].includes(status);
   if (key.kind === 'order' && status === 'valid') return false;
-  return process.syncs.links.some(({ peer }) => isCreator(peer) && !ledger.wasDisplaced(peer));
+  return server.syncs.links.some(({ peer }) => isCreator(peer) && !ledger.wasDisplaced(peer));
 }
 
 /** Whether two members still have the disks that held a write at `atUs`, and one is reachable. */
 function canFetch(
-  { process, arrived }: Answer,
+  { server, arrived }: Answer,
   record: Record,
   atUs: number,
   { ledger }: WorldView,
 ): boolean {
   const links = ledger.holders(record, atUs).flatMap(({ id = '', isReplaced }) => {
-    return (!isReplaced && !ledger.wasDisplaced(id) && process.syncs.to(id)) || [];
+    return (!isReplaced && !ledger.wasDisplaced(id) && server.syncs.to(id)) || [];
   });
   return new Set(links).size >= 2 && links.some((link) => link.reachableSince < arrived.step);
 }
