@@ -35,6 +35,7 @@ export const MARKS = {
   'somebody wrote down a wrong key': 'peers must recover from a bad member record',
   'kv-put removed a value': 'an overwrite competes with writes on other nodes',
   'kv-delete removed a value': 'a deleted key must not come back',
+  'the cluster secret was rotated': 'a node without its share fails every handshake',
   'a key was replaced': 'the others seal to the one before until they have heard of it',
   'a key was not replaced yet': 'somebody would not be understood any more',
   'a restored node got another key': 'it had understood nobody',
