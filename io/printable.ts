@@ -63,6 +63,13 @@ export function wrap(text: string | readonly string[], width: number): readonly 
   return [...lines, line];
 }
 
+/** Shortens a name in the middle, because similar names tend to differ at one end. */
+export function elide(name: string, width: number): string {
+  if (name.length <= width) return name;
+  const head = Math.floor((width - 1) / 2);
+  return `${name.slice(0, head)}…${name.slice(head + 1 - width)}`;
+}
+
 /** Formats operator input for a message: one line, truncated, in double quotes. */
 export function quote(value: string): string {
   const short = value.length > 80 ? `${value.slice(0, 79)}…` : value;

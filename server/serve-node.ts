@@ -16,6 +16,7 @@ import { readCsr } from '../io/pki/x509/csr.ts';
 import { readPublicKey } from '../io/pki/x509/public-key.ts';
 import type { Reader } from '../io/store/reader.ts';
 import type { Store } from '../io/store/store.ts';
+import { programVersion } from './cli/run.ts';
 import type { Config } from './config/config.ts';
 import type { LoadResult } from './config/load.ts';
 import { callsPeers } from './config/node/gossip.ts';
@@ -56,6 +57,9 @@ import { LiveConfig, type ReloadCheck, type Reloaded } from './node/live-config.
 import { openReader, openStore } from './node/store.ts';
 import { ServerEngine } from './serve-engine.ts';
 import { watchCore } from './serve-metrics.ts';
+
+/** Read once, because an upgrade replaces the file while the old release still runs. */
+const VERSION = programVersion();
 
 interface NodeOptions {
   readonly config: Config;
@@ -224,6 +228,10 @@ export class ServerNode {
       ...buildPolicy(config, this.authorities, Date.now(), this.issuanceLog.policy),
       ...(roots && { attestation: attestationPolicy(roots, config.attestation) }),
       ...(config.gossip && {
+        label: {
+          name: config.gossip.nodeName ?? hostname().split('.', 1)[0]!,
+          version: VERSION,
+        },
         fingerprints: {
           ...sharedFingerprints(config, roots, this.secret.current),
           ...serialFingerprints(this.authorities),

@@ -44,6 +44,30 @@ function reload(cluster: Cluster, node: string, fingerprints: Fingerprints): voi
   rig.submit({ kind: 'configure', policy: { ...rig.policy, fingerprints } });
 }
 
+test('nodes go by their announced names, unless those are missing, malformed or ambiguous', () => {
+  const cluster = three();
+  const names = () => Object.values(status(cluster, 'a').names);
+  const rename = (node: string, name: string) => {
+    const rig = cluster.rig(node);
+    rig.submit({ kind: 'configure', policy: { ...rig.policy, label: { name, version: '1.2.3' } } });
+    cluster.run(2);
+    return names();
+  };
+  const [a, b, c] = ['a', 'b', 'c'].map((node) => urlOf(node).split('/')[2]);
+  assert.equal(rename('c', 'two\nlines'), [a, b, c]);
+  assert.equal(rename('b', 'east'), [a, 'east', c]);
+  assert.equal(
+    status(cluster, 'a').members.map(({ version }) => version),
+    ['1.2.3', null],
+  );
+  assert.equal(rename('c', 'b'), [a, 'east', c], "another node's ID is not a name");
+  assert.equal(rename('c', 'east'), [a, b, c]);
+  cluster.rig('a').administer({ kind: 'remove', node: 'b' });
+  cluster.run(2);
+  restart(cluster, 'a');
+  assert.equal(names(), [a, 'east/b', 'east']);
+});
+
 test('a gate opens when the last member has been upgraded', () => {
   const cluster = Cluster.unacquainted(['a', 'b', 'c']);
   assert.equal(status(cluster, 'a').features, closed(urlOf('b'), urlOf('c')));

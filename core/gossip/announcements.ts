@@ -1,6 +1,6 @@
 // What each node announces in its `node` record: the protocol version that it speaks, the version
-// whose gates have opened, the fingerprints of its shared settings, and its aliases (aliases.ts).
-// Earlier releases store and forward these fields unread.
+// whose gates have opened, the fingerprints of its shared settings, its name and release, and its
+// aliases (aliases.ts). Earlier releases store and forward these fields unread.
 // Invariant: an announcement that is missing or no longer true gets corrected. A node rewrites its
 // own after an upgrade, a reload or a restore. An older node cannot, so the first peer that gets a
 // message from it does.
@@ -12,7 +12,7 @@ import type { Record } from '../crdt/record.ts';
 import { count, dictionary, matching } from '../crdt/shape.ts';
 import { isJsonObject, type Json } from '../lib/json.ts';
 import { Aliases } from './aliases.ts';
-import type { Fingerprints, Store } from './contract.ts';
+import type { Fingerprints, NodeLabel, Store } from './contract.ts';
 import { NODE } from './descriptor.ts';
 import type { Effects } from './effects.ts';
 import { readProtocol } from './protocol.ts';
@@ -22,16 +22,23 @@ export type Announcement = {
   /** The highest version whose gates have ever opened, on this node or any other. */
   readonly opened: number;
   readonly settings: Fingerprints;
+  readonly label?: NodeLabel;
 };
+
+export const NODE_NAME: RegExp = /^[A-Za-z0-9][\w.-]{0,62}$/;
 
 const UNANNOUNCED: Announcement = { protocol: 0, opened: 0, settings: {} };
 const isFingerprints = dictionary(matching(/^[!-~]{1,64}$/));
+const isName = matching(NODE_NAME);
+const isVersion = matching(/^[\w.+-]{1,64}$/);
 
 export class Announcements {
   readonly aliases: Aliases = new Aliases();
   readonly #self: string;
   readonly #intervalMs: number;
   readonly #recorded = new Map<string, Announcement>();
+  /** Includes removed nodes, which the audit log still mentions. */
+  readonly #labels = new Map<string, NodeLabel | undefined>();
   #own: Announcement;
   /** Our record may differ from `#own`. */
   #isStale = false;
@@ -58,6 +65,10 @@ export class Announcements {
     return node === this.#self ? this.#own : (this.#recorded.get(node) ?? UNANNOUNCED);
   }
 
+  labelOf(node: string): NodeLabel | undefined {
+    return node === this.#self ? this.#own.label : this.#labels.get(node);
+  }
+
   /** Whether a node's version is known. A handshake makes it a member before that. */
   has(node: string): boolean {
     return node === this.#self || this.#recorded.has(node);
@@ -69,6 +80,7 @@ export class Announcements {
     const stored = NODE.stored(record, 'announcement');
     const announcement = readAnnouncement(stored);
     this.#revision++;
+    this.#labels.set(id, announcement.label);
     this.open(announcement.opened);
     if (id === this.#self) this.#isStale = !sameJson(announcement, this.#own);
     else if (NODE.read(record, 'status') === 'removed' || stored === undefined)
@@ -76,8 +88,9 @@ export class Announcements {
     else this.#recorded.set(id, announcement);
   }
 
-  configure(settings: Fingerprints): void {
-    if (!sameJson(settings, this.#own.settings)) this.#change({ settings });
+  configure(settings: Fingerprints, label: NodeLabel | undefined): void {
+    const part = { settings, ...readLabel(label) };
+    if (!sameJson({ ...this.#own, ...part }, this.#own)) this.#change(part);
   }
 
   /** Notes that the gates up to this version have opened. */
@@ -146,10 +159,17 @@ export class Announcements {
 export function readAnnouncement(stored: Json | undefined): Announcement {
   const value = registerValue(stored);
   if (!isJsonObject(value)) return UNANNOUNCED;
-  const { opened, settings } = value;
+  const { opened, settings, label } = value;
   return {
     protocol: readProtocol(value),
     opened: count(opened) ? opened : 0,
     settings: isFingerprints(settings) ? settings : {},
+    ...readLabel(label),
   };
+}
+
+function readLabel(label: Json | undefined): Pick<Announcement, 'label'> {
+  if (!isJsonObject(label)) return {};
+  const { name, version } = label;
+  return isName(name) && isVersion(version) ? { label: { name, version } } : {};
 }

@@ -15,6 +15,12 @@ import type { NodeDescriptor } from './descriptor.ts';
 /** A keyed hash of each shared setting, by its name. */
 export type Fingerprints = { readonly [setting: string]: string };
 
+/** How a node introduces itself to people. Nothing in the protocol depends on it. */
+export type NodeLabel = { readonly name: string; readonly version: string };
+
+/** Unambiguous names, by node ID. */
+export type NodeNames = { readonly [node: string]: string };
+
 /** The node at one instant. */
 export interface Instant {
   readonly now: Now;
@@ -177,7 +183,11 @@ export type MemoryInput =
   /** `flush` follows every step of the node, and returns what has become due. */
   | { readonly kind: 'tick' | 'flush' | 'members-loaded' }
   | { readonly kind: 'configure'; readonly peers: readonly string[] }
-  | { readonly kind: 'settings'; readonly settings: Fingerprints }
+  | {
+      readonly kind: 'settings';
+      readonly settings: Fingerprints;
+      readonly label?: NodeLabel | undefined;
+    }
   | { readonly kind: 'committed'; readonly records: readonly Record[]; readonly isMerge: boolean }
   | Synced
   | {

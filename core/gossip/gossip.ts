@@ -189,7 +189,7 @@ export class Gossip {
         this.#membership.configure(input.peers);
         break;
       case 'settings':
-        this.#membership.announcements.configure(input.settings);
+        this.#membership.announcements.configure(input.settings, input.label);
         break;
       case 'members-loaded':
         this.#membership.markLoaded();

@@ -66,7 +66,7 @@ export type MembershipView = Pick<
   | 'withIssuer'
   | 'canAdmit'
   | 'isGenuine'
-> & { readonly announcements: Pick<Announcements, 'own' | 'of' | 'has' | 'revision'> };
+> & { readonly announcements: Pick<Announcements, 'own' | 'of' | 'labelOf' | 'has' | 'revision'> };
 
 export class Membership {
   #self: NodeDescriptor;

@@ -3,6 +3,7 @@
 // whole seconds only, but which every release sends even when it rejects our request.
 
 import type { Now } from '../../core/lib/time.ts';
+import { formatOffset } from '../../core/lib/time.ts';
 import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import { hostNow } from '../host.ts';
 import type { Metrics } from '../metrics.ts';
@@ -44,7 +45,7 @@ export class ClockSkew {
     // The header is rounded down, by half a second on average.
     const secs = this.#measure(peer, theirMs + 500);
     if (Math.abs(secs) < WARN_SECS) return;
-    const fields = { peer_is_ahead_secs: secs };
+    const fields = { peer_is_ahead_secs: secs, offset: formatOffset(secs * 1000) };
     this.#notices.log('warn', 'clock skew detected between this node and a peer', url, fields);
   }
 

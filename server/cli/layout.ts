@@ -50,7 +50,7 @@ export function messageText(message: string, isTerminal: boolean): string {
 }
 
 /** Longer cells are rare, and shift only the rest of their own row. */
-const WIDEST = 32;
+export const WIDEST = 32;
 
 /** Aligns the rows of a table. The first row is the header. */
 export function columns(rows: readonly (readonly string[])[]): readonly string[] {

@@ -2,7 +2,7 @@
 // Invariant: it contains no secrets, so it is safe to print, log and send.
 
 import type { Config } from './config.ts';
-import { redact } from './secrets.ts';
+import { isSecret, redact } from './secrets.ts';
 import {
   asWritten,
   type Fields,
@@ -15,6 +15,37 @@ import {
 /** A JSON value; settings without a value are left out. */
 export function effectiveConfig(config: Config): Readonly<Record<string, unknown>> {
   return section(config.schema.keys, config as unknown as Fields);
+}
+
+export interface SharedValue {
+  readonly section: string;
+  readonly key: string;
+  readonly values: readonly string[];
+  readonly description: string;
+}
+
+/** The settings that all nodes must share, as a flat list. Secret ones are left out altogether. */
+export function sharedValues(config: Config): readonly SharedValue[] {
+  return flatten(config.schema.keys, effectiveConfig(config), []);
+}
+
+function flatten(keys: SettingTable, table: Fields, path: readonly string[]): SharedValue[] {
+  return Object.entries(keys).flatMap(([key, setting]) => {
+    const value = table[key];
+    if (value === undefined) return [];
+    if (setting.type === 'section') return flatten(setting.keys, value as Fields, [...path, key]);
+    if (isSection(setting)) {
+      return Object.entries(value as Record<string, Fields>).flatMap(([name, each]) => {
+        return flatten(setting.keys, each, [...path, key, String(each['id'] ?? name)]);
+      });
+    }
+    if (setting.scope !== 'cluster' || isSecret(setting)) return [];
+    const values =
+      setting.type === 'text-map'
+        ? Object.entries(value as Fields).map((entry) => entry.join(' = '))
+        : [value].flat().map(String);
+    return [{ section: path.join('.'), key, values, description: setting.doc }];
+  });
 }
 
 function section(keys: SettingTable, fields: Fields): Fields {

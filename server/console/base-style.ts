@@ -38,9 +38,9 @@ pre, .value {
   user-select: all; -webkit-user-select: all;
 }
 pre { overflow-x: auto; }
-.copyable { display: flex; align-items: start; gap: .5rem; }
-.copyable > :first-child { flex: 1; min-width: 0; }
-.copyable > button {
+.snippet { display: flex; align-items: start; gap: .5rem; }
+.snippet > :first-child { flex: 1; min-width: 0; }
+.snippet > button {
   margin-top: .6rem; padding: .7rem 0; width: 4.2rem; border: 1px solid var(--line); border-radius: .5rem;
   background: var(--card); color: var(--accent); font: inherit; font-size: .82rem; font-weight: 600; cursor: pointer;
 }

@@ -196,6 +196,11 @@ suiteInChromium('pages for operators', (test, start) => {
         const isSeen = `document.querySelector('[aria-current]').getBoundingClientRect().right <= innerWidth`;
         await browser.until(isSeen);
       }
+      await browser.goTo(at('/certificates?state=revoked'));
+      assert.match(await text(), 'Filters (1)');
+      assert.not.match(await text(), 'Expires from');
+      await pressOn('[data-fold]');
+      assert.match(await text(), 'Expires from');
       await browser.goTo(at('/cas/default'));
       assert.ok(await browser.run('document.documentElement.scrollWidth <= innerWidth'));
       await browser.goTo(at('/accounts'));

@@ -318,13 +318,15 @@ test('a single node is labelled as such, but not when its status cannot be read'
   assert.match(clusterSummary(undefined).markup, 'status unavailable');
 });
 
-test('the cluster page has the ID and the lag of each node, and says which one is down', () => {
+test('the cluster page has the name and lag of each node, and says what to do if one is down', () => {
   const up = PEER_B;
   const down = {
     ...up,
     node: 'C',
     url: 'http://c',
     reachable: false,
+    version: '1.2.3',
+    lastExchangeMs: 240_000,
     lagEvents: { there: 7, here: 3 },
   };
   const text = (...members: MemberStatus[]): string => {
@@ -332,13 +334,16 @@ test('the cluster page has the ID and the lag of each node, and says which one i
     return markup.replace(/(?:<[^>]*>|\s)+/g, ' ');
   };
   assert.match(text(down, up), 'degraded 2 of 3 nodes reachable');
-  assert.match(text(down, up), 'http://c is unreachable: timeout');
-  assert.match(text(down, up), /a this node ready A b syncing B .* c unreachable C 0 s ago 7 3 /);
+  assert.match(text(down, up), 'gamma at http://c has been unreachable for 4 minutes: timeout');
+  assert.match(
+    text(down, up),
+    /alpha this node a ready .* beta b syncing .* gamma c unreachable Start it.* akamu node remove gamma 1.2.3 4 minutes ago 7 3 /,
+  );
   assert.match(text(up), 'healthy 2 of 2');
   assert.match(text({ ...up, digest: 'different' }), 'degraded 2 of 2');
-  assert.match(text({ ...up, clockSkewSecs: -60 }), /degraded .* by 60 seconds/);
+  assert.match(text({ ...up, clockSkewSecs: -691_199 }), /degraded .* beta is 8 days behind/);
   const overdue = { ...up, digest: 'equal', syncOverdue: true } as const;
-  assert.match(text(overdue), /unconfirmed 1 of 2 .* http:\/\/b may be down.* Not compared/);
+  assert.match(text(overdue), /unconfirmed 1 of 2 .* beta may be down.* Not compared/);
   assert.match(text(overdue, { ...down, syncOverdue: true }), /degraded 1 of 3.* c unreachable/);
 });
 

@@ -41,8 +41,9 @@ export function activeFields(
   return active.map(([name, title]) => searchField(query, name, title));
 }
 
+/** On a phone, all fields but the first fold away behind a button. */
 export function filterForm(...fields: readonly Html[]): Html {
-  return html`<form class="filters">${fields}<button>Search</button></form>`;
+  return html`<form class="filters">${fields}<button>Search</button><button type="button" data-fold aria-expanded="false">Filters</button></form>`;
 }
 
 /** A value with a button that copies it. `what` names it for screen readers. */

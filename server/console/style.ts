@@ -90,6 +90,8 @@ button:disabled { opacity: .6; cursor: progress; }
 .filters .text { flex: 1 1 9rem; max-width: 22rem; }
 .filters input:not([type=checkbox]), .filters select { display: block; width: 100%; margin-top: .15rem; font-size: .875rem; }
 .filters .check { padding-bottom: .4rem; font-size: inherit; color: inherit; white-space: nowrap; }
+[data-fold] { display: none; }
+[data-fold][aria-expanded=true] { background: var(--good-soft); }
 .tabs { display: flex; gap: 0 1.4rem; margin-bottom: 1rem; overflow-x: auto; box-shadow: inset 0 -1px var(--line); }
 .tabs a { padding: .45rem 0; border-bottom: 2px solid transparent; color: var(--soft); white-space: nowrap; outline-offset: -2px; }
 .tabs a[aria-current] { border-color: var(--accent); color: var(--ink); font-weight: 600; }
@@ -140,6 +142,10 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .facts { display: grid; grid-template-columns: 10.5rem minmax(0, 1fr); align-items: baseline; gap: .5rem 1rem; margin: 0; padding: 1rem 1.1rem; }
 .facts dt { font-size: inherit; }
 .facts dd { margin: 0; }
+.settings, .settings summary { border-radius: .5rem; overflow-wrap: anywhere; }
+.settings .facts { grid-template-columns: repeat(2, minmax(0, 1fr)); column-gap: 2rem; padding-top: 0; border: 0; }
+.settings .mono { color: var(--ink); }
+.settings dd { font-weight: 600; }
 [role=alert]:not(:empty), .notice, .stale::before {
   margin: 0 0 1rem; padding: .6rem .9rem; border-radius: .4rem; background: var(--alarm-soft); color: var(--alarm);
   overflow-wrap: break-word;
@@ -226,6 +232,9 @@ const NARROW = `
   .heading > .acts > :not(dialog) { padding-inline: .45rem; }
   .filters label { flex: 1 1 40%; min-width: 0; }
   .filters .text { flex-basis: 65%; max-width: none; }
+  label ~ label ~ [data-fold] { display: inline-flex; }
+  .filters:has([aria-expanded=false]) label { flex-basis: 30%; }
+  .filters:has([aria-expanded=false]) label ~ label { display: none; }
   .cards, .cards tbody { display: block; }
   .cards thead { position: absolute; display: block; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
   .cards tr { display: block; padding: .6rem .9rem; }
@@ -237,7 +246,7 @@ const NARROW = `
   .cards td:first-child { font-weight: 600; }
   .cards td.wrap { flex-wrap: wrap; }
   .cards .detail { font-weight: 400; }
-  .facts { grid-template-columns: minmax(0, 1fr); gap: 0; }
+  .facts, .settings .facts { grid-template-columns: minmax(0, 1fr); gap: 0; }
   .facts dd:not(:last-child) { margin-bottom: .6rem; }
   .entry { margin: 1.5rem auto; }
 }

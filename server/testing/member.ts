@@ -76,6 +76,7 @@ export interface MemberOptions {
 }
 
 const GOSSIP: GossipConfig = {
+  nodeName: undefined,
   peers: [],
   listenAddr: undefined,
   advertiseUrl: undefined,
@@ -178,7 +179,8 @@ export class Member {
       caKeyIds: [...authority.keyIds],
     });
     const eabKeys = new Map(Object.entries(options.eabKeys ?? {}));
-    const policy = { ...buildPolicy(config, authorities, Date.now()), eabKeys };
+    const label = { name, version: '1.2.3' };
+    const policy = { ...buildPolicy(config, authorities, Date.now()), label, eabKeys };
     const metrics = createMetrics(ALL_METRICS, () => ({
       akamu_event_loop_lag_max_seconds: 0,
       process_resident_memory_bytes: 0,

@@ -56,7 +56,8 @@ export const APPLICATION: Application = {
   policyOf,
   inEffect: (policy, machine, options) => {
     const current = withRollover(policy, options, machine.now().wallMs);
-    return supportedPolicy(withFingerprints(current), machine.release);
+    const label = { name: `n${machine.index}`, version: 'simulated' };
+    return supportedPolicy({ ...withFingerprints(current), label }, machine.release);
   },
   withSidecar: withVoteFile,
   reloaded: ({ policy, index }, { keepsLog, ...changes }, options) => {

@@ -1,5 +1,5 @@
 // Checks that once faults have stopped, every node's record says which protocol version it speaks
-// and which shared settings it has. Feature gates and the settings check rely on nothing else.
+// and which shared settings and name it has. Gates and the settings check rely on nothing else.
 // Detects: an announcement that an upgrade, a reload, a restore or a copied disk has left stale.
 // Misses: a stale announcement while faults last.
 
@@ -29,6 +29,9 @@ export function announcements(): Checker {
 }
 
 function isKnownTo({ disk }: NodeView, { id, release, policy }: NodeView): boolean {
-  const { protocol, settings } = readAnnouncement(disk.get('node', id)?.fields['announcement']);
+  const { protocol, settings, label } = readAnnouncement(
+    disk.get('node', id)?.fields['announcement'],
+  );
+  if (!release && label?.name !== policy.label?.name) return false;
   return protocol === (release ? 0 : PROTOCOL) && sameJson(settings, policy.fingerprints ?? {});
 }

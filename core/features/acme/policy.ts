@@ -1,7 +1,7 @@
 // The settings of ACME in the form that the core uses. The shell parses it and applies defaults.
 // Invariant: plain data, replaced as a whole when the configuration is reloaded.
 
-import type { Fingerprints } from '../../gossip/contract.ts';
+import type { Fingerprints, NodeLabel } from '../../gossip/contract.ts';
 import type { AttestationPolicy } from '../../lib/attestation.ts';
 import type { CaPolicy } from '../ca/policy.ts';
 import type { Profile } from '../ca/profile.ts';
@@ -55,4 +55,5 @@ export interface Policy {
   readonly rules?: OrderRules;
   /** The settings that every node of a cluster must share. */
   readonly fingerprints?: Fingerprints;
+  readonly label?: NodeLabel;
 }

@@ -23,6 +23,7 @@ import { done, refusal } from '../../runtime/result.ts';
 import { callsOf } from '../acme/forwarding/forwarding.ts';
 import type { Transaction } from './app.ts';
 import { audit } from './events.ts';
+import { nodeNames } from './names.ts';
 
 /** The error for any cluster command in single-node mode. */
 export const SINGLE_NODE = refusal(
@@ -45,6 +46,8 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
   return done({
     node: membership.self.node,
     url: membership.self.url,
+    version: membership.announcements.own.label?.version ?? null,
+    names: nodeNames(membership),
     incarnation: incarnationOf(state.origin),
     ready: unready === undefined,
     reason: unready ?? null,
@@ -90,6 +93,7 @@ function memberStatus(
     node,
     url: membership.urlOf(node),
     status: 'member',
+    version: membership.announcements.labelOf(node)?.version ?? null,
     protocol: membership.announcements.of(node).protocol,
     /** Null if it has not responded since startup. */
     reachable,
@@ -161,7 +165,7 @@ export function removeNode(
   }
   const known = tx.get('node', node);
   if (known === undefined) {
-    return refusal('not_found', 'node not found', 'check the ID with: akamu cluster status');
+    return refusal('not_found', 'node not found', 'list the nodes with: akamu cluster status');
   }
   if (NODE.read(known, 'status') !== 'removed') {
     tx.put(NODE, node, { status: 'removed' });

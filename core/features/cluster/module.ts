@@ -29,7 +29,10 @@ export const cluster = defineModule<ClusterApp>()({
   jobs: {
     'announce-settings': {
       on: ['background', 'configure'],
-      run: (tx) => void tx.gossip({ kind: 'settings', settings: tx.policy.fingerprints ?? {} }),
+      run: (tx) => {
+        const { fingerprints = {}, label } = tx.policy;
+        tx.gossip({ kind: 'settings', settings: fingerprints, label });
+      },
     },
   },
   membershipChanged: audit,

@@ -12,6 +12,16 @@ import { type Violation, violation } from '../violation.ts';
 const MIN_ROUNDS_PER_LEASE = 2;
 
 export const GOSSIP = {
+  node_name: {
+    type: 'text',
+    scope: 'node',
+    reloadable: true,
+    format: 'node-name',
+    optional: true,
+    example: 'node1',
+    doc: "This node's name in the console, the CLI and notifications. If unset, the short hostname.",
+    breaks: 'Nodes that share a name are shown by address instead.',
+  },
   peers: {
     type: 'texts',
     scope: 'node',

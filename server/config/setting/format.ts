@@ -3,6 +3,7 @@
 // Never here: constraints between settings.
 
 import { isIP } from 'node:net';
+import { NODE_NAME } from '../../../core/gossip/announcements.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { networkText, parseNetwork, withoutHost } from '../../../core/lib/names/ip-network.ts';
 import { trimEnd } from '../../../core/lib/text.ts';
@@ -27,6 +28,7 @@ export type FormatName =
   | 'path'
   | 'key-location'
   | 'operator-name'
+  | 'node-name'
   | 'listen-address'
   | 'base-url'
   | 'peer-url'
@@ -78,6 +80,11 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
   path,
   'key-location': keyLocation,
   'operator-name': plain(64),
+  'node-name': require_(
+    (text) => NODE_NAME.test(text),
+    'is not a node name',
+    'use up to 63 letters, digits, dots, hyphens and underscores, starting with a letter or digit',
+  ),
   'listen-address': listenAddress,
   'base-url': baseUrl,
   'peer-url': peerUrl,

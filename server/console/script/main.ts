@@ -47,6 +47,8 @@ document.addEventListener('click', (event) => {
   const { open, call, copy } = button.dataset;
   if (open !== undefined) renderDialog(open)?.showModal();
   if (button.dataset['close'] !== undefined) closeFrom(button);
+  if (button.dataset['fold'] !== undefined)
+    button.ariaExpanded = String(button.ariaExpanded !== 'true');
   if (call !== undefined) void perform(button, call, {});
   if (copy !== undefined) void copyFrom(button, copy);
 });
@@ -67,6 +69,8 @@ document.addEventListener('input', ({ target }) => {
 });
 
 for (const region of document.querySelectorAll<HTMLElement>('[data-live]')) keepAlive(region);
+for (const button of document.querySelectorAll<HTMLButtonElement>('[data-fold]'))
+  countFilters(button);
 void beginFirst();
 // On a phone, the navigation row is wider than the window.
 document
@@ -178,6 +182,14 @@ async function copyFrom(button: HTMLElement, text: string): Promise<void> {
   setTimeout(() => {
     button.textContent = button.dataset['label'] ?? '';
   }, COPIED_MS);
+}
+
+/** A filter that is folded away still applies, so the button says how many are set. */
+function countFilters(button: HTMLButtonElement): void {
+  const query = new URLSearchParams(location.search);
+  const fields = button.form!.querySelectorAll<HTMLInputElement>('label ~ label [name]');
+  const { length } = [...fields].filter(({ name }) => query.get(name));
+  if (length > 0) button.append(` (${length})`);
 }
 
 function leave({ dataset }: HTMLElement): void {

@@ -162,7 +162,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       'database. Stop the node first: a node that still responds is only removed with --force.',
       'Unless [gossip] discovery is on, also delete its URL from peers on the other nodes.',
     ],
-    argument: { name: 'ID', doc: 'Node ID, as shown by `akamu cluster status`.' },
+    argument: { name: 'ID', doc: 'Node ID, or its name as shown by `akamu cluster status`.' },
     options: [
       ...SERVER_OPTIONS,
       {

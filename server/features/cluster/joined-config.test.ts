@@ -155,6 +155,10 @@ test('every shared setting arrives, as a value or as a file to copy', () => {
   assert.equal(lost, []);
 });
 
+test('the name of a node is not copied', () => {
+  assert.is(joined('[gossip]\nnode_name = "first"').config.gossip!.nodeName, undefined);
+});
+
 test('attestation roots get paths of this host', () => {
   const { config } = joined(
     '[gossip]\n[attestation]\ndevices = ["C02"]\ntpm_roots = ["/a/root.pem", "/b/root.pem"]',

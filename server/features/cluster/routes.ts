@@ -87,12 +87,16 @@ export const CLUSTER_ROUTES = [
     description: 'Remove a node from the cluster permanently.',
     returns: MEMBERSHIP,
     body: {
-      node: { type: 'text', example: 'ID', doc: 'Node ID, as shown by `akamu cluster status`.' },
+      node: {
+        type: 'text',
+        example: 'ID',
+        doc: 'Node ID, as shown by `akamu cluster status --json`.',
+      },
       force: optionalFlag(false, 'Remove the node even if it is still running.'),
     },
     run: async ({ node: side, body: { node, force } }) => {
       if (!NODE_ID.test(node)) {
-        throw new BadRequest('invalid node ID', 'check the ID with: akamu cluster status');
+        throw new BadRequest('invalid node ID', 'check the ID with: akamu cluster status --json');
       }
       if (force !== true && (await isResponding(side, node))) return STILL_RUNNING;
       return side.command({ kind: 'remove', node });

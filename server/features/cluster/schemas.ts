@@ -10,6 +10,7 @@ export type SecretStatus = s.Infer<typeof SECRET_STATUS>;
 const NODE = s.text('Node ID.');
 const NODE_URL = s.text('URL at which other nodes reach the node.');
 const INCARNATION = s.text('Identifies the current run of the node. Changes on restart.');
+const VERSION = s.addedLater(s.nullable(s.text('Akamu version, if the node has announced it.')));
 const PROTOCOL = s.integer('Protocol version that the node has announced, or 0.');
 
 const LAG = s.object('ReplicationLag', 'Replication lag at the last contact, in events.', {
@@ -21,6 +22,7 @@ const PEER = s.object('Peer', 'Another node, as seen from this one.', {
   node: NODE,
   url: NODE_URL,
   status: s.choice(['member'], 'Membership state.'),
+  version: VERSION,
   protocol: s.addedLater(PROTOCOL),
   reachable: s.nullable(s.flag('Null if there has been no contact since this node started.')),
   blocked: s.addedLater(
@@ -68,6 +70,10 @@ export const SETTINGS_DRIFT = s.list(
 export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen from this node.', {
   node: NODE,
   url: NODE_URL,
+  version: VERSION,
+  names: s.addedLater(
+    s.map(s.text('A name that no other node has.'), 'Current and former nodes, by ID.'),
+  ),
   incarnation: INCARNATION,
   ready: s.flag('True if this node is ready to serve clients.'),
   reason: s.nullable(s.text('Why this node is not ready.')),

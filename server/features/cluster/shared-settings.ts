@@ -49,6 +49,7 @@ const HOST_SPECIFIC: ReadonlySet<FormatName> = new Set([
   'path',
   'key-location',
   'peer-url',
+  'node-name',
   'listen-address',
 ]);
 

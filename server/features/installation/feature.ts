@@ -7,4 +7,5 @@ export const installationFeature: Feature = {
   name: 'installation',
   commands: INSTALLATION_COMMANDS,
   routes: async () => (await import('./routes.ts')).CONFIG_ROUTES,
+  pages: async () => (await import('./page.ts')).SETTINGS_PAGES,
 };

@@ -17,7 +17,7 @@ import { type ConfigError, renderErrors } from '../../config/error.ts';
 import { loadConfig } from '../../config/load.ts';
 import { collectWarnings, withoutSettings } from '../../config/warnings.ts';
 import type { Reloaded } from '../../node/live-config.ts';
-import { driftRows } from '../cluster/cli/status.ts';
+import { DRIFT_FIX } from '../cluster/console/health.ts';
 
 type Success = Extract<Reloaded, { ok: true }>;
 
@@ -56,12 +56,20 @@ function refuse(errors: readonly ConfigError[], values: OptionValues, context: C
   return EXIT.failure;
 }
 
-function pageOf({ file, changed, needRestart, settingsDrift }: Success): string {
+function pageOf({ file, changed, needRestart, settingsDrift = [] }: Success): string {
   const now = Object.entries(changed).map(([key, value]) => ['applied', setting(key, value)]);
   const later = needRestart.map((key) => ['needs a restart', key]);
   const nothing = now.length + later.length === 0 ? [['applied', 'no changes']] : [];
-  const rows = [['loaded', file ?? 'the built-in defaults'], ...now, ...later, ...nothing];
-  return `${definitions([...(rows as [string, string][]), ...driftRows(settingsDrift)], 0).join('\n')}\n`;
+  const drift = settingsDrift.map(({ setting: key, nodes }) => {
+    return [
+      'setting differs',
+      `${key} is not the same on ${nodes.map(({ url }) => url).join(', ')}`,
+    ];
+  });
+  const fix = drift.length === 0 ? [] : [['fix', DRIFT_FIX]];
+  const loaded = ['loaded', file ?? 'the built-in defaults'];
+  const rows = [loaded, ...now, ...later, ...nothing, ...drift, ...fix] as [string, string][];
+  return `${definitions(rows, 0).join('\n')}\n`;
 }
 
 function setting(key: string, value: unknown): string {

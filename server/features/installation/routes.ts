@@ -4,7 +4,7 @@ import { done, type Result, refusal } from '../../../core/runtime/result.ts';
 import type { SqliteInfo } from '../../../io/store/store.ts';
 import { route } from '../../api/route.ts';
 import * as s from '../../api/schema.ts';
-import { effectiveConfig } from '../../config/effective.ts';
+import { effectiveConfig, type SharedValue, sharedValues } from '../../config/effective.ts';
 import type { Reloaded } from '../../node/live-config.ts';
 import { SETTINGS_DRIFT } from '../cluster/schemas.ts';
 
@@ -14,8 +14,20 @@ const SQLITE = s.object<SqliteInfo>('Sqlite', 'The SQLite driver. Absent with ot
   skipped: s.texts('Preferred drivers that failed to load, each as `name: reason`.'),
 });
 
+const SHARED_VALUE = s.object<SharedValue>(
+  'SharedSetting',
+  'A setting that all nodes must share.',
+  {
+    section: s.text('Dotted name of its section. Empty at the top level.'),
+    key: s.text('Name of the setting.'),
+    values: s.texts('Its value as text, or the items of a list.'),
+    description: s.text('What the setting does.'),
+  },
+);
+
 const CONFIG = s.object('Config', 'The active configuration.', {
   config: s.map(true, 'All settings, including defaults, named as in the config file.'),
+  shared: s.addedLater(s.list(SHARED_VALUE, 'The shared settings, except secret ones.')),
   sqlite: s.optional(SQLITE),
 });
 
@@ -45,7 +57,11 @@ export const CONFIG_ROUTES = [
     description: 'Get the active configuration, without secrets.',
     returns: CONFIG,
     run: async ({ server: { config, sqlite } }) => {
-      return done({ config: effectiveConfig(config()), ...(sqlite && { sqlite }) });
+      return done({
+        config: effectiveConfig(config()),
+        shared: sharedValues(config()),
+        ...(sqlite && { sqlite }),
+      });
     },
   }),
   route({

@@ -33,7 +33,7 @@ function write(node: number, isRequired: boolean, secret: string): void {
   const text = `listen_addr = "127.0.0.1:0"\nbase_url = "http://localhost"\n[tls]\nenabled = false
 [database]\nurl = "sqlite://${directory}/${node}.db"\n[admin]\nlisten_addr = "127.0.0.1:${ports[node]}"
 [[ca]]\nkey_file = "${directory}/ca/key.pem"\ncert_file = "${directory}/ca/cert.pem"
-[gossip]\ninterval_secs = 1\npeers = ["${urls[1 - node]}"]
+[gossip]\nnode_name = "node${node}"\ninterval_secs = 1\npeers = ["${urls[1 - node]}"]
 [server]\nexternal_account_required = ${isRequired}\n[server.eab_keys]\nfleet = "${secret}"\n`;
   writeFileSync(fileOf(node), text);
 }
@@ -81,7 +81,7 @@ test('reload, status, console and metrics name the setting and the node until bo
     await akamu(1, 'cluster', 'status', '--json'),
   ];
   assert.equal([text.code, json.code], [1, 1]);
-  assert.match(unwrapped(text.out), `server.eab_keys."fleet" is not the same on ${urls[0]}`);
+  assert.match(unwrapped(text.out), 'server.eab_keys."fleet" is not the same on node0');
   const status = JSON.parse(json.out);
   const nodes = [{ node: status.members[0].node, url: urls[0] }];
   assert.equal(status.settingsDrift, [
@@ -89,7 +89,7 @@ test('reload, status, console and metrics name the setting and the node until bo
     { setting: 'server.external_account_required', nodes },
   ]);
   const page = JSON.stringify(clusterPage(status));
-  assert.match(page, `server.external_account_required differs between this node and ${urls[0]}`);
+  assert.match(page, 'server.external_account_required is not the same on node0');
   const metrics = await metricsOf(1);
   assert.match(metrics, METRIC);
   const shown = [reloaded.out, text.out, json.out, page, metrics, ...logs].join();

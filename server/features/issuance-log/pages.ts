@@ -2,6 +2,7 @@
 // entry of a certificate. Invariant: a problem is stated in words. Never here: verifying the log
 // (`akamu log verify` does).
 
+import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { filterForm, searchField } from '../../console/controls.ts';
 import {
   badge,
@@ -25,7 +26,7 @@ export const LOG_PAGES: readonly ConsolePage[] = [
     path: '/log',
     title: 'Issuance log',
     section: 'Security',
-    routes: ['/admin/log'],
+    routes: ['/admin/log', '/admin/gossip/status'],
     render: logPage,
   },
 ];
@@ -33,7 +34,7 @@ export const LOG_PAGES: readonly ConsolePage[] = [
 const REFRESH_SECS = 5;
 const TITLE = 'Issuance log';
 
-function logPage(status: LogStatus | NoLog, viewer: Viewer): Html {
+function logPage(status: LogStatus | NoLog, viewer: Viewer, cluster?: { names: NodeNames }): Html {
   if (!status.isOn && status.fault !== null) {
     return html`${heading(TITLE, { lead: 'The log is paused on this node, and resumes once the problem below is fixed. Certificates are still being issued.' })}
 <p class="notice">${status.fault}</p>`;
@@ -46,7 +47,7 @@ ${empty(html`The issuance log is off. To turn it on, set <code>enabled = true</c
 <div id="live" data-live="${REFRESH_SECS}">
 ${progressOf(status)}
 <h2>Voting nodes</h2>
-${votersOf(status)}
+${votersOf(status, cluster?.names ?? {})}
 <h2>Cosigners</h2>
 ${cosignersOf(status)}
 </div>
@@ -73,13 +74,12 @@ function progressOf({ size, waiting, isCounting, stopped, signed }: LogStatus): 
 ${checkpoint}`;
 }
 
-function votersOf({ voters }: LogStatus): Html {
+function votersOf({ voters }: LogStatus, names: NodeNames): Html {
   const rows = voters.map(({ node, url, votes, reason }) => [
-    url === null ? 'This node' : html`<span title="${url}">${hostOf(url)}</span>`,
-    mono(node),
+    html`<span title="${node}">${names[node] ?? (url === null ? 'This node' : hostOf(url))}</span>`,
     html`${badge(votes ? 'yes' : 'no')} ${reason ?? ''}`,
   ]);
-  return renderTable(['Node', 'Node ID', ['Can vote', 'wrap']], rows);
+  return renderTable(['Node', ['Can vote', 'wrap']], rows);
 }
 
 function cosignersOf({ cosigners, signed }: LogStatus): Html {

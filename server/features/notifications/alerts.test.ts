@@ -37,9 +37,10 @@ test('a member is down since it last answered a call, or else since this node st
   ];
   const node = {
     cluster: { descriptor: { node: 'own' } },
-    command: async () => done({ members }),
+    command: async () => done({ members, names: { gone: 'node3' } }),
   } as unknown as OperatorSide;
   const alerts = await memberAlerts(node, 7000);
+  assert.is(alerts[2]!.title, 'Node node3 is unreachable');
   assert.equal(
     alerts.map(({ id, reading }) => [id, reading]),
     Object.entries({ there: null, restarting: 60_000, gone: 400_000, unseen: 7000 }).map(

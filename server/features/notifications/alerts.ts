@@ -9,6 +9,7 @@ import {
   caWarningDays,
   type Reading,
 } from '../../../core/features/notifications/due.ts';
+import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { formatDate, truncateList } from '../../../io/printable.ts';
 import type { DiskSpace } from '../../host/disk.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -27,6 +28,12 @@ export interface Finding {
 /** A reading, and the notification to send if the core finds it due. */
 export interface Alert extends Finding {
   readonly reading: Reading;
+}
+
+/** An alert's ID has the host, so renaming the node does not repeat it. */
+interface LocalNode {
+  readonly host: string;
+  readonly name: string;
 }
 
 const MAX_VOTERS = 20;
@@ -83,6 +90,12 @@ export function revokedCas(authorities: Authorities, nowMs: number): readonly Al
   }));
 }
 
+/** Empty in single-node mode. */
+export async function fetchNodeNames(node: OperatorSide): Promise<NodeNames> {
+  const answer = node.cluster && (await node.command({ kind: 'status' }));
+  return answer?.ok ? answer.value.names : {};
+}
+
 /** `upMs` stands in for the downtime of a member that this process has never reached. */
 export async function memberAlerts(node: OperatorSide, upMs: number): Promise<readonly Alert[]> {
   const answer = node.cluster && (await node.command({ kind: 'status' }));
@@ -92,16 +105,25 @@ export async function memberAlerts(node: OperatorSide, upMs: number): Promise<re
   );
   return others.map(({ node: id, url, reachable, lastCallMs }) => ({
     id: `member/${id}`,
-    title: `The node at ${url} is unreachable`,
-    lines: ['Check it: akamu cluster status', `If it is permanently gone: akamu node remove ${id}`],
+    title: `Node ${answer.value.names[id]} is unreachable`,
+    // By the time this is read, the name may belong to a replacement, so the command has the ID.
+    lines: [
+      `Its URL is ${url}`,
+      'Check it: akamu cluster status',
+      `If it is permanently gone: akamu node remove ${id}`,
+    ],
     reading: { kind: 'outage', downMs: reachable === true ? null : (lastCallMs ?? upMs) },
   }));
 }
 
 /** `downMs`: how long this node has seen the issuance log stalled; null if it is not. */
-export function stalledLog({ stopped, voters }: LogStatus, downMs: number | null): Alert {
+export function stalledLog(
+  { stopped, voters }: LogStatus,
+  downMs: number | null,
+  names: NodeNames,
+): Alert {
   const absent = voters.filter(({ votes }) => !votes);
-  const reasons = absent.map(({ node, url, reason }) => `${url ?? node}: ${reason}`);
+  const reasons = absent.map(({ node, reason }) => `${names[node] ?? node}: ${reason}`);
   const fix = voters.length === 1 ? 'restore the missing data' : 'bring these nodes back';
   const lines = [
     stopped ?? '',
@@ -114,11 +136,11 @@ export function stalledLog({ stopped, voters }: LogStatus, downMs: number | null
 }
 
 /** Concerns only this node: the others keep the log going. */
-export function pausedLog(name: string, error: string | undefined): Alert {
+export function pausedLog({ host, name }: LocalNode, error: string | undefined): Alert {
   const fix =
     'To fix: give the server read and write access to that path. The log resumes automatically.';
   return {
-    id: `log/${name}`,
+    id: `log/${host}`,
     title: `The issuance log is paused on ${name}`,
     lines: [error ?? '', fix],
     reading: { kind: 'fault', isPresent: error !== undefined },
@@ -126,11 +148,11 @@ export function pausedLog(name: string, error: string | undefined): Alert {
 }
 
 /** Each node reports its own disk, which the others cannot see. */
-export function fullDisk(name: string, { freeBytes, diskBytes }: DiskSpace): Alert {
+export function fullDisk({ host, name }: LocalNode, { freeBytes, diskBytes }: DiskSpace): Alert {
   const freePart = freeBytes / diskBytes;
   const free = `Free space: ${Math.floor(freeBytes / 2 ** 20)} MiB (${Math.floor(100 * freePart)}%)`;
   return {
-    id: `disk/${name}`,
+    id: `disk/${host}`,
     title: `The database disk on ${name} is almost full`,
     lines: [free, 'The node stops serving when the disk is full.'],
     reading: { kind: 'disk', freePart },

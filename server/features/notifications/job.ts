@@ -13,6 +13,7 @@ import {
   expiringCas,
   expiringCertificates,
   type Finding,
+  fetchNodeNames,
   fullDisk,
   memberAlerts,
   pausedLog,
@@ -98,17 +99,20 @@ class NotificationService {
     const answer = node.log && (await node.command({ kind: 'log-status' }));
     if (!answer?.ok) return [];
     this.#stillMs = answer.value.stopped === null ? undefined : (this.#stillMs ?? nowMs);
-    return [stalledLog(answer.value, this.#stillMs === undefined ? null : nowMs - this.#stillMs)];
+    const downMs = this.#stillMs === undefined ? null : nowMs - this.#stillMs;
+    return [stalledLog(answer.value, downMs, await fetchNodeNames(node))];
   }
 
   async notifyForNode(node: OperatorSide): Promise<void> {
     const space = await this.#options.diskSpace();
     const { baseUrl, mtc } = this.#options.config();
     const { cluster, logError } = node;
-    const name = new URL(cluster?.descriptor.url ?? baseUrl).host;
+    const { host } = new URL(cluster?.descriptor.url ?? baseUrl);
+    const names = await fetchNodeNames(node);
+    const local = { host, name: (cluster && names[cluster.descriptor.node]) ?? host };
     const all = [
-      ...(space === undefined ? [] : [fullDisk(name, space)]),
-      ...(mtc.enabled ? [pausedLog(name, logError)] : []),
+      ...(space === undefined ? [] : [fullDisk(local, space)]),
+      ...(mtc.enabled ? [pausedLog(local, logError)] : []),
     ];
     if (all.length === 0) return;
     await this.#deliver(node, all, false);

@@ -71,7 +71,7 @@ test('an unreachable node makes the status fail, and is named', () =>
     await a.kill();
     await until(shows('degraded, 1 of 2'), () => JSON.stringify(seen));
     assert.is(seen?.code, 1);
-    assert.match(seen!.out, `unreachable   ${a.url}\n`);
+    assert.match(seen!.out, new RegExp(`^problem +a at ${a.url} has been unreachable`, 'm'));
   }));
 
 test('an overdue sync or a skewed clock is not healthy, as in the console', () => {
@@ -86,12 +86,12 @@ test('an overdue sync or a skewed clock is not healthy, as in the console', () =
   );
   const rest = { healthy: false, ready: true, reason: null, version: null, directoryUrl: null };
   const text = statusText({ ...rest, cas: [], certificates: null, cluster: all[1]! }, 0);
-  assert.match(text, /^cluster +unconfirmed, 1 of 2 nodes reachable\nunconfirmed +http:\/\/b /m);
+  assert.match(text, /^cluster +unconfirmed, 1 of 2 nodes reachable\nproblem +beta may be down/m);
   assert.match(text, '[gossip] peers');
   const oneWay = { ...PEER_B, digest: 'equal', clockSkewSecs: 0, blocked: 'incoming' } as const;
   const cluster = clusterHealthOf({ ...NODE_A, members: [oneWay] });
   const degraded = statusText({ ...rest, cas: [], certificates: null, cluster }, 0);
-  assert.match(degraded, /^one-way link +http:\/\/b cannot call this node/m);
+  assert.match(degraded, /^problem +beta at http:\/\/b cannot call this node/m);
   assert.not.match(text, /.{81}/);
 });
 

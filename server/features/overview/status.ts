@@ -8,7 +8,8 @@ import { formatDetails } from '../../cli/search-results.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 import { expiryText } from '../ca/cli/show.ts';
 import type { CaDetails } from '../ca/queries.ts';
-import { type Health, healthOf, UNCONFIRMED_FIX } from '../cluster/console/health.ts';
+import { problemRows } from '../cluster/cli/status.ts';
+import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
 
 /** What --json prints. */
@@ -50,6 +51,9 @@ interface ClusterHealth {
   /** A description of each link that works in only one direction. */
   readonly oneWayLinks: readonly string[];
   readonly verdict: Health['verdict'];
+  readonly problems: Health['problems'];
+  /** This node's name. */
+  readonly name?: string;
 }
 
 const SINGLE_NODE: ClusterHealth = {
@@ -60,6 +64,7 @@ const SINGLE_NODE: ClusterHealth = {
   unconfirmed: [],
   oneWayLinks: [],
   verdict: 'healthy',
+  problems: [],
 };
 
 export async function showServerStatus(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -116,7 +121,7 @@ async function fetchCluster(server: AdminServer): Promise<ClusterHealth> {
 }
 
 export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
-  const { verdict, nodes, unconfirmed } = healthOf(status);
+  const { verdict, nodes, unconfirmed, problems } = healthOf(status);
   const down = status.members.filter(({ reachable }) => reachable !== true).map(({ url }) => url);
   return {
     mode: 'cluster',
@@ -128,6 +133,8 @@ export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
       return blocked ? [oneWayText(url, blocked, status.reasons?.[url])] : [];
     }),
     verdict,
+    problems,
+    name: nodes[0]!.name,
   };
 }
 
@@ -135,6 +142,7 @@ export function statusText(status: ServerStatus, nowMs: number): string {
   const { ready, reason, version, directoryUrl, cas, certificates: counts, cluster } = status;
   return formatDetails([
     ['node', ready ? 'ready' : `not ready: ${reason}`],
+    ['name', cluster?.name ?? null],
     ['version', version && `akamu ${version}`],
     ['directory', directoryUrl],
     ...cas.map((ca) => ['CA', caText(ca, nowMs)] as const),
@@ -142,12 +150,7 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['expiring', counts && `${counts.expiring} within 7 days and not renewed`],
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
     ['cluster', cluster && clusterText(cluster)],
-    ...(cluster?.unreachable ?? []).map((url) => ['unreachable', url] as const),
-    ...(cluster?.oneWayLinks ?? []).map((text) => ['one-way link', text] as const),
-    ...(cluster?.unconfirmed ?? []).map((url) => {
-      return ['unconfirmed', `${url} (not checked lately; may be down)`] as const;
-    }),
-    ['fix', cluster?.unconfirmed.length ? UNCONFIRMED_FIX : null],
+    ...problemRows(cluster?.problems ?? []),
   ]);
 }
 
@@ -161,5 +164,5 @@ function caText(ca: CaStatus, nowMs: number): string {
 function clusterText({ mode, verdict, nodes, unreachable, unconfirmed }: ClusterHealth): string {
   if (mode === 'single-node') return 'single-node mode';
   const count = `${nodes - unreachable.length - unconfirmed.length} of ${nodes} nodes reachable`;
-  return `${verdict}, ${count}${verdict === 'degraded' ? '; see akamu cluster status' : ''}`;
+  return `${verdict}, ${count}`;
 }

@@ -2,7 +2,7 @@
 // selection, because the clipboard API is missing on the plain HTTP pages of a new CA.
 
 export const COPY_BUTTONS = `
-for (const text of document.querySelectorAll('.copyable > *')) {
+for (const text of document.querySelectorAll('.snippet > *')) {
   const button = document.createElement('button');
   button.textContent = 'Copy';
   button.ariaLive = 'polite';

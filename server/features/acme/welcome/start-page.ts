@@ -130,9 +130,9 @@ function aboutRoot(config: Config, root: X509Certificate): Html {
   const end = new Date(root.validTo);
   return html`<dl>
 <dt>ACME directory URL</dt>
-<dd class="copyable"><div class="value">${directoryUrl(config)}</div></dd>
+<dd class="snippet"><div class="value">${directoryUrl(config)}</div></dd>
 <dt>Root certificate fingerprint (SHA‑256)</dt>
-<dd class="copyable"><div class="value fingerprint">${breakable(root.fingerprint256)}</div></dd>
+<dd class="snippet"><div class="value fingerprint">${breakable(root.fingerprint256)}</div></dd>
 <dt>Root certificate expires</dt>
 <dd><time datetime="${end.toISOString()}">${dateOf(end)}</time></dd>
 </dl>
@@ -193,7 +193,7 @@ ${steps.map((step) => (typeof step === 'string' ? html`<p>${step}</p>` : copyabl
 
 /** Long lines scroll, so the block must be focusable for keyboard users. */
 function copyable(lines: readonly string[]): Html {
-  return html`<div class="copyable"><pre tabindex="0">${lines.join('\n')}</pre></div>
+  return html`<div class="snippet"><pre tabindex="0">${lines.join('\n')}</pre></div>
 `;
 }
 

@@ -9,7 +9,9 @@ import * as assert from 'uvu/assert';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
+import { loadConfig } from '../../../config/load.ts';
 import { SCHEMA } from '../../../testing/config.ts';
+import { invitationContent } from '../setup/invitation.ts';
 import { type Invitation, openBundle, readBundle, sealBundle } from '../setup/invitation-file.ts';
 import { missingFiles, newConfig } from '../setup/new-node.ts';
 
@@ -84,6 +86,14 @@ test('a single node becomes a cluster of one, and keeps the text of its config f
   assert.match(passphrase, /^(?:\w{5}-){4}\w{5}$/);
   assert.not.match(invited.err, passphrase);
   assert.is(statSync(join(first, 'akamu.invite')).mode & 0o777, 0o600);
+});
+
+test('an invitation does not carry the name of the node', () => {
+  newHost({ 'akamu.toml': `base_url = "https://ca.corp.test"\n[gossip]\nnode_name = "first"\n` });
+  createCas();
+  const loaded = loadConfig(configAt().schema, 'akamu.toml');
+  assert.ok(loaded.ok);
+  assert.not.match(invitationContent(loaded).settings, 'node_name');
 });
 
 test('the new node has the settings and files of the first, but no root key', async () => {

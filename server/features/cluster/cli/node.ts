@@ -7,13 +7,15 @@ import { errorMessage } from '../../../../core/lib/errors.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
-import { printable } from '../../../../io/printable.ts';
+import { printable, quote } from '../../../../io/printable.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { loadConfig } from '../../../config/load.ts';
+import { nodeName } from '../console/health.ts';
+import type { ClusterStatus } from '../schemas.ts';
 
 const DESCRIPTOR_KEY = 'node-key/descriptor';
 
@@ -37,16 +39,15 @@ export async function rotateKey(values: OptionValues, context: Context): Promise
 /** Removes a node from the cluster permanently. */
 export async function removeNode(values: OptionValues, context: Context): Promise<void> {
   const config = await findServer(values, context);
-  const node = textOption(values, 'ID')!;
-  if (!NODE_ID.test(node)) {
-    throw new AdminFailure('invalid node ID; list the nodes with: akamu cluster status');
-  }
+  const status = await callRoute(config, 'GET /admin/gossip/status', {}, 'members');
+  const given = textOption(values, 'ID')!;
+  const node = findNode(status, given);
   const force = values.has('force');
   const { successor } = await callRoute(config, 'POST /admin/gossip/remove', { node, force });
-  context.stderr(`${node} was removed permanently; all nodes will reject it\n`);
+  context.stderr(`${printable(given)} was removed permanently; all nodes will reject it\n`);
   if (successor !== undefined) {
     context.stderr(
-      `node ${printable(successor)} now uses its URL, so there is nothing more to do\n`,
+      `node ${printable(nodeName(status, successor))} now uses its URL, so there is nothing more to do\n`,
     );
     return;
   }
@@ -55,6 +56,14 @@ export async function removeNode(values: OptionValues, context: Context): Promis
     : 'delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on them, and ';
   context.stderr(`next: ${peers}delete the CA files from the removed host\n`);
   context.stderr('if you cannot, that host can join again until you run: akamu cluster rekey\n');
+}
+
+function findNode({ names = {} }: ClusterStatus, nameOrId: string): string {
+  const node = Object.keys(names).find((id) => names[id] === nameOrId) ?? nameOrId;
+  if (NODE_ID.test(node)) return node;
+  throw new AdminFailure(
+    `unknown or ambiguous node ${quote(nameOrId)}; list the nodes with: akamu cluster status`,
+  );
 }
 
 /** Pins a node whose descriptor was obtained out of band. */

@@ -39,6 +39,8 @@ async function statusOf(member: Member): Promise<ClusterStatus> {
 const HEALTHY: ClusterStatus = {
   node: 'a'.repeat(27),
   url: 'http://a:1',
+  version: '1.2.3',
+  names: { ['a'.repeat(27)]: 'node1', ['b'.repeat(27)]: 'node2' },
   incarnation: '1',
   ready: true,
   reason: null,
@@ -79,14 +81,18 @@ test('a cluster is unhealthy if a node is missing, unresponsive, not ready or di
 
 test('a one-way link is a failure, and the page names its direction within 80 columns', () => {
   const cases = [
-    ['outgoing', false, 'this node cannot call http://b:1 (connection refused), but it can call'],
-    ['incoming', true, 'http://b:1 cannot call this node, but this node can call it'],
+    [
+      'outgoing',
+      false,
+      'this node cannot call node2 at http://b:1 (connection refused), but it can call',
+    ],
+    ['incoming', true, 'node2 at http://b:1 cannot call this node, but this node can call it'],
   ] as const;
   for (const [blocked, reachable, text] of cases) {
     const members = [{ ...HEALTHY.members[0]!, blocked, reachable }];
     const reasons = reachable ? {} : { 'http://b:1': 'connection refused' };
     const page = statusPage({ ...HEALTHY, members, reasons }, painter(false));
-    assert.match(page.replace(/\s+/g, ' '), `one-way link ${text}`);
+    assert.match(page.replace(/\s+/g, ' '), `problem ${text}`);
     assert.not.match(page, 'unreachable');
     assert.ok(page.split('\n').every((line) => line.length <= 80));
     assert.not.ok(isHealthy({ ...HEALTHY, members, reasons }));
@@ -97,36 +103,44 @@ test('a closed feature gate names the node that it waits for, and is not a failu
   const member = { ...HEALTHY.members[0]!, protocol: 0 };
   const gate = { feature: 'settings-check', enabled: false, waitsFor: [member.node] } as const;
   const status = { ...HEALTHY, protocol: 1, members: [member], features: [gate] };
-  const line = `settings-check waits for node ${member.node} at http://b:1 to be upgraded`;
+  const line = 'settings-check waits for node2 to be upgraded';
   assert.match(statusPage(status, painter(false)).replace(/\s+/g, ' '), line);
   assert.ok(isHealthy(status));
 });
 
-test('the page has a line for each node, and says what is missing', () => {
+test('the page leads with what is wrong, and has a line for each node', () => {
   assert.is(
     statusPage(
       { ...HEALTHY, ready: false, reason: 'starting', strangers: ['http://c:1'] },
       painter(false),
     ),
-    `this node      ${'a'.repeat(27)} at http://a:1
-ready          no: starting
-incarnation    1, 7 events
-in progress    0 leases, 0 requests waiting for a peer
-never reached  http://c:1
+    `problem  this node is not ready: starting
+problem  http://c:1 has not been reached yet
+fix      start that node, or correct [gossip] peers and run:
+         akamu reload
+problem  the clock of node2 is 12 seconds ahead
+fix      check time synchronization (NTP) on that node and on this one
 
-NODE                         URL
-  REACHABLE  LAST SYNC  LAG OUT  LAG IN  CLOCK SKEW  DIGEST
-${'b'.repeat(27)}  http://b:1
-  yes        3 s ago    2        0       +12 s       equal
+2 of 3 nodes reachable
+
+NODE   STATUS          VERSION  LAST SYNC      LAG OUT  LAG IN
+node1  not ready       1.2.3    (this node)    -        -
+node2  clock skew      -        3 seconds ago  2        0
+c:1    no contact yet  -        -              -        -
+
+this node    ${'a'.repeat(27)} at http://a:1
+incarnation  1, 7 events
+in progress  0 leases, 0 requests waiting for a peer
 `,
   );
-  assert.match(statusPage({ ...HEALTHY, members: [] }, painter(false)), /no other nodes\n$/);
+  assert.match(statusPage({ ...HEALTHY, members: [] }, painter(false)), /^1 of 1 node reachable\n/);
 });
 
 test('many nodes with long names fit into 80 columns', () => {
   const members = Array.from({ length: 32 }, (_, index) => ({
     ...HEALTHY.members[0]!,
-    node: 'w'.repeat(27),
+    node: String(index),
+    version: '10.20.30-beta.1+build.5',
     url: `https://node-${index}.ca.internal.example.com:8081`,
     lastExchangeMs: 86_400_000,
     lagEvents: { there: 1_000_000, here: 1_000_000 },
@@ -134,8 +148,9 @@ test('many nodes with long names fit into 80 columns', () => {
     clockSkewSecs: -86_400,
   }));
   const reason = 'it waits for all that an established peer has, and that is a great deal';
-  const page = statusPage({ ...HEALTHY, members, ready: false, reason }, painter(false));
-  assert.is(page.split('\n').length, 5 + 2 * 33 + 2);
+  const names = Object.fromEntries(members.map(({ node }) => [node, node.padStart(63, 'w')]));
+  const page = statusPage({ ...HEALTHY, names, members, ready: false, reason }, painter(false));
+  assert.is(page.match(/^w+…w+\d+ +data differs .* 1 day ago +1000000 +1000000$/gm)?.length, 32);
   assert.equal(
     page.split('\n').filter((line) => line.length > 80),
     [],
@@ -156,7 +171,7 @@ test('a cluster is watched while a node joins it, and while one is removed', asy
       async () => isHealthy(await statusOf(b)),
       () => `it never got well:\n${b.lines.join('\n')}`,
     );
-    const peerRow = new RegExp(`\n${a.node} +${a.url}\n +yes .* [-+]?[01] s +(equal|unknown)\n`);
+    const peerRow = /^a +(in sync|syncing) +1\.2\.3 /m;
     let shown!: CommandRun;
     // A delayed response looks like clock skew until the next one arrives.
     await until(
@@ -167,20 +182,20 @@ test('a cluster is watched while a node joins it, and while one is removed', asy
       () => shown.out,
     );
     assert.is(shown.code, 0);
-    assert.match(shown.out, new RegExp(`^this node +${b.node} at ${b.url}\n`));
+    assert.match(shown.out, new RegExp(`^this node +${b.node} at ${b.url}\n`, 'm'));
 
     let pages = 0;
     const watched = await akamu(b.port, ['cluster', 'status', '--watch'], () => {
       if (++pages === 2) throw new Error('enough');
     });
     assert.match(watched.err, 'enough');
-    assert.is(watched.out.split('this node').length, 3);
+    assert.is(watched.out.split('(this node)').length, 3);
 
     assert.match((await akamu(b.port, ['node', 'remove', b.node])).err, 'cannot remove itself');
     for (const id of ['node2', 'http://b']) {
       const { code, err } = await akamu(b.port, ['node', 'remove', id]);
       assert.is(code, 1);
-      assert.match(err, /^akamu node remove: invalid node ID; .*akamu cluster status\n$/);
+      assert.match(err, /^akamu node remove: unknown or ambiguous node .*akamu cluster status\n$/);
     }
     for (const id of ['x'.repeat(27)]) {
       const unknown = await akamu(b.port, ['node', 'remove', id]);
@@ -195,7 +210,7 @@ test('a cluster is watched while a node joins it, and while one is removed', asy
     assert.is(refused.code, 1);
     assert.match(refused.err, 'still running; stop it first, or use --force');
     assert.equal((await statusOf(b)).removed, []);
-    const removed = await akamu(b.port, ['node', 'remove', a.node, '--force']);
+    const removed = await akamu(b.port, ['node', 'remove', 'a', '--force']);
     assert.is(removed.code, 0, removed.err);
     assert.equal((await statusOf(b)).removed, [a.node]);
   } finally {

@@ -3,23 +3,26 @@
 // Never here: the cluster's rules (core/features/cluster/commands.ts defines the response).
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Drift } from '../../../../core/gossip/settings-drift.ts';
-import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
+import { elide } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
-import { columns, definitions, type Paint, painter } from '../../../cli/layout.ts';
+import { columns, definitions, type Paint, painter, WIDEST, WIDTH } from '../../../cli/layout.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
-import { DRIFT_FIX } from '../console/health.ts';
+import {
+  healthOf,
+  lastSyncText,
+  type NodeState,
+  nodeName,
+  type Problem,
+  reachableText,
+} from '../console/health.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 
 type Row = readonly [name: string, text: string];
 
 const WATCH_MS = 2_000;
-const REACHABLE = new Map<boolean | null, string>([
-  [true, 'yes'],
-  [false, 'no'],
-  [null, 'not yet'],
-]);
+const TITLES = ['STATUS', 'VERSION', 'LAST SYNC', 'LAG OUT', 'LAG IN'];
+const VERSION_WIDTH = 12;
 
 export async function showStatus(values: OptionValues, context: Context): Promise<ExitCode> {
   const config = await findServer(values, context);
@@ -63,79 +66,72 @@ function isFine({ reachable, blocked, digest }: MemberStatus): boolean {
   return reachable === true && !blocked && digest !== 'different';
 }
 
-/** The status as text: each node's id and URL, with its state below. */
+/** The status as text: the problems, one line for each node, and then the details. */
 export function statusPage(status: ClusterStatus, paint: Paint): string {
-  const { node, url, incarnation, ready, reason, position, leases, redemptions } = status;
-  const { reasons = {}, strangers } = status;
-  const withReason = (at: string): string => (at in reasons ? `${at}: ${reasons[at]}` : at);
-  const { members } = status;
-  const others = Object.keys(reasons).filter((at) => {
-    return !strangers.includes(at) && !members.some(({ url, blocked }) => url === at && blocked);
-  });
-  const head = definitions(
-    [
-      ['this node', `${node} at ${url}`],
-      ['ready', ready ? 'yes' : `no: ${reason ?? 'no reason given'}`],
-      ['incarnation', `${incarnation}, ${position} events`],
-      ['in progress', `${leases} leases, ${redemptions} requests waiting for a peer`],
-      ...status.strangers.map((peerUrl) => ['never reached', withReason(peerUrl)] as const),
-      ...others.map((member) => ['unreachable', withReason(member)] as const),
-      ...oneWayRows(status),
-      ...Object.entries(status.replaced ?? {}).map(
-        ([id, by]) => ['replaced', `${id} by ${by}`] as const,
-      ),
-      ...status.removed.map((id) => ['removed', id] as const),
-      ...protocolRows(status),
-      ...driftRows(status.settingsDrift),
-    ],
-    0,
-  );
-  const names = columns([['NODE', 'URL'], ...members.map((member) => [member.node, member.url])]);
-  const memberLines = columns([TITLES, ...members.map(memberRow)]).map((line, index) => {
-    const member = members[index - 1];
-    return `  ${member === undefined || isFine(member) ? line : paint('trouble', line)}`;
-  });
-  const table = names.flatMap((line, index) => [line, memberLines[index]!]);
-  return `${[...head, '', ...(members.length === 0 ? ['no other nodes'] : table)].join('\n')}\n`;
+  const health = healthOf(status);
+  const blocks = [
+    definitions(problemRows(health.problems), 0),
+    [reachableText(health)],
+    nodeTable(health.nodes, paint),
+    definitions(detailRows(status), 0),
+  ];
+  return blocks
+    .filter((lines) => lines.length > 0)
+    .map((lines) => `${lines.join('\n')}\n`)
+    .join('\n');
 }
 
-function oneWayRows({ members, reasons = {} }: ClusterStatus): readonly Row[] {
-  const rows = members.flatMap(({ url, blocked }): Row[] => {
-    return blocked ? [['one-way link', oneWayText(url, blocked, reasons[url])]] : [];
+/** A command gets a row of its own, so that it can be copied. */
+export function problemRows(problems: readonly Problem[]): readonly Row[] {
+  return problems.flatMap(({ text, fix = '', command = '' }) => {
+    const rows: Row[] = [
+      ['problem', text],
+      ['fix', fix],
+      ['', command],
+    ];
+    return rows.filter(([, value]) => value !== '');
   });
-  return rows.length === 0 ? [] : [...rows, ['fix', ONE_WAY_FIX]];
 }
 
-function protocolRows({ protocol, features = [], members }: ClusterStatus): readonly Row[] {
+function nodeTable(nodes: readonly NodeState[], paint: Paint): readonly string[] {
+  const rows = nodes.map(({ text, version, member }, at) => {
+    const { there = '-', here = '-' } = member?.lagEvents ?? {};
+    const sync = member ? lastSyncText(member) : at === 0 ? '(this node)' : '-';
+    return [text, elide(version ?? '-', VERSION_WIDTH), sync, String(there), String(here)];
+  });
+  const used = Math.max(...columns([TITLES, ...rows]).map((line) => line.length + 2));
+  const named = nodes.map(({ name }, at) => [
+    elide(name, Math.min(WIDEST, WIDTH - used)),
+    ...rows[at]!,
+  ]);
+  return columns([['NODE', ...TITLES], ...named]).map((line, at) => {
+    return nodes[at - 1]?.tone === 'bad' ? paint('trouble', line) : line;
+  });
+}
+
+function detailRows(status: ClusterStatus): readonly Row[] {
+  const { node, url, incarnation, position, leases, redemptions, replaced = {} } = status;
+  const name = (id: string): string => nodeName(status, id);
+  return [
+    ['this node', `${node} at ${url}`],
+    ['incarnation', `${incarnation}, ${position} events`],
+    ['in progress', `${leases} leases, ${redemptions} requests waiting for a peer`],
+    ...Object.entries(replaced).map(([id, by]): Row => ['replaced', `${name(id)} by ${name(by)}`]),
+    ...status.removed.map((id): Row => ['removed', name(id)]),
+    ...protocolRows(status),
+  ];
+}
+
+function protocolRows(status: ClusterStatus): readonly Row[] {
+  const { protocol, features = [], members } = status;
   const waiting = features.flatMap(({ feature, waitsFor }) => {
-    return waitsFor.map((name): Row => {
-      const member = members.find(({ node }) => node === name);
+    return waitsFor.map((peer): Row => {
+      const member = members.find(({ node }) => node === peer);
       const what = member
-        ? `node ${name} at ${member.url} to be upgraded (protocol ${member.protocol})`
-        : `first contact with ${name}`;
+        ? `${nodeName(status, peer)} to be upgraded (protocol ${member.protocol})`
+        : `first contact with ${peer}`;
       return ['feature gate', `${feature} waits for ${what}`];
     });
   });
   return protocol === undefined ? [] : [['protocol', String(protocol)], ...waiting];
-}
-
-/** `akamu reload` prints these too. */
-export function driftRows(drift: readonly Drift[] = []): readonly Row[] {
-  const rows = drift.map(({ setting, nodes }): Row => {
-    return [
-      'setting differs',
-      `${setting} is not the same on ${nodes.map(({ url }) => url).join(', ')}`,
-    ];
-  });
-  return rows.length === 0 ? [] : [...rows, ['fix', DRIFT_FIX]];
-}
-
-const TITLES = ['REACHABLE', 'LAST SYNC', 'LAG OUT', 'LAG IN', 'CLOCK SKEW', 'DIGEST'] as const;
-
-function memberRow(member: MemberStatus): readonly string[] {
-  const { reachable, lastExchangeMs, lagEvents, digest, clockSkewSecs } = member;
-  const clock = clockSkewSecs === null ? '-' : `${clockSkewSecs > 0 ? '+' : ''}${clockSkewSecs} s`;
-  const lastContact = lastExchangeMs === null ? '-' : `${Math.round(lastExchangeMs / 1000)} s ago`;
-  const lag = [lagEvents?.there ?? '-', lagEvents?.here ?? '-'].map(String);
-  return [REACHABLE.get(reachable) ?? '?', lastContact, ...lag, clock, digest];
 }

@@ -1,17 +1,31 @@
 // Judges the cluster from this node's status: the state of each node, and the problems in words.
 // Invariant: the cluster counts as healthy only if there is no problem to report. The console and
-// `akamu status` both use this verdict.
+// the CLI report the same problems.
 // Never here: the cluster's rules (core/features/cluster/commands.ts says what the answer holds).
 
-import type { Drift } from '../../../../core/gossip/settings-drift.ts';
-import { oneWayText } from '../../../../io/peer/one-way-links.ts';
-import { pluralize, type Tone } from '../../../console/format.ts';
+import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
+import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
+import { shellWord } from '../../../../io/printable.ts';
+import { hostOf, type Tone } from '../../../console/format.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 
-export interface NodeState {
-  readonly url: string;
+export interface Problem {
+  readonly text: string;
+  readonly fix?: string;
+  /** Completes the fix. */
+  readonly command?: string;
+}
+
+interface Condition {
   readonly text: string;
   readonly tone: Tone;
+  readonly problem?: Problem;
+}
+
+export interface NodeState extends Condition {
+  readonly name: string;
+  readonly url: string;
+  readonly version?: string | null | undefined;
   /** Missing for this node, and for a peer that it has not reached yet. */
   readonly member?: MemberStatus;
 }
@@ -24,11 +38,8 @@ export interface Health {
   readonly nodes: readonly NodeState[];
   /** URLs of the members that were reachable at their last sync, which is overdue. */
   readonly unconfirmed: readonly string[];
-  readonly problems: readonly string[];
+  readonly problems: readonly Problem[];
 }
-
-export const UNCONFIRMED_FIX =
-  "list the other nodes in this node's [gossip] peers, then run akamu reload";
 
 export const DRIFT_FIX =
   'use the same value on every node, then reload or restart the changed nodes';
@@ -36,66 +47,132 @@ export const DRIFT_FIX =
 const MAX_SKEW_SECS = 5;
 
 export function healthOf(status: ClusterStatus): Health {
-  const { url, ready, members, strangers, settingsDrift: drift = [] } = status;
+  const { members, strangers } = status;
   const answered = members.filter(({ reachable }) => reachable === true);
-  const unconfirmed = answered.filter(({ syncOverdue }) => syncOverdue).map((each) => each.url);
-  const problems = [...listProblems(status), ...drift.map(driftText)];
-  const drifted = new Set(drift.flatMap(({ nodes }) => nodes.map(({ node }) => node)));
-  const warnings = unconfirmed.map((peer) => {
-    return `${peer} may be down: this node has not checked it lately. To fix this, ${UNCONFIRMED_FIX}.`;
+  const unconfirmed = answered.filter(({ syncOverdue }) => syncOverdue).map(({ url }) => url);
+  const peers = members.map((member): NodeState => {
+    const { node, url, version } = member;
+    return { name: nodeName(status, node), url, version, member, ...judgeMember(status, member) };
   });
+  const nodes = [
+    ownState(status),
+    ...peers.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
+    ...strangers.map((url) => unknownPeerState(status, url)),
+  ];
+  const others = setupProblems(status);
+  const isDegraded = others.length > 0 || nodes.some(({ tone }) => tone === 'bad');
   return {
-    verdict: problems.length > 0 ? 'degraded' : warnings.length > 0 ? 'unconfirmed' : 'healthy',
+    verdict: isDegraded ? 'degraded' : unconfirmed.length > 0 ? 'unconfirmed' : 'healthy',
     reachable: 1 + answered.length - unconfirmed.length,
-    nodes: [
-      ready ? { url, text: 'ready', tone: 'good' } : { url, text: 'not ready', tone: 'bad' },
-      ...members
-        .toSorted((a, b) => a.url.localeCompare(b.url, 'en', { numeric: true }))
-        .map((member) => ({ ...stateOf(member, drifted.has(member.node)), member })),
-      ...strangers.map((peer): NodeState => ({ url: peer, text: 'no contact yet', tone: 'bad' })),
-    ],
+    nodes,
     unconfirmed,
-    problems: [...problems, ...warnings],
+    problems: [...nodes.flatMap(({ problem }) => problem ?? []), ...others],
   };
 }
 
-function stateOf(member: MemberStatus, hasDrift: boolean): NodeState {
-  const { url, reachable, syncOverdue, digest, lagEvents, clockSkewSecs } = member;
-  if (member.blocked) return { url, text: 'one-way link', tone: 'bad' };
-  if (reachable === null) return { url, text: 'no contact yet', tone: 'bad' };
-  if (!reachable) return { url, text: 'unreachable', tone: 'bad' };
-  if (digest === 'different') return { url, text: 'data differs', tone: 'bad' };
-  if (hasDrift) return { url, text: 'settings differ', tone: 'bad' };
-  if (syncOverdue) return { url, text: 'unconfirmed', tone: 'warn' };
-  if (isSkewed(clockSkewSecs)) return { url, text: 'clock skew', tone: 'warn' };
-  const isInSync = lagEvents !== null && lagEvents.there + lagEvents.here === 0;
-  return { url, text: isInSync ? 'in sync' : 'syncing', tone: 'good' };
+/** A server of an earlier release sends no names. */
+export function nodeName({ names }: ClusterStatus, node: string): string {
+  return names?.[node] ?? node;
 }
 
-function listProblems(status: ClusterStatus): readonly string[] {
-  const { url: own, ready, reason, members, strangers } = status;
-  const reasons = new Map(Object.entries(status.reasons ?? {}));
-  const because = (url: string): string => (reasons.has(url) ? `: ${reasons.get(url)}` : '');
+export function reachableText({ reachable, nodes }: Health): string {
+  return `${reachable} of ${pluralize(nodes.length, 'node')} reachable`;
+}
+
+export function lastSyncText({ lastExchangeMs }: MemberStatus): string {
+  if (lastExchangeMs === null) return 'not yet';
+  return lastExchangeMs < 1000 ? 'just now' : `${formatDuration(lastExchangeMs)} ago`;
+}
+
+export function skewText(secs: number): string {
+  return secs === 0 ? 'in sync' : `${formatOffset(secs * 1000)} ${secs > 0 ? 'ahead' : 'behind'}`;
+}
+
+function ownState(status: ClusterStatus): NodeState {
+  const { node, url, version, ready, reason } = status;
+  const self = { name: nodeName(status, node), url, version };
+  if (ready) return { ...self, text: 'ready', tone: 'good' };
+  const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
+  return { ...self, text: 'not ready', tone: 'bad', problem: { text } };
+}
+
+function unknownPeerState(status: ClusterStatus, url: string): NodeState {
+  const problem = {
+    text: `${url} has not been reached yet${because(status, url)}`,
+    fix: 'start that node, or correct [gossip] peers and run:',
+    command: 'akamu reload',
+  };
+  return { name: hostOf(url), url, text: 'no contact yet', tone: 'bad', problem };
+}
+
+function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
+  const { node, url, blocked, reachable, lagEvents } = member;
+  const name = nodeName(status, node);
+  if (blocked) {
+    const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
+    return { text: 'one-way link', tone: 'bad', problem: { text, fix: ONE_WAY_FIX } };
+  }
+  if (reachable !== true) {
+    const text = reachable === null ? 'no contact yet' : 'unreachable';
+    return { text, tone: 'bad', problem: outage(status, member) };
+  }
+  if (member.digest === 'different') {
+    const text = `${name} has the same events, but different data`;
+    return { text: 'data differs', tone: 'bad', problem: { text } };
+  }
+  if (status.settingsDrift?.some(({ nodes }) => nodes.some((each) => each.node === node)))
+    return { text: 'settings differ', tone: 'bad' };
+  if (member.syncOverdue) {
+    const problem = {
+      text: `${name} may be down: this node has not checked it lately`,
+      fix: "list the other nodes in this node's [gossip] peers, then run:",
+      command: 'akamu reload',
+    };
+    return { text: 'unconfirmed', tone: 'warn', problem };
+  }
+  if (isSkewed(member)) return { text: 'clock skew', tone: 'warn' };
+  const isInSync = lagEvents !== null && lagEvents.there + lagEvents.here === 0;
+  return { text: isInSync ? 'in sync' : 'syncing', tone: 'good' };
+}
+
+function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStatus): Problem {
+  const name = nodeName(status, node);
+  const state =
+    lastExchangeMs === null
+      ? 'is unreachable'
+      : `has been unreachable for ${formatDuration(lastExchangeMs)}`;
+  return {
+    text: `${withUrl(name, url)} ${state}${because(status, url)}`,
+    fix: 'start it, or check the network. If it is permanently gone, run:',
+    command: `akamu node remove ${shellWord(name)}`,
+  };
+}
+
+/** The problems that a node can have on top of its condition: its URL, clock and settings. */
+function setupProblems(status: ClusterStatus): readonly Problem[] {
+  const { url, members, settingsDrift = [] } = status;
+  const urlError = because(status, url);
   return [
-    ...(ready ? [] : [`This node is not ready${reason === null ? '' : `: ${reason}`}`]),
-    ...(reasons.has(own) ? [`This node's URL ${own} does not work${because(own)}`] : []),
-    ...strangers.map((url) => `${url} has not been reached yet${because(url)}`),
-    ...members.flatMap(({ url, reachable, blocked, digest, clockSkewSecs }) => {
-      if (blocked) return [`One-way link: ${oneWayText(url, blocked, reasons.get(url))}`];
-      if (reachable !== true) return [`${url} is unreachable${because(url)}`];
-      if (digest === 'different') return [`${url} has the same events, but different data`];
-      if (!isSkewed(clockSkewSecs)) return [];
-      const skew = pluralize(Math.abs(clockSkewSecs ?? 0), 'second');
-      return [`The clock of ${url} differs from this node's by ${skew}`];
+    ...(urlError === '' ? [] : [{ text: `this node's URL ${url} does not work${urlError}` }]),
+    ...members.filter(isSkewed).map(({ node, clockSkewSecs }) => ({
+      text: `the clock of ${nodeName(status, node)} is ${skewText(clockSkewSecs!)}`,
+      fix: 'check time synchronization (NTP) on that node and on this one',
+    })),
+    ...settingsDrift.map(({ setting, nodes }) => {
+      const names = nodes.map(({ node }) => nodeName(status, node)).join(', ');
+      return { text: `${setting} is not the same on ${names}`, fix: DRIFT_FIX };
     }),
   ];
 }
 
-function driftText({ setting, nodes }: Drift): string {
-  const urls = nodes.map(({ url }) => url).join(', ');
-  return `The setting ${setting} differs between this node and ${urls}. To fix this, ${DRIFT_FIX}.`;
+function withUrl(name: string, url: string): string {
+  return name === hostOf(url) ? url : `${name} at ${url}`;
 }
 
-function isSkewed(secs: number | null): boolean {
-  return Math.abs(secs ?? 0) > MAX_SKEW_SECS;
+function because({ reasons }: ClusterStatus, url: string): string {
+  return reasons?.[url] === undefined ? '' : `: ${reasons[url]}`;
+}
+
+function isSkewed({ clockSkewSecs }: MemberStatus): boolean {
+  return Math.abs(clockSkewSecs ?? 0) > MAX_SKEW_SECS;
 }

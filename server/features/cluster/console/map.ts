@@ -1,11 +1,13 @@
 // A map of this node's links to its peers.
 // Invariant: a broken link differs in its label and its dashes, not in color alone.
 
+import { elide } from '../../../../io/printable.ts';
 import { type Html, html } from '../../../console/html.ts';
 import type { NodeState } from './health.ts';
 
 /** A larger cluster has only its table. */
 const MAX_PEERS = 16;
+const NAME_WIDTH = 22;
 /** x is in percent and y in pixels, so that text keeps its size. */
 const CENTER = { x: 50, y: 136, flatY: 20 } as const;
 const RADIUS = { x: 36, y: 110 } as const;
@@ -31,16 +33,8 @@ ${nodeAt({ ...self, text: 'this node' }, centerX, centerY, 'self')}
 </svg></div>`;
 }
 
-function nodeAt({ url, text }: NodeState, x: number, y: number, variant: string): Html {
+function nodeAt({ name, url, text }: NodeState, x: number, y: number, variant: string): Html {
   return html`<g><title>${url}: ${text}</title><circle class="node ${variant}" cx="${x}%" cy="${y}" r="10"/>
-<text class="name" x="${x}%" y="${y + 28}">${labelOf(url)}</text>
+<text class="name" x="${x}%" y="${y + 28}">${elide(name, NAME_WIDTH)}</text>
 <text x="${x}%" y="${y + 44}">${text}</text></g>`;
-}
-
-/** The first label of the host name; an address keeps its port, since nodes may share it. */
-function labelOf(url: string): string {
-  const { hostname = url, host = url } = URL.canParse(url) ? new URL(url) : {};
-  const isAddress = /^[\d.]+$|^\[|^localhost$/.test(hostname);
-  const label = isAddress ? host : hostname.split('.', 1)[0]!;
-  return label.length > 22 ? `${label.slice(0, 21)}…` : label;
 }

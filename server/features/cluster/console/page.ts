@@ -1,7 +1,7 @@
 // The cluster page, and its summary for the overview.
 // Invariant: a status that could not be read is never shown as healthy, or as single-node mode.
 
-import { badge, hostOf, mono, number, pluralize } from '../../../console/format.ts';
+import { badge, capitalized, hostOf, number, pluralize } from '../../../console/format.ts';
 import { heading } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import type { ConsolePage } from '../../../console/page.ts';
@@ -14,7 +14,15 @@ import {
   renderTable,
 } from '../../../console/tables.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
-import { type Health, healthOf } from './health.ts';
+import {
+  type Health,
+  healthOf,
+  lastSyncText,
+  nodeName,
+  type Problem,
+  reachableText,
+  skewText,
+} from './health.ts';
 import { clusterMap } from './map.ts';
 
 export const CLUSTER_PAGES: readonly ConsolePage[] = [
@@ -32,9 +40,9 @@ const REFRESH_SECS = 5;
 /** The overview leaves the rest to the cluster page. */
 const MAX_SUMMARIZED = 3;
 const COLUMNS: readonly Column[] = [
-  ['Node', 'wide'],
-  'Status',
-  'Node ID',
+  'Node',
+  ['Status', 'wrap'],
+  'Version',
   'Last sync',
   ['Lag out', 'end'],
   ['Lag in', 'end'],
@@ -54,16 +62,20 @@ export function clusterPage(status: ClusterStatus | null): Html {
 ${empty(html`This node runs in single-node mode. For high availability, add a <code>[gossip]</code> section to its config file, then run <code>akamu cluster join</code> on another machine.`)}`;
   }
   const health = healthOf(status);
-  const rows = health.nodes.map(({ url, text, tone, member }, at): Cell[] => {
-    const host = html`<span title="${url}">${hostOf(url)}</span>`;
-    if (member !== undefined) return [host, badge(text, tone), ...cellsOf(member)];
-    const name = at === 0 ? html`${host} <span class="note">this node</span>` : host;
-    return [name, badge(text, tone), at === 0 ? mono(status.node) : '', '', '', '', '', ''];
+  const rows = health.nodes.map(({ name, url, version, text, tone, problem, member }, at) => [
+    html`<b title="${at === 0 ? status.node : member?.node}">${name}</b> <span class="note">${at === 0 ? 'this node' : ''}</span><span class="detail">${name === hostOf(url) ? '' : hostOf(url)}</span>`,
+    html`${badge(text, tone)}${problem && renderFix(problem)}`,
+    version ?? '–',
+    ...(member === undefined ? ['', '', '', '', ''] : cellsOf(member)),
+  ]);
+  const problems = health.problems.map((each) => {
+    const hasRow = health.nodes.some(({ problem }) => problem === each);
+    return hasRow ? { text: each.text } : each;
   });
-  const removed = status.removed.map((id) => html`<li>${mono(id)}</li>`);
+  const removed = status.removed.map((id) => html`<li title="${id}">${nodeName(status, id)}</li>`);
   return html`<div id="live" data-live="${REFRESH_SECS}">
 ${heading(html`Cluster ${verdictOf(health)}`, { lead: `${reachableText(health)}, as seen from this node.` })}
-${problemList(health.problems)}
+${problemList(problems)}
 ${renderTable(COLUMNS, rows)}
 ${clusterMap(health.nodes)}
 ${removed.length === 0 ? undefined : html`<h2>Removed nodes</h2><ul class="card plain">${removed}</ul>`}
@@ -74,7 +86,7 @@ ${renderDetails([
     'Lag in',
     'Replication lag from the peer: the number of its events that this node has not received yet.',
   ],
-  ['Clock', "How far the peer's clock is ahead of this node's."],
+  ['Clock', "The peer's clock, compared with this node's."],
   [
     'Data',
     'Whether the checksums of the two databases match. They are compared when there is no lag.',
@@ -96,8 +108,8 @@ export function clusterSummary(status: ClusterStatus | null | undefined): Html {
   const shown = problems.slice(0, MAX_SUMMARIZED);
   return html`<section class="card health">
 <h2>${link} ${verdictOf(health)} <span class="note">${reachableText(health)}</span></h2>
-<ul class="nodes">${nodes.map(({ url, text, tone }) => html`<li><i class="${tone}"></i>${hostOf(url)} <span class="note">${text}</span></li>`)}</ul>
-${problemList(more > 0 ? [...shown, `${pluralize(more, 'more problem')} on the cluster page`] : shown)}
+<ul class="nodes">${nodes.map(({ name, text, tone }) => html`<li><i class="${tone}"></i>${name} <span class="note">${text}</span></li>`)}</ul>
+${problemList(more > 0 ? [...shown, { text: `${pluralize(more, 'more problem')} on the cluster page` }] : shown)}
 </section>`;
 }
 
@@ -105,29 +117,23 @@ function verdictOf({ verdict }: Health): Html {
   return badge(verdict, VERDICT_TONES[verdict]);
 }
 
-function reachableText({ reachable, nodes }: Health): string {
-  return `${reachable} of ${pluralize(nodes.length, 'node')} reachable`;
+function problemList(problems: readonly Problem[]): Html | undefined {
+  if (problems.length === 0) return undefined;
+  return html`<ul class="notice plain">${problems.map((each) => html`<li>${each.text}${renderFix(each)}</li>`)}</ul>`;
 }
 
-function problemList(problems: readonly string[]): Html | undefined {
-  if (problems.length === 0) return undefined;
-  return html`<ul class="notice plain">${problems.map((each) => html`<li>${each}</li>`)}</ul>`;
+function renderFix({ fix, command }: Problem): Html | undefined {
+  if (fix === undefined) return undefined;
+  return html`<span class="detail">${capitalized(fix)}${command ? html` <code class="token">${command}</code>` : '.'}</span>`;
 }
 
 function cellsOf(member: MemberStatus): readonly Cell[] {
-  const { node, lastExchangeMs, lagEvents, clockSkewSecs: skew, digest } = member;
+  const { lagEvents, clockSkewSecs: skew, digest } = member;
   return [
-    mono(node),
-    lastExchangeMs === null ? 'Not yet' : agoText(lastExchangeMs),
+    capitalized(lastSyncText(member)),
     lagEvents === null ? '–' : number(lagEvents.there),
     lagEvents === null ? '–' : number(lagEvents.here),
-    skew === null ? '–' : `${skew > 0 ? '+' : ''}${skew} s`,
+    skew === null ? '–' : capitalized(skewText(skew)),
     (member.syncOverdue && digest === 'equal' ? undefined : DIGESTS.get(digest)) ?? 'Not compared',
   ];
-}
-
-function agoText(ms: number): string {
-  const secs = Math.round(ms / 1000);
-  if (secs < 120) return `${secs} s ago`;
-  return secs < 7200 ? `${Math.floor(secs / 60)} min ago` : `${Math.floor(secs / 3600)} h ago`;
 }

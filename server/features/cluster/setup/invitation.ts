@@ -26,6 +26,7 @@ const OF_THIS_NODE = [
   ['database'],
   ['debug'],
   ['server', 'cluster_secret_file'],
+  ['gossip', 'node_name'],
   ['gossip', 'peers'],
   ['gossip', 'advertise_url'],
   ['admin', 'bootstrap_operator_cert_file'],

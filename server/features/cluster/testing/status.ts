@@ -5,6 +5,7 @@ import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 export const NODE_A: ClusterStatus = {
   node: 'A',
   url: 'http://a',
+  names: { A: 'alpha', B: 'beta', C: 'gamma' },
   incarnation: '1',
   ready: true,
   reason: null,

@@ -1,0 +1,29 @@
+// The names under which people see and address nodes.
+// Invariant: a name stands for one node, whatever the nodes announce, and is never another's ID.
+
+import type { NodeNames } from '../../gossip/contract.ts';
+import type { MembershipView } from '../../gossip/membership.ts';
+
+const SHORT_ID_LENGTH = 6;
+
+/**
+ * A member goes by its announced name or, failing that, by its address. A former member
+ * goes by `name/short ID`, because its successor often has the same name and address.
+ */
+export function nodeNames(membership: MembershipView): NodeNames {
+  const { self, present, replaced, removed, announcements } = membership;
+  const urls = new Map(present.map(({ node }) => [node, membership.urlOf(node)]));
+  urls.set(self.node, self.url);
+  const nodes = [...new Set([...urls.keys(), ...replaced.keys(), ...removed])].sort();
+  const candidates = nodes.map((node) => {
+    const [name, url] = [announcements.labelOf(node)?.name, urls.get(node)];
+    const preferred = url === undefined ? [] : [name, url.split('/')[2]];
+    const qualified = name && `${name}/${node.slice(0, SHORT_ID_LENGTH)}`;
+    return [...new Set([...preferred, qualified, node])].filter((each) => each !== undefined);
+  });
+  const uses = new Map<string, number>();
+  for (const name of candidates.flat()) uses.set(name, (uses.get(name) ?? 0) + 1);
+  return Object.fromEntries(
+    nodes.map((node, at) => [node, candidates[at]!.find((name) => uses.get(name) === 1) ?? node]),
+  );
+}
