@@ -33,8 +33,9 @@ export function backdatingMs(validityMs: number = Infinity): number {
   return Math.min(CLOCK_GRACE_MS, Math.floor(validityMs / 10_000) * 1000);
 }
 
-/** A duration in whole days, hours, minutes or seconds, such as "3 days". */
+/** A duration in whole days, hours, minutes, seconds or milliseconds, such as "3 days". */
 export function formatDuration(ms: number): string {
+  if (ms > 0 && ms < 1000) return `${Math.floor(ms)} ms`;
   const [unitMs, unit] = UNITS.find(([each]) => ms >= each) ?? UNITS[3];
   return pluralize(Math.floor(ms / unitMs), unit);
 }

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import { ipToBytes } from '../../core/lib/names/ip-address.ts';
 import { covers, type IpNetwork, parseNetwork } from '../../core/lib/names/ip-network.ts';
+import { formatDuration } from '../../core/lib/time.ts';
 
 /** A failure of the proxy or its settings. The message completes "the proxy …". */
 export class ProxyError extends Error {}
@@ -57,7 +58,11 @@ export function openTunnel(
       if (status?.startsWith('2')) resolve();
       else reject(rejection(status, peer));
     };
-    const timer = setTimeout(fail, limits.connectMs, `timed out after ${limits.connectMs} ms`);
+    const timer = setTimeout(
+      fail,
+      limits.connectMs,
+      `timed out after ${formatDuration(limits.connectMs)}`,
+    );
     cleanUp = () => {
       clearTimeout(timer);
       socket.off('data', onData).off('close', onClose);

@@ -37,11 +37,11 @@ test('a clock that is ten seconds off in either direction is logged', () => {
   const line = 'WARN gossip: clock skew detected between this node and a peer peer="http://n:1"';
   assert.equal(observed(['Thu, 01 Jan 2026 12:00:10 GMT']), {
     secs: 10,
-    lines: [`${line} peer_is_ahead_secs=10`],
+    lines: [`${line} peer_is_ahead_secs=10 offset="10 seconds"`],
   });
   assert.equal(observed(['Thu, 01 Jan 2026 11:59:00 GMT']), {
     secs: -60,
-    lines: [`${line} peer_is_ahead_secs=-60`],
+    lines: [`${line} peer_is_ahead_secs=-60 offset="60 seconds"`],
   });
 });
 
@@ -66,7 +66,7 @@ test('a node whose clock disagrees with all others logs advice until it is corre
   const skew = among([0, 1], () => nowMs);
   assert.is(skew.clockError, undefined);
   nowMs = NOW_MS + 26 * 3_600_000;
-  assert.match(skew.clockError!, /15\d\d minutes ahead of 2 other nodes; correct it/);
+  assert.match(skew.clockError!, /2[56] hours ahead of 2 other nodes; correct it/);
   nowMs = NOW_MS - 3_600_000;
   assert.match(skew.clockError!, /60 minutes behind 2 other nodes/);
   nowMs = NOW_MS;

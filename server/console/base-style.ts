@@ -45,7 +45,11 @@ pre { overflow-x: auto; }
   background: var(--card); color: var(--accent); font: inherit; font-size: .82rem; font-weight: 600; cursor: pointer;
 }
 .value { overflow-wrap: anywhere; }
-@media (max-width: 30rem) { pre, .value { font-size: .78rem; } }
+@media (max-width: 30rem) {
+  pre, .value { font-size: .78rem; }
+  .snippet { display: block; }
+  .snippet > button { display: block; margin: -.25rem 0 0 auto; padding: .25rem 0; }
+}
 dl { margin: 1.2rem 0; padding: 1rem 1.25rem; border: 1px solid var(--line); border-radius: .75rem; background: var(--card); }
 dt { font-size: .85rem; color: var(--soft); }
 dd { margin: 0 0 .9rem; overflow-wrap: anywhere; }

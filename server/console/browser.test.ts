@@ -3,13 +3,17 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { listen } from '../../io/http/listen.ts';
 import { until as eventually } from '../../tools/rig/until.ts';
+import { withStartPage } from '../features/acme/welcome/start-page.ts';
 import { newKey } from '../features/ca/authority/key-bundle.ts';
 import { PAGES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
+import { readConfig } from '../testing/config.ts';
 import { Member } from '../testing/member.ts';
 import { UI } from './paths.ts';
 import { type Chromium, suiteInChromium } from './testing/chromium.ts';
@@ -37,6 +41,27 @@ async function withCluster(start: () => Promise<Chromium>, run: Fixture): Promis
     const ended = await Promise.allSettled([browser.close(), a.close(), b.close()]);
     for (const each of ended) if (each.status === 'rejected') console.log(String(each.reason));
     rmSync(directory, { recursive: true });
+  }
+}
+
+/** Clicks the first copy button of the start page, and returns the clipboard. */
+async function copyFromStartPage(browser: Chromium, { authority }: Member): Promise<string> {
+  const read = readConfig('', 'test');
+  assert.ok(read.ok);
+  const server = createServer(
+    withStartPage(
+      () => read.config,
+      () => ({ chainPem: authority.chainPem, rootPem: authority.rootPem! }),
+      (_, reply) => reply.end(),
+    ),
+  );
+  try {
+    await browser.goTo(`http://${await listen(server, '127.0.0.1:0', 'listen_addr')}/`);
+    await browser.until(`document.querySelector('.snippet button')`);
+    await browser.run(`document.querySelector('.snippet button').click()`);
+    return await browser.run('navigator.clipboard.readText()');
+  } finally {
+    server.close().closeAllConnections();
   }
 }
 
@@ -86,6 +111,7 @@ suiteInChromium('pages for operators', (test, start) => {
       await shows('main', 'manually');
       await browser.goTo(`${b.url}${UI}/audit?text=${serial}`);
       await shows('table', 'manually issued certificate');
+      assert.is(await browser.run(`${find('[data-title=Node]')}.innerText`), 'a');
       await browser.goTo(`${b.url}${UI}/certificates`);
       assert.is(await browser.run(`document.querySelectorAll('tbody tr').length`), 1);
 
@@ -228,6 +254,8 @@ suiteInChromium('pages for operators', (test, start) => {
       await on('td a', 'click()');
       await until('.facts');
       assert.is(await browser.run(`document.querySelectorAll('[data-open]').length`), 0);
+
+      assert.match(await copyFromStartPage(browser, a), /^https:\S+\/directory$/);
 
       // Simulate a server that responds more slowly than the polling interval.
       const source = `

@@ -182,13 +182,14 @@ function answers(t: string): readonly unknown[] {
     list({ node: t, line: 1, event: { at: t, event: t, by: t, [t]: t } }),
     list({ ...common, atMs: 1, total: 2, waiting: 1, replaced: 1, revoked: 0 }),
     { operators: [{ ...common, name: t, role: t, status: 'active', createdBy: t }] },
+    { shared: [{ section: t, key: t, values: [t], description: t }] },
     {
       ...{ isOn: true, size: 1, waiting: 1, isCounting: true, stopped: t },
       ...{ voters: [{ node: t, url: t, votes: false, reason: t }] },
       ...{ signed: { size: 1, hash: t, atMs: 1 }, cosigners: [{ url: t, size: 1, reason: t }] },
       certificates: [{ serial: t, names: [t], notBeforeMs: 1, place: 0 }],
     },
-    { ...status, reasons: { [t]: t }, removed: [t] },
+    { ...status, names: { [t]: t }, version: t, reasons: { [t]: t }, removed: [t] },
   ];
 }
 

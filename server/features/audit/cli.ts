@@ -3,6 +3,7 @@
 // node. Never here: which events are logged (server/features/audit/audit-log.ts).
 
 import { parentChain } from '../../../core/features/audit/page.ts';
+import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { withReasonName } from '../../../core/lib/revocation-reason.ts';
 import { plainJson, printable, truncateList } from '../../../io/printable.ts';
 import type { Page } from '../../api/find.ts';
@@ -19,7 +20,8 @@ import { wrapLine } from '../../cli/layout.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { readRouteOptions } from '../../cli/route-options.ts';
 import { findServer } from '../../cli/server-command.ts';
-import { downloadChain, listChains, resolveNodeId } from './download.ts';
+import { downloadChain, fetchNodeNames, listChains, resolveNodeId } from './download.ts';
+import { writerName } from './node-names.ts';
 import { AUDIT_FILTERS } from './parameters.ts';
 import type { AuditLine } from './queries.ts';
 import { verifyChains } from './verify-chain.ts';
@@ -43,6 +45,7 @@ export async function showAudit(values: OptionValues, context: Context): Promise
     since: textOption(values, 'since'),
     node: node && (await resolveNodeId(config, node)),
   };
+  const names = await fetchNodeNames(config);
   let left = limit;
   let isMore = false;
   for (let after: string | null | undefined; after !== null && left > 0 && context.isRead(); ) {
@@ -55,7 +58,7 @@ export async function showAudit(values: OptionValues, context: Context): Promise
     const items = page.items.slice(0, left);
     for (const item of items)
       context.print(
-        `${values.has('json') ? plainJson(item) : wrapLine(entryWords(item), context.isTerminal)}\n`,
+        `${values.has('json') ? plainJson(item) : wrapLine(entryWords(item, names), context.isTerminal)}\n`,
       );
     left -= items.length;
     after = page.next;
@@ -119,9 +122,12 @@ function verdictText({ node, first, last, hash, faults }: Verdict): string {
 }
 
 /** A field is one word, so that a line never wraps inside its value. */
-function entryWords({ node, event: { at, event, ...about } }: AuditLine): readonly string[] {
+function entryWords(
+  { node, event: { at, event, ...about } }: AuditLine,
+  names: NodeNames,
+): readonly string[] {
   const fields = Object.entries(withReasonName(about)).map(([name, value]) => {
     return `${printable(name)}=${typeof value === 'string' ? JSON.stringify(printable(value)) : value}`;
   });
-  return [printable(at), printable(node.slice(0, 6)), printable(event), ...fields];
+  return [printable(at), printable(writerName(node, names)), printable(event), ...fields];
 }

@@ -14,7 +14,7 @@ const RANGE: readonly Option[] = [
   {
     name: 'node',
     value: 'ID',
-    doc: 'Only entries written by this node (ID or ID prefix).',
+    doc: 'Only entries written by this node (name, ID or ID prefix).',
   },
 ];
 

@@ -1,5 +1,6 @@
 // The audit log page. Invariant: events are escaped, and wrap between fields, not inside them.
 
+import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { withReasonName } from '../../../core/lib/revocation-reason.ts';
 import type { Page } from '../../api/find.ts';
 import {
@@ -15,6 +16,7 @@ import { type Html, html } from '../../console/html.ts';
 import type { ConsolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { type Column, hrefWith, renderResults, renderTabs } from '../../console/tables.ts';
+import { withNodeNames, writerName } from './node-names.ts';
 import type { EventType } from './parameters.ts';
 import type { AuditLine } from './queries.ts';
 import { actorOf, type Event, eventType, sentenceParts } from './sentences.ts';
@@ -24,7 +26,7 @@ export const AUDIT_PAGES: readonly ConsolePage[] = [
     path: '/audit',
     title: 'Audit log',
     section: 'Security',
-    routes: ['/admin/audit'],
+    routes: ['/admin/audit', '/admin/gossip/status'],
     query: (query) => {
       const chain = currentTab(query);
       return new URLSearchParams([
@@ -67,12 +69,13 @@ function currentTab(query: URLSearchParams): string {
   return query.get('chain') || (isSearch ? 'all' : 'operators');
 }
 
-function auditPage(found: Page<AuditLine>, viewer: Viewer): Html {
+function auditPage(found: Page<AuditLine>, viewer: Viewer, cluster?: { names: NodeNames }): Html {
+  const names = cluster?.names ?? {};
   const { query } = viewer;
   const results = renderResults(found, viewer, 'events', COLUMNS, ({ node, event }) => [
-    renderEvent(event, viewer),
+    renderEvent(withNodeNames(event, names), viewer),
     html`<time datetime="${event.at}">${event.at.replace('T', ' ').slice(0, 19)}</time>`,
-    html`<span class="mono" title="${node}">${node.slice(0, 6)}</span>`,
+    html`<span title="${node}">${writerName(node, names)}</span>`,
   ]);
   return html`${heading('Audit log', { lead: html`Events from every node. To check that none was changed or removed, run <code>akamu audit verify</code>.` })}
 ${renderTabs(viewer, 'Actors', 'chain', TABS, currentTab(query))}

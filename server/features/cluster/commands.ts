@@ -93,11 +93,10 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     words: ['cluster', 'status'],
     summary: 'Show cluster health and replication lag.',
     details: [
-      'Shows the cluster as one node sees it. Exits with 0 if every peer is reachable and no',
-      'digest differs, otherwise with 1. REACHABLE is the result of the last sync, up to [gossip]',
-      "interval_secs ago. LAG OUT counts this node's events that the peer has not received yet;",
-      "LAG IN counts the peer's events that this node has not. DIGEST compares the data on both",
-      'nodes, and is unknown until they have seen the same events.',
+      'Shows the cluster as one node sees it, problems first. Exits with 0 if every peer is',
+      'reachable and has the same data and shared settings, otherwise with 1. STATUS is the result',
+      "of the last sync, up to [gossip] interval_secs ago. LAG OUT counts this node's events that",
+      "the peer has not received yet; LAG IN counts the peer's events that this node has not.",
     ],
     options: [
       ...SERVER_OPTIONS,

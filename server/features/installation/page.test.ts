@@ -8,7 +8,7 @@ import { settingsPage } from './page.ts';
 
 const SECRET = 'A'.repeat(43);
 const CONFIG = `[server.eab_keys]
-fleet = "${SECRET}"
+build-farm = "${SECRET}"
 [notices]
 webhook_url = "https://hooks.example.com/${SECRET}"
 [policy]
@@ -28,7 +28,7 @@ test('the page has profiles, policy and shared settings, but no secret or per-no
     markup.replace(/(?:<[^>]*>|\s)+/g, ' '),
     /Profiles .*short .* 691200 \(8 days\) .* Name policy .* a\.example, b\.example .* ca\.default /,
   );
-  for (const hidden of [SECRET, 'fleet', 'hooks.example.com', 'key.pem', '<b>'])
+  for (const hidden of [SECRET, 'build-farm', 'hooks.example.com', 'key.pem', '<b>'])
     assert.not.match(markup, hidden);
 });
 

@@ -18,9 +18,11 @@ export const SETTINGS_PAGES: readonly ConsolePage[] = [
   },
 ];
 
+const PROFILE_PREFIX = /^profiles\.providers\..+?\.profiles\./;
+
 export function settingsPage({ shared }: { readonly shared: readonly SharedValue[] }): Html {
-  const under = (top: string) => shared.filter(({ section }) => section.split('.')[0] === top);
-  const [profiles, policy] = [under('profiles'), under('policy')];
+  const profiles = shared.filter(({ section }) => PROFILE_PREFIX.test(section));
+  const policy = shared.filter(({ section }) => section.split('.')[0] === 'policy');
   const listed = new Set([...profiles, ...policy]);
   return html`${heading('Settings', { lead: html`The shared settings in effect on this node, without secrets. To change one, edit the config file on every node and run <code>akamu reload</code>.` })}
 <h2>Profiles</h2>
@@ -41,7 +43,7 @@ function renderSections(values: readonly SharedValue[], isOpen: boolean): Html {
     sections.set(each.section, [...(sections.get(each.section) ?? []), row]);
   }
   return html`<div class="choices settings">${[...sections].map(([name, rows]) => {
-    return html`<details${isOpen ? html` open` : undefined}><summary>${name || 'Top level'}</summary><dl class="facts">${rows}</dl></details>`;
+    return html`<details${isOpen ? html` open` : undefined}><summary>${name.replace(PROFILE_PREFIX, '') || 'Top level'}</summary><dl class="facts">${rows}</dl></details>`;
   })}</div>`;
 }
 

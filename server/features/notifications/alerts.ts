@@ -123,7 +123,7 @@ export function stalledLog(
   names: NodeNames,
 ): Alert {
   const absent = voters.filter(({ votes }) => !votes);
-  const reasons = absent.map(({ node, reason }) => `${names[node] ?? node}: ${reason}`);
+  const reasons = absent.map(({ node, url, reason }) => `${names[node] ?? url ?? node}: ${reason}`);
   const fix = voters.length === 1 ? 'restore the missing data' : 'bring these nodes back';
   const lines = [
     stopped ?? '',

@@ -4,6 +4,7 @@
 
 import type { ValidationFailure } from '../../../../core/features/acme/contract/validation.ts';
 import { InFlight } from '../../../../core/lib/in-flight.ts';
+import { formatDuration } from '../../../../core/lib/time.ts';
 import { failed, type ProbeFailure } from './failure.ts';
 
 export interface Destroyable {
@@ -63,7 +64,9 @@ class RunningAttempt<T> implements Attempt {
     this.#onEnd = onEnd;
     this.#timer = setTimeout(() => {
       const waitedMs = Math.round(timeoutMs);
-      this.fail(failed(this.#problem, `timed out after ${waitedMs} ms while ${this.#what}`));
+      this.fail(
+        failed(this.#problem, `timed out after ${formatDuration(waitedMs)} while ${this.#what}`),
+      );
     }, timeoutMs);
   }
 

@@ -6,6 +6,7 @@ import * as net from 'node:net';
 import * as tls from 'node:tls';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
+import { formatDuration } from '../../../../core/lib/time.ts';
 import { withoutOpenSslPrefix } from '../../../../io/connection-error.ts';
 import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { Refusal } from '../../../../io/http/address-policy.ts';
@@ -197,7 +198,7 @@ function familiesInTurn(addresses: readonly string[]): readonly string[] {
 function connected(socket: net.Socket, timeoutMs: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      socket.destroy(new Error(`timed out after ${timeoutMs} ms`));
+      socket.destroy(new Error(`timed out after ${formatDuration(timeoutMs)}`));
     }, timeoutMs);
     const onClose = (): void => {
       clearTimeout(timer);

@@ -130,7 +130,7 @@ test('a server that drips one byte at a time hits the attempt timeout', () =>
     expectFailure(
       await result,
       'connection',
-      /timed out after \d+ ms while waiting for a response/,
+      /timed out after \d+ (?:ms|seconds?) while waiting for a response/,
     );
   }));
 
@@ -188,7 +188,7 @@ test('an unresponsive address costs one connect timeout, and then the next is tr
   const half = await timeOutFirstAddress('half.test');
   for (const socket of fill) socket.destroy();
   await blocked.terminate();
-  expectFailure(hung, 'connection', /127\.0\.0\.5:\d+: timed out after 7000 ms/);
+  expectFailure(hung, 'connection', /127\.0\.0\.5:\d+: timed out after 7 seconds/);
   assert.equal(half, { ok: true });
 });
 

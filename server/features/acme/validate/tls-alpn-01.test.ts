@@ -98,7 +98,7 @@ test('a server that stays silent is a tls failure', () =>
     expectFailure(
       await result,
       'tls',
-      /timed out after \d+ ms while waiting for the TLS handshake/,
+      /timed out after \d+ (?:ms|seconds?) while waiting for the TLS handshake/,
     );
   }));
 

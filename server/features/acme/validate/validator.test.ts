@@ -149,7 +149,7 @@ test('the overall timeout covers all CAA lookup attempts', async () => {
   const question = world.request('dns-01', 'mute.test', { caaIdentities: ['ca.test'] });
   const result = await world.validator({ limits }).permit([question]);
   // Three attempts fit at most. On a busy machine the first may use up the time, and is not counted.
-  expectFailure(result, 'dns', /timed out after \d+ ms [^(]*(?:\([23] attempts\))?$/);
+  expectFailure(result, 'dns', /timed out after \d+ (?:ms|seconds?) [^(]*(?:\([23] attempts\))?$/);
 });
 
 test('a CAA lookup is retried while there is time, and the attempts are counted', async () => {

@@ -85,7 +85,7 @@ export function lastSyncText({ lastExchangeMs }: MemberStatus): string {
 }
 
 export function skewText(secs: number): string {
-  return secs === 0 ? 'in sync' : `${formatOffset(secs * 1000)} ${secs > 0 ? 'ahead' : 'behind'}`;
+  return secs === 0 ? 'no skew' : `${formatOffset(secs * 1000)} ${secs > 0 ? 'ahead' : 'behind'}`;
 }
 
 function ownState(status: ClusterStatus): NodeState {
