@@ -19,7 +19,7 @@ body {
   margin: 0; background: var(--paper); color: var(--ink);
   font: 1rem/1.6 system-ui, -apple-system, "Segoe UI", Roboto, "Noto Sans", sans-serif;
 }
-header, main, footer { max-width: 54rem; margin: 0 auto; padding: 0 1.25rem; }
+header, main, footer { max-width: 59rem; margin: 0 auto; padding: 0 1.25rem; }
 header { padding-top: 2.5rem; }
 .brand { margin-bottom: .4rem; display: flex; align-items: center; gap: .5rem; font-weight: 600; color: var(--accent); }
 .brand svg { width: 1.5rem; height: 1.5rem; }

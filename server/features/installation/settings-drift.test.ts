@@ -107,4 +107,9 @@ test('reload, status, console and metrics name the setting and the node until bo
   }
 });
 
+test('the audit log shows and selects a node by its name', async () => {
+  const { out, err } = await akamu(1, 'audit', 'list', '--node', 'node1');
+  assert.match(out, /^(?:\S+ node1 .*\n)+$/, err);
+});
+
 test.run();

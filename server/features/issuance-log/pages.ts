@@ -8,7 +8,6 @@ import {
   badge,
   dateTime,
   day,
-  hostOf,
   mono,
   namesText,
   number,
@@ -76,7 +75,7 @@ ${checkpoint}`;
 
 function votersOf({ voters }: LogStatus, names: NodeNames): Html {
   const rows = voters.map(({ node, url, votes, reason }) => [
-    html`<span title="${node}">${names[node] ?? (url === null ? 'This node' : hostOf(url))}</span>`,
+    html`<span title="${node}">${names[node] ?? url ?? (votes ? 'This node' : node)}</span>`,
     html`${badge(votes ? 'yes' : 'no')} ${reason ?? ''}`,
   ]);
   return renderTable(['Node', ['Can vote', 'wrap']], rows);
