@@ -13,6 +13,8 @@ import { planManual } from './features/acme/manual.ts';
 import { planOperators } from './features/acme/operations.ts';
 import { planTasks } from './features/acme/server-tasks.ts';
 import { AUDIT } from './features/audit/feature.ts';
+import { CA_FEATURE } from './features/ca/feature.ts';
+import { planCaChanges } from './features/ca/operations.ts';
 import { CLUSTER } from './features/cluster/feature.ts';
 import { planRotations } from './features/cluster/operations.ts';
 import type { Feature } from './features/feature.ts';
@@ -37,6 +39,7 @@ import type { ActorFactory } from './world/world.ts';
 export const FEATURES: readonly Feature[] = [
   AUDIT,
   OPERATORS,
+  CA_FEATURE,
   ISSUANCE_LOG,
   ACME,
   REVOCATION,
@@ -70,6 +73,7 @@ export const PLANNERS: readonly Planner[] = [
   planManual,
   planLookups,
   planInvalid,
+  planCaChanges,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

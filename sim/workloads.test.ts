@@ -8,7 +8,7 @@ import { defaultPlan } from './workloads.ts';
 
 const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}, 'any'));
 /** Byzantine nodes turn many checkers off, so they get a swarm of their own. */
-const EXEMPT: readonly OptionName[] = ['liars', 'liesPpm', 'rekeySecs'];
+const EXEMPT: readonly OptionName[] = ['liars', 'liesPpm'];
 
 test('the first 40 seeds vary every option, apart from Byzantine nodes', () => {
   const idle = OPTION_NAMES.filter((name) => !EXEMPT.includes(name)).filter((name) => {

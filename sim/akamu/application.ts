@@ -8,11 +8,12 @@ import { Node } from '../../core/node.ts';
 import { fillArchive } from '../features/acme/archive.ts';
 import { cheapCrypto } from '../features/acme/crypto.ts';
 import { withFingerprints } from '../features/acme/fingerprints.ts';
-import { policyOf, withRollover } from '../features/acme/policy.ts';
+import { policyOf } from '../features/acme/policy.ts';
 import { acmePorts, isInternal } from '../features/acme/ports.ts';
 import { reloaded } from '../features/acme/profiles.ts';
 import { withoutLimits } from '../features/acme/rules.ts';
-import { watchRollover } from '../features/ca/rollover.ts';
+import { hasCaChanges } from '../features/ca/files.ts';
+import { watchCa, withCaKeys } from '../features/ca/watch.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
 import { followSecret } from '../features/cluster/rekey.ts';
 import { issueOrLog } from '../features/issuance-log/ca.ts';
@@ -43,7 +44,7 @@ export const APPLICATION: Application = {
   }),
   services: (running, machine, env) => {
     if (env.options.secretsPerHour > 0 && !machine.release) followSecret(running, machine, env);
-    if (env.options.rekeySecs > 0) watchRollover(running, machine);
+    if (hasCaChanges(env.options)) watchCa(running, machine);
     return {
       effects: effectHandlers({ ...acmePorts(running, machine, env), signLog, audited: () => {} }),
       isInternal: (effect) => isInternal(effect, running),
@@ -55,7 +56,7 @@ export const APPLICATION: Application = {
   },
   policyOf,
   inEffect: (policy, machine, options) => {
-    const current = withRollover(policy, options, machine.now().wallMs);
+    const current = hasCaChanges(options) ? withCaKeys(policy, machine) : policy;
     const label = { name: `n${machine.index}`, version: 'simulated' };
     return supportedPolicy({ ...withFingerprints(current), label }, machine.release);
   },

@@ -18,6 +18,8 @@ export type Operation = (operator: Operator, decision: OperatorDecision) => void
 export interface OperatorActions {
   /** By their names in plans and scenario files. */
   readonly operations?: { readonly [name: string]: Operation };
+  /** Runs before any decision. */
+  readonly start?: (operator: Operator) => void;
   /** Runs once faults have stopped. */
   readonly heal?: (operator: Operator) => void;
 }
@@ -55,6 +57,7 @@ export class Operator implements Actor {
   constructor(world: World, features: readonly OperatorActions[]) {
     this.world = world;
     this.#features = features;
+    for (const { start } of features) start?.(this);
   }
 
   perform(planned: Decision): void {

@@ -49,6 +49,9 @@ const DAYS: Focus = {
   swarm: {
     nodes: [2, 3, 3],
     safetySecs: [4 * DAY_SECS, 10 * DAY_SECS],
+    // Nodes would check their CA every second.
+    rekeySecs: [0],
+    caChangesPerHour: [0],
     activeSecs: [600],
     clients: [2, 4],
     flowsPerHour: [120, 240],

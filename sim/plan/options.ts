@@ -483,7 +483,15 @@ export const RUN_OPTIONS = {
     default: 0,
     min: 0,
     max: 100_000_000,
+    swarm: [0, 0, 0, 0, 0, 5],
     about: 'When the CA gets a new key, which takes over two minutes later; 0 means never.',
+  },
+  caChangesPerHour: {
+    default: 0,
+    min: 0,
+    max: 3600,
+    swarm: [0, 0, 120, 360],
+    about: 'Renewals of the CA, new keys and roots, and revoked intermediates.',
   },
   archive: {
     default: 0,

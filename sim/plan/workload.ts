@@ -25,6 +25,7 @@ const UNSUPPORTED = {
     'invalidPerHour',
     'lookupsPerHour',
     'rekeySecs',
+    'caChangesPerHour',
     'availableFromSecs',
     'permanentFault',
     'clockCheck',

@@ -104,7 +104,11 @@ test('every operation that is accepted with only its required members can run', 
   const decisions = sorted([...each('client'), ...each('operator')]);
   const scenario: Scenario = {
     why: 'w',
-    plan: { seed, options: { ...options, safetySecs: 1200, liars: 0 }, decisions },
+    plan: {
+      seed,
+      options: { ...options, safetySecs: 1400, liars: 0, caChangesPerHour: 1 },
+      decisions,
+    },
     expectation: { kind: 'pass' },
     shows: [],
   };

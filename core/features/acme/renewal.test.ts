@@ -56,6 +56,16 @@ test('RFC 9773 §4.2: under a revoked CA the window has passed, and new orders f
   refused(client.order(['a.example.com']), 'serverInternal', /was revoked/, 503);
 });
 
+test('a node that has not loaded the key of a certificate yet answers 503, not 404', () => {
+  const [first] = POLICY.cas;
+  const next = { ...first, id: `${first.id}.next`, successorOf: first.id };
+  const rig = new Rig();
+  rig.submit({ kind: 'configure', policy: { ...POLICY, cas: [next, first] }, peers: undefined });
+  const { client, id } = issued(rig);
+  rig.submit({ kind: 'configure', policy: POLICY, peers: undefined });
+  refused(client.get(`/acme/renewal-info/${id}`), 'serverInternal', /not loaded/, 503);
+});
+
 test('RFC 9773 §4.2: a certificate that lasts seconds or hours also gets a window, and time to poll for it', () => {
   const { rig, client } = issued();
   for (const [lifetimeMs, retryAfter] of [

@@ -9,6 +9,7 @@ import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { caById } from '../ca/policy.ts';
 import type { Transaction } from './app.ts';
+import { openedCa } from './ca-certificates.ts';
 import type { Policy } from './policy.ts';
 import { CERTIFICATE, ORDER } from './records/kinds.ts';
 import { recallOf } from './records/recall.ts';
@@ -121,6 +122,6 @@ function findByRenewalId(tx: Transaction, policy: Policy, id: string): Draft | u
   if (isPadded !== (bytes[0] === 0) || bytes[0]! >= 0x80) return undefined;
   if (isPadded && bytes[1]! < 0x80) return undefined;
   const certificate = issuedCertificate(tx, toHex(isPadded ? bytes.subarray(1) : bytes));
-  const ca = certificate && caById(policy, certificateSpec(certificate).ca);
+  const ca = certificate && openedCa(policy, certificateSpec(certificate).ca);
   return ca !== undefined && ca.keyId === keyId ? certificate : undefined;
 }

@@ -6,6 +6,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { skip } from '../../../core/testing/skip.ts';
+import { NO_SOFTHSM, SoftToken } from '../../../io/pki/signer/testing/softhsm.ts';
+import { isInToken } from '../../../io/pki/signer/token-key.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { ApiClient, Coverage } from '../../api/testing/api-client.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -197,5 +200,30 @@ test('forbid_key_replication stops the commands, and the server enforces it too'
     await a.node.caWatch.refresh();
     assert.equal(a.node.caWatch.source.files, []);
   }));
+
+const TOKEN_TEST = 'a new key and a new root can use keys in a token';
+if (NO_SOFTHSM !== undefined) skip(test, TOKEN_TEST, NO_SOFTHSM);
+else
+  test(TOKEN_TEST, () =>
+    withHosts(async (start, directory) => {
+      const token = new SoftToken(directory);
+      const third = `, "${token.uri('third')}"`;
+      const a = await start('a', `next_key_files = ["${token.uri('second')}"${third}]`);
+      const file = join(directory, 'a.toml');
+      const settings = readFileSync(file, 'utf8');
+      writeFileSync(file, settings.replace(third, ''));
+      await a.run('renew --new-key');
+      writeFileSync(file, settings);
+      token.generate('third', '03');
+      await a.run('token --adopt --next');
+      await a.run(`new-root --new-root-key ${join(directory, 'root-2.key')}`);
+      await a.reaches((ca) => activeIssuer(ca, Date.now()) === ca.successors[1]);
+      const { successors } = a.node.authorities.get('default')!;
+      assert.equal(
+        successors.map(({ issuer }) => isInToken(issuer.key)),
+        [true, true],
+      );
+    }),
+  );
 
 test.run();

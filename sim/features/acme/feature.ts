@@ -14,7 +14,6 @@ import { nonceSingleUse } from './invariant/nonce-single-use.ts';
 import { oneCertificate } from './invariant/one-certificate.ts';
 import { reasonsFor503 } from './invariant/reasons-for-503.ts';
 import { reportedKeys } from './invariant/reported-keys.ts';
-import { rollover } from './invariant/rollover.ts';
 import { rules } from './invariant/rules.ts';
 import { signerOutages } from './invariant/signer-outages.ts';
 import { takeovers } from './invariant/takeovers.ts';
@@ -26,7 +25,6 @@ import { HISTORY } from './mutants/history.ts';
 import { ISSUING } from './mutants/issuing.ts';
 import { MANUAL_MUTANTS } from './mutants/manual.ts';
 import { PROTOCOL } from './mutants/protocol.ts';
-import { ROLLOVER } from './mutants/rollover.ts';
 import { RULES } from './mutants/rules.ts';
 import { ACME_OPERATIONS } from './operations.ts';
 import { situations } from './situations.ts';
@@ -35,7 +33,6 @@ import { TRACER } from './tracer.ts';
 export const ACME: Feature = {
   checkers: [
     durableBeforeVisible,
-    rollover,
     leases,
     situations,
     oneCertificate,
@@ -54,7 +51,6 @@ export const ACME: Feature = {
     reasonsFor503,
   ],
   mutants: [
-    ...ROLLOVER,
     ...HISTORY,
     ...PROTOCOL,
     ...ISSUING,

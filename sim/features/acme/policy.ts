@@ -1,12 +1,11 @@
 // The settings with which simulated Akamu nodes start.
 
 import type { Policy } from '../../../core/features/acme/policy.ts';
-import { type CaPolicy, defaultCa } from '../../../core/features/ca/policy.ts';
+import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Options } from '../../plan/options.ts';
 import { withNewerChallenge } from '../../release/policy.ts';
-import { casAt, SUCCESSOR } from '../ca/rollover.ts';
 import { hasLogCa, withLog } from '../issuance-log/policy.ts';
 import { profilesOf } from './profiles.ts';
 import { withRules } from './rules.ts';
@@ -66,19 +65,6 @@ export function policyOf(index: number, options: Options): Policy {
   const policy =
     options.rules === 0 ? plain : { ...withRules(plain), profiles: profilesOf(160, true) };
   return withLog(hasLogCa(options) ? withLogCa(policy) : policy, index, options, true);
-}
-
-/** The policy at `wallMs`, with the issuing CA first and in every profile that uses this CA. */
-export function withRollover(policy: Policy, options: Options, wallMs: number): Policy {
-  if (options.rekeySecs === 0) return policy;
-  const cas = casAt(policy.cas, options, wallMs);
-  const family = [defaultCa(policy).id, SUCCESSOR];
-  const profiles = new Map(policy.profiles);
-  for (const [name, profile] of profiles) {
-    if (!family.includes(profile.terms.ca)) continue;
-    profiles.set(name, { ...profile, terms: { ...profile.terms, ca: cas[0].id } });
-  }
-  return { ...policy, cas, profiles };
 }
 
 /** Adds the log's CA to a policy, and makes the profile `short` use it. */

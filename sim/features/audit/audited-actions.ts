@@ -77,6 +77,8 @@ function changesIn({ kind, fields }: Record): readonly Change[] {
       return [['gossip: node removed for good', is('removed')]];
     case 'ca-file':
       return [['ca: took over what was signed for a CA', has('made')]];
+    case 'ca-issuer':
+      return [['ca: new intermediate key added', has('added')]];
     default:
       return [];
   }

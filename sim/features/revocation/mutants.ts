@@ -15,7 +15,6 @@ import {
   UNCHANGED,
 } from '../../check/mutant.ts';
 import type { DiskView } from '../../world/observation.ts';
-import { SUCCESSOR } from '../ca/rollover.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -89,7 +88,7 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [
       patch(CrlScan, 'take', (real) => {
         return function (this: CrlScan, page) {
-          const text = JSON.stringify(page).replaceAll(`"${SUCCESSOR}"`, '"default"');
+          const text = JSON.stringify(page).replaceAll(/"default\.[\w-]{1,30}"/g, '"default"');
           return real.call(this, JSON.parse(text));
         };
       }),

@@ -152,6 +152,7 @@ export class Transport {
     flow.badNonces = isBadNonce ? flow.badNonces + 1 : 0;
     if (isBadNonce && flow.badNonces > MAX_BAD_NONCES && !this.#isHealed) done(undefined);
     else if (isBadNonce) again();
+    else if (needsNewOrder(response)) done(undefined);
     else if (response.status >= 500) this.#again(client, flow, response, done, again);
     else if (isWrongSignature(response) && this.#tryOtherKey(client, flow, spec)) again();
     else {
@@ -219,4 +220,9 @@ export function isWrongSignature(response: WebResponse): boolean {
   return (
     response.status === 400 && typeof detail === 'string' && detail.includes('does not verify')
   );
+}
+
+/** The order's CA key was revoked, so retrying cannot help. */
+function needsNewOrder({ status, body }: WebResponse): boolean {
+  return status === 503 && String(body).includes('was revoked; create a new order');
 }

@@ -2,6 +2,7 @@
 // inputs and records, never in the response.
 // Misses: requests that get no response (liveness.ts); other errors (the reference model).
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { DURABILITIES } from '../../../../core/gossip/contract.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
@@ -15,6 +16,7 @@ import type { WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
 import { validOutcomes } from '../model/model.ts';
 import { NodeModelStore, type Origins } from '../model/store.ts';
+import { serialOfRenewal } from '../serial-number.ts';
 
 /** How long a node avoids a signer that has failed, and how long it waits for a second disk. */
 const [SIGNER_BACKOFF_MS, CONFIRMATION_MS] = [16_000, 1000];
@@ -151,6 +153,7 @@ function findReason(
   const isSignerOut =
     at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || waitedMs >= finalizeWaitMs;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
+  if (lacksCaKey(at, open)) return 'cannot-sign';
   // A client must learn that its account is lost, so that it can register again.
   const fromMs = route === 'new-order' ? open.sinceMs - world.options.recentlyGoneMs : -Infinity;
   const isPeerOut =
@@ -167,6 +170,25 @@ function dependsOnPeers({ model }: AtNode, { input }: Open, wallMs: number): boo
   const metadata = metadataOf(input.web);
   if (STATEFUL.has(metadata.route)) return true;
   return validOutcomes(metadata, model, wallMs).some((outcome) => !/^(2|429)/.test(outcome));
+}
+
+/** Whether the request needs a CA key that is revoked, or that has not reached this node. */
+function lacksCaKey({ model }: AtNode, open: Open): boolean {
+  const { cas } = model.policy;
+  const route = routeOf(open);
+  if (route === 'new-order' && cas[0].isRevoked) return true;
+  // A manual request keeps the key that it started with.
+  if (open.input.kind === 'command')
+    return route === 'issue-manually' && cas.some((ca) => ca.isRevoked);
+  const { ids, payload } = metadataOf(open.input.web);
+  const named = String(payload?.['replaces'] ?? ids[0]);
+  const isRenewalId = route === 'new-order' || route === 'renewal-info';
+  const id = isRenewalId ? (serialOfRenewal(named) ?? '') : named;
+  const isSigning = route === 'finalize' || route === 'star-certificate';
+  const record = model.get(isSigning ? 'order' : 'certificate', id);
+  if (record === undefined) return false;
+  const ca = cas.find((each) => each.id === (registerMember(record, 'made', 'ca') ?? 'default'));
+  return ca === undefined || (isSigning && ca.isRevoked === true);
 }
 
 function routeOf({ input }: Open): string {

@@ -243,13 +243,16 @@ function wrongWindow(
     readonly end: string;
   };
   const record = model.get('certificate', serialOfRenewal(metadata.ids[0]!)!)!;
-  const { notBeforeMs, notAfterMs } = certificateSpec(record);
+  const { ca, notBeforeMs, notAfterMs } = certificateSpec(record);
   if (start >= end) return `a window from ${start} to ${end}`;
   const recall = recallOf(record);
   if (storedStatus(record, 'status') === 'revoked' || recall !== undefined) {
     const why = recall?.explanationUrl ?? POLICY.renewalExplanationUrl;
     if (body['explanationURL'] !== why) return `${body['explanationURL']} to explain it`;
     return end <= formatTime(nowMs) ? undefined : 'a window to come for what has no future';
+  }
+  if (model.policy.cas.some((each) => each.id === ca && each.isRevoked)) {
+    return end <= formatTime(nowMs) ? undefined : 'a future window, although its CA is revoked';
   }
   const isWithin = start >= formatTime(notBeforeMs) && end <= formatTime(notAfterMs);
   return isWithin ? undefined : `a window from ${start}, outside the lifetime`;

@@ -32,6 +32,9 @@ export function wrongTaskAnswer(
       ? 'a key was made and is not there'
       : undefined;
   }
+  const hasLocalKey = command.kind === 'add-ca-file' && command.records?.issuers[0]?.local;
+  // It needs a feature gate too.
+  if (hasLocalKey && body['code'] === 'conflict') return undefined;
   if (status !== 200) return `${status} to what makes sense`;
   const isRight = MATCHES_RECORDS[command.kind]?.(command as never, body, model) ?? true;
   return isRight ? undefined : 'the answer is not what stands in the records';
