@@ -5,6 +5,7 @@
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { DURABILITIES } from '../../../../core/gossip/contract.ts';
+import { nodeTag } from '../../../../core/lib/id.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Input } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
@@ -158,6 +159,7 @@ function findReason(
   const fromMs = route === 'new-order' ? open.sinceMs - world.options.recentlyGoneMs : -Infinity;
   const isPeerOut =
     open.sawFailure ||
+    standsInForCreator(open, world.nodes[node]!.id) ||
     [...open.silent].some((peer) => (at.failing.get(peer) ?? Infinity) >= fromMs) ||
     waitedMs >= barrierMs;
   if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
@@ -170,6 +172,13 @@ function dependsOnPeers({ model }: AtNode, { input }: Open, wallMs: number): boo
   const metadata = metadataOf(input.web);
   if (STATEFUL.has(metadata.route)) return true;
   return validOutcomes(metadata, model, wallMs).some((outcome) => !/^(2|429)/.test(outcome));
+}
+
+/** A peer forwards a request for a third node's object only if it cannot reach that node. */
+function standsInForCreator({ input }: Open, id: string): boolean {
+  if (input.kind !== 'request' || input.via === undefined) return false;
+  const { route, ids } = metadataOf(input.web);
+  return STATEFUL.has(route) && !ids[0]!.startsWith(nodeTag(id));
 }
 
 /** Whether the request needs a CA key that is revoked, or that has not reached this node. */
