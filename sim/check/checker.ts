@@ -68,33 +68,40 @@ export function checksInvariant({ name }: Checker): boolean {
   return name !== 'situations';
 }
 
+export type Hooks = Pick<Checker, 'watches' | 'observe'>;
+type Handler<Seen> = (seen: Seen, world: WorldView) => Finding | void;
+
+/** The hooks of a checker with one handler for each kind of observation that it watches. */
+export function on(handlers: { readonly [K in ObservationKind]?: Handler<Observed<K>> }): Hooks {
+  return {
+    watches: Object.keys(handlers) as ObservationKind[],
+    observe: (seen, world) =>
+      (handlers[seen.kind] as Checker['observe'] | undefined)?.(seen, world),
+  };
+}
+
 /** The hooks of a checker that follows each node's steps, with state that a restart replaces. */
 export function perProcess<State>(
   start: (observation: Observed<'start'>, world: WorldView) => State,
   step: (state: State, observation: Observed<'step'>, world: WorldView) => Finding | undefined,
-): Pick<Checker, 'watches' | 'observe'> {
+): Hooks {
   const states: State[] = [];
-  return {
-    watches: ['start', 'step'],
-    observe: (observation, world) => {
-      if (observation.kind === 'start') states[observation.node] = start(observation, world);
-      if (observation.kind !== 'step') return undefined;
-      return step(states[observation.node]!, observation, world);
+  return on({
+    start: (seen, world) => {
+      states[seen.node] = start(seen, world);
     },
-  };
+    step: (seen, world) => step(states[seen.node]!, seen, world),
+  });
 }
 
 /** The hooks of a checker that judges each row that a commit changes. */
 export function perRow(
   judge: (change: RowChange, commit: Observed<'durable'>, world: WorldView) => Finding | undefined,
-): Pick<Checker, 'watches' | 'observe'> {
-  return {
-    watches: ['durable'],
-    observe: (seen, world) => {
-      if (seen.kind !== 'durable') return undefined;
-      return world.ledger.lastCommit.map((change) => judge(change, seen, world)).find(Boolean);
-    },
-  };
+): Hooks {
+  return on({
+    durable: (seen, world) =>
+      world.ledger.lastCommit.map((row) => judge(row, seen, world)).find(Boolean),
+  });
 }
 
 /** State that lasts as long as a machine's disk. It is created on first use. */

@@ -7,7 +7,8 @@ import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts'
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
-import type { Finding } from './checker.ts';
+import type { Finding, Observed } from './checker.ts';
+import { storedBy } from './writes.ts';
 
 const LINES = 12;
 const MAX_NAMES = 4096;
@@ -16,12 +17,6 @@ const MAX_NAMES = 4096;
 export function timeText(atUs: number): string {
   const ms = Math.floor(atUs / 1000);
   return `${Math.floor(ms / 1000)}.${String(ms % 1000).padStart(3, '0')} s`;
-}
-
-/** Recent events that involve this id (of a record, a serial or a nonce), then `end`. */
-export function relatedEvents(world: WorldView, id: string, end: string): readonly string[] {
-  const found = world.recent((observation) => concerns(observation, id), LINES);
-  return [...found.map((observation) => lineOf(observation, id)), end];
 }
 
 /**
@@ -34,7 +29,11 @@ export function explainRecord(
   end: string,
 ): Pick<Finding, 'record' | 'explanation'> {
   const isId = typeof subject === 'string';
-  const explanation = relatedEvents(world, isId ? subject : subject.id, end);
+  const id = isId ? subject : subject.id;
+  const explanation = [
+    ...world.recent((seen) => concerns(seen, id), LINES).map((seen) => lineOf(seen, id)),
+    end,
+  ];
   const key = isId ? storedWithId(world, subject) : subject;
   return key === undefined ? { explanation } : { record: keyText(key), explanation };
 }
@@ -75,10 +74,10 @@ export function nodeFinding(
 
 /** A summary of a record: key, dot and statuses. */
 export function recordText(record: Record): string {
-  const rungs = Object.entries(record.fields).flatMap(([field, value]) => {
+  const fields = Object.entries(record.fields).flatMap(([field, value]) => {
     return typeof value === 'string' ? [`${field}=${value}`] : [field];
   });
-  return `${keyText(record)} at ${record.dot.origin}:${record.dot.seq} (${rungs.join(' ')})`;
+  return `${keyText(record)} at ${record.dot.origin}:${record.dot.seq} (${fields.join(' ')})`;
 }
 
 /** The origin of the node that writes to this disk. */
@@ -136,9 +135,7 @@ function concerns(observation: Observation, id: string): boolean {
         return records.some(isIt) || forget.some(isIt);
       });
     case 'step':
-      return observation.effects.some(({ kind, ...effect }) => {
-        return kind === 'persist' && (effect as { records: readonly Record[] }).records.some(isIt);
-      });
+      return storedBy(observation).some(isIt);
     case 'call':
       return observation.web.target.includes(id) || textOf(observation.web.body).includes(id);
     case 'reply':
@@ -152,10 +149,8 @@ function concerns(observation: Observation, id: string): boolean {
   }
 }
 
-function isOfProcess(
-  observation: Observation,
-): observation is Extract<Observation, { kind: 'start' | 'crash' | 'stop' | 'disk' }> {
-  const { kind } = observation;
+function isOfProcess(seen: Observation): seen is Observed<'start' | 'crash' | 'stop' | 'disk'> {
+  const { kind } = seen;
   return kind === 'crash' || kind === 'stop' || kind === 'disk' || kind === 'start';
 }
 
@@ -165,7 +160,7 @@ function lineOf(observation: Observation, id: string): string {
   switch (observation.kind) {
     case 'durable':
     case 'step': {
-      const records = recordsOf(observation).filter((record) => record.id === id);
+      const records = storedBy(observation).filter((record) => record.id === id);
       const what = observation.kind === 'durable' ? 'has on disk' : 'writes';
       return `${time}${node} ${what} ${records.map(recordText).join(', ')}`;
     }
@@ -187,13 +182,6 @@ function lineOf(observation: Observation, id: string): string {
     default:
       return `${time}${node} ${observation.kind}`;
   }
-}
-
-function recordsOf(observation: Extract<Observation, { kind: 'durable' | 'step' }>): Record[] {
-  if (observation.kind === 'durable') return observation.changes.flatMap(({ records }) => records);
-  return observation.effects.flatMap((effect) => {
-    return effect.kind === 'persist' ? effect.records : [];
-  });
 }
 
 function textOf(body: unknown): string {

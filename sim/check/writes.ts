@@ -1,9 +1,11 @@
-// The frame of a checker that judges each write in the step that makes it, before it is durable.
+// The frame of a checker that judges each write and response in the step that makes it.
 
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
 import type { DiskView } from '../world/observation.ts';
+import type { Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
-import { type Checker, type Finding, type Observed, perProcess } from './checker.ts';
+import { type Finding, type Hooks, type Observed, perProcess } from './checker.ts';
 
 /** The records that one transaction stores. */
 export interface Write {
@@ -15,32 +17,59 @@ export interface Write {
 /** The records as a process sees them, including writes that are not durable yet. */
 export type Held = (key: RecordKey) => Record | undefined;
 
+/** The first response to a request or command. */
+export interface Reply {
+  readonly input: Extract<Input, { kind: 'request' | 'command' }>;
+  readonly response: WebResponse;
+  /** The records before and after the commit that directly precedes it, if one does. */
+  readonly before: Held;
+  readonly after: Held;
+}
+
 export interface WriteJudge {
   /** Sees each step before its writes. */
-  step?(step: Observed<'step'>, held: Held): void;
+  step?(step: Observed<'step'>, held: Held): Finding | undefined;
   /** `held` still returns the versions that the write replaces. */
-  write(write: Write, held: Held, step: Observed<'step'>): Finding | undefined;
+  write?(write: Write, held: Held, step: Observed<'step'>): Finding | undefined;
+  reply?(reply: Reply, step: Observed<'step'>): Finding | undefined;
 }
 
 const MERGED = 'records merged from a peer';
 
 /** `start` creates the judge of one process. */
-export function perWrite(
-  start: (node: number, world: WorldView) => WriteJudge,
-): Pick<Checker, 'watches' | 'observe'> {
+export function perWrite(start: (node: number, world: WorldView) => WriteJudge): Hooks {
   return perProcess(
-    ({ node, disk }, world) => ({ judge: start(node, world), ...overlayOn(disk) }),
-    ({ judge, written, held }, step) => {
-      judge.step?.(step, held);
-      const { effects } = step;
-      let finding: Finding | undefined;
+    ({ node, disk }, world) => {
+      return {
+        judge: start(node, world),
+        open: new Map<number, Reply['input']>(),
+        ...overlayOn(disk),
+      };
+    },
+    ({ judge, open, written, held }, step) => {
+      let finding = judge.step?.(step, held);
+      const { input, effects } = step;
+      if (judge.reply && (input.kind === 'request' || input.kind === 'command'))
+        open.set(input.request, input);
+      let before = held;
       for (let at = 0; at < effects.length; at++) {
         const effect = effects[at]!;
+        if (effect.kind === 'respond' && open.has(effect.request)) {
+          const { request, response } = effect;
+          finding ??= judge.reply!(
+            { input: open.get(request)!, response, before, after: held },
+            step,
+          );
+          open.delete(request);
+          before = held;
+        }
         if (effect.kind !== 'persist') continue;
         const { records, forget } = effect;
-        if (records.length > 0) {
-          const found = judge.write({ records, isMerge: isMergeAt(effects, at) }, held, step);
-          finding ??= found;
+        const found = judge.write?.({ records, isMerge: isMergeAt(effects, at) }, held, step);
+        finding ??= found;
+        if (open.size > 0) {
+          const old = new Map([...records, ...forget].map((key) => [keyText(key), held(key)]));
+          before = (key) => (old.has(keyText(key)) ? old.get(keyText(key)) : held(key));
         }
         for (const record of records) written.set(keyText(record), record);
         for (const key of forget) written.set(keyText(key), null);
@@ -48,6 +77,14 @@ export function perWrite(
       return finding;
     },
   );
+}
+
+/** The records that a step or a commit stores. */
+export function storedBy(seen: Observed<'step' | 'durable'>): readonly Record[] {
+  if (seen.kind === 'durable') return seen.changes.flatMap(({ records }) => records);
+  const stored: Record[] = [];
+  for (const effect of seen.effects) if (effect.kind === 'persist') stored.push(...effect.records);
+  return stored;
 }
 
 /** `written` takes each version that a process emits, and null for a removal. */

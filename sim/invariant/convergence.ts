@@ -40,24 +40,8 @@ function waitsFor(world: WorldView): string | undefined {
   }
   // Damage and Byzantine nodes cause a divergence that is repaired only once the vectors are equal.
   const mayBeApart = world.ledger.replacements.has('damaged') || world.options.liars > 0;
-  const apart = mayBeApart ? others.find((node) => isApart(first!, node, world)) : undefined;
+  const apart = mayBeApart ? others.find((node) => different(world, node, true)) : undefined;
   return apart && `n${first!.index} and n${apart.index} have not noticed that they differ`;
-}
-
-function isApart(a: NodeView, b: NodeView, world: WorldView): boolean {
-  const isHeld = (record: Record, by: NodeView): boolean => {
-    const other = by.disk.get(record.kind, record.id);
-    return (
-      other === record ||
-      world.schema.isTombstone(record) ||
-      (other !== undefined && sameJson(record.fields, other.fields)) ||
-      world.ledger.mayLack(by.index, record, { isOnDisk: true })
-    );
-  };
-  return (
-    [...a.disk.records()].some((record) => !isHeld(record, b)) ||
-    [...b.disk.records()].some((record) => !isHeld(record, a))
-  );
 }
 
 function difference(a: NodeView, b: NodeView): string {
@@ -71,31 +55,20 @@ function difference(a: NodeView, b: NodeView): string {
 }
 
 /** Reports the first record that differs between this node and the first one. */
-function different(world: WorldView, node: NodeView): Finding | undefined {
-  const first = world.cluster[0]!;
-  const odd = oneWay(world, first, node) ?? oneWay(world, node, first);
-  if (odd === undefined) return undefined;
-  const [record, other] = odd;
-  const has =
-    other === undefined ? 'the other has no such record' : `the other ${recordText(other)}`;
-  const end = `the vectors of n${first.index} and n${node.index} are equal, but one has ${recordText(record)} and ${has}`;
-  return {
-    invariant: INVARIANT,
-    nodes: [first.index, node.index],
-    ...explainRecord(world, record, end),
-  };
-}
-
-function oneWay(
-  world: WorldView,
-  from: NodeView,
-  to: NodeView,
-): readonly [Record, Record | undefined] | undefined {
-  for (const record of from.disk.records()) {
-    const other = to.disk.get(record.kind, record.id);
-    if (other ? sameJson(record.fields, other.fields) : world.schema.isTombstone(record)) continue;
-    if (other !== undefined && mayDiffer(world, record, other)) continue;
-    if (!world.ledger.mayLack(to.index, record, { isOnDisk: true })) return [record, other];
+function different(world: WorldView, node: NodeView, isLiveOnly = false): Finding | undefined {
+  const pair = [world.cluster[0]!, node];
+  for (const [side, from] of pair.entries()) {
+    const to = pair[1 - side]!;
+    for (const record of from.disk.records()) {
+      const other = to.disk.get(record.kind, record.id);
+      if ((isLiveOnly || !other) && world.schema.isTombstone(record)) continue;
+      if (other && (sameJson(record.fields, other.fields) || mayDiffer(world, record, other)))
+        continue;
+      if (world.ledger.mayLack(to.index, record, { isOnDisk: true })) continue;
+      const end = `the vectors are equal, but n${from.index} has ${recordText(record)} and n${to.index} has ${other ? recordText(other) : 'no such record'}`;
+      const nodes = pair.map(({ index }) => index);
+      return { invariant: INVARIANT, nodes, ...explainRecord(world, record, end) };
+    }
   }
   return undefined;
 }

@@ -6,6 +6,7 @@
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText } from '../../core/crdt/record.ts';
+import { sameVector } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { DigestModel, NEVER, type Term, ZERO } from '../check/digest-model.ts';
 import { explainRecord, nodeHistory, recordText, vectorOfDisk } from '../check/explanation.ts';
@@ -141,7 +142,8 @@ function diverged(
       const counts = each === NEVER || each >= firstDay;
       return counts && ours.model.textOf(each) !== theirs.model.textOf(each);
     });
-    if (day === undefined || !haveEqualVectors(ours, theirs)) continue;
+    if (day === undefined || !sameVector(vectorOfDisk(ours.disk), vectorOfDisk(theirs.disk)))
+      continue;
     return difference(ours, theirs, day, world) ?? difference(theirs, ours, day, world);
   }
   return undefined;
@@ -151,11 +153,6 @@ function diverged(
 function firstDayOf({ disk: { metadata } }: Replica): number {
   const [own, peers] = [metadata.get('replica/horizon'), metadata.get('replica/peer-day')];
   return Math.max(Number(own ?? 0), Number(peers ?? 0));
-}
-
-function haveEqualVectors(a: Replica, b: Replica): boolean {
-  const [left, right] = [vectorOfDisk(a.disk), vectorOfDisk(b.disk)];
-  return left.size === right.size && [...left].every(([origin, seq]) => right.get(origin) === seq);
 }
 
 function difference(a: Replica, b: Replica, day: number, world: WorldView): Finding | undefined {

@@ -4,13 +4,7 @@
 
 import type { Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import {
-  explainRecord,
-  originOf,
-  recordFinding,
-  recordText,
-  seenSeq,
-} from '../check/explanation.ts';
+import { originOf, recordFinding, recordText, seenSeq } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function dots(): Checker {
@@ -58,18 +52,11 @@ function uncounted(
 ): Finding | undefined {
   const own = counter.origin ?? originOf(world.nodes[node]!.disk);
   counter.origin = own;
-  if (record.dot.origin !== own || record.dot.seq === counter.seq + 1) {
-    if (record.dot.origin === own) counter.seq++;
-    return undefined;
-  }
-  const { seq } = record.dot;
+  const [{ origin, seq }, last] = [record.dot, counter.seq];
   // A local record that comes back from a peer is not a new event.
-  if (seq <= counter.seq) return undefined;
-  const end = `n${node} writes event ${seq} of ${own}, but the last one was ${counter.seq}`;
+  if (origin !== own || seq <= last) return undefined;
   counter.seq = seq;
-  return {
-    invariant: 'events have no gaps',
-    nodes: [node],
-    ...explainRecord(world, record, end),
-  };
+  if (seq === last + 1) return undefined;
+  const what = `writes event ${seq} of ${own}, but the last one was ${last}`;
+  return recordFinding(world, 'events have no gaps', node, record, what);
 }

@@ -4,13 +4,13 @@
 // Detects: effects that overtake a commit, responses and deltas emitted before their persist, a
 // vector ahead of the disk.
 
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { keyText } from '../../core/crdt/record.ts';
 import { originalVector, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
-import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { regressedField } from '../check/content.ts';
-import { explainRecord, lostTombstone, nodeFinding, seenSeq } from '../check/explanation.ts';
+import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
+import { includes } from '../check/content.ts';
+import { lostTombstone, nodeFinding, recordFinding, seenSeq } from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { Effect } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
@@ -24,7 +24,7 @@ interface AtNode {
   /** Pending effects, each with the number of persists that must be durable first. */
   readonly waits: Map<Effect, number>;
   /** The last vector that passed the check, and the value of `durable` at that time. */
-  lastChecked: { readonly vector: object; readonly durable: number } | undefined;
+  lastChecked?: { readonly vector: object; readonly durable: number };
   /** Keys of records removed from its disk. */
   readonly forgotten: Set<string>;
 }
@@ -34,40 +34,25 @@ export interface OutputRules {
   /** True if this effect of the application need not wait for the disk. */
   goesAhead(effect: Effect): boolean;
   /** Finds something in a response that the node's disk lacks. */
-  responseAhead(response: WebResponse, node: number, world: WorldView): Ahead | undefined;
+  responseAhead(response: WebResponse, seen: Seen): Ahead | undefined;
 }
 
 export function durableBeforeVisibleChecker(rules?: OutputRules): Checker {
   const nodes: AtNode[] = [];
   return {
     name: 'durable-before-visible',
-    watches: ['start', 'step', 'durable', 'visible'],
-    observe: (observation, world) => {
-      switch (observation.kind) {
-        case 'start':
-          nodes[observation.node] = {
-            emitted: 0,
-            durable: 0,
-            waits: new Map(),
-            lastChecked: undefined,
-            forgotten: new Set(),
-          };
-          return undefined;
-        case 'step':
-          emit(nodes[observation.node]!, observation.effects, rules);
-          return undefined;
-        case 'durable':
-          nodes[observation.node]!.durable += observation.changes.length;
-          for (const { forget } of observation.changes) {
-            for (const key of forget) nodes[observation.node]!.forgotten.add(keyText(key));
-          }
-          return undefined;
-        case 'visible':
-          return shows(nodes[observation.node]!, rules, observation, world);
-        default:
-          return undefined;
-      }
-    },
+    ...on({
+      start: ({ node }) => {
+        nodes[node] = { emitted: 0, durable: 0, waits: new Map(), forgotten: new Set() };
+      },
+      step: ({ node, effects }) => emit(nodes[node]!, effects, rules),
+      durable: ({ node, changes }, { ledger }) => {
+        nodes[node]!.durable += changes.length;
+        for (const { key, after } of ledger.lastCommit)
+          if (!after) nodes[node]!.forgotten.add(keyText(key));
+      },
+      visible: (seen, world) => shows(nodes[seen.node]!, rules, seen, world),
+    }),
   };
 }
 
@@ -79,14 +64,7 @@ function emit(at: AtNode, effects: readonly Effect[], rules: OutputRules | undef
 }
 
 /** Effects that stay within the node. */
-const LOCAL: ReadonlySet<string> = new Set<Effect['kind']>([
-  'load',
-  'wake',
-  'mark',
-  'log',
-  'members',
-  'release',
-]);
+const LOCAL = new Set<Effect['kind']>(['load', 'wake', 'mark', 'log', 'members', 'release']);
 
 function isShown(effect: Effect, rules: OutputRules | undefined): boolean {
   // A handshake carries no replicated state.
@@ -113,18 +91,18 @@ function shows(
     const what = `shows a ${effect.kind} before ${needed - at.durable} changes are durable`;
     return nodeFinding(world, INVARIANT, node, what);
   }
-  const { disk } = world.nodes[node]!;
+  const seen = { at, disk: world.nodes[node]!.disk, world };
   const ahead =
     effect.kind === 'respond'
-      ? rules?.responseAhead(effect.response, node, world)
-      : effectAhead(effect, { at, disk, world });
+      ? rules?.responseAhead(effect.response, seen)
+      : effectAhead(effect, seen);
   if (ahead === undefined) return undefined;
-  const end = `n${node} shows ${ahead.what}, which its disk does not have`;
-  return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, ahead.id, end) };
+  const what = `shows ${ahead.what}, which its disk does not have`;
+  return recordFinding(world, INVARIANT, node, ahead.id, what);
 }
 
 /** The state that a node's output is checked against. */
-interface Seen {
+export interface Seen {
   readonly at: AtNode;
   readonly disk: DiskView;
   readonly world: WorldView;
@@ -160,15 +138,10 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
   for (const entry of records as readonly Json[]) {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
     const held = disk.get(kind, id) ?? lostTombstone(disk, world.schema, keyText({ kind, id }));
-    if (held?.fields === fields) continue;
     // It was durable when the delta was built.
     if (!held && at.forgotten.has(keyText({ kind, id }))) continue;
-    if (
-      held === undefined ||
-      regressedField(world.schema, kind, fields as Record['fields'], held.fields) !== undefined
-    ) {
+    if (!includes(world.schema, held, { kind, id, fields, dot: { origin, seq } }))
       return { id, what: `${kind}/${id} at ${origin}:${seq}` };
-    }
   }
   return complete === null ? undefined : vectorAhead((complete as Members)['vector'], seen);
 }

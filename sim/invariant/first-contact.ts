@@ -3,7 +3,7 @@
 // Detects: serving partway through the first sync. Misses: nodes without configured peers.
 // A peer whose disk is replaced meanwhile counts as empty.
 
-import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
 import type { Volume } from '../world/ledger-view.ts';
 import { mayCall } from '../world/peer-urls.ts';
@@ -22,12 +22,11 @@ export function firstContact(): Checker {
   const had = new Map<number, Others>();
   return {
     name: 'first-contact',
-    watches: ['start', 'durable'],
     assumesHonestPeers: true,
-    observe: (observation, world) => {
-      if (observation.kind === 'start') begin(observation, had, world);
-      return observation.kind === 'durable' ? judge(observation, had, world) : undefined;
-    },
+    ...on({
+      start: (seen, world) => begin(seen, had, world),
+      durable: (seen, world) => judge(seen, had, world),
+    }),
   };
 }
 
@@ -40,17 +39,17 @@ function begin(
   for (const [other, others] of had) {
     if (other !== node && !others.has(volume)) others.set(volume, vectorOfDisk(disk));
   }
-  const isInformed = world.nodes.some(({ index }) => {
-    return index !== node && mayCall(node, index, world.options);
-  });
-  if (disk.metadata.has(ESTABLISHED) || !isInformed) {
-    had.delete(node);
+  const peers = world.nodes.filter(({ index }) => index !== node);
+  had.delete(node);
+  if (
+    disk.metadata.has(ESTABLISHED) ||
+    !peers.some(({ index }) => mayCall(node, index, world.options))
+  )
     return;
-  }
-  const others = world.nodes.filter(({ index, isUp }) => index !== node && isUp);
+  const up = peers.filter(({ isUp }) => isUp);
   had.set(
     node,
-    new Map(others.map((other) => [world.ledger.volume(other.index), vectorOfDisk(other.disk)])),
+    new Map(up.map((peer) => [world.ledger.volume(peer.index), vectorOfDisk(peer.disk)])),
   );
 }
 
@@ -72,13 +71,8 @@ function judge(
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
-  if (
-    world.excused(
-      'lost-disk',
-      [...others.keys()].some(({ isReplaced }) => isReplaced),
-    )
-  )
-    return undefined;
+  const isLost = [...others.keys()].some(({ isReplaced }) => isReplaced);
+  if (world.excused('lost-disk', isLost)) return undefined;
   const what = `starts to serve, but its vector is behind the one that each peer had when it started`;
   return nodeFinding(world, INVARIANT, node, what);
 }

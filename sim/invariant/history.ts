@@ -8,7 +8,7 @@ import { LIMITS } from '../../core/lib/limits.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CONTRACT } from '../check/contract.ts';
-import { nodeHistory, recordFinding, recordText } from '../check/explanation.ts';
+import { nodeFinding, recordFinding, recordText } from '../check/explanation.ts';
 import { Syncs } from '../check/syncs.ts';
 import { overlayOn } from '../check/writes.ts';
 import { durabilityOf } from '../world/build.ts';
@@ -113,14 +113,8 @@ function follow(
     } else if (effect.kind === 'respond') {
       const request = open.get(effect.request);
       open.delete(effect.request);
-      const answer = request && {
-        ...request,
-        node,
-        server,
-        monoMs,
-        response: effect.response,
-        written,
-      };
+      const { response } = effect;
+      const answer = request && { ...request, node, server, monoMs, response, written };
       finding = (answer && answered(effect.request, answer, world)) ?? finding;
       written = [];
     }
@@ -142,9 +136,8 @@ function giveUp(
   if (waitedMs >= LIMITS.acknowledgeMs || unsent.size > LIMITS.parkedInputs) return undefined;
   const link = syncs.links.find(({ isSteady, peer }) => isSteady && !isDisplaced(peer, world));
   if (link === undefined) return undefined;
-  const end = `n${node} stops waiting after ${waitedMs} ms, although ${link.peer} responds`;
-  const explanation = nodeHistory(world, node, end);
-  return { invariant: CONTRACT.acknowledgements, nodes: [node], explanation };
+  const what = `stops waiting after ${waitedMs} ms, although ${link.peer} responds`;
+  return nodeFinding(world, CONTRACT.acknowledgements, node, what);
 }
 
 function send(

@@ -7,13 +7,13 @@
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
-import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { type AnsweredCommand, CommandAnswers } from '../check/command-answers.ts';
 import { recordsIn } from '../check/deltas.ts';
-import { explainRecord, recordFinding, recordText } from '../check/explanation.ts';
+import { recordFinding, recordText } from '../check/explanation.ts';
 import { asSeenBy } from '../world/release.ts';
 import type { Effect, Input } from '../world/types.ts';
-import type { NodeView, WorldView } from '../world/world.ts';
+import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nobody takes over work before its lease has lapsed';
 const BEGUN = 'only who holds the lease begins the work';
@@ -40,49 +40,43 @@ interface Known {
   readonly isInherited?: true;
 }
 
-/** When an owner wrote a version, on its own clock. */
-type Written = Map<string, number>;
+/** What all nodes have done with their own leases. */
+interface Claims {
+  /** When an owner wrote each version, on its own clock. */
+  readonly written: Map<string, number>;
+  /** Versions that their owner received from a peer, and so did not claim in that step. */
+  readonly received: Set<string>;
+  smallestGapMs: number;
+}
 
 export function leaseChecker(use: LeaseUse): Checker {
-  const nodes: Map<string, Known>[] = [];
-  const written: Written = new Map();
-  /** Lease versions that their owner received from a peer, and so did not claim in that step. */
-  const received = new Set<string>();
+  const claims: Claims = { written: new Map(), received: new Set(), smallestGapMs: Infinity };
   const answers = new CommandAnswers();
-  let smallestMs: number | undefined;
+  const start = (seen: Observed<'start'>, world: WorldView) => {
+    answers.see(seen);
+    return knownAtStart(use, seen, world);
+  };
   return {
     name: 'leases',
-    watches: ['step', 'start'],
-    observe: (observation, world) => {
-      answers.see(observation);
-      if (observation.kind === 'start')
-        nodes[observation.node] = knownAtStart(use, observation, world);
-      if (observation.kind !== 'step') return undefined;
-      const known = (nodes[observation.node] ??= new Map());
-      for (const version of leasesIn(observation.input, world.nodes[observation.node]!.id)) {
-        received.add(version);
-      }
+    ...perProcess(start, (known, step, world) => {
+      const { node, input, effects } = step;
+      answers.see(step);
+      for (const version of leasesIn(input, world.nodes[node]!.id)) claims.received.add(version);
       let finding: Finding | undefined;
-      for (const effect of observation.effects) {
-        finding ??= begun(known, world, observation.node, use.workOf?.(effect));
-        const answered = answers.match(observation.node, effect);
-        finding ??= answered && claimed(known, world, observation.node, use.claimIn?.(answered));
+      for (const effect of effects) {
+        const answered = answers.match(node, effect);
+        const key = answered ? use.claimIn?.(answered) : use.workOf?.(effect);
+        finding ??= key && begun(known.get(keyText(key)), world, node, key, !answered);
         if (effect.kind !== 'persist') continue;
-        for (const record of effect.records) {
-          const taken = follow(use, known, written, received, world, observation, record);
-          if (taken === undefined) continue;
-          if (taken.gapMs !== undefined)
-            smallestMs = Math.min(smallestMs ?? taken.gapMs, taken.gapMs);
-          finding ??= taken.finding;
-        }
+        for (const record of effect.records)
+          finding = follow(use, known, claims, world, step, record) ?? finding;
       }
       return finding;
-    },
-    figures: () => {
-      return smallestMs === undefined
-        ? new Map()
-        : new Map([['smallest lease gap ms', smallestMs]]);
-    },
+    }),
+    figures: () =>
+      new Map(
+        claims.smallestGapMs < Infinity ? [['smallest lease gap ms', claims.smallestGapMs]] : [],
+      ),
   };
 }
 
@@ -107,22 +101,25 @@ function knownAtStart(
 function follow(
   use: LeaseUse,
   known: Map<string, Known>,
-  written: Written,
-  received: ReadonlySet<string>,
+  claims: Claims,
   world: WorldView,
   { node, now, input }: Observed<'step'>,
   record: Record,
-): { readonly gapMs?: number; readonly finding?: Finding } | undefined {
+): Finding | undefined {
+  const { written, received } = claims;
   const view = world.nodes[node]!;
   const key = keyText(record);
   const lease = leaseOn(use, asSeenBy(view.release, record));
   const before = known.get(key);
+  const ttlMs = world.options.ownershipTtlSecs * 1000;
+  const quietMs = now.monoMs - (before?.sinceMonoMs ?? 0);
   if (lease === undefined) {
     known.delete(key);
     const isResult = use.isResult?.(input);
     if (before === undefined || !isResult || isForeign(record, world, node)) return undefined;
-    const late = lateResult(world, node, now.monoMs, before, record);
-    return late && { finding: late };
+    if (before.lease.node === view.id && quietMs < ttlMs) return undefined;
+    const what = `writes ${recordText(record)} under the lease of ${before.lease.node}, ${quietMs} ms old`;
+    return recordFinding(world, RESULT, node, record, what);
   }
   if (before !== undefined && LATTICES.lease.leq(lease, before.lease)) return undefined;
   known.set(key, { lease, sinceMonoMs: now.monoMs });
@@ -135,13 +132,12 @@ function follow(
   if (before === undefined || before.lease.node === lease.node) return undefined;
   if (before.lease.released) return undefined;
   world.judged();
-  const gapMs = gapOf(written, world, key, before.lease);
-  const quietMs = now.monoMs - before.sinceMonoMs;
-  const ttlMs = world.options.ownershipTtlSecs * 1000;
-  if (quietMs >= ttlMs) return gapMs === undefined ? {} : { gapMs };
-  const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, whose TTL is ${ttlMs} ms`;
-  const finding = { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record, end) };
-  return gapMs === undefined ? { finding } : { gapMs, finding };
+  const owner = world.nodes.find(({ id }) => id === before.lease.node);
+  const expiresMs = (written.get(versionText(key, before.lease)) ?? -Infinity) + ttlMs;
+  if (owner) claims.smallestGapMs = Math.min(claims.smallestGapMs, owner.now().monoMs - expiresMs);
+  if (quietMs >= ttlMs) return undefined;
+  const what = `takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, whose TTL is ${ttlMs} ms`;
+  return recordFinding(world, INVARIANT, node, record, what);
 }
 
 /** The lease versions naming `owner` in the delta that an input carries. It may be malformed. */
@@ -154,78 +150,32 @@ function leasesIn(input: Input, owner: string): readonly string[] {
 
 /** Reports work that a node starts under another node's lease, or under one of unknown age. */
 function begun(
-  known: Map<string, Known>,
+  known: Known | undefined,
   world: WorldView,
   node: number,
-  key: RecordKey | undefined,
+  key: RecordKey,
+  needsRenewal: boolean,
 ): Finding | undefined {
-  if (key === undefined) return undefined;
-  const { kind, id } = key;
-  const { lease, isInherited } = known.get(keyText({ kind, id })) ?? {};
-  if (lease === undefined) return undefined;
+  // Single-node mode needs no lease.
+  if (known === undefined) return undefined;
+  const { lease, isInherited } = known;
   world.judged();
   const isOwn = lease.node === world.nodes[node]!.id;
   // A new process cannot tell how old its lease is, so the others may be about to take over.
-  if (isOwn && !isInherited) return undefined;
+  if (isOwn && !(isInherited && needsRenewal)) return undefined;
   const why = isOwn
     ? 'has not renewed its lease since it started'
     : `${lease.node} holds the lease`;
-  const end = `n${node} starts work on ${kind} ${id}, but ${why}`;
-  return { invariant: BEGUN, nodes: [node], ...explainRecord(world, { kind, id }, end) };
-}
-
-/** Reports a result written by a node that no longer held the lease. */
-function lateResult(
-  world: WorldView,
-  node: number,
-  monoMs: number,
-  { lease, sinceMonoMs }: Known,
-  record: Record,
-): Finding | undefined {
-  const view = world.nodes[node]!;
-  const isOver = monoMs - sinceMonoMs >= world.options.ownershipTtlSecs * 1000;
-  if (lease.node === view.id && !isOver) return undefined;
-  const holder = lease.node === view.id ? 'its own, which has expired' : `that of ${lease.node}`;
-  const what = `writes ${recordText(record)}, but the lease it knows is ${holder}`;
-  return recordFinding(world, RESULT, node, record, what);
+  return recordFinding(world, BEGUN, node, key, `starts work on ${key.kind} ${key.id}, but ${why}`);
 }
 
 function leaseOn(use: LeaseUse, record: Record): Lease | undefined {
   return use.isLeased(record) ? leaseOf(record) : undefined;
 }
 
-/** Reports a node that claims the singleton jobs although it knows of another holder. */
-function claimed(
-  known: Map<string, Known>,
-  world: WorldView,
-  node: number,
-  key: RecordKey | undefined,
-): Finding | undefined {
-  if (key === undefined) return undefined;
-  const lease = known.get(keyText(key))?.lease;
-  const own = world.nodes[node]!.id;
-  // Single-node mode needs no lease.
-  if (lease === undefined || lease.node === own) return undefined;
-  const what = `runs the cluster-wide jobs, but ${lease.node} holds the lease`;
-  return recordFinding(world, BEGUN, node, key, what);
-}
-
 /** Whether a record was merged from a peer rather than written locally. */
 function isForeign({ dot }: Record, { nodes }: WorldView, node: number): boolean {
   return !dot.origin.startsWith(`${nodes[node]!.id}.`);
-}
-
-/** Time since the lease expired, on its owner's clock; undefined if the owner is gone. */
-function gapOf(
-  written: Written,
-  { nodes, options }: WorldView,
-  key: string,
-  lease: Lease,
-): number | undefined {
-  const writtenMs = written.get(versionText(key, lease));
-  const owner = nodes.find((node: NodeView) => node.id === lease.node);
-  if (writtenMs === undefined || owner === undefined) return undefined;
-  return owner.now().monoMs - writtenMs - options.ownershipTtlSecs * 1000;
 }
 
 function versionText(key: string, { node, epoch, claimedAt, renewals }: Lease): string {

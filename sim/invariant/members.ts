@@ -6,35 +6,21 @@
 
 import { NODE } from '../../core/gossip/descriptor.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { nodeHistory, originOf } from '../check/explanation.ts';
+import { originOf, recordFinding } from '../check/explanation.ts';
 import { readField } from '../check/read-field.ts';
+import { type Held, perWrite } from '../check/writes.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nobody listens to a node that is not a member';
 
 export function members(): Checker {
-  /** For each node, the members that its current process has recorded. */
-  const recorded = new Map<number, Set<string>>();
-  return {
-    name: 'members',
-    watches: ['start', 'step'],
-    observe: (observation, world) => {
-      if (observation.kind === 'start') recorded.set(observation.node, new Set());
-      if (observation.kind !== 'step') return undefined;
-      const known = recorded.get(observation.node)!;
-      const finding = judge(observation, known, world);
-      for (const effect of observation.effects) {
-        if (effect.kind !== 'persist') continue;
-        for (const { kind, id } of effect.records) if (kind === 'node') known.add(id);
-      }
-      return finding;
-    },
-  };
+  const hooks = perWrite((_, world) => ({ step: (seen, held) => judge(seen, held, world) }));
+  return { name: 'members', ...hooks };
 }
 
 function judge(
   { node, input, effects }: Observed<'step'>,
-  recorded: ReadonlySet<string>,
+  held: Held,
   world: WorldView,
 ): Finding | undefined {
   const from = input.kind === 'request' ? input.via?.from : 'from' in input && input.from;
@@ -42,11 +28,13 @@ function judge(
   world.judged();
   const { disk } = world.nodes[node]!;
   const status = readField(NODE, disk.get('node', from), 'status');
+  const found = (what: string) =>
+    recordFinding(world, INVARIANT, node, { kind: 'node', id: from }, what);
   const isRequest = input.kind === 'request';
   const isRedemption = input.kind === 'incoming-call' && input.method === 'redeem';
   const isCall = isRequest || input.kind === 'sync-request' || isRedemption;
-  if (status === undefined && !recorded.has(from) && isCall) {
-    return found(world, node, from, `accepts a call from ${from}, which never sent a handshake`);
+  if (isCall && !held({ kind: 'node', id: from })) {
+    return found(`accepts a call from ${from}, which never sent a handshake`);
   }
   const own = originOf(disk);
   const isAccepted = effects.some((effect) => {
@@ -54,14 +42,5 @@ function judge(
     return isCall && (effect.kind === 'reply' || effect.kind === 'load');
   });
   if (status !== 'removed' || !isAccepted) return undefined;
-  return found(world, node, from, `accepts a message from ${from}, which was removed`);
-}
-
-function found(world: WorldView, node: number, peer: string, what: string): Finding {
-  return {
-    invariant: INVARIANT,
-    nodes: [node],
-    record: `node/${peer}`,
-    explanation: nodeHistory(world, node, `n${node} ${what}`),
-  };
+  return found(`accepts a message from ${from}, which was removed`);
 }

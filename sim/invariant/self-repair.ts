@@ -2,7 +2,7 @@
 // sync, a new incarnation and the check of each write also hide the effects of bugs.
 
 import type { Checker, Finding } from '../check/checker.ts';
-import { nodeHistory, timeText } from '../check/explanation.ts';
+import { nodeFinding, timeText } from '../check/explanation.ts';
 
 const INVARIANT = 'a healthy replica never needs repair';
 const VALID = 'handlers write only valid records';
@@ -41,14 +41,8 @@ export function selfRepair(): Checker {
       // Every process scrubs its disk and compares it with its peers.
       if (seen.kind === 'start') world.judged();
       if (seen.kind !== 'mark') return undefined;
-      if (seen.name === 'an invalid write was refused') {
-        const end = `${timeText(seen.atUs)} n${seen.node} refuses a write of one of its handlers`;
-        return {
-          invariant: VALID,
-          nodes: [seen.node],
-          explanation: nodeHistory(world, seen.node, end),
-        };
-      }
+      if (seen.name === 'an invalid write was refused')
+        return nodeFinding(world, VALID, seen.node, 'refuses a write of one of its handlers');
       const repair = REPAIRS.get(seen.name);
       if (repair === undefined) return undefined;
       const [{ node }, [cause, what]] = [seen, repair];
@@ -60,12 +54,8 @@ export function selfRepair(): Checker {
         replacement: replacements.size > 0,
       };
       if (world.excused('disk-repair', hasCause[cause])) return undefined;
-      const end = `${timeText(seen.atUs)} n${node} ${what}, without any disk ${cause}`;
-      pending ??= {
-        invariant: INVARIANT,
-        nodes: [node],
-        explanation: nodeHistory(world, node, end),
-      };
+      const text = `${what} at ${timeText(seen.atUs)}, without any disk ${cause}`;
+      pending ??= nodeFinding(world, INVARIANT, node, text);
       return undefined;
     },
   };

@@ -4,7 +4,7 @@
 
 import type { Record } from '../../../core/crdt/record.ts';
 import { headId, readAuditPage } from '../../../core/features/audit/page.ts';
-import { type Checker, perDisk } from '../../check/checker.ts';
+import { type Checker, perDisk, perRow } from '../../check/checker.ts';
 import { isExempt } from '../../world/release.ts';
 
 export function keptAuditLines(): Checker {
@@ -12,20 +12,14 @@ export function keptAuditLines(): Checker {
   const linesOn = perDisk(() => new Set<string>());
   return {
     name: 'kept-audit-lines',
-    watches: ['durable'],
     assumesHonestPeers: true,
-    observe: (observation, world) => {
-      if (observation.kind !== 'durable') return undefined;
-      const { node, changes } = observation;
+    ...perRow(({ after }, { node }, world) => {
       const lines = linesOn(node, world);
       if (isExempt(world.nodes[node]!, 'audit-log')) lines.clear();
-      else {
-        for (const record of changes.flatMap(({ records }) => records).filter(isAudit)) {
-          for (const line of readAuditPage(record).lines) lines.add(line);
-        }
-      }
+      else if (after && isAudit(after))
+        for (const line of readAuditPage(after).lines) lines.add(line);
       return undefined;
-    },
+    }),
     unsettled: (world) => {
       for (const { index: node, disk } of world.nodes) {
         const lines = linesOn(node, world);

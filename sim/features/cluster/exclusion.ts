@@ -6,7 +6,7 @@ import type { Record } from '../../../core/crdt/record.ts';
 import { SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
 import { NODE } from '../../../core/gossip/descriptor.ts';
 import { type Checker, type Observed, perProcess } from '../../check/checker.ts';
-import { nodeHistory } from '../../check/explanation.ts';
+import { nodeFinding } from '../../check/explanation.ts';
 import type { WorldView } from '../../world/world.ts';
 import { isRemoved } from './operations.ts';
 
@@ -21,9 +21,7 @@ export function exclusion(): Checker {
         new Map(disk.select({ kind: NODE.name, limit: 500 }).map((each) => [each.id, each])),
       (known, seen, world) => {
         const error = errorIn(known, seen, world);
-        if (error === undefined) return undefined;
-        const explanation = nodeHistory(world, seen.node, `n${seen.node} ${error}`);
-        return { invariant: INVARIANT, nodes: [seen.node], explanation };
+        return error ? nodeFinding(world, INVARIANT, seen.node, error) : undefined;
       },
     ),
     unsettled: (world) => {

@@ -5,8 +5,9 @@
 
 import { registerMember, storedStatus } from '../../../core/crdt/fields.ts';
 import { keyText, type Record } from '../../../core/crdt/record.ts';
-import type { Checker, Finding } from '../../check/checker.ts';
-import { explainRecord } from '../../check/explanation.ts';
+import { type Checker, type Finding, on } from '../../check/checker.ts';
+import { recordFinding } from '../../check/explanation.ts';
+import { storedBy } from '../../check/writes.ts';
 import { mayCall } from '../../world/peer-urls.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 
@@ -42,24 +43,18 @@ export function featureGates(): Checker {
     if (hasOpened && older === undefined) return undefined;
     const what = opens ? 'opens the gates' : `creates ${keyText(record)}`;
     const why = older ? `n${older.index} runs an earlier release` : 'no gate has opened';
-    const end = `n${writer.index} ${what}, but ${why}`;
-    return { invariant: INVARIANT, nodes: [writer.index], ...explainRecord(world, record.id, end) };
+    return recordFinding(world, INVARIANT, writer.index, record, `${what}, but ${why}`);
   };
 
   return {
     name: 'feature-gates',
     assumesHonestPeers: true,
-    watches: ['step'],
-    observe: (seen, world) => {
-      if (seen.kind !== 'step' || world.options.nodes === 1) return undefined;
-      let finding: Finding | undefined;
-      for (const effect of seen.effects) {
-        if (effect.kind !== 'persist') continue;
-        for (const record of effect.records)
-          finding ??= judge(record, world.nodes[seen.node]!, world);
-      }
-      return finding;
-    },
+    ...on({
+      step: (seen, world) => {
+        const records = world.options.nodes > 1 ? storedBy(seen) : [];
+        return records.map((record) => judge(record, world.nodes[seen.node]!, world)).find(Boolean);
+      },
+    }),
     unsettled: ({ nodes, cluster }) => {
       // A configured peer that is gone may never have answered, which blocks the first opening.
       const isComplete = nodes.length > 1 && cluster.length === nodes.length;

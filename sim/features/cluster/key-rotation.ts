@@ -3,7 +3,7 @@
 
 import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import { type Checker, perProcess } from '../../check/checker.ts';
-import { nodeHistory } from '../../check/explanation.ts';
+import { recordFinding } from '../../check/explanation.ts';
 import { keysOn, type NodeKeys } from '../../world/node-keys.ts';
 
 const INVARIANT = 'a rotated key is durable and supersedes the previous key';
@@ -21,14 +21,14 @@ export function keyRotation(): Checker {
         const error = errorIn(descriptor, stored, state.keys);
         state.keys = stored;
         if (error === undefined) return undefined;
-        const end = `n${node} announces key ${descriptor.kem} ${error}`;
-        const explanation = nodeHistory(world, node, end);
-        return {
-          invariant: INVARIANT,
-          nodes: [node],
-          record: `node/${descriptor.node}`,
-          explanation,
-        };
+        const key = { kind: 'node', id: descriptor.node };
+        return recordFinding(
+          world,
+          INVARIANT,
+          node,
+          key,
+          `announces key ${descriptor.kem} ${error}`,
+        );
       },
     ),
   };

@@ -9,12 +9,13 @@ const INVARIANT = 'a problem is reported once, and again only after it was over'
 
 export function notifications(): Checker {
   return commandChecker(
-    { name: 'notifications', invariant: INVARIANT, kind: 'due-notices' },
+    { name: 'notifications', invariant: INVARIANT, kinds: ['due-notices'] },
     judge,
   );
 }
 
-function judge({ command, value, after }: Call<'due-notices'>): Wrong | undefined {
+function judge({ command, status, value, after }: Call<'due-notices'>): Wrong | undefined {
+  if (status !== 200) return undefined;
   for (const [id, reading] of Object.entries(command.readings)) {
     const key = `${command.way}/${id}`;
     const { told = 0, over = 0 } = after('notice', key)?.fields ?? {};

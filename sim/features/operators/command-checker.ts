@@ -1,15 +1,20 @@
-// The frame of a checker that judges each successful command of one kind by the node's records.
-// Invariant: it follows certificates and notices only, so it costs little in runs without jobs.
+// The frame of a checker that judges the responses to some commands by the node's records.
 
 import type { Record } from '../../../core/crdt/record.ts';
 import type { Command, ValueOf } from '../../../core/modules.ts';
-import { type Checker, type Finding, perProcess } from '../../check/checker.ts';
+import type { Checker } from '../../check/checker.ts';
+import { nodeFinding } from '../../check/explanation.ts';
 import { bodyOf } from '../../check/response-body.ts';
+import { type Held, perWrite } from '../../check/writes.ts';
+import { asSeenBy, isExempt } from '../../world/release.ts';
+import type { NodeView } from '../../world/world.ts';
 
 type Lookup = (kind: 'certificate' | 'notice', id: string) => Record | undefined;
 
 export interface Call<K extends Command['kind']> {
   readonly command: Extract<Command, { readonly kind: K }>;
+  readonly status: number;
+  /** Meaningful only if the status is 200. */
   readonly value: ValueOf<K>;
   readonly wallMs: number;
   /** The node's records before and after the command's commit. */
@@ -22,56 +27,39 @@ export type Wrong = readonly [record: string, what: string];
 
 /** `judge` describes the violation, if there is one. `see` gets every record that a node stores. */
 export function commandChecker<K extends Command['kind']>(
-  {
-    name,
-    invariant,
-    kind,
-  }: { readonly name: string; readonly invariant: string; readonly kind: K },
+  { name, invariant, kinds }: { name: string; invariant: string; kinds: readonly K[] },
   judge: (call: Call<K>) => Wrong | undefined,
   see?: (record: Record) => void,
 ): Checker {
-  const store = (rows: Map<string, Record>, record: Record): void => {
-    if (record.kind !== 'certificate' && record.kind !== 'notice') return;
-    rows.set(`${record.kind}/${record.id}`, record);
-    see?.(record);
-  };
-  const hooks = perProcess(
-    ({ disk }) => {
-      const rows = new Map<string, Record>();
-      for (const record of disk.records()) store(rows, record);
-      return { rows, open: new Map<number, Call<K>['command']>() };
-    },
-    ({ rows, open }, { node, input, effects, now }, world) => {
-      if (input.kind === 'command' && input.command.kind === kind) {
-        open.set(input.request, input.command as Call<K>['command']);
-      }
-      let finding: Finding | undefined;
-      let previous = rows;
-      for (const effect of effects) {
-        if (effect.kind === 'persist') {
-          previous = open.size > 0 ? new Map(rows) : rows;
-          for (const record of effect.records) store(rows, record);
-          for (const key of effect.forget) rows.delete(`${key.kind}/${key.id}`);
+  const hooks = perWrite((node, world) => ({
+    write: ({ records }) => void (see && records.forEach(see)),
+    reply: ({ input, response, before, after }, { now: { wallMs } }) => {
+      if (input.kind !== 'command' || !kinds.includes(input.command.kind as K)) return undefined;
+      const [{ command }, { status }, view] = [input, response, world.nodes[node]!];
+      if (status === 503 || isExempt(view, 'answers')) return undefined;
+      world.judged();
+      const records = { before: lookupIn(before, view), after: lookupIn(after, view) };
+      const wrong = judge({
+        command,
+        status,
+        value: bodyOf(response),
+        wallMs,
+        ...records,
+      } as Call<K>);
+      return (
+        wrong && {
+          ...nodeFinding(world, invariant, node, `runs ${command.kind}: ${wrong[1]}`),
+          record: wrong[0],
         }
-        if (effect.kind !== 'respond') continue;
-        const command = open.get(effect.request);
-        open.delete(effect.request);
-        if (command !== undefined && effect.response.status === 200) {
-          world.judged();
-          const value = bodyOf(effect.response) as ValueOf<K>;
-          const [before, after] = [lookupIn(previous), lookupIn(rows)];
-          const wrong = judge({ command, value, wallMs: now.wallMs, before, after });
-          const explanation = wrong ? [`n${node}: ${kind}: ${wrong[1]}`] : [];
-          finding ??= wrong && { invariant, nodes: [node], record: wrong[0], explanation };
-        }
-        previous = rows;
-      }
-      return finding;
+      );
     },
-  );
+  }));
   return { name, assumesHonestPeers: true, ...hooks };
 }
 
-function lookupIn(rows: ReadonlyMap<string, Record>): Lookup {
-  return (kind, id) => rows.get(`${kind}/${id}`);
+function lookupIn(held: Held, { release }: NodeView): Lookup {
+  return (kind, id) => {
+    const record = held({ kind, id });
+    return record && asSeenBy(release, record);
+  };
 }

@@ -4,6 +4,7 @@
 // with the records; missing headers. Misses: wrong records (left to other checkers); CRL and
 // directory bodies beyond their form. history.ts checks that the records are recent enough.
 
+import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { accountKey } from '../../../../core/features/acme/records/records.ts';
@@ -11,13 +12,13 @@ import type { Now } from '../../../../core/lib/time.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import type { Command, EffectOf } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
-import { explainRecord } from '../../../check/explanation.ts';
+import { recordFinding } from '../../../check/explanation.ts';
 import { schemaOf } from '../../../release/modules.ts';
 import { isExempt } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import type { CaCommand } from '../commands.ts';
-import { isAct, idOf as subjectOf } from '../commands.ts';
+import { idOf, isAct } from '../commands.ts';
 import { wrongBody, wrongForm } from '../model/body.ts';
 import { wrongCommandAnswer } from '../model/command.ts';
 import { validOutcomes } from '../model/model.ts';
@@ -94,7 +95,15 @@ function follow(
     if (command !== undefined) {
       const { policy } = world.nodes[node]!;
       const wrong = wrongEffect(command, effect.response, model, isNew, policy);
-      if (wrong !== undefined) finding ??= foundOf(world, node, command, wrong);
+      const id = isAct(command.kind) ? idOf(command as CaCommand) : '';
+      if (wrong)
+        finding ??= recordFinding(
+          world,
+          INVARIANT,
+          node,
+          id,
+          `runs ${command.kind} ${id}: ${wrong}`,
+        );
     }
     if (web !== undefined && effect.response.handedBack === undefined) {
       world.judged();
@@ -202,15 +211,12 @@ function wrongWith(
 
 /** A forwarded response must equal one that another node gave; it was checked on that node. */
 function wrongRelay(responses: readonly WebResponse[], response: WebResponse): string | undefined {
-  const isSame = responses.some((answer) => {
-    const { status, body } = answer;
-    return status === response.status && body === response.body && sameHeaders(answer, response);
+  const isSame = responses.some(({ status, body, headers }) => {
+    return (
+      status === response.status && body === response.body && sameJson(headers, response.headers)
+    );
   });
-  return isSame ? undefined : `what is handed on from ${response.from} is not its answer to this`;
-}
-
-function sameHeaders(a: WebResponse, b: WebResponse): boolean {
-  return JSON.stringify(a.headers) === JSON.stringify(b.headers);
+  return isSame ? undefined : `forwards a response that ${response.from} did not give`;
 }
 
 function matches(outcome: string, actual: string): boolean {
@@ -218,21 +224,6 @@ function matches(outcome: string, actual: string): boolean {
 }
 
 function found(world: WorldView, node: number, web: WebRequest, wrong: string): Finding {
-  const { ids } = metadataOf(web);
-  const end = `n${node}: ${web.method} ${web.target}: ${wrong}`;
-  return {
-    invariant: INVARIANT,
-    nodes: [node],
-    ...explainRecord(world, ids[0] ?? web.target, end),
-  };
-}
-
-function idOf(command: Judged): string {
-  return isAct(command.kind) ? subjectOf(command as CaCommand) : '';
-}
-
-function foundOf(world: WorldView, node: number, command: Judged, wrong: string): Finding {
-  const id = idOf(command);
-  const end = `n${node}: ${command.kind} ${id}: ${wrong}`;
-  return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, id, end) };
+  const what = `answers ${web.method} ${web.target}: ${wrong}`;
+  return recordFinding(world, INVARIANT, node, metadataOf(web).ids[0] ?? web.target, what);
 }

@@ -4,7 +4,7 @@
 // Detects: a 5xx response; badNonce for the retry after a badNonce; an answer that no peer confirms.
 
 import type { Checker, Finding } from '../../../check/checker.ts';
-import { nodeHistory } from '../../../check/explanation.ts';
+import { nodeFinding } from '../../../check/explanation.ts';
 import { SECOND } from '../../../lib/clock.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
@@ -39,6 +39,5 @@ export function availability(): Checker {
 }
 
 function finding(node: number, what: string, world: WorldView): Finding {
-  const explanation = nodeHistory(world, node, `n${node} ${what}`);
-  return { invariant: 'a node that reports ready serves its clients', nodes: [node], explanation };
+  return nodeFinding(world, 'a node that reports ready serves its clients', node, what);
 }

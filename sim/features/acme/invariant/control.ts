@@ -9,8 +9,8 @@ import type { Record } from '../../../../core/crdt/record.ts';
 import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
 import { authorizationSpec } from '../../../../core/features/acme/records/records.ts';
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
-import type { Checker, Finding, Observed } from '../../../check/checker.ts';
-import { explainRecord, recordText } from '../../../check/explanation.ts';
+import { type Checker, type Finding, type Observed, on } from '../../../check/checker.ts';
+import { recordFinding, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
 import type { DeviceToken } from '../crypto.ts';
@@ -24,10 +24,7 @@ export function control(): Checker {
   return {
     name: 'control',
     assumesHonestPeers: true,
-    watches: ['step'],
-    observe: (observation, world) => {
-      return observation.kind === 'step' ? judge(proven, observation, world) : undefined;
-    },
+    ...on({ step: (seen, world) => judge(proven, seen, world) }),
   };
 }
 
@@ -57,15 +54,15 @@ function judge(
       if (effect.records.some(({ kind }) => kind === 'authorization')) world.judged();
       const record = effect.records.find((candidate) => isUnproven(proven, candidate));
       if (record !== undefined) {
-        const end = `n${node} writes ${recordText(record)}, but no probe had shown it`;
-        return found(world, node, record.id, end);
+        const what = `writes ${recordText(record)}, but no probe had shown it`;
+        return recordFinding(world, INVARIANT, node, record.id, what);
       }
     }
     if (effect.kind !== 'validate') continue;
     const { wildcard, type, identifier } = effect.request;
     if (!wildcard || type.startsWith('dns-')) continue;
-    const end = `n${node} probes the wildcard of ${identifier.value} by ${type}`;
-    return found(world, node, effect.authorization, end);
+    const what = `probes the wildcard of ${identifier.value} by ${type}`;
+    return recordFinding(world, INVARIANT, node, effect.authorization, what);
   }
   return undefined;
 }
@@ -91,8 +88,4 @@ function attested({ device, spkiHash, keyAuthorization }: DeviceToken): string {
 function wanted(record: Record): string {
   const { identifier, token } = authorizationSpec(record);
   return [identifier.value, registerMember(record, 'validated', 'spkiHash'), token].join();
-}
-
-function found(world: WorldView, node: number, id: string, end: string): Finding {
-  return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, id, end) };
 }

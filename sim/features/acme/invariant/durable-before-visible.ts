@@ -1,7 +1,6 @@
 // Extends the check that nothing leaves a node before it is durable to the objects in ACME responses.
 // Misses: clock-dependent statuses (answers.ts).
 
-import type { Schema } from '../../../../core/crdt/schema.ts';
 import { ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
@@ -12,26 +11,13 @@ import { bodyOf } from '../../../check/response-body.ts';
 import {
   type Ahead,
   durableBeforeVisibleChecker,
+  type Seen,
 } from '../../../invariant/durable-before-visible.ts';
-import type { LedgerView } from '../../../world/ledger-view.ts';
-import type { DiskView } from '../../../world/observation.ts';
 import type { Effect } from '../../../world/types.ts';
 import { headerOf, idOf } from '../client/exchange-metadata.ts';
 
-/** The state that a response is checked against. */
-interface Seen {
-  readonly disk: DiskView;
-  readonly schema: Schema;
-  readonly ledger: LedgerView;
-}
-
 export function durableBeforeVisible(): Checker {
-  return durableBeforeVisibleChecker({
-    goesAhead,
-    responseAhead: (response, node, { nodes, schema, ledger }) => {
-      return answerAhead(response, { disk: nodes[node]!.disk, schema, ledger });
-    },
-  });
+  return durableBeforeVisibleChecker({ goesAhead, responseAhead });
 }
 
 /** Probes, signatures, and the calls and responses of forwarded requests need not wait. */
@@ -43,7 +29,7 @@ export function goesAhead(effect: Effect): boolean {
 }
 
 /** Checks the objects in a response, and their statuses, against the disk. */
-function answerAhead(response: WebResponse, seen: Seen): Ahead | undefined {
+function responseAhead(response: WebResponse, seen: Seen): Ahead | undefined {
   if (response.status >= 300) return undefined;
   const { route } = response;
   const body = bodyOf(response);
@@ -65,7 +51,7 @@ function answerAhead(response: WebResponse, seen: Seen): Ahead | undefined {
 }
 
 function orderAhead(id: string, body: JsonObject, seen: Seen): Ahead | undefined {
-  const { disk, ledger } = seen;
+  const { disk, world } = seen;
   const status = body['status'];
   const isStored = status === 'valid' || status === 'processing';
   const ahead = behind(seen, 'order', id, isStored ? status : undefined);
@@ -76,13 +62,13 @@ function orderAhead(id: string, body: JsonObject, seen: Seen): Ahead | undefined
   if (ahead !== undefined || !isShown) return ahead;
   const serial = idOf(body['certificate']);
   // An order can arrive one delta before its certificate, so any disk counts.
-  const isDurable = ledger.writesOf({ kind: 'certificate', id: serial }).length > 0;
+  const isDurable = world.ledger.writesOf({ kind: 'certificate', id: serial }).length > 0;
   return isDurable ? undefined : { id: serial, what: `certificate ${serial}` };
 }
 
 /** Reports an object that the disk lacks, or holds with a lower status than the one shown. */
 function behind(
-  { disk, schema }: Seen,
+  { disk, world }: Seen,
   kind: string,
   id: string,
   status: unknown,
@@ -90,7 +76,6 @@ function behind(
   const record = disk.get(kind, id);
   if (record === undefined) return { id, what: `${kind} ${id}` };
   if (typeof status !== 'string') return undefined;
-  const shown = { status };
-  if (regressedField(schema, kind, shown, record.fields) === undefined) return undefined;
+  if (regressedField(world.schema, kind, { status }, record.fields) === undefined) return undefined;
   return { id, what: `${kind} ${id} as ${status}` };
 }

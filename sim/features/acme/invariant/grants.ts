@@ -6,8 +6,8 @@
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
-import { type Checker, type Finding, perProcess } from '../../../check/checker.ts';
-import { explainRecord, recordText } from '../../../check/explanation.ts';
+import { type Checker, perProcess } from '../../../check/checker.ts';
+import { recordFinding, recordText } from '../../../check/explanation.ts';
 import { GRANTS } from '../grants.ts';
 import { grantCovers } from '../model/names.ts';
 
@@ -33,13 +33,11 @@ export function grants(): Checker {
       },
       (revoked, { node, effects }, world) => {
         if (world.options.grants === 0) return undefined;
-        const found = (id: string, end: string): Finding => {
-          return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, id, end) };
-        };
+        const found = (id: string, what: string) => recordFinding(world, INVARIANT, node, id, what);
         const records = effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
         for (const record of records) {
           const fault = note(written, record, revoked);
-          if (fault) return found(record.id, `n${node} writes ${recordText(record)}: ${fault}`);
+          if (fault) return found(record.id, `writes ${recordText(record)}: ${fault}`);
         }
         for (const effect of effects) {
           if (effect.kind !== 'issue') continue;
@@ -47,7 +45,7 @@ export function grants(): Checker {
           const kid = written.grantedBy.get(order);
           if (kid !== undefined) world.judged();
           if (kid !== undefined && revoked.has(kid)) {
-            return found(order, `n${node} signs for order ${order}, but ${kid} is revoked`);
+            return found(order, `signs for order ${order}, but ${kid} is revoked`);
           }
         }
         // Last, because a step may sign before it stores the revocation.

@@ -22,7 +22,7 @@ test('a load, probe or CRL build that never returns keeps the world from settlin
   const times = { thisUpdateMs: 0, nextUpdateMs: 1 };
   const list = { kind: 'build-crl', ca: 'c', number: 7, tag: 0, shownMs: 0, ...times } as const;
   history.step(1, { kind: 'loaded', load: 1, loaded }, [list]);
-  assert.match(history.unsettled() ?? '', /list 7/);
+  assert.match(history.unsettled() ?? '', /CRL 7/);
 });
 
 test('work counts as finished once it is answered, abandoned or lost with its process', () => {

@@ -4,7 +4,7 @@
 // Misses: unfinished client flows (the run asks the clients) and lagging nodes (convergence.ts).
 
 import type { Effect, Input } from '../../../../core/modules.ts';
-import type { Checker } from '../../../check/checker.ts';
+import { type Checker, perProcess } from '../../../check/checker.ts';
 import { timeText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 
@@ -15,69 +15,38 @@ export function liveness(): Checker {
   const nodes: Open[] = [];
   return {
     name: 'liveness',
-    watches: ['start', 'step'],
-    observe: (observation, world) => {
-      if (observation.kind === 'start') nodes[observation.node] = new Map();
-      if (observation.kind !== 'step') return undefined;
-      const { node, input, effects, atUs } = observation;
-      const open = nodes[node]!;
-      if (input.kind === 'request') world.judged();
-      take(open, input, atUs);
-      for (const effect of effects) emit(open, effect, atUs);
-      return undefined;
-    },
+    ...perProcess(
+      ({ node }): Open => (nodes[node] = new Map()),
+      (open, { input, effects, atUs }, world) => {
+        if (input.kind === 'request') {
+          world.judged();
+          open.set(`request ${input.request}`, {
+            what: `${input.web.method} ${input.web.target}`,
+            atUs,
+          });
+        } else open.delete(taskOf(input));
+        for (const effect of effects) {
+          const what = taskOf(effect);
+          if (effect.kind === 'respond') open.delete(what);
+          else if (what !== '') open.set(what, { what, atUs });
+        }
+        return undefined;
+      },
+    ),
     unsettled: (world) => oldest(nodes, world),
   };
 }
 
-function take(open: Open, input: Input, atUs: number): void {
-  switch (input.kind) {
-    case 'request':
-      open.set(`request ${input.request}`, {
-        what: `${input.web.method} ${input.web.target}`,
-        atUs,
-      });
-      return;
-    case 'abandon':
-      open.delete(`request ${input.request}`);
-      return;
-    case 'loaded':
-      open.delete(`load ${input.load}`);
-      return;
-    case 'validated':
-      open.delete(`probe ${input.authorization}`);
-      return;
-    case 'crl-unsigned':
-    case 'crl-built':
-      open.delete(`list ${input.ca} ${input.number}`);
-      return;
-    case 'unsigned':
-    case 'issued':
-      open.delete(`issuance ${input.order}`);
-  }
-}
-
-function emit(open: Open, effect: Effect, atUs: number): void {
-  switch (effect.kind) {
-    case 'respond':
-      open.delete(`request ${effect.request}`);
-      return;
-    case 'load':
-      open.set(`load ${effect.load}`, { what: `load ${effect.load}`, atUs });
-      return;
-    case 'validate': {
-      const what = `the probe of ${effect.request.identifier.value}`;
-      open.set(`probe ${effect.authorization}`, { what, atUs });
-      return;
-    }
-    case 'build-crl': {
-      const what = `list ${effect.number}`;
-      open.set(`list ${effect.ca} ${effect.number}`, { what, atUs });
-      return;
-    }
-    case 'issue':
-      open.set(`issuance ${effect.request.order}`, { what: 'an issuance', atUs });
-  }
+/** The task that an effect or input begins or ends; empty if there is none. */
+function taskOf(event: Effect | Input): string {
+  const { kind } = event;
+  if (kind === 'respond' || kind === 'abandon') return `request ${event.request}`;
+  if (kind === 'load' || kind === 'loaded') return `load ${event.load}`;
+  if (kind === 'validate' || kind === 'validated') return `validating ${event.authorization}`;
+  if (kind === 'issue') return `issuing ${event.request.order}`;
+  if (kind === 'issued' || kind === 'unsigned') return `issuing ${event.order}`;
+  const isCrl = kind === 'build-crl' || kind === 'crl-built' || kind === 'crl-unsigned';
+  return isCrl ? `CRL ${event.number} of ${event.ca}` : '';
 }
 
 function oldest(nodes: readonly Open[], world: WorldView): string | undefined {

@@ -12,7 +12,7 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Effect } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
-import { nodeHistory } from '../../../check/explanation.ts';
+import { nodeFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
 import type { ManualCommand } from '../manual.ts';
@@ -52,10 +52,7 @@ export function manualIssuance(): Checker {
       },
       (at, step, world) => {
         const wrong = follow(at, known, step, world);
-        if (wrong === undefined) return undefined;
-        const { node } = step;
-        const explanation = nodeHistory(world, node, `n${node} ${wrong}`);
-        return { invariant: INVARIANT, nodes: [node], explanation };
+        return wrong ? nodeFinding(world, INVARIANT, step.node, wrong) : undefined;
       },
     ),
   };

@@ -9,7 +9,7 @@ import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
-import { relatedEvents } from '../../../check/explanation.ts';
+import { recordFinding } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
@@ -38,7 +38,7 @@ interface Issued {
 }
 
 /** Cluster-wide nonce state. */
-interface Ledger {
+interface Nonces {
   /** How many requests have carried each nonce so far, in whatever order they are decided. */
   readonly used: Map<string, number>;
   readonly accepted: Set<string>;
@@ -63,11 +63,11 @@ interface Open {
   /** The forwarding node says that it has spent the nonce. */
   readonly isSpent: boolean;
   /** The nonce was spent here and the request was forwarded. */
-  hasGone: boolean;
+  isForwarded?: true;
 }
 
 export function nonceSingleUse(): Checker {
-  const ledger: Ledger = {
+  const nonces: Nonces = {
     used: new Map(),
     accepted: new Set(),
     taken: new Set(),
@@ -75,16 +75,15 @@ export function nonceSingleUse(): Checker {
   };
   return {
     name: 'nonce-single-use',
-    ...perProcess(newBook, (book, step, world) => judge(ledger, book, step, world)),
+    ...perProcess(
+      (): Book => ({ issued: 0, fresh: new Map(), open: new Map() }),
+      (book, step, world) => judge(nonces, book, step, world),
+    ),
   };
 }
 
-function newBook(): Book {
-  return { issued: 0, fresh: new Map(), open: new Map() };
-}
-
 function judge(
-  ledger: Ledger,
+  nonces: Nonces,
   book: Book,
   { node, input, effects, now }: Observed<'step'>,
   world: WorldView,
@@ -93,44 +92,46 @@ function judge(
     const { nonce } = metadataOf(input.web);
     if (nonce !== undefined) {
       const isSpent = input.via?.isSpent === true;
-      book.open.set(input.request, {
-        nonce,
-        issued: book.fresh.get(nonce),
-        isSpent,
-        hasGone: false,
-      });
+      book.open.set(input.request, { nonce, issued: book.fresh.get(nonce), isSpent });
       const isFirst = input.via === undefined;
-      if (isFirst) ledger.used.set(nonce, (ledger.used.get(nonce) ?? 0) + 1);
+      if (isFirst) nonces.used.set(nonce, (nonces.used.get(nonce) ?? 0) + 1);
     }
   }
   if (input.kind === 'abandon') book.open.delete(input.request);
-  const give = (response: WebResponse): void => {
-    issue(ledger, book, node, response, now, world.options.nonceWindow);
-  };
+  const found = (nonce: string, wrong: string) =>
+    recordFinding(world, INVARIANT, node, nonce, `got the nonce ${nonce}, which ${wrong}`);
   let finding: Finding | undefined;
   for (const effect of effects) {
     if (effect.kind === 'call' && effect.method === 'relay' && effect.body.isSpent) {
       const open = book.open.get(effect.request)!;
-      open.hasGone = true;
-      if (ledger.accepted.has(open.nonce)) finding ??= found(world, node, open.nonce, AGAIN);
-      ledger.accepted.add(open.nonce);
+      open.isForwarded = true;
+      if (nonces.accepted.has(open.nonce)) finding ??= found(open.nonce, AGAIN);
+      nonces.accepted.add(open.nonce);
     }
     if (effect.kind !== 'respond') continue;
     const open = book.open.get(effect.request);
     book.open.delete(effect.request);
     // A forwarded response was checked on the node that produced it.
     if (effect.response.from !== undefined) continue;
-    if (open !== undefined && !open.hasGone) {
-      const wrong = wrongWith(ledger, book, node, open, effect.response, now, world);
-      if (wrong !== undefined) finding ??= found(world, node, open.nonce, wrong);
+    if (open !== undefined && !open.isForwarded) {
+      const wrong = wrongWith(nonces, book, node, open, effect.response, now, world);
+      if (wrong !== undefined) finding ??= found(open.nonce, wrong);
     }
-    give(effect.response);
+    const nonce = headerOf(effect.response, 'Replay-Nonce');
+    if (nonce === undefined) continue;
+    nonces.issuers.set(nonce, node);
+    book.fresh.set(nonce, { number: ++book.issued, monoMs: now.monoMs });
+    if (book.fresh.size <= 2 * world.options.nonceWindow) continue;
+    // Far outside the window, so treat it as never issued.
+    const [oldest] = book.fresh.keys();
+    book.fresh.delete(oldest!);
+    nonces.used.delete(oldest!);
   }
   return finding;
 }
 
 function wrongWith(
-  { used, accepted, taken, issuers }: Ledger,
+  { used, accepted, taken, issuers }: Nonces,
   book: Book,
   node: number,
   { nonce, issued, isSpent }: Open,
@@ -153,29 +154,4 @@ function wrongWith(
   const isOut = issued.number + world.options.nonceWindow <= book.issued;
   const isOld = now.monoMs - issued.monoMs + SECOND_MS > ACME_LIMITS.nonceLifetimeMs;
   return isOut || isOld ? undefined : 'was refused, although it is fresh and was never used';
-}
-
-function issue(
-  ledger: Ledger,
-  book: Book,
-  node: number,
-  response: WebResponse,
-  now: Now,
-  window: number,
-): void {
-  const nonce = headerOf(response, 'Replay-Nonce');
-  if (nonce === undefined) return;
-  book.issued++;
-  ledger.issuers.set(nonce, node);
-  book.fresh.set(nonce, { number: book.issued, monoMs: now.monoMs });
-  if (book.fresh.size <= 2 * window) return;
-  // Far outside the window, so treat it as never issued.
-  const [oldest] = book.fresh.keys();
-  book.fresh.delete(oldest!);
-  ledger.used.delete(oldest!);
-}
-
-function found(world: WorldView, node: number, nonce: string, wrong: string): Finding {
-  const explanation = relatedEvents(world, nonce, `n${node}: the nonce ${nonce} ${wrong}`);
-  return { invariant: INVARIANT, nodes: [node], explanation };
 }

@@ -37,10 +37,7 @@ test('two serials shown for one order are caught', () => {
   const history = new History(oneCertificate());
   history.exchangeOf(0, WEB, shown('aa'));
   history.exchangeOf(1, WEB, shown('bb'));
-  assert.match(
-    history.findings[0]!.explanation.at(-1) ?? '',
-    /n0 showed certificate aa, n1 shows bb/,
-  );
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n0 issued "aa", but n1 "bb"/);
 });
 
 test('one serial for two certificates is caught', () => {

@@ -15,14 +15,14 @@ import {
   issuedMsOf,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
-import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
-import { explainRecord, originOf, recordText } from '../../../check/explanation.ts';
+import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { isClosedNow, mayOrder } from '../model/rules.ts';
 
+const INVARIANT = 'the rules for accounts are kept on every node';
 const HOUR_MS = 3_600_000;
 /** The most by which a rate limit may outlast its hour. */
 const SLOT_MS = 300_000;
@@ -63,6 +63,9 @@ function follow(
     const { route, account } = metadataOf(input.web);
     if (ROUTES.has(route)) at.open.set(input.request, { account, client: input.web.client ?? '' });
   }
+  const { disk } = world.nodes[node]!;
+  const model = { policy: at.policy, get: (kind: string, id: string) => disk.get(kind, id) };
+  const found = (id: string, what: string) => recordFinding(world, INVARIANT, node, id, what);
   let finding: Finding | undefined;
   for (const effect of effects) {
     if (effect.kind === 'persist') {
@@ -70,18 +73,21 @@ function follow(
         if (record.kind === 'order') at.accounts.set(record.id, orderSpec(record).account);
         if (!COUNTED.has(record.kind) || at.known.has(record.id)) continue;
         at.known.add(record.id);
-        const isOwn = record.dot.origin === originOf(world.nodes[node]!.disk);
-        const fault =
-          isOwn && record.kind !== 'certificate'
-            ? faultOf(at, record, now, world, node)
-            : undefined;
+        const isJudged = record.dot.origin === originOf(disk) && record.kind !== 'certificate';
+        if (isJudged) world.judged();
+        const error = isJudged && errorIn(at, record, now, model);
         count(at, record, now);
-        if (fault === undefined) continue;
-        const end = `n${node} writes ${recordText(record)}: ${fault}`;
-        finding ??= found(world, node, record.id, end);
+        if (error) finding ??= found(record.id, `writes ${recordText(record)}: ${error}`);
       }
     }
-    if (effect.kind === 'issue') finding ??= signing(at, effect.request, world, node);
+    if (effect.kind === 'issue') {
+      // The policy at signing time applies, whenever the order was placed.
+      const { order, identifiers } = effect.request;
+      const stored = disk.get('order', order);
+      const account = at.accounts.get(order) ?? (stored ? orderSpec(stored).account : '');
+      const denied = identifiers.find((name) => !mayOrder(model, account, name));
+      finding ??= denied && found(order, `signs for ${denied.value}, which the policy denies`);
+    }
     if (effect.kind !== 'respond') continue;
     const request = at.open.get(effect.request);
     at.open.delete(effect.request);
@@ -89,56 +95,27 @@ function follow(
     if (request === undefined || response.from !== undefined) continue;
     if (problemOf(response) !== 'rateLimited' || isFull(at, request, now)) continue;
     const requester = request.account ?? request.client;
-    finding ??= found(
-      world,
-      node,
-      requester,
-      `n${node} turns ${requester} away, and there was room`,
-    );
+    finding ??= found(requester, `rate-limits ${requester} below the limit`);
   }
   return finding;
 }
 
-/** The policy at signing time applies, whenever the order was placed. */
-function signing(
-  { policy, accounts }: AtNode,
-  { order, identifiers }: IssueRequest,
-  world: WorldView,
-  node: number,
-): Finding | undefined {
-  const { disk } = world.nodes[node]!;
-  const stored = disk.get('order', order);
-  const account = accounts.get(order) ?? (stored && orderSpec(stored).account);
-  const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
-  const closed = identifiers.find((name) => !mayOrder(model, account ?? '', name));
-  return closed && found(world, node, order, `n${node} signs for ${closed.value}, which is closed`);
-}
-
 /** Why the node should not have created this record, if it should not. */
-function faultOf(
+function errorIn(
   { policy, moments }: AtNode,
   record: Record,
   { monoMs }: Now,
-  world: WorldView,
-  node: number,
+  model: Parameters<typeof mayOrder>[0],
 ): string | undefined {
-  world.judged();
   if (record.kind === 'order') {
-    const { disk } = world.nodes[node]!;
-    const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
-    if (isClosedNow(model, record)) return 'a name of it is closed for this account';
+    if (isClosedNow(model, record)) return 'the policy denies one of its names';
     if (orderSpec(record).replaced !== undefined) return undefined;
   }
-  const full = limitsOf(policy, record, accountOf(record, world, node)).find(([key, limit]) => {
+  const account = model.get('account', String(registerMember(record, 'made', 'account')));
+  const full = limitsOf(policy, record, account).find(([key, limit]) => {
     return since(moments.get(key), monoMs - HOUR_MS) >= limit;
   });
   return full && `${full[0]} has had ${full[1]}`;
-}
-
-function accountOf(record: Record, { nodes }: WorldView, node: number): Record | undefined {
-  if (record.kind === 'account') return undefined;
-  const { account } = record.kind === 'order' ? orderSpec(record) : authorizationSpec(record);
-  return nodes[node]!.disk.get('account', account);
 }
 
 /** The hourly limits that apply to a record. */
@@ -228,9 +205,4 @@ function isFull(
 
 function since(times: readonly number[] | undefined, fromMs: number): number {
   return times?.filter((atMs) => atMs > fromMs).length ?? 0;
-}
-
-function found(world: WorldView, node: number, id: string, end: string): Finding {
-  const invariant = 'the rules for accounts are kept on every node';
-  return { invariant, nodes: [node], ...explainRecord(world, id, end) };
 }

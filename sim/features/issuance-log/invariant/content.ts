@@ -5,7 +5,7 @@
 import { keyText } from '../../../../core/crdt/record.ts';
 import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
-import { nodeHistory } from '../../../check/explanation.ts';
+import { nodeFinding } from '../../../check/explanation.ts';
 import { batchesIn, batchText, LOG } from '../state.ts';
 
 export function logContent(): Checker {
@@ -28,15 +28,10 @@ export function logContent(): Checker {
         if (before === undefined) contents.set(`${owner}${place}`, { text, node });
         else world.judged();
         if (before === undefined || before.text === text) continue;
-        const end = `n${node} appends ${text} at ${place}, where n${before.node} has ${before.text}`;
+        const what = `appends ${text} at ${place}, where n${before.node} has ${before.text}`;
         const invariant = 'no place of the log has two contents';
         const record = keyText(batchKey(LOG, place));
-        return {
-          invariant,
-          nodes: [before.node, node],
-          record,
-          explanation: nodeHistory(world, node, end),
-        };
+        return { ...nodeFinding(world, invariant, node, what), nodes: [before.node, node], record };
       }
       return undefined;
     },

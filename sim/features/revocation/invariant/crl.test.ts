@@ -59,14 +59,17 @@ test('a CRL that lacks a revocation that was durable when it was requested is ca
   history.commit(0, [REVOKED]);
   history.visible(0, order(5));
   history.step(0, { kind: 'crl-built', ca: 'c', number: 5, der: list() });
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /list 5 lacks aa/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /omits aa from CRL 5/);
 });
 
 test('a CRL that lacks a revocation already confirmed to its reader is caught', () => {
   const history = new History(crl());
   history.exchangeOf(0, revoke('aa'), response('revoke-cert', 200));
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list('bb')));
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it shows lacks aa/);
+  assert.match(
+    history.findings[0]!.explanation.at(-1) ?? '',
+    /omits aa from the CRL that it serves/,
+  );
 });
 
 test('a CRL that lacks a revocation already confirmed to an operator is caught', () => {
@@ -79,7 +82,10 @@ test('a CRL that lacks a revocation already confirmed to an operator is caught',
   history.reply(0, early, response('crl', 200, list()));
   assert.equal(history.findings, []);
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list('bb')));
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it shows lacks aa/);
+  assert.match(
+    history.findings[0]!.explanation.at(-1) ?? '',
+    /omits aa from the CRL that it serves/,
+  );
 });
 
 test('a revocation is not confirmed if it was rejected or the node died first', () => {
@@ -103,7 +109,10 @@ test('a revocation whose response is in flight during a disk swap does not bind 
   assert.equal(history.findings, []);
   history.exchangeOf(0, revoke('bb'), response('revoke-cert', 200));
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list()));
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it shows lacks bb/);
+  assert.match(
+    history.findings[0]!.explanation.at(-1) ?? '',
+    /omits bb from the CRL that it serves/,
+  );
 });
 
 test('increasing numbers and complete CRLs pass, and later revocations may be absent', () => {

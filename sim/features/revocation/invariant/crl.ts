@@ -7,10 +7,11 @@
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
-import { type Checker, type Finding, type Observed, perDisk } from '../../../check/checker.ts';
+import { type Checker, type Finding, type Observed, on, perDisk } from '../../../check/checker.ts';
 import { CommandAnswers } from '../../../check/command-answers.ts';
-import { nodeFinding, nodeHistory } from '../../../check/explanation.ts';
+import { nodeFinding, nodeHistory, recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
+import { storedBy } from '../../../check/writes.ts';
 import type { DiskView } from '../../../world/observation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
@@ -49,41 +50,28 @@ export function crl(): Checker {
   const operators = new CommandAnswers();
   return {
     name: 'crl',
-    watches: ['start', 'step', 'visible', 'durable', 'call', 'reply'],
-    observe: (observation, world) => {
-      const at = (node: number): AtNode => stateOn(node, world);
-      const answered = operators.see(observation);
-      // If the recall was canceled in the meantime, nothing was revoked.
-      if (
-        answered?.command.kind === 'revoke' &&
-        bodyOf(answered.response)['status'] === 'revoked'
-      ) {
-        const { node } = observation as Observed<'visible'>;
-        const { serial } = answered.command;
-        if (!isLogged(serial)) at(node).acknowledged.add(serial);
-      }
-      switch (observation.kind) {
-        case 'durable':
-          for (const { records } of observation.changes) {
-            for (const record of records) {
-              if (isRevoked(record)) at(observation.node).revoked.add(record.id);
-            }
-          }
-          return undefined;
-        case 'visible':
-          return orders(at(observation.node), creators, observation, world);
-        case 'step':
-          followSigner(at(observation.node), observation);
-          return isBuilt(at(observation.node), observation, world);
-        case 'call':
-          onRequest(at(observation.node), awaited, observation);
-          return undefined;
-        case 'reply':
-          return onResponse(at, awaited, observation, world);
-        default:
-          return undefined;
-      }
-    },
+    ...on({
+      start: (seen) => void operators.see(seen),
+      durable: (seen, world) => {
+        for (const { id } of storedBy(seen).filter(isRevoked))
+          stateOn(seen.node, world).revoked.add(id);
+      },
+      visible: (seen, world) => {
+        const at = stateOn(seen.node, world);
+        const { command, response } = operators.see(seen) ?? {};
+        // If the recall was canceled in the meantime, nothing was revoked.
+        const isRevoked = command?.kind === 'revoke' && bodyOf(response!)['status'] === 'revoked';
+        if (isRevoked && !isLogged(command.serial)) at.acknowledged.add(command.serial);
+        return orders(at, creators, seen, world);
+      },
+      step: (seen, world) => {
+        operators.see(seen);
+        followSigner(stateOn(seen.node, world), seen);
+        return isBuilt(stateOn(seen.node, world), seen, world);
+      },
+      call: (seen, world) => onRequest(stateOn(seen.node, world), awaited, seen),
+      reply: (seen, world) => onResponse((node) => stateOn(node, world), awaited, seen, world),
+    }),
   };
 }
 
@@ -152,7 +140,7 @@ function isBuilt(
   ordered.delete(key);
   const listed = readCrl(input.der);
   if (count === undefined || listed === undefined) return undefined;
-  return missing(revoked, count, listed, node, `list ${input.number}`, world);
+  return missing(revoked, count, listed, node, `CRL ${input.number}`, world);
 }
 
 function onRequest(
@@ -192,7 +180,7 @@ function onResponse(
   const { acknowledged, failures } = at(node);
   // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
   if (waits.acknowledged !== acknowledged) return undefined;
-  const finding = missing(acknowledged, waits.count, listed, node, 'the list it shows', world);
+  const finding = missing(acknowledged, waits.count, listed, node, 'the CRL that it serves', world);
   const lacksSigner = failures > waits.failures || waits.recovered?.has(listed.ca) === false;
   return finding && world.excused('stale-crl', lacksSigner) ? undefined : finding;
 }
@@ -214,15 +202,8 @@ function missing(
     const stored = world.nodes[node]!.disk.get('certificate', serial);
     const issuer = (stored && registerMember(stored, 'made', 'ca')) ?? ca;
     if (issuer !== ca || isLongExpired(stored, thisUpdateMs)) continue;
-    const end = `n${node}: ${what} lacks ${serial}, whose revocation came before it was ordered`;
-    const explanation = nodeHistory(world, node, end);
-    const record = `certificate/${serial}`;
-    return {
-      invariant: 'a list holds every revocation before it',
-      nodes: [node],
-      record,
-      explanation,
-    };
+    const end = `omits ${serial} from ${what}, although it was revoked before`;
+    return recordFinding(world, 'a list holds every revocation before it', node, serial, end);
   }
   return undefined;
 }

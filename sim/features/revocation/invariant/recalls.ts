@@ -1,6 +1,6 @@
-// Does the recall job revoke exactly the certificates that are due, finish ended recalls, and count
-// a certificate as replaced only if it has a successor of its own?
-// Cannot see: a replacement that is overlooked, unless the client named the old certificate.
+// Checks that the recall job revokes exactly the certificates that are due, finishes ended recalls,
+// and counts a certificate as replaced only if it has a successor of its own.
+// Misses: a replacement that is overlooked, unless the client named the old certificate.
 
 import type { Record } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE, NOTICE } from '../../../../core/features/acme/records/kinds.ts';
@@ -10,6 +10,7 @@ import type { Checker } from '../../../check/checker.ts';
 import { readField } from '../../../check/read-field.ts';
 import { recallOf } from '../../acme/model/status.ts';
 import { type Call, commandChecker, type Wrong } from '../../operators/command-checker.ts';
+import { isUnrevoked } from '../model.ts';
 
 type Advance = Call<'advance-recalls'>;
 
@@ -20,8 +21,9 @@ export function recalls(): Checker {
   /** Every version of a certificate on any node: the job may have read an older one. */
   const versions = new Set<Record>();
   return commandChecker(
-    { name: 'recalls', invariant: INVARIANT, kind: 'advance-recalls' },
+    { name: 'recalls', invariant: INVARIANT, kinds: ['advance-recalls'] },
     (call) => {
+      if (call.status !== 200) return undefined;
       for (const serial of call.command.serials) {
         const what = wrongOutcome(call, serial);
         if (what !== undefined) return [`certificate/${serial}`, what];
@@ -36,13 +38,7 @@ export function recalls(): Checker {
 
 function wrongOutcome(call: Advance, serial: string): string | undefined {
   const [was, is] = [call.before('certificate', serial), call.after('certificate', serial)];
-  if (
-    !was ||
-    !CERTIFICATE.read(was, 'made') ||
-    !is ||
-    CERTIFICATE.read(was, 'status') === 'revoked'
-  )
-    return undefined;
+  if (!was || !is || !isUnrevoked(was)) return undefined;
   const isRevoked = CERTIFICATE.read(is, 'status') === 'revoked';
   const recall = certificateSpec(was).notAfterMs > call.wallMs ? recallOf(was) : undefined;
   if (recall === undefined) return isRevoked ? `${serial} is revoked without a recall` : undefined;
