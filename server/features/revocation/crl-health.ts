@@ -2,6 +2,7 @@
 
 import type { RequestListener } from 'node:http';
 import { caUrl } from '../../../core/features/ca/paths.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Config } from '../../config/config.ts';
 import { renderPage, withHealth } from '../../http/health.ts';
 import { send } from '../../http/server.ts';
@@ -19,24 +20,28 @@ export function withCrlHealth(
   next: RequestListener,
 ): RequestListener {
   const rest = withHealth(engine, next);
-  return async (message, reply) => {
+  // Not async: the server catches only the exceptions that a listener throws synchronously.
+  return (message, reply) => {
     if (message.url !== CRL_HEALTH || engine.unreadyReason === undefined)
       return rest(message, reply);
     const open = new Set<() => void>();
     reply.once('close', () => {
       for (const abandon of open) abandon();
     });
-    const probes = ca.map(({ id }) => {
+    const statuses: (number | undefined)[] = [];
+    const collect = (response: WebResponse | undefined): void => {
+      if (statuses.push(response?.status) < ca.length) return;
+      if (statuses.includes(200))
+        send(
+          message,
+          reply,
+          renderPage(message.method, () => SERVING),
+        );
+      else rest(message, reply);
+    };
+    for (const { id } of ca) {
       const request = { method: 'GET', target: caUrl('', 'crl-of', id), contentType: '', body: '' };
-      return new Promise((resolve) => {
-        open.add(engine.answer(request, (response) => resolve(response?.status)));
-      });
-    });
-    if (!(await Promise.all(probes)).includes(200)) return rest(message, reply);
-    send(
-      message,
-      reply,
-      renderPage(message.method, () => SERVING),
-    );
+      open.add(engine.answer(request, collect));
+    }
   };
 }
