@@ -66,6 +66,10 @@ export function parentChain(chain: string): string {
   return chain.replace(/-fork-[\w-]{12}$/, '');
 }
 
+export function isFork(chain: string): boolean {
+  return parentChain(chain) !== chain;
+}
+
 /**
  * The id of a full page. Once the ring of large pages has filled up, small pages continue in a
  * longer ring behind it, so that they never overwrite a large one.

@@ -2,7 +2,7 @@
 // removed. Invariant: hash chains are verified here, from the stored lines, not by the queried
 // node. Never here: which events are logged (server/features/audit/audit-log.ts).
 
-import { parentChain } from '../../../core/features/audit/page.ts';
+import { isFork } from '../../../core/features/audit/page.ts';
 import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { withReasonName } from '../../../core/lib/revocation-reason.ts';
 import { plainJson, printable, truncateList } from '../../../io/printable.ts';
@@ -102,7 +102,7 @@ function showVerdicts(
     }
   }
   if (verdicts.length === 0) context.stderr('there is no audit log yet\n');
-  if (verdicts.some(({ node }) => parentChain(node) !== node)) {
+  if (verdicts.some(({ node }) => isFork(node))) {
     context.stderr(
       'a restored or cloned node reused line numbers; the -fork- chains keep the rest\n',
     );

@@ -5,12 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { EMPTY_PAGE, headId, pageId } from '../../../core/features/audit/page.ts';
 import { recallEvent } from '../../../core/features/revocation/events.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { openReader, openStore } from '../../node/store.ts';
 import { Member } from '../../testing/member.ts';
-import { type AuditLine, findAudit, loadHeads } from './queries.ts';
+import { onEachDatabase } from '../acme/queries/testing/databases.ts';
+import { type AuditLine, findAudit, findHeadless, loadHeads } from './queries.ts';
 
 let directory = '';
 let a: Member;
@@ -109,3 +111,20 @@ test('search covers the logs of all past and present nodes, and matches anywhere
 });
 
 test.run();
+
+onEachDatabase('audit chains', {
+  'each chain without its last page is found, whatever its name': async ({ reader, write }) => {
+    const chains = ['A', '_', 'a', 'a-clients', 'a0'];
+    const ids = [headId('a'), ...chains.flatMap((chain) => [pageId(chain, 0), pageId(chain, 9)])];
+    const fields = { page: { at: 'stamp', value: EMPTY_PAGE } };
+    await write(
+      ...ids.map((id, index) => ({
+        kind: 'audit',
+        id,
+        dot: { origin: 'n.1', seq: index + 1 },
+        fields,
+      })),
+    );
+    assert.equal(await findHeadless(reader, await loadHeads(reader)), chains.toSpliced(2, 1));
+  },
+}).run();

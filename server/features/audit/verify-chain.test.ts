@@ -12,8 +12,10 @@ import { SCHEMA } from '../../../core/modules.ts';
 import { Cluster } from '../../../core/testing/cluster.ts';
 import type { Rig } from '../../../core/testing/rig.ts';
 import { openReader, openStore } from '../../node/store.ts';
+import { positionLines } from './feed.ts';
 import { auditChain, findAudit, findHeadless, loadHeads } from './queries.ts';
 import { verifyChains } from './verify-chain.ts';
+import { verifyCopy } from './verify-copy.ts';
 
 const LIMITS = { ...AUDIT_LIMITS };
 let written = 0;
@@ -56,10 +58,16 @@ async function inspect(rig: Rig, ...lost: readonly string[]) {
       heads.map(({ node }) => node),
       download,
     );
+    const rows: string[] = [];
+    for (const { node: chain } of heads) {
+      for (const page of (await auditChain(reader, chain, 0))!.pages)
+        rows.push(...positionLines({ ...page, chain }).map(({ text }) => text));
+    }
+    const exported = lost.length === 0 ? verifyCopy(rows.join('\n')).verdicts : [];
     const { items } = await findAudit(reader, { words: ['xxx'], node: 'a', limit: 200 });
     return {
       numbers: items.map(({ event }) => Number(event['n'])).sort((a, b) => a - b),
-      faults: verdicts.flatMap(({ faults }) => faults),
+      faults: [...verdicts, ...exported].flatMap(({ faults }) => faults),
       headless: await findHeadless(reader, heads),
     };
   } finally {

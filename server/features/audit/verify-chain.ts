@@ -3,7 +3,7 @@
 // page follows the one before it, or a line that a fork has kept (core/features/audit/forks.ts).
 
 import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
-import { lineHash, parentChain } from '../../../core/features/audit/page.ts';
+import { isFork, lineHash, parentChain } from '../../../core/features/audit/page.ts';
 import type { Progress } from '../../../io/progress.ts';
 import type { ChainPart } from './queries.ts';
 import { SHA256, type Verdict } from './verify-copy.ts';
@@ -30,7 +30,6 @@ export async function verifyChains(
 
 /** A fork adds the hashes of its lines, and of the line that it branched from, to `forkHashes`. */
 async function verifyChain(node: string, parts: Parts, forkHashes: Set<string>): Promise<Verdict> {
-  const isFork = parentChain(node) !== node;
   const faults: string[] = [];
   let start: { page: number; first: number; oldest: number | undefined } | undefined;
   let [next, last, hash] = [0, 0, ''];
@@ -50,13 +49,13 @@ async function verifyChain(node: string, parts: Parts, forkHashes: Set<string>):
       const hashes = [before];
       for (const text of lines) hashes.push(lineHash(SHA256, hashes.at(-1)!, text));
       if (hashes.at(-1) !== end) faults.push(`one of lines ${first} to ${last} was changed`);
-      if (isFork) for (const each of hashes) forkHashes.add(each);
+      if (isFork(node)) for (const each of hashes) forkHashes.add(each);
     }
   }
   const { page = 0, first = 1, oldest = Infinity } = start ?? {};
   // No ring is shorter than this, whatever the server says.
   const mayStartAt = Math.min(oldest, next - 1 - AUDIT_LIMITS.auditPages);
-  const isComplete = page === 0 ? first === 1 || isFork : page <= mayStartAt;
+  const isComplete = page === 0 ? first === 1 || isFork(node) : page <= mayStartAt;
   if (!isComplete) faults.unshift(`lines before ${first} are missing`);
   return { node, first, last, hash, faults };
 }

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { lineHash } from '../../../core/features/audit/page.ts';
+import { forkName, lineHash } from '../../../core/features/audit/page.ts';
+import { positionLines } from './feed.ts';
 import { readLog, SHA256, verifyCopy } from './verify-copy.ts';
 
 let hash = '';
@@ -73,6 +74,27 @@ test('a log may be compressed, in UTF-16, or contain bytes that are not text', (
     assert.throws(() => verify(gzipSync(text).subarray(0, 40)), /corrupted gzip/);
   } finally {
     rmSync(directory, { recursive: true });
+  }
+});
+
+test('reused line numbers are reported as a fork, unless a fork chain has the other branch', () => {
+  const lines = ['a', 'b', 'c'].map((event) => JSON.stringify({ event }));
+  const before = JSON.parse(ENTRIES[0]!).hash;
+  const branch = positionLines({ chain: 'n1', page: 0, first: 2, before, lines }).map(
+    ({ text }) => text,
+  );
+  const fork = 'the chain forks at line 2, which only a restore or a clone should cause';
+  assert.equal(verificationErrors([...ENTRIES, ...branch]), [fork]);
+  assert.equal(
+    verificationErrors([...ENTRIES, ...branch.with(1, branch[1]!.replace('"b"', '"x"'))]),
+    [fork, 'line 3 was changed'],
+  );
+
+  // In an export, the chain may have pages of both branches.
+  const kept = branch.slice(0, 2).map((row) => row.replace('"n1"', `"${forkName('n1', hash)}"`));
+  for (const start of [ENTRIES, ENTRIES.slice(0, 2)]) {
+    assert.equal(verificationErrors([...start, branch[2]!, ...kept]), []);
+    assert.is(verificationErrors([...start, branch[2]!]).length, 1);
   }
 });
 

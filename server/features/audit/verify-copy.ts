@@ -5,7 +5,7 @@
 import { hash as digest } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { lineHash } from '../../../core/features/audit/page.ts';
+import { isFork, lineHash, parentChain } from '../../../core/features/audit/page.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { decodeText, FileError, systemError } from '../../../io/files/operator-file.ts';
 import type { Progress } from '../../../io/progress.ts';
@@ -33,6 +33,12 @@ interface Entry {
   readonly event: string;
 }
 
+/** The hashes that the versions of each line have, by `lineKey`. */
+type Hashes = Map<string, Set<string>>;
+
+/** Only this many versions of a line are tried as the predecessor of the next one. */
+const MAX_VERSIONS = 16;
+
 export const SHA256 = {
   sha256: (text: Uint8Array | string): Uint8Array => digest('sha256', text, 'buffer'),
 };
@@ -41,7 +47,7 @@ export const SHA256 = {
 const START = /\{"node":"[\w-]+","line":/;
 /** The end allows for an escaped line break, and for rsyslog's "message repeated: [ … ]". */
 const ENTRY =
-  /^\{"node":"([\w-]+)","line":(\d+),"hash":"([\w-]+)","event":(\{.*\})\}(?:#01[25]|\]|\s)*$/s;
+  /^\{"node":"([\w-]+)","line":(\d{1,15}),"hash":"([\w-]+)","event":(\{.*\})\}(?:#01[25]|\]|\s)*$/s;
 /** A priority, or a timestamp of RFC 3339 or RFC 3164; or one of journalctl's separators. */
 const SYSLOG_LINE =
   /^(?:(?:\d+ )?<\d{1,3}>|\d{4}-\d\d-\d\d[T ]\d\d:|\w{3} +\d+ (?:\d{4} )?\d\d:|-- )/;
@@ -87,34 +93,66 @@ export function verifyCopy(text: string, progress?: Progress): VerifiedCopy {
   if (chains.size === 0 && (skipped > 0 || faults.length === 0))
     faults.push('the file has no audit log entries');
   const ofFile = faults.length === 0 ? [] : [{ node: '', first: 0, last: 0, hash: '', faults }];
-  return {
-    verdicts: [...[...chains.values()].map((entries) => verifyChain(entries, step)), ...ofFile],
-    skipped,
-  };
+  const hashes = collectHashes([...chains.values()].flat());
+  const forked = new Set([...chains.keys()].filter(isFork).map(parentChain));
+  const verdicts = [...chains].map(([node, entries]) =>
+    verifyChain(entries, hashes, forked.has(node), step),
+  );
+  return { verdicts: [...verdicts, ...ofFile], skipped };
 }
 
-function verifyChain(entries: readonly Entry[], step: () => void): Verdict {
+/** A chain and its forks share their line numbers. */
+function lineKey(chain: string, line: number): string {
+  return `${parentChain(chain)}/${line}`;
+}
+
+function collectHashes(entries: readonly Entry[]): Hashes {
+  const hashes: Hashes = new Map();
+  for (const { node, line, hash } of entries) {
+    const versions = hashes.get(lineKey(node, line)) ?? new Set();
+    if (versions.size < MAX_VERSIONS) hashes.set(lineKey(node, line), versions.add(hash));
+  }
+  return hashes;
+}
+
+/** `hasForks`: the file has a fork of this chain, which accounts for reused line numbers. */
+function verifyChain(
+  entries: readonly Entry[],
+  hashes: Hashes,
+  hasForks: boolean,
+  step: () => void,
+): Verdict {
   const sorted = entries.toSorted((a, b) => a.line - b.line);
   const errors = new Set<string>();
   let previous: Entry | undefined;
+  let lastReused = -1;
   for (const entry of sorted) {
     step();
-    const { line, hash, event } = entry;
-    if (previous?.line === line) {
-      if (previous.hash !== hash || previous.event !== event)
-        errors.add(`line ${line} was changed`);
-      continue;
-    }
-    const before = line === 1 ? '' : previous?.hash;
-    if (previous !== undefined && line > previous.line + 1) {
-      errors.add(`line ${previous.line} is followed by line ${line}`);
-    } else if (before !== undefined && lineHash(SHA256, before, event) !== hash) {
+    const { node, line, hash, event } = entry;
+    const isReused = previous?.line === line;
+    if (isReused && previous?.hash === hash && previous.event === event) continue;
+    const before = line === 1 ? [''] : [...(hashes.get(lineKey(node, line - 1)) ?? [])];
+    if (before.some((each) => lineHash(SHA256, each, event) === hash)) {
+      if (isReused && !hasForks && line > lastReused + 1)
+        errors.add(`the chain forks at line ${line}, which only a restore or a clone should cause`);
+      if (isReused) lastReused = line;
+    } else if (isReused || before.length > 0) {
       errors.add(`line ${line} was changed`);
     }
+    if (previous !== undefined && hasGap(hashes, previous, line))
+      errors.add(`line ${previous.line} is followed by line ${line}`);
     previous = entry;
   }
   const { node, line: last, hash } = previous!;
   return { node, first: sorted[0]!.line, last, hash, faults: [...errors] };
+}
+
+/** Whether no branch has one of the lines between an entry and the line `end`. */
+function hasGap(hashes: Hashes, { node, line }: Entry, end: number): boolean {
+  for (let offset = 1; offset < end - line; offset++) {
+    if (!hashes.has(lineKey(node, line + offset))) return true;
+  }
+  return false;
 }
 
 /** Undefined for a damaged entry, and for a line that syslog did not write. */
