@@ -8,11 +8,14 @@ import {
   existsSync,
   fchmodSync,
   fchownSync,
+  fstatSync,
+  lstatSync,
   mkdirSync,
   openSync,
   statSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { OperatorError } from '../operator-error.ts';
 import { dropPending, type NewFile, pendingPath, settle, writePending } from './durable-files.ts';
 
 export interface Permissions {
@@ -27,6 +30,7 @@ export type FormerPermissions = (path: string) => Permissions | undefined;
 /** Creates a file durably, with its missing directories. */
 export function createNodeFile(file: NewFile, former?: FormerPermissions): void {
   createNodeDirectory(dirname(file.path), former);
+  requireSafeLinks(dirname(file.path));
   dropPending(file.path);
   writePending(file);
   setPermissions(pendingPath(file.path), former?.(file.path));
@@ -36,6 +40,7 @@ export function createNodeFile(file: NewFile, former?: FormerPermissions): void 
 export function createNodeDirectory(path: string, former?: FormerPermissions): void {
   if (existsSync(path)) return;
   createNodeDirectory(dirname(path), former);
+  requireSafeLinks(dirname(path));
   mkdirSync(path, { recursive: true, mode: 0o700 });
   setPermissions(path, former?.(path));
 }
@@ -45,14 +50,29 @@ export function withoutPublicAccess({ mode, uid, gid }: Permissions): Permission
   return { mode: (mode & 0o007) === 0 ? mode : 0o600, uid, gid };
 }
 
+/** With a link, the server's user could otherwise have root create its files in any directory. */
+function requireSafeLinks(directory: string): void {
+  if (process.getuid?.() !== 0) return;
+  const { uid } = statSync(directory);
+  for (let path = directory; path !== dirname(path); path = dirname(path)) {
+    const link = lstatSync(path);
+    if (!link.isSymbolicLink() || link.uid === 0 || link.uid === uid) continue;
+    throw new OperatorError(
+      `${path} is a link into another user's directory; if that is intended, run: chown -h root ${path}`,
+    );
+  }
+}
+
 function setPermissions(path: string, former: Permissions | undefined): void {
   const directory = statSync(dirname(path));
   const owner = directory.uid === 0 || directory.uid === former?.uid ? former : directory;
   // The directory's owner could have put a link in its place.
   const handle = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW);
   try {
+    // Only a directory keeps its sticky and setgid bits.
+    const mask = fstatSync(handle).isDirectory() ? 0o3777 : 0o777;
     if (owner !== undefined && process.getuid?.() === 0) fchownSync(handle, owner.uid, owner.gid);
-    if (former !== undefined) fchmodSync(handle, former.mode & 0o777);
+    if (former !== undefined) fchmodSync(handle, former.mode & mask);
   } finally {
     closeSync(handle);
   }

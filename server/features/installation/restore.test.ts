@@ -5,11 +5,13 @@ import {
   chmodSync,
   chownSync,
   existsSync,
+  lchownSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   rmSync,
   statSync,
+  symlinkSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -48,7 +50,7 @@ test.before(async () => {
   };
   enter(join(root, 'lost'), { ...files, password: 'secret', '../passphrase': PASSPHRASE });
   chmodSync('akamu.toml', 0o640);
-  chmodSync('secrets', 0o710);
+  chmodSync('secrets', 0o3710);
   const store = await openStore(SCHEMA, configAt().database, { mustExist: false });
   await store.commit(batchOf([sampleRecord('order', 'o1', 1)], [], [['node', 'n']]));
   await store.close();
@@ -73,8 +75,8 @@ test('everything but the key password comes back, with its modes', async () => {
   const restored = filesIn('.');
   for (const [path, content] of Object.entries(files)) assert.is(restored[path], content, path);
   assert.equal(
-    ['akamu.toml', 'secrets'].map((path) => statSync(path).mode & 0o777),
-    [0o640, 0o710],
+    ['akamu.toml', 'secrets'].map((path) => statSync(path).mode & 0o7777),
+    [0o640, 0o3710],
   );
   assert.ok(existsSync('logs'));
 });
@@ -101,6 +103,11 @@ test('a backup of an earlier release restores, with a warning about trial mode',
   const { code, err } = await runCommand(['restore', '../old', ...OPTIONS]);
   assert.equal([code, filesIn('data/ca')], [0, { 'key.pem': 'key' }]);
   assert.match(err, 'would start in trial mode');
+});
+
+test('a restore on an empty host points out a forgotten --ca-files', async () => {
+  enter(join(root, 'forgotten'));
+  assert.match((await runCommand(['restore', '../backup'])).err, 'with --ca-files');
 });
 
 test('an owner is found by name, whatever its ID on the new host', () => {
@@ -136,6 +143,17 @@ else {
     assert.is((await runCommand(['init', '--force'])).code, 0);
     const { gid, mode } = statSync('akamu.toml');
     assert.equal([gid, mode & 0o777], [4242, 0o640]);
+  });
+
+  test("root follows another user's link only into that user's directory", async () => {
+    enter(join(root, 'linked'), { 'akamu.toml': '' });
+    for (const directory of ['data', 'elsewhere']) mkdirSync(directory);
+    symlinkSync('../elsewhere', 'data/ca');
+    for (const path of ['data', 'data/ca']) lchownSync(path, 4242, 4242);
+    assert.match((await runCommand(RESTORE)).err, /data\/ca is a link/);
+    assert.equal(readdirSync('elsewhere'), []);
+    chownSync('elsewhere', 4242, 4242);
+    assert.is((await runCommand(RESTORE)).code, 0);
   });
 }
 

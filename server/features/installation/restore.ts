@@ -72,6 +72,10 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
       const { config, secrets } = loadTarget(schema, target, saved, former);
       const missing = missingFiles(config, saved);
       for (const warning of configWarnings(config, target, saved)) warnings.add(warning);
+      if (target.file === undefined && sealed !== undefined && passphrase === undefined)
+        warnings.add(
+          "the backup also has the node's files; to restore them, repeat this with --ca-files and --force",
+        );
       const mark = await backupFingerprint(source);
       const { store, before } = await emptyStore(
         config.database,
