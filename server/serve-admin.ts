@@ -18,13 +18,14 @@ import type { ServerSide } from './api/route.ts';
 import { Endpoints, type PeerView } from './features/cluster/endpoints.ts';
 import { acceptMux, MuxMessage } from './features/cluster/mux-server.ts';
 import { Authentication, type AuthenticationOptions } from './features/operators/authentication.ts';
+import { describeCaller } from './http/client-address.ts';
 import { healthPages, type Page, pathOf, renderPage, withHealth } from './http/health.ts';
 import { createServer, send } from './http/server.ts';
 import type { Engine } from './node/engine.ts';
 import { ROUTES } from './routes.ts';
 
 /** The dependencies of the listener. */
-export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report'> {
+export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report' | 'sender'> {
   readonly gossip: () => PeerView;
   readonly operator: Engine['operator'];
   readonly server: ServerSide;
@@ -55,7 +56,8 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
     new Intake(),
   );
   const { report } = views.server.audit;
-  const authentication = new Authentication({ ...views, view: views.operator, report });
+  const sender = (message: IncomingMessage) => describeCaller(message, views.server.config());
+  const authentication = new Authentication({ ...views, view: views.operator, report, sender });
   const { refusals } = views;
   const operator = new OperatorRoutes(
     ROUTES,

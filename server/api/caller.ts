@@ -68,11 +68,6 @@ export function isOwnAddress({ headers }: IncomingMessage, names: readonly strin
   return isAddress || !name.includes('.') || names.includes(name);
 }
 
-/** For the log. */
-export function addressOf({ socket }: IncomingMessage): string {
-  return socket.remoteAddress ?? 'a Unix socket';
-}
-
 function hostOf(origin: string): string | undefined {
   return URL.canParse(origin) ? new URL(origin).host : undefined;
 }

@@ -1,6 +1,7 @@
 // The audit events of the admin API.
 
 import { type By, defineEvents, event } from '../../core/lib/event.ts';
+import type { Sender } from '../../core/lib/sender.ts';
 
 export const apiEvent = defineEvents({
   'access-denied': event<
@@ -9,8 +10,8 @@ export const apiEvent = defineEvents({
       cas: string | undefined;
       act: string;
       id: string | undefined;
-      from: string;
       times: number | undefined;
-    } & By
+    } & By &
+      Sender
   >('warn', 'operator: act refused', 'access denied'),
 });

@@ -8,10 +8,10 @@ import { httpStatus } from '../../core/admin/response.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
-import { describeSender } from '../http/client-address.ts';
+import { describeCaller, describeSender } from '../http/client-address.ts';
 import type { Engine } from '../node/engine.ts';
 import { type Answer, withCookie } from './answer.ts';
-import { addressOf, isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
+import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
 import type { Refusals } from './refusals.ts';
 import {
@@ -157,7 +157,8 @@ export class OperatorRoutes {
   }
 
   async #deny({ caller, route, message }: Call, refused: Refusal): Promise<Refusal> {
-    const isNew = this.#refusals.add({ caller, route, from: addressOf(message) });
+    const sender = describeCaller(message, this.#server.config());
+    const isNew = this.#refusals.add({ caller, route, ...sender });
     if (isNew) await this.#server.audit.settled();
     return refused;
   }

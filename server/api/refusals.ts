@@ -4,6 +4,7 @@
 // (server/api/router.ts), the rate limiter (io/peer/rate-limited-log.ts).
 
 import type { Report } from '../../core/lib/event.ts';
+import type { Sender } from '../../core/lib/sender.ts';
 import { type LogRate, RateLimitedLog } from '../../io/peer/rate-limited-log.ts';
 import { apiEvent } from './events.ts';
 import type { Caller, Route } from './route.ts';
@@ -12,11 +13,9 @@ const MINUTE_MS = 60_000;
 /** Each pair of operator and route is one subject. */
 const PACE: LogRate = { burst: 1, pauseMs: MINUTE_MS, longestMs: 60 * MINUTE_MS, subjects: 10_000 };
 
-interface Refusal {
+interface Refusal extends Sender {
   readonly caller: Caller;
   readonly route: Pick<Route, 'method' | 'path'>;
-  /** The address of the caller. */
-  readonly from: string;
 }
 
 export class Refusals {
@@ -31,7 +30,7 @@ export class Refusals {
   }
 
   /** Records a denial. Returns true if it was logged now, false if it was only counted. */
-  add({ caller: operator, route, from }: Refusal): boolean {
+  add({ caller: operator, route, ...sender }: Refusal): boolean {
     const act = `${route.method} ${route.path}`;
     this.#timer ??= setInterval(() => this.flush(), MINUTE_MS).unref();
     return this.#paced.add(`${operator.id ?? operator.name} ${act}`, (count) => {
@@ -40,7 +39,7 @@ export class Refusals {
         cas: operator.cas?.join(' '),
         by: operator.name,
         id: operator.id,
-        from,
+        ...sender,
       };
       this.#report(
         apiEvent({ kind: 'access-denied', act, ...caller, times: count > 1 ? count : undefined }),

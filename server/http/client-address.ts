@@ -16,7 +16,7 @@ import type { Log } from '../../io/log.ts';
 import { PeerLog } from '../../io/peer/peer-log.ts';
 import type { Config } from '../config/config.ts';
 import { intercept } from './intercept.ts';
-import { parseProxyHeader } from './proxy-header.ts';
+import { MAX_SIGNATURE_LENGTH, parseProxyHeader } from './proxy-header.ts';
 
 /** Rate limits group IPv6 clients by prefix, since one customer has at least a /64. */
 const IPV6_BITS = 64;
@@ -54,6 +54,12 @@ export function describeSender(message: IncomingMessage, { server }: Config): Se
   return readSender({ from: clientAddress(message, server.trustedProxies), agent });
 }
 
+/** The same for a login or a denied request, whose address is always recorded. */
+export function describeCaller(message: IncomingMessage, config: Config): Sender {
+  const from = clientAddress(message, config.server.trustedProxies) ?? 'a Unix socket';
+  return { from, ...describeSender(message, config) };
+}
+
 /** The address or network against whose rate limits a client counts. */
 export function rateLimitKey(address: string): string {
   if (!address.includes(':')) return address;
@@ -72,14 +78,18 @@ export function acceptProxyProtocol(
     warnings.log('warn', message, undefined, { from: socket.remoteAddress, fix });
     socket.destroy();
   };
-  const isComplete = (start: Buffer): boolean => parseProxyHeader(start) !== 'incomplete';
   intercept(server, ({ socket, serve, peek }) => {
     const { proxyProtocol, trustedProxies } = settings();
     if (!proxyProtocol) return serve(socket);
-    peek(isComplete, (start) => {
+    const isProxy = isFromProxy(socket, trustedProxies);
+    // A header can announce 64 KiB, which is buffered only for a trusted proxy.
+    const isEnough = (start: Buffer): boolean =>
+      (!isProxy && start.length >= MAX_SIGNATURE_LENGTH) ||
+      parseProxyHeader(start) !== 'incomplete';
+    peek(isEnough, (start) => {
       const header = parseProxyHeader(start);
       if (header === 'absent') return serve(socket);
-      if (!isFromProxy(socket, trustedProxies)) {
+      if (!isProxy) {
         const fix = 'if this is your load balancer, add it to [server] trusted_proxies';
         return reject(socket, 'PROXY protocol header from an untrusted address', fix);
       }

@@ -102,6 +102,10 @@ test('an untrusted or invalid header closes the connection, and is logged', asyn
   assert.is(await send(v1('TCP4')), 'invalid PROXY protocol header');
 });
 
+test('the rest of an untrusted header is not awaited', async () => {
+  assert.match((await send(v2('21 11 ffff'), { trusted: '10.0.0.0/8' }))!, 'untrusted address');
+});
+
 test('proxy_protocol needs a trusted proxy', () => {
   const text = '[server]\nproxy_protocol = true\n';
   assert.is(readConfig(text, 'f').ok, false);

@@ -13,6 +13,7 @@ export type ParsedHeader = ProxyHeader | 'absent' | 'incomplete' | 'invalid';
 
 const V1 = { signature: Buffer.from('PROXY '), maxLength: 107 };
 const V2 = { signature: Buffer.from('\r\n\r\n\0\r\nQUIT\n'), fixedLength: 16 };
+export const MAX_SIGNATURE_LENGTH = V2.signature.length;
 /** Version 2: the byte with the version and the command. */
 const [LOCAL, PROXY] = [0x20, 0x21];
 /** Version 2: the length of an address, by family. */

@@ -2,6 +2,7 @@
 
 import { type By, clientEvent, defineEvents, event } from '../../lib/event.ts';
 import type { Role } from '../../lib/role.ts';
+import type { Sender } from '../../lib/sender.ts';
 import { auditor } from '../audit/trail.ts';
 
 type Operator = { operator: string; id: string };
@@ -35,10 +36,10 @@ export const operatorEvent = defineEvents({
   'operator-deleted': event<Operator & By>('info', 'operator: operator deleted'),
   'logged-out': clientEvent<Operator>('info', 'operator: logged out'),
   // The server reports the rest. They change nothing in the database.
-  'logged-in': event<Operator & { from: string } & Suppressed>('info', 'operator: logged in'),
+  'logged-in': event<Operator & Sender & Suppressed>('info', 'operator: logged in'),
   // Anyone can fail to log in, and any operator can log out as often as they like.
   'login-failed': clientEvent<
-    { operator: string | undefined; from: string; reason: string } & Suppressed
+    { operator: string | undefined; reason: string } & Sender & Suppressed
   >('warn', 'operator: login failed'),
   'bootstrap-certificate-written': event<{ operator: string; file: string }>(
     'info',

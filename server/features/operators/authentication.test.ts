@@ -291,7 +291,7 @@ test('plaintext requests from another host are rejected, even with a valid token
   const settings = (): never => {
     throw new Error('nobody is asked who it is');
   };
-  const authentication = new Authentication({ ...options, settings });
+  const authentication = new Authentication({ ...options, settings, sender: () => ({}) });
   const server = {} as ServerSide;
   const routes = new OperatorRoutes(
     ROUTES,
@@ -325,6 +325,15 @@ test('too many wrong tokens lock out wrong ones, and never the operator', async 
     a.lines.some((line) => line.includes(token.slice(28))),
     'no token is in the log',
   );
+});
+
+test('a denial and a login record the user agent', async () => {
+  const token = await create('joe', 'auditor');
+  const agent = { 'user-agent': 'curl/8' };
+  await send(a, 'GET', '/admin/operators', { ...bearer(token), ...agent });
+  await send(a, 'POST', '/admin/session', agent, { token });
+  await a.logged(/access denied .*from="127.0.0.1" agent="curl\/8"/);
+  await a.logged(/logged in .*from="127.0.0.1" agent="curl\/8"/);
 });
 
 test('while the database is unavailable, only the CA key is accepted', async () => {

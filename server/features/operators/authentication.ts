@@ -10,6 +10,7 @@ import { httpStatus } from '../../../core/admin/response.ts';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
 import { operatorEvent } from '../../../core/features/operators/events.ts';
 import type { Report } from '../../../core/lib/event.ts';
+import type { Sender } from '../../../core/lib/sender.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Command, ResultOf, ValueOf } from '../../../core/modules.ts';
 import { done, type Refusal, refusal } from '../../../core/runtime/result.ts';
@@ -17,7 +18,7 @@ import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts'
 import { LOG_RATE } from '../../../io/peer/peer-log.ts';
 import { RateLimitedLog } from '../../../io/peer/rate-limited-log.ts';
 import { type Answer, withCookie } from '../../api/answer.ts';
-import { addressOf, isFromBrowser, isLocalConnection, isOwnAddress } from '../../api/caller.ts';
+import { isFromBrowser, isLocalConnection, isOwnAddress } from '../../api/caller.ts';
 import type { Authenticator, Caller, Identified } from '../../api/route.ts';
 import type { AdminConfig } from '../../config/config.ts';
 import type { OperatorView } from '../../node/engine.ts';
@@ -36,6 +37,7 @@ export interface AuthenticationOptions {
   /** The host names of this machine. */
   readonly names: readonly string[];
   readonly report: Report;
+  readonly sender: (message: IncomingMessage) => Sender;
 }
 
 type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
@@ -246,7 +248,7 @@ export class Authentication implements Authenticator {
   }
 
   #reportLogin(message: IncomingMessage, { id, name }: Known): void {
-    const login = { operator: name, id, from: addressOf(message) };
+    const login = { operator: name, id, ...this.#options.sender(message) };
     this.#logins.add(id, (count) => {
       this.#options.report(
         operatorEvent({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined }),
@@ -255,7 +257,7 @@ export class Authentication implements Authenticator {
   }
 
   #fail(message: IncomingMessage, reason: string, operator?: string): void {
-    const failure = { operator, from: addressOf(message), reason };
+    const failure = { operator, ...this.#options.sender(message), reason };
     this.#logins.add('failed', (count) => {
       this.#options.report(
         operatorEvent({

@@ -1,12 +1,14 @@
 // Account searches follow the current contacts and key, on each database.
 
 import * as assert from 'uvu/assert';
+import { registerObject } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { changesOf } from '../../../../io/store/changes.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { batchOf } from '../../../../io/store/testing/samples.contract.ts';
 import { type AccountSearch, findAccounts } from './accounts.ts';
+import { findCertificates } from './certificates.ts';
 import { countAll } from './statistics.ts';
 import { certificateOf, NOW, onEachDatabase } from './testing/databases.ts';
 
@@ -45,6 +47,32 @@ onEachDatabase('account search', {
     await Promise.all([...updates, write(account(0, ['c', 'd']))]);
     assert.is(await termsIn(reader), 'contact:c 5, contact:d 5, opened 5, thumbprint:K0 5');
     assert.is(Number((await reader.rows('SELECT seq FROM records'))[0]?.[0]), 1);
+  },
+
+  'accounts and certificates are found by their client': async ({ reader, write }) => {
+    const withSender = (record: Record): Record => {
+      const sender = { from: '2001:db8::7', agent: "Lego's \\ 100%" };
+      const made = { at: 'stamp 0', value: { ...registerObject(record.fields['made']), sender } };
+      return { ...record, fields: { ...record.fields, made } };
+    };
+    const sample = { names: ['a.test'], from: -1, to: 1 };
+    await write(
+      withSender(account(0, ['a'])),
+      withSender(certificateOf(2, sample)),
+      certificateOf(3, sample),
+    );
+    for (const [filter, count] of [
+      [{ address: '2001:db8::7' }, 1],
+      [{ address: '2001:db8::7', contact: 'a', name: 'a.test' }, 1],
+      [{ address: '2001:db8::' }, 0],
+      [{ userAgent: "lego's \\" }, 1],
+      [{ userAgent: 'l%' }, 0],
+    ] as const) {
+      for (const find of [findAccounts, findCertificates]) {
+        const { items } = await find(reader, { limit: 9, ...filter }, NOW);
+        assert.is(items.length, count, JSON.stringify(filter));
+      }
+    }
   },
 
   'a corrupt row can be overwritten': async ({ reader, write, exec }) => {
