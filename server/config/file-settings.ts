@@ -1,6 +1,7 @@
 // Lists the files that a configuration refers to, for commands that move a node or copy it to
 // another host. Invariant: the list follows the schema, so a new path setting is included.
 
+import { resolve } from 'node:path';
 import { parseDatabaseUrl } from '../../io/address.ts';
 import { isTokenUri } from '../../io/pki/signer/token-uri.ts';
 import type { Config } from './config.ts';
@@ -40,6 +41,14 @@ export function isCertificateSetting(path: Path): boolean {
   return /(?:cert_file|cert_pem|ca_files|_roots)$/.test(
     path.findLast((part) => typeof part === 'string') ?? '',
   );
+}
+
+/** Whether only such settings name this file, so that the node needs no key from it. */
+export function isCertificateFile(config: Config, file: string, directory = '.'): boolean {
+  const settings = fileSettings(config).filter(
+    (each) => resolve(directory, each.file) === resolve(directory, file),
+  );
+  return settings.length > 0 && settings.every(({ path }) => isCertificateSetting(path));
 }
 
 function inSection(keys: SettingTable, fields: Fields, parent: Path): readonly FileSetting[] {

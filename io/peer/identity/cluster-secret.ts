@@ -28,7 +28,7 @@ const PURPOSES = {
   host: { label: 'commands of this host v1', rotates: true },
   digest: { label: 'cluster state digest', rotates: false },
   nonces: { label: 'nonce tickets', rotates: false },
-  /** For CA keys without a seed. The first CA key derives the same from its file. */
+  /** For CA keys without a shared seed. The first CA key derives the same from its file. */
   'serial numbers': { label: 'certificate serial numbers', rotates: false },
   'shared settings': { label: 'shared settings', rotates: false },
 } as const;

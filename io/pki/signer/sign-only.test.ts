@@ -10,14 +10,17 @@ import { SCHEMA } from '../../../core/modules.ts';
 import { skip } from '../../../core/testing/skip.ts';
 import { runCommand } from '../../../server/cli/testing/command.ts';
 import { configAt, createCas, enter, put } from '../../../server/cli/testing/node-directory.ts';
-import { openAuthorities } from '../../../server/features/ca/authorities.ts';
+import { openAuthorities, plainConfig } from '../../../server/features/ca/authorities.ts';
+import { openCa } from '../../../server/features/ca/authority/ca.ts';
 import { writeSecretFile } from '../../../server/features/ca/authority/cluster-secret-file.ts';
+import { renewalFiles } from '../../../server/features/ca/authority/testing/ceremony.ts';
 import { serialFingerprints } from '../../../server/features/ca/issuers.ts';
 import { openSecret } from '../../../server/features/cluster/node-secret.ts';
 import { openStore } from '../../../server/node/store.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { createLog } from '../../log.ts';
 import { ClusterSecret } from '../../peer/identity/cluster-secret.ts';
+import { isInMemory } from '../x509/keys.ts';
 import { NO_SIGN_ONLY, SoftToken } from './testing/softhsm.ts';
 import { generateTokenKey, hasStableSeed, openTokenKey, tokenAt } from './token-key.ts';
 
@@ -118,6 +121,24 @@ function suite(): void {
       'akamu.toml': `[admin]\nlisten_addr = "127.0.0.1:${port}"\n[gossip]\n[[ca]]\nkey_file = "${uri}"`,
     });
     assert.match((await move()).err, 'different serial numbers');
+  });
+
+  test('a next key gives the same serial numbers from a file and from the token', () => {
+    enter(join(directory, 'next'));
+    configure('data/ca/key.pem');
+    const ca = plainConfig(configAt(), configAt().ca[0]!);
+    const caContext = { nowMs: Date.now(), random: randomBytes };
+    openCa(ca, caContext);
+    const files = renewalFiles(ca, caContext, true);
+    const { key } = openCa(ca, { ...caContext, later: files }).successors[0]!.issuer;
+    assert.ok(isInMemory(key));
+    put({ 'next.pem': key.toPem() });
+    token.put('next', 'next.pem');
+    const later = files.map(({ pem, atMs }) => ({ pem, atMs }));
+    const [inFile, inToken] = [key, openTokenKey(token.signOnlyUri('next'))!].map((each) => {
+      return openCa(ca, { ...caContext, later, nextKeys: [each] }).successors[0]!.serialFingerprint;
+    });
+    assert.is(inToken, inFile);
   });
 
   test('a failing token is not taken for one that only signs', () => {

@@ -27,6 +27,7 @@ import { crlsIn } from './authority/derive.ts';
 import { copyOf, withHistory } from './authority/replaced-key.ts';
 import type { Authorities } from './issuers.ts';
 import { localCopy, sharedCopy } from './key-copies.ts';
+import { weakerProtection } from './key-protection.ts';
 import { NextKeys } from './next-keys.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
 import { readStoredCas, type StoredCas } from './stored.ts';
@@ -62,9 +63,9 @@ export async function openAuthorities(
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
     const history = { ...historyOf(ca.id, stored, localCopy(ca.id, metadata)), secret };
     const authority = openOne(config, ca, history, lineage, log);
-    if (config.server.forbidKeyReplication) refuseReplacedKey(ca, authority, stored);
     if (history.first === undefined) warnOfOtherKey(authority, lineage, log);
     secret ??= firstSecret(authority.issuer.key);
+    refuseReplacedKey(config, ca, authority, { ...stored, secret });
     warnOfLimits(authority, certifiedUrl(config, ca.id), log);
     authorities.set(ca.id, authority);
   }
@@ -141,14 +142,20 @@ function historyOf(
 
 /** After the files are replaced, other nodes could get both keys only through the database. */
 function refuseReplacedKey(
+  config: Config,
   { id, certFile }: CaConfig,
   { history }: OpenedCa,
-  { files }: StoredCas,
+  { files, secret }: CaSource,
 ): void {
   const replacement = history?.replacement;
   if (replacement === undefined || (!replacement.next && sharedCopy(id, files))) return;
+  const weaker = weakerProtection(config.ca, id, secret);
+  const obstacle =
+    (config.server.forbidKeyReplication && 'forbid_key_replication is set') ||
+    (weaker?.isPlain && weaker.message);
+  if (!obstacle) return;
   throw new CaError(
-    `${certFile} has a new key, and forbid_key_replication is set. Put the previous files back, ` +
+    `${certFile} has a new key, and ${obstacle}. Put the previous files back, ` +
       'add the new key to next_key_files, and install its certificate with akamu ca import',
   );
 }

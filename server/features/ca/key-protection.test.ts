@@ -70,4 +70,21 @@ test('a key in a certificate file stays out of an invitation', () => {
   );
 });
 
+test('an invitation lists a next key that does not exist yet', () => {
+  enter(join(directory, 'next'), { 'akamu.toml': '[[ca]]\nnext_key_files = ["/keys/2.pem"]\n' });
+  createCas();
+  const loaded = loadConfig('akamu.toml');
+  assert.ok(loaded.ok);
+  assert.match(invitationContent(loaded).settings, /next_key_files = .*"data\/2\.pem"/);
+});
+
+test('the root key cannot be a next key, which invitations carry', () => {
+  enter(join(directory, 'root'), {
+    'akamu.toml': '[[ca]]\nnext_key_files = ["data/ca/root-key.pem"]\n',
+  });
+  const loaded = loadConfig('akamu.toml');
+  assert.not(loaded.ok);
+  assert.match(JSON.stringify(loaded), 'root_key_file');
+});
+
 test.run();

@@ -34,7 +34,7 @@ test('the metrics show how close the root CRL is to its limit', () => {
 });
 
 test('the expiry of a CA and of its root is logged months ahead', () => {
-  const { config, authorities } = fixture();
+  const { ca, config, authorities } = fixture();
   const loggedAfter = (years: number): string => {
     const lines: string[] = [];
     const write = (line: string): unknown => lines.push(line);
@@ -59,6 +59,11 @@ test('the expiry of a CA and of its root is logged months ahead', () => {
     loggedAfter(19.6),
     /; WARN ca: the root certificate is expiring, which invalidates all certificates under it$/,
   );
+  // A certificate between the intermediate and the root expires first.
+  authorities.set('default', { ...ca, chainExpiresMs: NOW_MS + YEAR_MS });
+  assert.is(loggedAfter(0.4), '');
+  assert.match(loggedAfter(0.9), /^WARN ca: a parent certificate expires soon/);
+  assert.match(loggedAfter(1.1), /^ERROR ca: a parent certificate has expired/);
 });
 
 test.after(() => rmSync(directory, { recursive: true }));

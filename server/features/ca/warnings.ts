@@ -61,24 +61,30 @@ function unlistedIn(ca: OpenedCa): readonly string[] {
 function warnOfExpiry({ config, authorities, log }: Monitored, nowMs: number): void {
   for (const { id, validityDays } of config().ca.filter((ca) => !isRetired(config(), ca))) {
     const authority = activeIssuer(authorities.get(id)!, nowMs);
-    const { expiresMs, startsMs } = authority;
+    const { chainExpiresMs, startsMs } = authority;
+    const expiresMs = Math.min(authority.expiresMs, chainExpiresMs);
     const leftMs = expiresMs - nowMs;
     const days_left = Math.floor(leftMs / DAY_MS);
-    const fix = 'akamu ca renew';
+    const [subject, fix] =
+      expiresMs < authority.expiresMs
+        ? [
+            'a parent certificate',
+            'have it renewed, then run akamu ca import CERT_FILE --chain FILE',
+          ]
+        : ['the CA certificate', 'akamu ca renew'];
     if (authority.revocation !== undefined) {
       log.error('ca', 'the CA certificate was revoked; cannot issue certificates', {
         id,
         serial: authority.revocation.serial,
-        fix: `${fix} --new-key`,
+        fix: 'akamu ca renew --new-key',
       });
     } else if (leftMs <= 0) {
-      log.error('ca', 'the CA certificate has expired; cannot issue certificates', { id, fix });
+      log.error('ca', `${subject} has expired; cannot issue certificates`, { id, fix });
     } else if (days_left < validityDays) {
-      const what =
-        'the CA certificate expires soon; new certificates are shorter than validity_days';
+      const what = `${subject} expires soon; new certificates are shorter than validity_days`;
       log.warn('ca', what, { id, days_left, fix });
     } else if (leftMs < Math.min(MONTHS_MS, (expiresMs - startsMs) / 3)) {
-      log.warn('ca', 'the CA certificate expires in a few months', { id, days_left, fix });
+      log.warn('ca', `${subject} expires in a few months`, { id, days_left, fix });
     }
     if (authority.rootPem !== authority.chainPem) warnOfRootExpiry(authority, id, nowMs, log);
   }

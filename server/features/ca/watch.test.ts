@@ -184,6 +184,15 @@ test('a key in next_key_files is not replicated, and takes over once every node 
     assert.equal([records.issuers[0].isDistributed, records.revocations[0].serial], [true, '0a']);
   }));
 
+test('a next key that may predate a rekey gets a warning', () =>
+  withHosts(async (start, directory) => {
+    const a = await start('a', `next_key_files = ["${join(directory, 'key-2.pem')}"]`);
+    await a.run('csr --new-key');
+    a.node.secret.save(a.node.secret.current.rotate(randomBytes(32)));
+    cpSync(a.node.secret.file, join(directory, 'ca/cluster-secret.pem'));
+    assert.match(await a.run('renew --new-key'), 'a stolen node may have it');
+  }));
+
 test('forbid_key_replication stops the commands, and the server enforces it too', () =>
   withHosts(async (start, directory) => {
     const a = await start('a', FORBID);

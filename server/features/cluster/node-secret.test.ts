@@ -31,6 +31,8 @@ class Host {
   readonly lines: string[] = [];
   cas = [['default', 'ca']];
   server = '';
+  /** More settings of the last CA. */
+  ca = '';
 
   constructor(name: string) {
     this.path = (file) => join(directory, name, file);
@@ -43,7 +45,7 @@ class Host {
 key_file = "${this.path(`${folder}/key.pem`)}"\ncert_file = "${this.path(`${folder}/cert.pem`)}"`;
     });
     const text = `[database]\nurl = "sqlite://${this.path('akamu.db')}"
-[server]\n${this.server}\n[gossip]\n${cas.join('\n')}`;
+[server]\n${this.server}\n[gossip]\n${cas.join('\n')}\n${this.ca}`;
     const read = readConfig(text, 'test');
     assert.ok(read.ok);
     const write = (line: string): unknown => this.lines.push(line);
@@ -146,6 +148,18 @@ test('replaced files are refused if keys must not be replicated', async () => {
   host.server = 'forbid_key_replication = true';
   await replaceFiles(host);
   await host.refuses(/forbid_key_replication is set.*next_key_files/);
+});
+
+test("replaced files are refused if another CA's plain key would open the new one", async () => {
+  const host = new Host('weaker');
+  host.cas.push(['prod', 'prod']);
+  const settings = await host.run(({ config }) => plainConfig(config, config.ca[1]!));
+  const keyPasswordFile = host.path('password');
+  writeFileSync(keyPasswordFile, 'a password of this CA');
+  host.ca = `key_password_file = "${keyPasswordFile}"`;
+  host.remove('prod/key.pem', 'prod/cert.pem');
+  openCa({ ...settings, keyPasswordFile }, caContext());
+  await host.refuses(/has a new key, and .* unencrypted key of CA default/);
 });
 
 test('files that are replaced during an upgrade get a warning', async () => {

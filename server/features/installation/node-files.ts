@@ -14,7 +14,7 @@ import { seal, unseal } from '../../../io/pki/crypto/sealing.ts';
 import { encryptedKeyText } from '../../../io/pki/signer/key-file.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
-import { fileSettings, isCertificateSetting } from '../../config/file-settings.ts';
+import { fileSettings, isCertificateFile } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { encryptedSecretText, portableSecretFile } from '../ca/authority/cluster-secret-file.ts';
 import { pendingExportsFile } from '../ca/key-export.ts';
@@ -141,13 +141,9 @@ export function missingCredentials(config: Config, { contents }: SavedFiles): re
   );
 }
 
-/** A file that only certificate settings name is copied without any private key that it holds. */
+/** A certificate file is copied without any private key that it holds. */
 function contentToCopy(config: Config, file: string, content: string): string {
-  const settings = fileSettings(config).filter((each) => resolve(each.file) === resolve(file));
-  const isCertificate =
-    settings.length > 0 &&
-    settings.every(({ path }) => isCertificateSetting(path)) &&
-    !databaseFiles(config).includes(file);
+  const isCertificate = isCertificateFile(config, file) && !databaseFiles(config).includes(file);
   return isCertificate ? certificatesOnly(file, content) : content;
 }
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { describeError } from '../../../io/operator-error.ts';
+import { toPem } from '../../../io/pki/pem.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
 import { withServiceConfig } from '../../cli/service-config.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
@@ -110,6 +111,27 @@ test('the node moves to the service, with its write-ahead log and its votes', as
     unit(),
     'ExecStart=/usr/bin/node --enable-source-maps /usr/lib/akamu/dist/server/main.js serve',
   );
+});
+
+test('a key in a certificate file stays behind, also if the installation is repeated', async () => {
+  const [cert, key] = ['CERTIFICATE', 'PRIVATE KEY'].map((label) => toPem(label, Uint8Array.of(1)));
+  const state = `${root}/var/lib/akamu`;
+  put({
+    'data/ca/cert.pem': cert! + key,
+    'data/ca/root.pem': cert! + key,
+    [`${state}/data/ca/cert.pem`]: cert!,
+  });
+  assert.match(await install(), 'copied only the certificates in /home/me/data/ca/root.pem');
+  assert.equal(filesIn(state), { ...DATA, 'data/ca/cert.pem': cert, 'data/ca/root.pem': cert });
+  assert.is(readFileSync('data/ca/root.pem', 'utf8'), cert! + key);
+});
+
+test('next keys move too, and need not exist yet', async () => {
+  const keys = JSON.stringify(['2.pem', '3.pem', `${root}/etc/4.pem`]);
+  put({ 'akamu.toml': `${listeners}[[ca]]\nnext_key_files = ${keys}\n`, '2.pem': 'next' });
+  assert.match(await install({ failing: /^getent|4\.pem/ }), 'next: systemctl enable');
+  assert.equal(filesIn(`${root}/var/lib/akamu`), { ...DATA, '2.pem': 'next' });
+  assert.not(existsSync('2.pem'));
 });
 
 test('a second run changes no file, and reloads systemd if it is running', async () => {

@@ -103,19 +103,21 @@ export function buildCa(config: CaConfig, history: KeyHistory, caContext: CaHist
   const { files, successors } = history;
   const secret = caContext.secret ?? firstSecret(files.issuer.key);
   return {
-    ...buildAuthority(config, files, secret),
+    ...buildAuthority(config, files, hasStableSeed(files.issuer.key) ? undefined : secret),
     history,
     sealedKeys: caContext.later?.flatMap(({ key }) => key ?? []) ?? [],
-    successors: successors.map(({ tag, sinceMs, files: own }) => {
+    successors: successors.map(({ tag, sinceMs, local, files: own }) => {
       const id = `${config.id}.${tag}`;
       const addresses = config.successorAddresses?.(id);
       const { crlUrl: _, issuerUrl: __, ...same } = config;
-      return { ...buildAuthority({ ...same, id, ...addresses }, own, secret), sinceMs };
+      // Each node may keep a local key in a file or in a token of its own, so their seeds can differ.
+      const seed = local === undefined && hasStableSeed(own.issuer.key) ? undefined : secret;
+      return { ...buildAuthority({ ...same, id, ...addresses }, own, seed), sinceMs };
     }),
   };
 }
 
-/** Builds a CA from its loaded files. `secret` seeds the serial numbers if the key cannot. */
+/** Builds a CA from its loaded files. `secret` seeds the serial numbers in place of the key. */
 export function buildAuthority(
   config: CaConfig,
   files: CaFiles,
@@ -129,9 +131,7 @@ export function buildAuthority(
     [...all, ...(alternate ?? [])].map(({ spki }) => hash('sha256', spki, 'base64url')),
   );
   const serialSecret =
-    secret && !hasStableSeed(issuer.key)
-      ? secret.key('serial numbers')
-      : deriveSecret(issuer.key, 'certificate serial numbers');
+    secret?.key('serial numbers') ?? deriveSecret(issuer.key, 'certificate serial numbers');
   const limits = chainLimits(all);
   const policy = leafPolicy(config, limits);
   const authority = { issuer, policy, serialSecret, ownKeys: spkiHashes };

@@ -150,8 +150,7 @@ export function signCrl(
   const parent = keyHash(root.certificate);
   const added = revoked.map((entry) => ({ ...entry, parent }));
   const entries = new Hierarchy(records).revokedBy(parent, added);
-  const number = newestCrl(crls.get(parent) ?? [])?.number ?? 0n;
-  return signRootCrl(root, nowMs, { number, revoked: entries });
+  return signRootCrl(root, nowMs, newestCrl(crls.get(parent) ?? [])?.number, entries);
 }
 
 /** The name, serial number and validity of an intermediate for a new key. */

@@ -1,7 +1,7 @@
 // The root's CRL. It is created with the root, the only time that the root key is sure to be
 // available, and lasts as long, because verifiers that check the whole chain reject everything once
 // it expires. It is stored in the certificate file so that it travels with the CA.
-// Invariant: each CRL has all entries of the previous one, and a higher number.
+// Invariant: each CRL has a higher number than the previous one.
 // Never here: CRLs of leaf certificates (server/features/revocation/crl-source.ts).
 
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
@@ -24,19 +24,17 @@ export { CRL_LABEL };
 export function signRootCrl(
   root: Issuer,
   nowMs: number,
-  before?: Pick<RevocationList, 'number' | 'revoked'>,
+  lastNumber = 0n,
   revoked: readonly RevokedEntry[] = [],
 ): Uint8Array {
   const seconds = BigInt(Math.floor(nowMs / 1000));
-  const next = (before?.number ?? 0n) + 1n;
-  const listed = before?.revoked ?? [];
-  const added = revoked.filter((entry) => listed.every(({ serial }) => serial !== entry.serial));
+  const next = lastNumber + 1n;
   return buildCrl({
     issuer: root,
     number: next > seconds ? next : seconds,
     thisUpdateMs: floorToSecond(nowMs - CLOCK_GRACE_MS),
     nextUpdateMs: root.certificate.notAfterMs,
-    revoked: [...listed, ...added],
+    revoked,
   });
 }
 

@@ -8,7 +8,6 @@ import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { show, warn } from '../../../cli/server-command.ts';
-import { newChainWarnings } from '../authority/chain-warnings.ts';
 import { type CertFile, openKey, readCertFile } from '../authority/checks.ts';
 import { CaError, caPaths } from '../authority/config.ts';
 import {
@@ -34,6 +33,7 @@ import {
   publish,
   saveChain,
   selectCa,
+  warnOfChain,
 } from './session.ts';
 
 /** Prints a request for the current key, a new one, or the first. */
@@ -79,7 +79,8 @@ async function request(session: CaSession): Promise<string> {
   return pem;
 }
 
-function importFirst({ ca, caContext, values, context }: CaCommand, file: CertFile): Installed {
+function importFirst(command: CaCommand, file: CertFile): Installed {
+  const { ca, caContext, values } = command;
   const key = openKey('key_file', ca.keyFile, ca);
   if (key === undefined || values.has('key')) {
     throw new CaError(
@@ -88,14 +89,9 @@ function importFirst({ ca, caContext, values, context }: CaCommand, file: CertFi
   }
   const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
   const proposal = importChain(file, [key], [], roots);
-  const { issuer, parents } = verify(proposal, undefined, caContext.nowMs);
-  for (const { message, fix } of newChainWarnings(
-    [issuer.certificate, ...parents],
-    caContext.nowMs,
-  )) {
-    warn(context, `${message}; ${fix}`);
-  }
-  const { notAfterMs } = issuer.certificate;
+  const files = verify(proposal, undefined, caContext.nowMs);
+  warnOfChain(command, files);
+  const { notAfterMs } = files.issuer.certificate;
   const output = textOption(values, 'output') ?? ca.certFile;
   saveChain(output, proposal);
   return { ca: ca.id, notAfterMs, hasNewKey: false, file: output };

@@ -156,7 +156,7 @@ function refuseLostSeed({ config, ca }: CaCommand, key: CaKey, file: string): vo
   if (config.gossip === undefined || saved.secret.includes(firstSecret(key).fingerprint)) return;
   throw new OperatorError(
     'this token only signs, so this node would choose different serial numbers than the nodes ' +
-      `that use ${file}; set key_file back, and add a [[ca]] with a new key in the token`,
+      `that use ${file}; set key_file back, and list a new key in the token in next_key_files`,
   );
 }
 

@@ -195,14 +195,8 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
     caContext,
   );
   const { certificate } = next.issuer;
-  for (const { message, fix } of newChainWarnings(
-    [certificate, ...next.parents],
-    caContext.nowMs,
-  )) {
-    warn(context, `${message}; ${fix}`);
-  }
-  const weaker = hasNewKey && !isLocal && weakerProtection(config.ca, ca.id, session.secret);
-  if (weaker) warn(context, `${weaker.message}; ${weaker.fix}`);
+  warnOfChain(session, next);
+  if (hasNewKey) warnOfNewKey(session, proposal.key, isLocal);
   const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
   const output = textOption(values, 'output');
   if (later !== undefined && output === undefined) {
@@ -225,6 +219,24 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   saveChain(file, isKept ? { ...proposal, lists: [rootList.der] } : proposal);
   if (output === undefined) await confirmSaved(session, next);
   return { ...installed, file };
+}
+
+export function warnOfChain({ context, caContext }: CaCommand, { issuer, parents }: CaFiles): void {
+  const warnings = newChainWarnings([issuer.certificate, ...parents], caContext.nowMs);
+  for (const { message, fix } of warnings) warn(context, `${message}; ${fix}`);
+}
+
+function warnOfNewKey(session: CaSession, key: Signer, isLocal: boolean): void {
+  const { config, ca, secret, context } = session;
+  const weaker = !isLocal && weakerProtection(config.ca, ca.id, secret);
+  if (weaker) warn(context, `${weaker.message}; ${weaker.fix}`);
+  // Nothing records the age of a key file that was there before this command.
+  if (secret.generation === 0 || !isInMemory(key) || !isLocalKey(key, session)) return;
+  warn(
+    context,
+    'if this key file is older than the last cluster rekey, a stolen node may have it; in that ' +
+      'case, replace it through another entry in next_key_files, and revoke it',
+  );
 }
 
 /** Opens the CA as the server will. Throws if that does not use the new certificate. */

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { keyFolder } from '../../../../io/pki/signer/token-uri.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import type { Config, Settings } from '../../../config/config.ts';
+import type { Path } from '../../../config/locate.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { fileErrors, idErrors, nameWarnings, validityErrors } from './checks.ts';
 import {
@@ -350,4 +351,9 @@ function reloadedCa(current: Config, own: CaConfig, loaded: Config): CaConfig {
   // It keeps its role until a restart, and must not open up because its profiles are gone.
   const requireProfile = issuesWithoutProfile(current, own) ? own.requireProfile : true;
   return { ...own, caaIdentities, nextKeyFiles, requireProfile };
+}
+
+/** Unlike other inputs, a file in `next_key_files` belongs to the node, and may not exist yet. */
+export function isNextKeySetting(path: Path): boolean {
+  return path[0] === 'ca' && path[2] === 'next_key_files';
 }

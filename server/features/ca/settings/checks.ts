@@ -70,6 +70,7 @@ export function fileErrors(config: Config): readonly Violation[] {
       [['ca', index, 'cert_file'], each.certFile],
       [['ca', index, 'root_key_file'], each.rootKeyFile],
       [['ca', index, 'root_cert_file'], each.rootCertFile],
+      ...each.nextKeyFiles.map((file, at) => [['ca', index, 'next_key_files', at], file] as const),
     ]),
     [['tls', 'cert_file'], tls.certFile],
     [['tls', 'key_file'], tls.keyFile],

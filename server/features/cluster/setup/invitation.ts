@@ -16,7 +16,7 @@ import type { LoadedConfig } from '../../../config/load.ts';
 import { portableSecretFile } from '../../ca/authority/cluster-secret-file.ts';
 import { caPaths } from '../../ca/authority/config.ts';
 import { loadIfPresent } from '../../ca/authority/files.ts';
-import { clusterSecretFile } from '../../ca/settings/cas.ts';
+import { clusterSecretFile, isNextKeySetting } from '../../ca/settings/cas.ts';
 import { logKeyFile } from '../../issuance-log/settings.ts';
 import { LOCAL_LOG_KEY, LOCAL_SECRET, localCaPaths } from '../joined-config.ts';
 import type { Invitation } from './invitation-file.ts';
@@ -50,12 +50,11 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
     if (use === 'state' || path[0] === 'database') continue;
     const isCertificate = isCertificateSetting(path);
     const name = basename(file).replace(/[^\w.-]/g, '_');
+    const isCarried = use === 'input' && (existsSync(file) || !isNextKeySetting(path));
     setAt(
       table,
       path,
-      use === 'input'
-        ? carry(file, `data/files/${index}-${name}`, { isCertificate })
-        : `data/${name}`,
+      isCarried ? carry(file, `data/files/${index}-${name}`, { isCertificate }) : `data/${name}`,
     );
   }
   for (const [index, ca] of config.ca.entries()) {

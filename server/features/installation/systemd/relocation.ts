@@ -12,16 +12,27 @@ import {
   openSync,
   readSync,
   statSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { dropPending, pendingPath, settle } from '../../../../io/files/durable-files.ts';
+import {
+  dropPending,
+  pendingPath,
+  readIfPresent,
+  settle,
+} from '../../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { certificatesOnly } from '../../../../io/pki/credentials.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
-import { type FileSetting, fileSettings } from '../../../config/file-settings.ts';
+import {
+  type FileSetting,
+  fileSettings,
+  isCertificateFile,
+} from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { indexToml } from '../../../config/locate.ts';
 import { PENDING_EXPORTS_NAME } from '../../ca/key-export.ts';
-import { SECRET_FILE_NAME } from '../../ca/settings/cas.ts';
+import { isNextKeySetting, SECRET_FILE_NAME } from '../../ca/settings/cas.ts';
 import { logFilesIn } from '../../issuance-log/files.ts';
 import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
 
@@ -30,6 +41,8 @@ export interface Move {
   readonly to: string;
   /** Other programs may need an input, such as a TLS certificate, so its original stays. */
   readonly keepsOriginal: boolean;
+  /** What to write instead, if a certificate file also holds a key. That key stays in the original. */
+  readonly certificates: string | undefined;
 }
 
 export interface Relocation {
@@ -63,12 +76,19 @@ export function planRelocation(
     const isDatabase = path.join('.') === 'database.url';
     if (to !== file && !isDerived) changes.push([path, isDatabase ? `sqlite://${to}` : to]);
     if (stays) continue;
-    const keepsOriginal = use === 'input' && !path.includes('next_key_files');
+    const isInput = use === 'input' && !isNextKeySetting(path);
+    if (isInput && !existsSync(from)) {
+      throw new OperatorError(`${path.join('.')} refers to ${from}, which does not exist`);
+    }
     const targets = withCompanions(setting, to);
     for (const [index, source] of withCompanions(setting, from).entries()) {
-      const move = { from: source, to: targets[index]!, keepsOriginal };
-      requireFreeDestination(move, setting);
-      if (statSync(source, { throwIfNoEntry: false })?.isFile()) moves.set(source, move);
+      const isFile = statSync(source, { throwIfNoEntry: false })?.isFile();
+      const isCertificate = isFile && isCertificateFile(loaded.config, source, directory);
+      const certificates = isCertificate ? withoutKeys(source) : undefined;
+      const keepsOriginal = isInput || certificates !== undefined;
+      const move = { from: source, to: targets[index]!, keepsOriginal, certificates };
+      requireFreeDestination(move);
+      if (isFile) moves.set(source, move);
     }
   }
   return { text: withSettings(loaded.text, changes), moves: [...moves.values()], outside };
@@ -76,10 +96,11 @@ export function planRelocation(
 
 /** Durably copies the files to their new places. The originals stay until the service is whole. */
 export function copyFiles(moves: readonly Move[]): void {
-  for (const { from, to } of moves) {
+  for (const { from, to, certificates } of moves) {
     makeDirectory(dirname(to), 0o700);
     dropPending(to);
-    copyFileSync(from, pendingPath(to));
+    if (certificates === undefined) copyFileSync(from, pendingPath(to));
+    else writeFileSync(pendingPath(to), certificates);
     chmodSync(pendingPath(to), 0o600);
     const handle = openSync(pendingPath(to), 'r+');
     try {
@@ -104,12 +125,17 @@ function withCompanions({ path, use }: FileSetting, file: string): readonly stri
   return [file, join(folder, SECRET_FILE_NAME), pendingExports, ...logFilesIn(folder)];
 }
 
-function requireFreeDestination({ from, to }: Move, { path, use }: FileSetting): void {
-  if (use === 'input' && !existsSync(from)) {
-    throw new OperatorError(`${path.join('.')} refers to ${from}, which does not exist`);
-  }
+/** The certificates in a file; undefined if it holds nothing else. */
+function withoutKeys(file: string): string | undefined {
+  const content = readIfPresent(file)!;
+  const certificates = certificatesOnly(file, content);
+  return certificates === content ? undefined : certificates;
+}
+
+function requireFreeDestination({ from, to, certificates }: Move): void {
   if (!statSync(to, { throwIfNoEntry: false })?.isFile()) return;
   // An interrupted installation can be repeated.
+  if (certificates !== undefined && certificates === readIfPresent(to)) return;
   if (existsSync(from) && digestOf(from) === digestOf(to)) return;
   throw new OperatorError(
     `${to} already exists and belongs to another installation; move it away first`,

@@ -18,6 +18,7 @@ import type { Config } from '../../../config/config.ts';
 import type { FileSetting } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { requireFree } from '../../../http/listeners.ts';
+import { isNextKeySetting } from '../../ca/settings/cas.ts';
 import { isLogKey } from '../../issuance-log/files.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation } from './relocation.ts';
@@ -154,7 +155,8 @@ function grantAccess(
     if (path.at(-1) === 'root_key_file' || isCredential(file)) continue;
     const isWritten = use === 'output' || (use === 'state' && path[0] === 'database');
     const exists = existsSync(file);
-    if (exists || use === 'input') needs.push([isWritten ? '-w' : '-r', file]);
+    if (exists || (use === 'input' && !isNextKeySetting(path)))
+      needs.push([isWritten ? '-w' : '-r', file]);
     const isCreated = use === 'state' && !exists && path.at(-1) !== 'root_cert_file';
     if (isWritten || isCreated || isLogKey(setting))
       writable.add(path.at(-1) === 'record_dir' ? file : dirname(file));
@@ -223,9 +225,10 @@ function retire(
     renameSync(config, `${config}.installed`);
     report(`renamed ${config} to ${config}.installed, which you can delete`);
   }
-  for (const { from, to, keepsOriginal } of moves) {
+  for (const { from, to, keepsOriginal, certificates } of moves) {
     if (!keepsOriginal) rmSync(from);
-    report(`${keepsOriginal ? 'copied' : 'moved'} ${from} to ${to}`);
+    const what = certificates === undefined ? from : `only the certificates in ${from}`;
+    report(`${keepsOriginal ? 'copied' : 'moved'} ${what} to ${to}`);
   }
 }
 

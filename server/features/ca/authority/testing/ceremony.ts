@@ -13,7 +13,7 @@ import { filesToPublish, verify } from '../proposal.ts';
 import { beginCeremony, renew, signCrl } from '../renewal.ts';
 import { CRL_LABEL } from '../root-list.ts';
 
-/** The files of a renewal at `door.nowMs`, on top of `door.later`. Throws CaError. */
+/** The files of a renewal at `caContext.nowMs`, on top of `caContext.later`. Throws CaError. */
 export function renewalFiles(
   config: CaConfig,
   caContext: CaContext,
