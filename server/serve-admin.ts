@@ -15,6 +15,7 @@ import { isOverLoopback } from './api/caller.ts';
 import { OperatorRoutes } from './api/handler.ts';
 import type { Refusals } from './api/refusals.ts';
 import type { ServerSide } from './api/route.ts';
+import { presentedChain, revokedChainError } from './features/ca/distrust.ts';
 import { Endpoints, type PeerView } from './features/cluster/endpoints.ts';
 import { acceptMux, MuxMessage } from './features/cluster/mux-server.ts';
 import { Authentication, type AuthenticationOptions } from './features/operators/authentication.ts';
@@ -25,7 +26,8 @@ import type { Engine } from './node/engine.ts';
 import { ROUTES } from './routes.ts';
 
 /** The dependencies of the listener. */
-export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report' | 'sender'> {
+export interface AdminViews
+  extends Omit<AuthenticationOptions, 'view' | 'report' | 'sender' | 'hasRevokedIssuer'> {
   readonly gossip: () => PeerView;
   readonly operator: Engine['operator'];
   readonly server: ServerSide;
@@ -57,7 +59,14 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
   );
   const { report } = views.server.audit;
   const sender = (message: IncomingMessage) => describeCaller(message, views.server.config());
-  const authentication = new Authentication({ ...views, view: views.operator, report, sender });
+  const authentication = new Authentication({
+    ...views,
+    view: views.operator,
+    report,
+    sender,
+    hasRevokedIssuer: (leaf) =>
+      revokedChainError(presentedChain(leaf), [...views.server.authorities.values()]) !== undefined,
+  });
   const { refusals } = views;
   const operator = new OperatorRoutes(
     ROUTES,

@@ -50,7 +50,7 @@ import { advertisedUrl, sharedFingerprints } from './features/cluster/options.ts
 import { sharedSettings } from './features/cluster/shared-settings.ts';
 import { logReader } from './features/issuance-log/log-signer.ts';
 import { LogUpkeep } from './features/issuance-log/upkeep.ts';
-import { isWithdrawn } from './features/revocation/own-revocation.ts';
+import { isWithdrawn, revokedSerials } from './features/revocation/own-revocation.ts';
 import { ServiceManager } from './host/service-manager.ts';
 import { ALL_METRICS } from './metrics.ts';
 import { LiveConfig, type ReloadCheck, type Reloaded } from './node/live-config.ts';
@@ -116,6 +116,10 @@ export class ServerNode {
       ...{ config, authorities, log, issuing: () => this.issuer() },
       issued: (own) => this.engine.record(own),
       isRevoked: (serial) => isWithdrawn(this.engine.operator(), serial),
+      revokedSerials: () => {
+        const view = this.engine.operator();
+        return revokedSerials(view === 'stopped' ? store : view.records, Date.now());
+      },
     });
     const audit = openAuditLog(config, log, this.#outbound.to('syslog'));
     this.audit = audit;
@@ -155,6 +159,7 @@ export class ServerNode {
 
   /** See `ServerEngine.start`. */
   async start(beforeWait?: () => Promise<void>): Promise<void> {
+    await this.#outbound.loadRevocations();
     await this.engine.start(beforeWait);
     await rememberAuthorities(this.store, this.authorities);
     await this.secret.remember(this.store, this.log);

@@ -114,6 +114,13 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.fails('already_exists', 'POST', '/admin/eab', { kid: 'single' });
     assert.type((await api.ok('GET', '/admin/eab?limit=1'))['next'], 'string');
     await api.ok('POST', '/admin/ca/default/files', { pem: node.authority.chainPem });
+    const pending = { pem: `${node.authority.chainPem}\n`, key: 'sealed' };
+    const { file: id } = await api.ok('POST', '/admin/ca/default/files', pending);
+    await api.ok('POST', '/admin/ca-withdrawals', { type: 'file', id });
+    await api.fails('not_found', 'POST', '/admin/ca-withdrawals', {
+      type: 'key',
+      id: 'x'.repeat(512),
+    });
     await api.ok('POST', '/admin/mail-replies', { mail: btoa('Subject: hello\r\n\r\n') });
     await api.ok('POST', '/admin/recalls/incident', {
       serials: [serial],

@@ -64,6 +64,12 @@ export function holdCaKey(tx: Transaction, issuer: { readonly ca: string; readon
   return done({ waitsFor });
 }
 
+/** The value of `added` or `withdrawn`. */
+export function currentAction(tx: Transaction, by: string | undefined) {
+  const node = tx.node.gossip?.membership.self.node;
+  return { atMs: tx.now.wallMs, ...(by && { by }), ...(node && { node }) };
+}
+
 function store(tx: Transaction, records: CaRecords, author?: { by: string | undefined }): void {
   if (!featureGate(tx.node, 'ca-records').enabled) return;
   const writes = [
@@ -73,9 +79,8 @@ function store(tx: Transaction, records: CaRecords, author?: { by: string | unde
   ];
   tx.need(writes);
   const isNew = ({ name }: { name: string }, id: string) => tx.get(name, id) === undefined;
-  const [at, by, node] = [tx.timestamp(), author?.by, tx.node.gossip?.membership.self.node];
-  const action = { atMs: tx.now.wallMs, ...(by && { by }), ...(node && { node }) };
-  const added = author && { added: first(at, action) };
+  const at = tx.timestamp();
+  const added = author && { added: first(at, currentAction(tx, author.by)) };
   for (const spec of records.issuers) {
     const id = issuerId(spec);
     if (isNew(CA_ISSUER, id)) tx.create(CA_ISSUER, id, { made: first(at, spec), ...added });

@@ -17,6 +17,7 @@ export const caEvent = defineEvents({
     'info',
     'ca: new intermediate key added',
   ),
+  'ca-withdrawn': event<{ type: string; record: string } & MaybeBy>('warn', 'ca: change withdrawn'),
   'ca-revoked': event<{ id: string; serial: string; reason: number } & MaybeBy>(
     'warn',
     'ca: intermediate revoked',

@@ -1,7 +1,7 @@
 // Files signed for a CA after its creation: the next intermediate certificate, its key if that is
 // new, and the root's next CRL. An operator imports them on one node, and they replicate as
 // records, also to nodes that join later. Keys are always sealed.
-// Invariant: a valid record is never changed or deleted. The core does not parse files: it decides
+// Invariant: a file can be withdrawn, but never changed. The core does not parse files: it decides
 // from the records that the server derives from them (records.ts).
 
 import type { Value } from '../../crdt/kind.ts';
@@ -15,7 +15,7 @@ import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { applyChanges } from './changes.ts';
 import { audit } from './events.ts';
-import type { CaRecords } from './records.ts';
+import { ACTION, type CaRecords } from './records.ts';
 
 /**
  * Characters in a CA file. Versions that do not know this record kind reject larger fields. The
@@ -31,7 +31,10 @@ export const CHAIN_LABEL = 'AKAMU CA CHAIN';
 
 /** Never deleted. `key` is the PEM of the issuing key, sealed under the cluster secret, in base64url. */
 export const CA_FILE = kind('ca-file', {
-  fields: { made: field.first(object({ ca: text, atMs: time, pem: text, key: optional(text) })) },
+  fields: {
+    made: field.first(object({ ca: text, atMs: time, pem: text, key: optional(text) })),
+    withdrawn: field.first(ACTION),
+  },
   required: ['made'],
   isUrgent: true,
 });
@@ -40,6 +43,15 @@ export type CaFile = Value<typeof CA_FILE, 'made'>;
 
 export function readCaFile(record: Pick<Record, 'fields'>): CaFile {
   return CA_FILE.read(record, 'made');
+}
+
+export function isFileInUse(record: Pick<Record, 'fields'>): boolean {
+  return CA_FILE.read(record, 'withdrawn') === undefined;
+}
+
+/** Other files take effect only if a parent has signed them, or a chain names them. */
+export function hasKeyOrChain({ pem, key }: CaFile): boolean {
+  return key !== undefined || pem.includes(CHAIN_LABEL);
 }
 
 /** `digest`: the SHA-256 hash of the PEM text. */
@@ -56,7 +68,10 @@ export function listCaFiles(
   const page = tx.select({ kind: 'ca-file', afterId: after ?? prefix, limit });
   const lastId = page[limit - 1]?.id;
   return done({
-    files: page.map(readCaFile).filter((file) => file.ca === ca),
+    files: page
+      .filter(isFileInUse)
+      .map(readCaFile)
+      .filter((file) => file.ca === ca),
     next: lastId?.startsWith(prefix) ? lastId : null,
   });
 }

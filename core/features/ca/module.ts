@@ -4,6 +4,7 @@ import type { Module } from '../../runtime/module.ts';
 import { addCaRecords, holdCaKey } from './changes.ts';
 import { addCaFile, CA_FILE, listCaFiles } from './files.ts';
 import { CA_CHAIN, CA_ISSUER, CA_REVOCATION } from './records.ts';
+import { withdrawFromCa } from './withdraw.ts';
 
 export const ca = {
   kinds: [CA_FILE, CA_ISSUER, CA_CHAIN, CA_REVOCATION],
@@ -11,6 +12,7 @@ export const ca = {
     'ca-files': { run: listCaFiles, runsUnready: true },
     'add-ca-file': { run: addCaFile, runsUnready: true, isAcknowledged: true },
     'add-ca-records': { run: addCaRecords },
+    'withdraw-from-ca': { run: withdrawFromCa, runsUnready: true, isAcknowledged: true },
     'hold-ca-key': { run: holdCaKey },
   },
 } satisfies Module;

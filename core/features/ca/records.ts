@@ -9,7 +9,7 @@ import { count, flag, hash, list, object, optional, text, time } from '../../crd
 /** A certificate as a CRL names it. `parent` is the hash of the key that signed it. */
 const CERTIFICATE = { parent: hash, serial: text };
 /** `by` is the operator, and `node` is absent on a single node. */
-const ACTION = object({ atMs: time, by: optional(text), node: optional(text) });
+export const ACTION = object({ atMs: time, by: optional(text), node: optional(text) });
 /** `added` is absent if the file was added while an earlier release was a member. */
 const HISTORY = { added: field.first(ACTION), withdrawn: field.first(ACTION) };
 /** `key` is the hash of the public key. Changes are ordered by `number`, and then by time. */

@@ -27,8 +27,22 @@ export function revokedChainError(
   );
 }
 
+/** A client's certificate, and the parents that it sent. */
+export function presentedChain(leaf: X509Certificate): readonly X509Certificate[] {
+  const chain = new Set([leaf]);
+  for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
+  return [...chain];
+}
+
+/** Whether a key of these CAs has signed the certificate, so that its serial number is ours. */
+export function isOwnLeaf(leaf: X509Certificate, cas: readonly OpenedCa[]): boolean {
+  return allKeys(cas).some(({ issuer }) =>
+    isSignedWith(leaf, new X509Certificate(issuer.certificate.der)),
+  );
+}
+
 /** Node.js cannot load every type of key, such as ML-DSA. TLS accepts no chain with such a key. */
-export function isSignedWith(certificate: X509Certificate, issuer: X509Certificate): boolean {
+function isSignedWith(certificate: X509Certificate, issuer: X509Certificate): boolean {
   try {
     return certificate.verify(issuer.publicKey);
   } catch {

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import type { Record } from '../../../core/crdt/record.ts';
-import { CA_FILE, type CaFile, readCaFile } from '../../../core/features/ca/files.ts';
+import { CA_FILE, type CaFile, isFileInUse, readCaFile } from '../../../core/features/ca/files.ts';
 import {
   CA_CHAIN,
   CA_ISSUER,
@@ -55,7 +55,7 @@ export async function peek<T>(
 }
 
 async function readAll(read: (kind: string) => Promise<readonly Record[]>): Promise<StoredCas> {
-  const files = (await read(CA_FILE.name)).map(readCaFile);
+  const files = (await read(CA_FILE.name)).filter(isFileInUse).map(readCaFile);
   // This runs every second, and most CAs have no files.
   const kinds = files.length === 0 ? [CA_REVOCATION] : [CA_REVOCATION, CA_ISSUER, CA_CHAIN];
   const records: (readonly Record[])[] = [];

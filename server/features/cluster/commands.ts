@@ -118,6 +118,28 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     run: lazy(async () => (await import('./cli/rekey.ts')).rekeyCluster),
   },
   {
+    words: ['cluster', 'changes'],
+    summary: 'List changes of authority, and undo those of a thief.',
+    details: [
+      'Lists the nodes, CA keys and chains, EAB keys and their accounts, and operators with their',
+      'roles and credentials. A stolen node can forge the time and origin of a change, so only the',
+      'list without --since and --node is complete. Undoing a change is permanent.',
+    ],
+    options: [
+      ...SERVER_OPTIONS,
+      {
+        name: 'since',
+        value: 'DATE',
+        doc: 'Only changes since this date or time (UTC), such as 2027-01-31.',
+      },
+      { name: 'node', value: 'ID', doc: 'Only changes made by this node (ID or ID prefix).' },
+      { name: 'undo', doc: 'Offer to undo each change.' },
+      YES,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/changes.ts')).reviewChanges),
+  },
+  {
     words: ['node', 'identity'],
     summary: "Show a node's ID, URL and public keys.",
     details: [

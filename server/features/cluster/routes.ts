@@ -10,9 +10,17 @@ import { OWN_URL } from '../../../io/peer/contact-errors.ts';
 import { readDescriptor } from '../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../io/peer/identity/node-id.ts';
 import { route, type ServerSide } from '../../api/route.ts';
-import { BadRequest, optionalFlag } from '../../api/shape.ts';
+import { parseTimeParameter } from '../../api/search.ts';
+import { BadRequest, optionalFlag, optionalText } from '../../api/shape.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { CLUSTER_STATUS, MEMBERSHIP, NODE_IDENTITY, SECRET_STATUS } from './schemas.ts';
+import { findChanges } from './changes.ts';
+import {
+  CHANGE_PAGE,
+  CLUSTER_STATUS,
+  MEMBERSHIP,
+  NODE_IDENTITY,
+  SECRET_STATUS,
+} from './schemas.ts';
 import { isSyncOverdue } from './sync-overdue.ts';
 
 const STILL_RUNNING = refusal(
@@ -137,6 +145,25 @@ export const CLUSTER_ROUTES = [
       },
     },
     run: ({ node, body, caller }) => node.rekey.start(body.nodes, caller.name),
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/changes',
+    minRole: 'administrator',
+    description: 'List the changes of authority that are in force, for review after a theft.',
+    returns: CHANGE_PAGE,
+    query: {
+      since: optionalText('2027-01-31', 'Only changes at or after this UTC date or time.'),
+      node: optionalText('ID', 'Only changes made by this node (ID or ID prefix).'),
+      after: {
+        ...optionalText('eab/web-1', 'Pagination cursor: the `next` value of the previous page.'),
+        maxLength: 600,
+      },
+    },
+    run: async ({ node, query: { since, ...rest } }) => {
+      const sinceMs = parseTimeParameter('since', since);
+      return done(await findChanges(node.records, { ...rest, sinceMs }));
+    },
   }),
 ];
 

@@ -131,3 +131,29 @@ export const SECRET_STATUS = s.object('ClusterSecret', 'The state of the cluster
   fingerprint: s.text('Identifies the secret without revealing it.'),
   members: s.list(SECRET_HOLDER, 'All nodes, this one first. Empty in single-node mode.'),
 });
+
+export type Change = s.Infer<typeof CHANGE>;
+
+const CHANGE = s.object('Change', 'A change of authority that is in force.', {
+  type: s.choice(
+    [
+      'node',
+      'ca-key',
+      'ca-chain',
+      'ca-file',
+      'eab-key',
+      'account',
+      'operator',
+      'role',
+      'certificate',
+      'token',
+    ],
+    'What was added or changed.',
+  ),
+  id: s.text("Its ID. For a role, client certificate or token, the operator's ID."),
+  summary: s.text('A description for people.'),
+  atMs: s.nullable(s.time('Time of the change, as its writer claims')),
+  node: s.nullable(s.text('The node that made the change, as its writer claims.')),
+});
+
+export const CHANGE_PAGE = s.page(CHANGE);

@@ -108,6 +108,7 @@ const asHost = (node: Member) => (target: string, method: string) => node.asHost
 const NEED_CREDENTIALS = [
   'POST /admin/operators',
   'POST /admin/ca/{ca}/files',
+  'POST /admin/ca-withdrawals',
   'POST /admin/key-exports',
   'POST /admin/certs/sign',
   'POST /admin/certs/preview',
@@ -292,7 +293,12 @@ test('plaintext requests from another host are rejected, even with a valid token
   const settings = (): never => {
     throw new Error('nobody is asked who it is');
   };
-  const authentication = new Authentication({ ...options, settings, sender: () => ({}) });
+  const authentication = new Authentication({
+    ...options,
+    settings,
+    sender: () => ({}),
+    hasRevokedIssuer: () => false,
+  });
   const server = {} as ServerSide;
   const routes = new OperatorRoutes(
     ROUTES,

@@ -3,6 +3,7 @@
 // network in plaintext prove nothing, and a node never counts as an operator. Never here:
 // permissions (server/api/router.ts), operator records (core/features/operators).
 
+import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import type { AdminErrorCode } from '../../../core/admin/errors.ts';
@@ -38,6 +39,8 @@ export interface AuthenticationOptions {
   readonly names: readonly string[];
   readonly report: Report;
   readonly sender: (message: IncomingMessage) => Sender;
+  /** Whether a client certificate depends on a CA that Akamu has revoked. */
+  readonly hasRevokedIssuer: (certificate: X509Certificate) => boolean;
 }
 
 type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
@@ -80,8 +83,7 @@ export class Authentication implements Authenticator {
     }
     const session = this.#cookie.read(message);
     if (session !== undefined) return this.#ofSession(message, session);
-    const proof = certificateIn(message, Date.now());
-    const known = proof && (await this.#find(proof));
+    const known = await this.#ofCertificate(message);
     // An unknown client certificate is not an error: browsers send unrelated ones too.
     if (known !== undefined && 'id' in known) return { caller: known };
     const anonymous = await this.#identifyAnonymous(message);
@@ -183,6 +185,15 @@ export class Authentication implements Authenticator {
     return known;
   }
 
+  async #ofCertificate({ socket }: IncomingMessage) {
+    const found = (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
+    // A date that cannot be parsed fails the comparison.
+    if (found === undefined || !(Date.now() < Date.parse(found.validTo))) return undefined;
+    const known = await this.#find(certificateProof(found));
+    const isRevoked = known !== undefined && 'id' in known && this.#options.hasRevokedIssuer(found);
+    return isRevoked ? UNKNOWN_CERTIFICATE : known;
+  }
+
   async #ofSession(message: IncomingMessage, session: Session): Promise<Identified | undefined> {
     const { sessionLockSecs, sessionTtlSecs } = this.#options.settings();
     const times = { lockMs: sessionLockSecs * 1000, ttlMs: sessionTtlSecs * 1000 };
@@ -274,11 +285,7 @@ function refused(code: AdminErrorCode, error: string, fix: string): { readonly r
   return { refused: refusal(code, error, fix) };
 }
 
-/** The client certificate from the TLS handshake, unless it has expired. */
-function certificateIn({ socket }: IncomingMessage, nowMs: number): OperatorProof | undefined {
-  const found = (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
-  // A date that cannot be parsed fails the comparison.
-  if (found === undefined || !(nowMs < Date.parse(found.validTo))) return undefined;
+function certificateProof(found: X509Certificate): OperatorProof {
   const certificate = Buffer.from(found.fingerprint256.replaceAll(':', ''), 'hex');
   const serial = found.serialNumber.toLowerCase();
   return { kind: 'certificate', certificate: certificate.toString('base64url'), serial };

@@ -2,7 +2,9 @@
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { recallOf } from '../../../core/features/acme/records/recall.ts';
+import type { Store } from '../../../io/store/store.ts';
 import type { OperatorView } from '../../node/engine.ts';
+import { scanRecords } from '../../node/scan-records.ts';
 
 /** Whether the certificate was revoked or recalled, and so must be replaced now. */
 export async function isWithdrawn(view: OperatorView, serial: string): Promise<boolean> {
@@ -18,4 +20,15 @@ export async function isRevoked(view: OperatorView, serial: string): Promise<boo
   if (view === 'stopped') throw new Error('the database is unavailable');
   const [record] = await view.records.load([{ kind: 'certificate', id: serial }]);
   return record !== undefined && CERTIFICATE.read(record, 'status') === 'revoked';
+}
+
+/** The serial numbers of all revoked certificates that have not expired. */
+export async function revokedSerials(
+  store: Pick<Store, 'select'>,
+  nowMs: number,
+): Promise<ReadonlySet<string>> {
+  const serials = new Set<string>();
+  const filter = { state: 'revoked', expiresAfterMs: nowMs };
+  for await (const { id } of scanRecords(store, CERTIFICATE.name, '', filter)) serials.add(id);
+  return serials;
 }

@@ -12,7 +12,7 @@ import { PeerLog } from '../../../../io/peer/peer-log.ts';
 import { readTrustAnchors, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
 import type { OpenedCa } from '../../ca/authority/ca.ts';
-import { isSignedWith, revokedChainError } from '../../ca/distrust.ts';
+import { isOwnLeaf, presentedChain, revokedChainError } from '../../ca/distrust.ts';
 
 /** Whether our certificate with this serial number was revoked. Rejects if that is unknown. */
 type IsRevoked = (serial: string) => Promise<boolean>;
@@ -80,11 +80,9 @@ async function refusalOf(
       : undefined;
   }
   if (!socket.authorized) return String(socket.authorizationError);
-  const chain = new Set([certificate]);
-  for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
-  const chainError = revokedChainError([...chain], own);
+  const chainError = revokedChainError(presentedChain(certificate), own);
   if (chainError !== undefined) return chainError;
-  if (own.flatMap(issuersOf).some((issuer) => isSignedWith(certificate, issuer))) {
+  if (isOwnLeaf(certificate, own)) {
     const serial = certificate.serialNumber.toLowerCase();
     return (await isRevoked(serial)) ? `certificate ${serial} was revoked` : undefined;
   }

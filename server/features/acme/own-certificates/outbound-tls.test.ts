@@ -1,7 +1,7 @@
 // A real server that calls a webhook, a mail server and syslog, whose certificates are from its own
 // CA. `akamu notify test` reports the outcome.
 
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
@@ -93,6 +93,7 @@ function outboundOf(settings: string, changes: Partial<OutboundOptions> = {}): O
     issuing: () => ca,
     issued: () => {},
     isRevoked: async () => false,
+    revokedSerials: async () => new Set(),
     log: { error: () => {} } as unknown as Log,
     ...changes,
   });
@@ -133,6 +134,17 @@ test('a server under a revoked intermediate is rejected, unless it is a peer', a
   assert.match(await call(outbound, 'cosigners'), 'revoked CA certificate');
   outbound.reload();
   assert.match(await call(outbound, 'cosigners'), 'its CA was revoked');
+  assert.match(await call(outbound, 'peers'), /^localhost /);
+});
+
+test('a revoked server is rejected, also during a database outage, unless it is a peer', async () => {
+  const lists = [new Set([new X509Certificate(identity.cert).serialNumber.toLowerCase()])];
+  const revokedSerials = async () => lists.pop() ?? Promise.reject(new Error('unavailable'));
+  const outbound = outboundOf('', { revokedSerials });
+  for (const database of ['available', 'unavailable']) {
+    await outbound.loadRevocations();
+    assert.match(await call(outbound, 'cosigners'), /certificate \w+ was revoked/, database);
+  }
   assert.match(await call(outbound, 'peers'), /^localhost /);
 });
 
@@ -232,6 +244,16 @@ test('a server uses the policy for syslog and both channels, and notify test rep
   assert.match(hooked, / Bearer t0k$/);
   const down = await tested(`webhook_url = "http://127.0.0.1:${await freeStablePort()}"`);
   assert.match(down, /connection refused; check webhook_url/);
+
+  const out = join(directory, 'hook.crt');
+  const created = await runCommand(['-c', file, 'cert', 'create', '127.0.0.1', '--out', out]);
+  assert.is(created.code, 0, created.err);
+  const [cert, key] = [readFileSync(out), readFileSync(join(directory, 'hook.key'))];
+  const port = await portOf(createServer({ cert, key }, (_, reply) => reply.end()));
+  const issued = `webhook_url = "https://127.0.0.1:${port}"`;
+  assert.match(await tested(issued), 'sent: HTTP 200');
+  await runCommand(['-c', file, 'revoke', new X509Certificate(cert).serialNumber]);
+  assert.match(await tested(issued), /FAILED: .*certificate \w+ was revoked/);
 });
 
 test.run();

@@ -23,7 +23,7 @@ import {
   type Withdrawn,
 } from '../../../http/tls.ts';
 import type { CertificateAuthority, OpenedCa } from '../../ca/authority/ca.ts';
-import { revokedChainError, revokedIssuers } from '../../ca/distrust.ts';
+import { isOwnLeaf, revokedChainError, revokedIssuers } from '../../ca/distrust.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 
@@ -34,10 +34,12 @@ export interface OutboundOptions {
   readonly issuing: () => CertificateAuthority;
   readonly issued: (own: OwnCertificate) => void;
   readonly isRevoked: Withdrawn;
+  /** The serial numbers of all revoked certificates that have not expired. */
+  readonly revokedSerials: () => Promise<ReadonlySet<string>>;
   readonly log: Log;
 }
 
-/** How often the client certificate is checked, and the pause after a failure to renew it. */
+/** How often revocations and the client certificate are checked, and the pause after a failed renewal. */
 const CHECK_MS = 60_000;
 
 export class OutboundTls {
@@ -48,6 +50,8 @@ export class OutboundTls {
   readonly #timer: NodeJS.Timeout;
   #identity: TlsIdentity | undefined;
   #revoked: TlsIdentity | undefined;
+  /** Kept in memory, because a handshake cannot wait for the database. */
+  #revokedSerials: ReadonlySet<string> = new Set();
   #retryAtMs = 0;
 
   /** Throws an OperatorError if the configured certificate files are unusable. */
@@ -62,8 +66,11 @@ export class OutboundTls {
       const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
       this.#source = identitySource({ ...config, tls }, issuing, issued);
     }
-    // A connection can outlast its certificate, which would then be reported as not renewed.
-    this.#timer = setInterval(() => this.#identity && this.#currentIdentity(), CHECK_MS).unref();
+    this.#timer = setInterval(() => {
+      void this.loadRevocations();
+      // A connection can outlast its certificate, which would then be reported as not renewed.
+      if (this.#identity) this.#currentIdentity();
+    }, CHECK_MS).unref();
   }
 
   to(destination: Destination): ClientTls {
@@ -79,19 +86,32 @@ export class OutboundTls {
       return {
         secureContext,
         checkServerIdentity: (host, leaf) =>
-          checkServerIdentity(host, leaf) ?? checkChain(leaf, cas),
+          checkServerIdentity(host, leaf) ?? checkChain(leaf, cas) ?? this.#checkLeaf(leaf, cas),
       };
     };
   }
 
-  /** Makes new connections reread the system trust store and the node's CAs. */
+  /** Keeps the last list while the database is unavailable, so that alerts about it still go out. */
+  async loadRevocations(): Promise<void> {
+    this.#revokedSerials = await this.#options.revokedSerials().catch(() => this.#revokedSerials);
+  }
+
+  /** Makes new connections reread the system trust store, the node's CAs and their revocations. */
   reload(): void {
     this.#contexts.clear();
     this.#retryAtMs = 0;
+    void this.loadRevocations();
   }
 
   close(): void {
     clearInterval(this.#timer);
+  }
+
+  #checkLeaf({ raw }: PeerCertificate, cas: readonly OpenedCa[]): Error | undefined {
+    const leaf = new X509Certificate(raw);
+    const serial = leaf.serialNumber.toLowerCase();
+    if (!this.#revokedSerials.has(serial) || !isOwnLeaf(leaf, cas)) return undefined;
+    return new Error(`certificate ${serial} was revoked; renew the server's certificate`);
   }
 
   /** The root of each CA, or its intermediate if this node does not have the root. */

@@ -11,7 +11,7 @@ import { type KeyHistory, latestGeneration } from '../authority/issuers.ts';
 import { CRL_LABEL, newestCrl } from '../authority/root-list.ts';
 import { uploadError } from '../authority/upload.ts';
 import type { CaWatch } from '../watch.ts';
-import { ADDED_CA_FILE, CA_FILES, CA_STATE } from './schemas.ts';
+import { ADDED_CA_FILE, CA_FILES, CA_STATE, CA_WITHDRAWAL } from './schemas.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -92,6 +92,36 @@ export const CA_ROUTES = [
       await server.caWatch.refresh(true);
       const history = server.authorities.get(ca)?.history;
       return history ? done(describeState(ca, history, server.caWatch)) : unknownCa(ca, server);
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/ca-withdrawals',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: 'Permanently withdraw a key, chain or file that was added to a CA.',
+    returns: CA_WITHDRAWAL,
+    body: {
+      type: {
+        type: 'text',
+        choices: ['key', 'chain', 'file'],
+        example: 'chain',
+        doc: 'What to withdraw.',
+      },
+      id: {
+        type: 'text',
+        maxLength: 512,
+        example: 'default/kJ3…',
+        doc: 'Its ID, from `GET /admin/changes`.',
+      },
+    },
+    run: async ({ node, server, body }) => {
+      if (!/^[\x21-\x7e]+$/.test(body.id)) {
+        return refusal('invalid_request', 'invalid ID', 'use one from GET /admin/changes');
+      }
+      const result = await node.command({ kind: 'withdraw-from-ca', ...body });
+      await server.caWatch.refresh();
+      return result;
     },
   }),
 ];

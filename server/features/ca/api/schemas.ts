@@ -134,3 +134,7 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
     waitsFor: s.texts('For a local key: the URLs of the nodes that lack it.'),
   }),
 });
+
+export const CA_WITHDRAWAL = s.object('CaWithdrawal', 'The key, chain or file is withdrawn.', {
+  changed: s.flag('False if it was already withdrawn.'),
+});

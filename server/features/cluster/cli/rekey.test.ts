@@ -1,7 +1,8 @@
 // The runbook for a stolen node (docs/stolen-node.md), step by step, on three real servers.
 
-import { X509Certificate } from 'node:crypto';
+import { createHmac, X509Certificate } from 'node:crypto';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -16,14 +17,17 @@ import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { createNode } from '../../../../tools/load/akamu.ts';
 import { CsrPool } from '../../../../tools/load/csr-pool.ts';
 import { issueAt } from '../../../../tools/load/load.ts';
+import { AcmeClient } from '../../../../tools/rig/acme-client.ts';
 import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openStore } from '../../../node/store.ts';
-import { parseCertificates } from '../../ca/authority/checks.ts';
+import { readChainRecords } from '../../ca/authority/chain-record.ts';
 import { readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
 import { unsealKey } from '../../ca/authority/sealed-key.ts';
+import { path, succeeds } from '../../ca/authority/testing/openssl.ts';
+import type { Change } from '../schemas.ts';
 
 const testbed = await openTestbed();
 const nodes: AkamuProcess[] = [];
@@ -65,6 +69,64 @@ function eventually(node: AkamuProcess, holds: () => boolean | Promise<boolean>)
   return until(holds, () => `${holds}\n${node.logTail()}`);
 }
 
+/** Writes NAME.crt and NAME.key. */
+function selfSign(name: string): void {
+  succeeds(
+    ...'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 4000'.split(' '),
+    ...['-subj', `/CN=${name}`, '-addext', 'keyUsage=digitalSignature,keyCertSign,cRLSign'],
+    ...['-keyout', path(`${name}.key`), '-out', path(`${name}.crt`)],
+  );
+}
+
+/** The HTTP status of an admin request with the client certificate NAME.crt. */
+function loginStatus({ adminUrl }: AkamuProcess, name: string): Promise<number | undefined> {
+  const [cert, key] = ['crt', 'key'].map((suffix) => readFileSync(path(`${name}.${suffix}`)));
+  const options = { cert, key, agent: false, rejectUnauthorized: false };
+  return new Promise((resolve, reject) => {
+    const url = `${adminUrl.replace('http:', 'https:')}/admin/session`;
+    get(url, options, (response) => resolve(response.resume().statusCode)).on('error', reject);
+  });
+}
+
+async function importUnderForeignRoot(node: AkamuProcess): Promise<void> {
+  selfSign('foreign');
+  writeFileSync(path('csr'), (await attempt(node, 'ca', 'csr', '--new-key')).out);
+  succeeds(
+    ...['x509', '-req', '-in', path('csr'), '-copy_extensions', 'copy', '-days', '3700'],
+    ...['-CA', path('foreign.crt'), '-CAkey', path('foreign.key'), '-out', path('next.crt')],
+  );
+  const options = ['--chain', path('foreign.crt'), '--new-root', '--delay', '2592000'];
+  await akamu(node, 'ca', 'import', path('next.crt'), ...options);
+}
+
+async function offersForeignRoot({ origin }: AkamuProcess): Promise<boolean> {
+  const roots = await (await fetch(`${origin}/ca/roots`)).text();
+  return roots.includes(readFileSync(path('foreign.crt'), 'utf8'));
+}
+
+async function register(node: AkamuProcess, { kid, secret }: Record<'kid' | 'secret', string>) {
+  const client = new AcmeClient(node.directoryUrl, {
+    solver: { present: ({ challenges }) => challenges[0]! },
+  });
+  const { newAccount: url } = await client.session.directory();
+  const [header, payload] = [{ alg: 'HS256', kid, url }, client.key.jwk].map((part) => {
+    return Buffer.from(JSON.stringify(part)).toString('base64url');
+  });
+  const mac = createHmac('sha256', Buffer.from(secret, 'base64url'));
+  const signature = mac.update(`${header}.${payload}`).digest('base64url');
+  await client.register({ externalAccountBinding: { protected: header, payload, signature } });
+  return client;
+}
+
+/** The types of the listed changes, without nodes: any member may have recorded those. */
+async function changeTypes(node: AkamuProcess, ...filters: readonly string[]): Promise<string> {
+  const items: Change[] = (await akamu(node, 'cluster', 'changes', ...filters)).items;
+  return [...new Set(items.map(({ type }) => type))]
+    .filter((type) => type !== 'node')
+    .sort()
+    .join(' ');
+}
+
 test('after the runbook, the files of a stolen node admit no node and open nothing new', async () => {
   const a = await create('a');
   await a.start();
@@ -80,6 +142,29 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   const { node: id } = await akamu(stolen, 'node', 'identity');
   const { serial } = (await akamu(a, 'ca', 'show')).chain[0];
   await akamu(a, 'ca', 'renew', ...rootKey);
+  await akamu(a, 'cert', 'create', 'ci.example.com', '--out', path('ci.crt'));
+  await akamu(a, 'operator', 'create', 'ci', '--role', 'auditor', '--certificate', path('ci.crt'));
+  await akamu(a, 'operator', 'create', 'bob', '--role', 'auditor');
+
+  // The thief runs ordinary commands while the node is still a member.
+  const since = ['--since', new Date().toISOString()];
+  selfSign('thief');
+  await akamu(stolen, 'operator', 'token', 'jane', '--certificate', path('thief.crt'));
+  const tokens = [
+    await akamu(stolen, 'operator', 'token', 'jane'),
+    await akamu(stolen, 'operator', 'create', 'backup', '--role', 'administrator'),
+  ];
+  await akamu(stolen, 'operator', 'role', 'bob', '--role', 'administrator');
+  const eabKey = await akamu(stolen, 'eab', 'create', '--kid', 'web', '--grant', '*.example.com');
+  const account = await register(a, eabKey);
+  const order = () =>
+    account
+      .newOrder({ identifiers: [{ type: 'dns', value: 'a.example.com' }] })
+      .then(({ body }) => body, String);
+  await importUnderForeignRoot(stolen);
+  for (const node of [a, b]) await eventually(node, () => offersForeignRoot(node));
+  assert.match(await order(), '"ready"');
+  assert.is(await loginStatus(a, 'thief'), 200);
   await stolen.stop();
   const oldSecret = secretOf(stolen);
 
@@ -91,6 +176,32 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   const { generation, members } = await akamu(a, 'cluster', 'rekey', '--yes');
   assert.equal([generation, members.length], [1, 2]);
   assert.is(secretOf(b).fingerprint, secretOf(a).fingerprint);
+
+  // Undo the thief's changes.
+  const all = 'account ca-chain ca-file ca-key certificate eab-key operator role token';
+  assert.equal([await changeTypes(a, ...since), await changeTypes(a, `--node=${id}`)], [all, all]);
+  const undo = ['cluster', 'changes', '--undo'];
+  assert.match((await attempt(a, ...undo, '--yes')).err, 'add --since or --node');
+  const declined = await runCommand([...undo, '-c', a.configFile], { prompt: async () => 'no' });
+  assert.match(declined.out, / node .* root \S*foreign.* eab-key +before/s);
+  assert.match(declined.err, 'undid 0 changes');
+  const undone = await attempt(a, ...undo, `--node=${id}`, '--yes');
+  assert.is(undone.code, 0, undone.err);
+  assert.match(undone.out, 'new token for jane: akamu_');
+  assert.is(await changeTypes(a, `--node=${id}`), '');
+  assert.is(await changeTypes(a), 'ca-chain certificate eab-key operator token');
+  assert.equal([await loginStatus(a, 'thief'), await loginStatus(a, 'ci')], [401, 200]);
+  for (const { token } of tokens) {
+    const headers = { Authorization: `Bearer ${token}` };
+    assert.is((await fetch(`${a.adminUrl}/admin/session`, { headers })).status, 401);
+  }
+  assert.match(await order(), 'deactivated');
+  account.close();
+  await eventually(b, async () => !(await offersForeignRoot(b)));
+  const prompt = async (question: string) => (/^operator jane/.test(question) ? 'yes' : 'no');
+  const failed = await runCommand([...undo, '-c', a.configFile], { prompt });
+  assert.is(failed.code, 1);
+  assert.match(failed.err, /no active administrator.*still in force/s);
 
   // A host with the old secret cannot seal the next key, and has lost its access to the admin API.
   const outdated = join(stolen.directory, 'outdated.toml');
@@ -109,6 +220,7 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   await akamu(a, ...renewal);
   const { revoked } = await akamu(a, 'ca', 'root-list', '--revoke', serial, ...rootKey);
   assert.is(revoked.length, 2, 'the renewed certificate for the same key too');
+  assert.is(await loginStatus(a, 'ci'), 401, 'a pinned certificate falls with its intermediate');
   await eventually(
     b,
     async () => !revoked.includes((await akamu(b, 'ca', 'show')).chain[0].serial),
@@ -141,6 +253,7 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   await b.setPeers([a]).start();
   await rebuilt.setPeers([a]).start();
   await eventually(rebuilt, async () => (await issuerAt(rebuilt)) === newIssuer);
+  assert.not(await offersForeignRoot(rebuilt));
   const status = await attempt(a, 'cluster', 'status', '--json');
   assert.is(JSON.parse(status.out).members.length, 2, 'b and the new node');
 
@@ -155,8 +268,8 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   ];
   await store.close();
   const opensKey = (secret: ClusterSecret) => {
-    const { pem, key } = files.find((file) => file.key !== undefined)!;
-    return unsealKey(secret, parseCertificates(pem)[0]!, key!) !== undefined;
+    const { certificates, key } = readChainRecords(files).toSorted((x, y) => y.atMs - x.atMs)[0]!;
+    return unsealKey(secret, certificates[0], key!) !== undefined;
   };
   const eabKeysOf = (secret: ClusterSecret): readonly string[] => {
     const opened = keys.filter(({ id: kid, fields }) => {
@@ -166,7 +279,13 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
     return opened.map(({ id: kid }) => kid);
   };
   assert.equal([opensKey(oldSecret), opensKey(secretOf(b))], [false, true]);
-  assert.equal([eabKeysOf(oldSecret), eabKeysOf(secretOf(b))], [['before'], ['after', 'before']]);
+  assert.equal(
+    [eabKeysOf(oldSecret), eabKeysOf(secretOf(b))],
+    [
+      ['before', 'web'],
+      ['after', 'before', 'web'],
+    ],
+  );
   assert.throws(() => readNodeKeys(meta, oldSecret.key('membership')), /different cluster secret/);
 });
 

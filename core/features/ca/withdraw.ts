@@ -1,0 +1,37 @@
+// Withdraws a key, chain or file that was added to a CA, for example by a stolen node.
+// Invariant: a withdrawal is permanent, and never undoes a revocation.
+
+import { first } from '../../crdt/lattice.ts';
+import { featureGate } from '../../gossip/gates.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
+import { currentAction } from './changes.ts';
+import { audit } from './events.ts';
+import { CA_FILE, hasKeyOrChain, readCaFile } from './files.ts';
+import { CA_CHAIN, CA_ISSUER } from './records.ts';
+
+const KINDS = { key: CA_ISSUER, chain: CA_CHAIN, file: CA_FILE };
+
+export function withdrawFromCa(
+  tx: Transaction,
+  { type, id }: { readonly type: keyof typeof KINDS; readonly id: string },
+  by: string | undefined,
+) {
+  if (!featureGate(tx.node, 'ca-records').enabled) {
+    const fix = 'upgrade or remove the nodes that akamu cluster status names, then try again';
+    return refusal('conflict', 'a withdrawal needs support from every node', fix);
+  }
+  const record = tx.get(KINDS[type].name, id);
+  // A later chain may need a plain certificate, and a CRL must stay.
+  if (record === undefined || (type === 'file' && !hasKeyOrChain(readCaFile(record)))) {
+    const fix = 'check the ID with: akamu cluster changes --json';
+    return refusal('not_found', `no such ${type} can be withdrawn`, fix);
+  }
+  if (record.fields['withdrawn'] !== undefined) return done({ changed: false });
+  const patch = { withdrawn: first(tx.timestamp(), currentAction(tx, by)) };
+  if (type === 'key') tx.put(CA_ISSUER, id, patch);
+  else if (type === 'chain') tx.put(CA_CHAIN, id, patch);
+  else tx.put(CA_FILE, id, patch);
+  audit(tx, { kind: 'ca-withdrawn', type, record: id, by });
+  return done({ changed: true });
+}

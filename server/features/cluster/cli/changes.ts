@@ -1,0 +1,167 @@
+// `akamu cluster changes`: lists the changes of authority, and offers to undo each.
+// Invariant: it succeeds only if the server no longer lists any change that was chosen.
+
+import { pluralize } from '../../../../core/lib/time.ts';
+import { printable } from '../../../../io/printable.ts';
+import type { Page } from '../../../api/find.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
+import { columns } from '../../../cli/layout.ts';
+import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
+import type { Change } from '../schemas.ts';
+
+interface Remedy {
+  readonly action: string;
+  readonly run: (server: AdminServer, id: string, context: Context) => Promise<unknown>;
+  /** What is left to do afterwards. */
+  readonly next?: string;
+}
+
+type Filters = Record<'since' | 'node', string | undefined>;
+
+const NODE_CHARACTERS = 8;
+const DISABLE: Remedy = {
+  action: 'disable the operator',
+  run: (server, operator) =>
+    callRoute(server, 'POST /admin/operators/{operator}/disable', { operator }),
+};
+
+/** Records do not keep earlier values, so each remedy takes the access away. */
+const REMEDIES: Record<Change['type'], Remedy> = {
+  node: {
+    action: 'remove the node',
+    run: (server, node) => callRoute(server, 'POST /admin/gossip/remove', { node, force: true }),
+    next: 'that node has the cluster secret, so run: akamu cluster rekey',
+  },
+  'ca-key': {
+    ...withdrawal('key'),
+    next: 'if your own root certified that key, run: akamu ca root-list --revoke SERIAL',
+  },
+  'ca-chain': withdrawal('chain'),
+  'ca-file': withdrawal('file'),
+  'eab-key': {
+    action: 'revoke the EAB key',
+    run: (server, kid) => callRoute(server, 'POST /admin/eab/{kid}/revoke', { kid }),
+  },
+  account: {
+    action: 'deactivate the account',
+    run: (server, account) =>
+      callRoute(server, 'POST /admin/accounts/{account}/deactivate', { account }),
+  },
+  operator: DISABLE,
+  role: DISABLE,
+  certificate: {
+    action: 'remove the client certificate',
+    run: (server, operator) =>
+      callRoute(server, 'PUT /admin/operators/{operator}', { operator, certificate: '' }),
+  },
+  token: {
+    action: 'replace the token',
+    run: async (server, operator, { print }) => {
+      const { name, token } = await callRoute(server, 'POST /admin/operators/{operator}/token', {
+        operator,
+      });
+      print(`${printable(`new token for ${name}: ${token}`)}\n`);
+    },
+  },
+};
+
+export async function reviewChanges(values: OptionValues, context: Context): Promise<void> {
+  const filters = { since: textOption(values, 'since'), node: textOption(values, 'node') };
+  const isFiltered = Boolean(filters.since || filters.node);
+  if (values.has('undo')) checkUndoOptions(values, context, isFiltered);
+  const server = await findServer(values, context);
+  const items = await fetchChanges(server, filters);
+  show(values, context, { items }, formatChanges);
+  if (isFiltered)
+    warn(context, 'a stolen node can forge times and origins; also review the full list');
+  if (!values.has('undo')) return;
+
+  const chosen = await undoEach(server, items, values, context);
+  const identify = ({ type, id, atMs }: Change): string => `${type} ${id} ${atMs}`;
+  const remaining = new Set((await fetchChanges(server, filters)).map(identify));
+  const failed = chosen.filter((change) => remaining.has(identify(change)));
+  context.stderr(`undid ${pluralize(chosen.length - failed.length, 'change')}\n`);
+  if (failed.length === 0) return;
+  throw new AdminFailure(
+    `these changes are still in force:\n${failed.map((change) => `  ${label(change)}\n`).join('')}` +
+      'fix any error above and try again; disable an operator whose credentials do not change',
+  );
+}
+
+function checkUndoOptions(values: OptionValues, { prompt }: Context, isFiltered: boolean): void {
+  if (values.has('json')) throw new UsageError('--undo cannot be combined with --json');
+  if (values.has('yes') && !isFiltered) {
+    throw new UsageError('--undo --yes would take away all access; add --since or --node');
+  }
+  if (!values.has('yes') && prompt === undefined) {
+    throw new UsageError('--undo has no terminal to confirm on; pass --yes');
+  }
+}
+
+/** Returns the changes that were chosen. A failure does not stop the others. */
+async function undoEach(
+  server: AdminServer,
+  changes: readonly Change[],
+  values: OptionValues,
+  context: Context,
+): Promise<readonly Change[]> {
+  const chosen: Change[] = [];
+  let disabled: string | undefined;
+  for (const change of changes) {
+    if (change.id === disabled) continue;
+    // A stolen node has also recorded the honest members that it met.
+    if (change.type === 'node' && values.has('yes')) {
+      warn(context, `kept ${label(change)}: --yes removes no nodes; use akamu node remove`);
+      continue;
+    }
+    const remedy = REMEDIES[change.type];
+    const question = `${label(change)}. Type "yes" to ${remedy.action}: `;
+    if (!(await confirm(values, context, question, 'kept'))) continue;
+    chosen.push(change);
+    try {
+      await remedy.run(server, change.id, context);
+      if (remedy === DISABLE) disabled = change.id;
+      if (remedy.next) context.stderr(`${label(change)}\nnext: ${remedy.next}\n`);
+    } catch (error) {
+      if (!(error instanceof AdminFailure)) throw error;
+      warn(context, `cannot undo ${label(change)}: ${error.message}`);
+    }
+  }
+  return chosen;
+}
+
+async function fetchChanges(server: AdminServer, filters: Filters): Promise<readonly Change[]> {
+  const changes: Change[] = [];
+  for (let after: string | null | undefined; after !== null; ) {
+    const page: Page<Change> = await callRoute(
+      server,
+      'GET /admin/changes',
+      { ...filters, after },
+      'items',
+    );
+    changes.push(...page.items);
+    after = page.next;
+  }
+  return changes;
+}
+
+function withdrawal(type: 'key' | 'chain' | 'file'): Remedy {
+  return {
+    action: `withdraw the ${type}`,
+    run: (server, id) => callRoute(server, 'POST /admin/ca-withdrawals', { type, id }),
+  };
+}
+
+function formatChanges({ items }: { readonly items: readonly Change[] }): string {
+  if (items.length === 0) return 'no changes found\n';
+  const rows = items.map(({ atMs, node, type, summary }) => {
+    const time = atMs === null ? '-' : new Date(atMs).toISOString();
+    return [time, node?.slice(0, NODE_CHARACTERS) ?? '-', type, summary];
+  });
+  return `${columns([['TIME', 'BY NODE', 'TYPE', 'CHANGE'], ...rows]).join('\n')}\n`;
+}
+
+function label({ type, summary }: Change): string {
+  return printable(`${type} ${summary}`);
+}
