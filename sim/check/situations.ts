@@ -3,7 +3,7 @@
 
 import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
-import type { Checker, Observed } from './checker.ts';
+import type { Checker } from './checker.ts';
 import type { MarkName } from './marks.ts';
 
 export type Count = (name: MarkName) => void;
@@ -31,7 +31,10 @@ export function situationsChecker(
 function see(observation: Observation, count: Count): void {
   switch (observation.kind) {
     case 'step':
-      seeStep(observation, count);
+      if (observation.input.kind === 'abandon') count('a request was abandoned');
+      if (observation.input.kind !== 'request') return;
+      for (const { kind } of observation.effects)
+        if (kind === 'load') count('a request was parked for rows');
       return;
     case 'crash':
       if (observation.lost.length > 0) count('a crash lost changes');
@@ -49,10 +52,4 @@ function see(observation: Observation, count: Count): void {
     case 'dropped':
       count('a message was lost');
   }
-}
-
-function seeStep({ input, effects }: Observed<'step'>, count: Count): void {
-  if (input.kind === 'abandon') count('a request was abandoned');
-  if (input.kind !== 'request') return;
-  for (const { kind } of effects) if (kind === 'load') count('a request was parked for rows');
 }

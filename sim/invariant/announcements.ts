@@ -6,15 +6,14 @@
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { readAnnouncement } from '../../core/gossip/announcements.ts';
 import { PROTOCOL } from '../../core/gossip/protocol.ts';
-import type { Checker } from '../check/checker.ts';
+import { type Checker, on } from '../check/checker.ts';
 import type { NodeView } from '../world/world.ts';
 
 export function announcements(): Checker {
   return {
     name: 'announcements',
-    watches: [],
     assumesHonestPeers: true,
-    observe: () => undefined,
+    ...on({}),
     unsettled: (world) => {
       const { cluster, options } = world;
       if (options.nodes === 1) return undefined;

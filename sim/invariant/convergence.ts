@@ -6,7 +6,7 @@
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, on } from '../check/checker.ts';
 import { deletedMs, trueMs } from '../check/content.ts';
 import { explainRecord, recordText, vectorOfDisk } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
@@ -16,8 +16,7 @@ const INVARIANT = 'everybody ends up the same';
 export function convergence(): Checker {
   return {
     name: 'convergence',
-    watches: [],
-    observe: () => undefined,
+    ...on({}),
     unsettled: waitsFor,
     atEnd: (world) => {
       if (world.cluster.length < 2 || waitsFor(world) !== undefined) return [];

@@ -7,8 +7,8 @@
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
-import { type AnsweredCommand, CommandAnswers } from '../check/command-answers.ts';
 import { recordsIn } from '../check/deltas.ts';
 import { recordFinding, recordText } from '../check/explanation.ts';
 import { asSeenBy } from '../world/release.ts';
@@ -28,7 +28,7 @@ export interface LeaseUse {
   /** Whether an input brings the result of such work. */
   isResult?(input: Input): boolean;
   /** The lease that the response to a command claims to hold. */
-  claimIn?(answer: AnsweredCommand): RecordKey | undefined;
+  claimIn?(response: WebResponse): RecordKey | undefined;
 }
 
 /** A version of a lease as one node knows it. */
@@ -51,22 +51,17 @@ interface Claims {
 
 export function leaseChecker(use: LeaseUse): Checker {
   const claims: Claims = { written: new Map(), received: new Set(), smallestGapMs: Infinity };
-  const answers = new CommandAnswers();
-  const start = (seen: Observed<'start'>, world: WorldView) => {
-    answers.see(seen);
-    return knownAtStart(use, seen, world);
-  };
+  const start = (seen: Observed<'start'>, world: WorldView) => knownAtStart(use, seen, world);
   return {
     name: 'leases',
     ...perProcess(start, (known, step, world) => {
       const { node, input, effects } = step;
-      answers.see(step);
       for (const version of leasesIn(input, world.nodes[node]!.id)) claims.received.add(version);
       let finding: Finding | undefined;
       for (const effect of effects) {
-        const answered = answers.match(node, effect);
-        const key = answered ? use.claimIn?.(answered) : use.workOf?.(effect);
-        finding ??= key && begun(known.get(keyText(key)), world, node, key, !answered);
+        const isClaim = effect.kind === 'respond';
+        const key = isClaim ? use.claimIn?.(effect.response) : use.workOf?.(effect);
+        finding ??= key && begun(known.get(keyText(key)), world, node, key, !isClaim);
         if (effect.kind !== 'persist') continue;
         for (const record of effect.records)
           finding = follow(use, known, claims, world, step, record) ?? finding;

@@ -4,15 +4,14 @@
 
 import { descriptorFromRecord, NODE } from '../../core/gossip/descriptor.ts';
 import { replacedBy } from '../../core/gossip/replacement.ts';
-import type { Checker } from '../check/checker.ts';
+import { type Checker, on } from '../check/checker.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 export function succession(): Checker {
   return {
     name: 'succession',
-    watches: [],
     assumesHonestPeers: true,
-    observe: () => undefined,
+    ...on({}),
     unsettled: (world) => {
       if (world.options.rebuilds === 0) return undefined;
       world.judged();

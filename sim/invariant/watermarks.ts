@@ -6,7 +6,7 @@
 import { type Checker, type Finding, type Observed, perDisk } from '../check/checker.ts';
 import {
   highestSeq,
-  nodeHistory,
+  nodeFinding,
   originOf,
   recordFinding,
   recordText,
@@ -15,6 +15,7 @@ import {
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
+const INVARIANT = 'vectors and watermarks never go back';
 const SEEN = 'replica/seen/';
 const AHEAD = 'replica/ahead/';
 const FLOOR = 'replica/floor/';
@@ -46,9 +47,7 @@ export function watermarks(): Checker {
       const { disk } = world.nodes[node]!;
       for (const { metadata } of changes) {
         const lowered = raise(reachedOn(node, world), disk, metadata.keys());
-        if (lowered === undefined) continue;
-        const explanation = nodeHistory(world, node, `n${node} lowers ${lowered}`);
-        return { invariant: 'vectors and watermarks never go back', nodes: [node], explanation };
+        if (lowered) return nodeFinding(world, INVARIANT, node, `lowers ${lowered}`);
       }
       return untracked(seen, disk, world);
     },

@@ -84,10 +84,9 @@ const EMPTY_DISKS: Focus = {
   },
 };
 
-/** No node joins: a rekey removes the ID that a clone has displaced, which may be its only peer. */
 const CLONES: Focus = {
   name: 'cloned disks',
-  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [15, 30], joins: [0] },
+  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [15, 30] },
 };
 
 const WRONG_CLOCKS: Focus = {

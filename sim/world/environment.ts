@@ -34,6 +34,7 @@ export interface Environment {
   idOf(index: number): string;
   /** How often the machine has started; each process has its own session keys. */
   bootOf(index: number): number;
+  isRetired(index: number): boolean;
   observe(observation: Observation): void;
   mark(name: string, node: number): void;
   /** Reports that the core threw, which is a bug. */

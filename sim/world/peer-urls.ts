@@ -16,8 +16,10 @@ export function peersOf(own: number, env: Environment, isReloaded = false): read
   return Array.from({ length: options.nodes }, (_, index) => index)
     .filter((index) => {
       if (index === own) return options.rules === 1;
-      // Nodes that have joined are added at the next configuration reload.
-      return mayCall(own, index, options) || (isReloaded && env.bootOf(index) > 0);
+      // Nodes that have joined are added at the next reload, or once their only peer is removed.
+      return (
+        mayCall(own, index, options) || ((isReloaded || env.isRetired(0)) && env.bootOf(index) > 0)
+      );
     })
     .map((index) => `${SCHEME}${env.nodeName(index)}${options.shortNames === 1 ? DOMAIN : ''}`);
 }

@@ -4,6 +4,7 @@
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import type { Checker, Observed } from '../../check/checker.ts';
+import { storedBy } from '../../check/writes.ts';
 import type { WorldView } from '../../world/world.ts';
 import {
   type ChainFile,
@@ -195,9 +196,8 @@ function introductionOf({ id }: CaPolicy, sent: readonly SignedFile[]): ChainFil
   return sent.filter(isChain).find((file) => file.newKey && caIdOf(keyOf(file)) === id) ?? FIRST;
 }
 
-function distributedIn({ effects }: Observed<'step'>): readonly string[] {
-  return effects
-    .flatMap((effect) => (effect.kind === 'persist' ? effect.records : []))
+function distributedIn(step: Observed<'step'>): readonly string[] {
+  return storedBy(step)
     .filter(({ kind, fields }) => kind === 'ca-issuer' && 'distributed' in fields)
     .map(({ id }) => id.split('/')[1]!);
 }

@@ -4,6 +4,7 @@
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import type { Checker, Observed } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
+import { storedBy } from '../../check/writes.ts';
 import type { WorldView } from '../../world/world.ts';
 import { CA, decodeFile, FIRST, filesIn, hasCaChanges, type SignedFile } from './files.ts';
 import { CHECK_US } from './watch.ts';
@@ -69,9 +70,7 @@ export function caChecker(name: string, invariant: string, judge: Judge): Checke
         };
         learn(nodes[seen.node]!, [FIRST, ...filesIn([...seen.disk.records()])], atUs);
       }
-      if (seen.kind === 'durable') {
-        for (const { records } of seen.changes) learn(nodes[seen.node]!, filesIn(records), atUs);
-      }
+      if (seen.kind === 'durable') learn(nodes[seen.node]!, filesIn(storedBy(seen)), atUs);
       if (seen.kind !== 'step') return undefined;
       const { node, input } = seen;
       const at = nodes[node]!;

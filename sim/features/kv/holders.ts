@@ -3,7 +3,6 @@
 // Misses: the time around a fault or a lost message; a TTL that is too short for the gossip interval.
 
 import type { Checker } from '../../check/checker.ts';
-import { CommandAnswers } from '../../check/command-answers.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { endUs } from '../../plan/plan.ts';
@@ -19,24 +18,26 @@ interface Holder {
 }
 
 export function kvHolders(): Checker {
-  const answers = new CommandAnswers();
+  /** By node and request. A new process overwrites the entries of the last one. */
+  const commands = new Map<string, unknown>();
   const holders = new Map<string, Holder>();
   let disturbedUs = Number.NEGATIVE_INFINITY;
   return {
     name: 'kv-holders',
-    watches: ['start', 'step', 'visible', 'fault', 'dropped', 'mark'],
+    watches: ['step', 'visible', 'fault', 'dropped', 'mark'],
     observe: (observation, world) => {
       const { options, nowUs } = world;
       disturbedUs = Math.max(disturbedUs, disturbsUntilUs(observation));
-      const answered = answers.see(observation);
-      if (observation.kind !== 'visible' || !answered || !bodyOf(answered.response)['isHeld'])
-        return;
+      if (observation.kind === 'step' && observation.input.kind === 'command')
+        commands.set(`${observation.node} ${observation.input.request}`, observation.input.command);
+      if (observation.kind !== 'visible') return;
+      const { node, effect } = observation;
+      if (effect.kind !== 'respond' || !bodyOf(effect.response)['isHeld']) return;
       const ttlUs = options.ownershipTtlSecs * SECOND;
       const spreadUs = options.nodes * options.gossipIntervalMs * MS;
       if (2 * spreadUs > ttlUs || nowUs < disturbedUs + options.exchangeTimeoutMs * MS) return;
       world.judged();
-      const { node } = observation;
-      const { key } = answered.command as unknown as KvCommand;
+      const { key } = commands.get(`${node} ${effect.request}`) as KvCommand;
       const last = holders.get(key);
       let overlap = last?.overlap;
       if (overlap && (overlap.fromUs < disturbedUs || nowUs - overlap.toUs > ttlUs / 2)) {

@@ -8,6 +8,7 @@ import type { Record } from '../../../../core/crdt/record.ts';
 import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { type Checker, perProcess } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
+import { storedBy } from '../../../check/writes.ts';
 import { GRANTS } from '../grants.ts';
 import { grantCovers } from '../model/names.ts';
 
@@ -31,10 +32,11 @@ export function grants(): Checker {
         const keys = [...GRANTS.keys()].flatMap((kid) => disk.get('eab', kid) ?? []);
         return new Set(keys.filter(isRevoked).map(({ id }) => id));
       },
-      (revoked, { node, effects }, world) => {
+      (revoked, step, world) => {
+        const { node, effects } = step;
         if (world.options.grants === 0) return undefined;
         const found = (id: string, what: string) => recordFinding(world, INVARIANT, node, id, what);
-        const records = effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
+        const records = storedBy(step);
         for (const record of records) {
           const fault = note(written, record, revoked);
           if (fault) return found(record.id, `writes ${recordText(record)}: ${fault}`);

@@ -23,6 +23,6 @@ export function leases(): Checker {
       return { kind: 'order', id: effect.request.order };
     },
     isResult: ({ kind }) => kind === 'validated' || kind === 'issued',
-    claimIn: ({ response }) => (bodyOf(response)['isOurs'] === true ? JOBS : undefined),
+    claimIn: (response) => (bodyOf(response)['isOurs'] === true ? JOBS : undefined),
   });
 }

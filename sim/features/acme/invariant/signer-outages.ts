@@ -5,6 +5,7 @@
 import { storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
+import { storedBy } from '../../../check/writes.ts';
 
 const INVARIANT = 'an unavailable signer never fails an order';
 
@@ -16,8 +17,7 @@ export function signerOutages(): Checker {
       if (seen.kind !== 'step' || seen.input.kind !== 'unsigned') return undefined;
       world.judged();
       const { order } = seen.input;
-      const records = seen.effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));
-      const record = records.find(({ kind, id }) => kind === 'order' && id === order);
+      const record = storedBy(seen).find(({ kind, id }) => kind === 'order' && id === order);
       if (record === undefined || storedStatus(record, 'status') !== 'invalid') return undefined;
       const what = `makes order ${order} invalid because its signer is unavailable`;
       return recordFinding(world, INVARIANT, seen.node, record, what);

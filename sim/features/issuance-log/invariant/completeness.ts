@@ -2,7 +2,7 @@
 // Detects: a certificate that is never appended, a lagging replica, a stalled log.
 // Misses: delays before then.
 
-import type { Checker } from '../../../check/checker.ts';
+import { type Checker, on } from '../../../check/checker.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { canGrow, LOG, logReplicasOf, votesOn } from '../state.ts';
 
@@ -11,8 +11,7 @@ export function logCompleteness(): Checker {
   return {
     name: 'log-completeness',
     assumesHonestPeers: true,
-    watches: [],
-    observe: () => undefined,
+    ...on({}),
     unsettled: (world) => {
       isStuck = logReplicasOf(world).length > 0 && !canGrow(world);
       const reason = lacking(world);

@@ -8,7 +8,6 @@ import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
 import { type Checker, type Finding, type Observed, on, perDisk } from '../../../check/checker.ts';
-import { CommandAnswers } from '../../../check/command-answers.ts';
 import { nodeFinding, nodeHistory, recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { storedBy } from '../../../check/writes.ts';
@@ -47,25 +46,31 @@ export function crl(): Checker {
   const awaited = new Map<number, Awaited>();
   /** The node that built each CRL, by CA, number and tag. */
   const creators = new Map<string, number>();
-  const operators = new CommandAnswers();
+  /** By node and request: the serials that operators have asked its process to revoke. */
+  const revoking: Map<number, string>[] = [];
   return {
     name: 'crl',
     ...on({
-      start: (seen) => void operators.see(seen),
+      start: ({ node }) => {
+        revoking[node] = new Map();
+      },
       durable: (seen, world) => {
         for (const { id } of storedBy(seen).filter(isRevoked))
           stateOn(seen.node, world).revoked.add(id);
       },
       visible: (seen, world) => {
         const at = stateOn(seen.node, world);
-        const { command, response } = operators.see(seen) ?? {};
+        const { node, effect } = seen;
+        const serial = effect.kind === 'respond' && revoking[node]!.get(effect.request);
         // If the recall was canceled in the meantime, nothing was revoked.
-        const isRevoked = command?.kind === 'revoke' && bodyOf(response!)['status'] === 'revoked';
-        if (isRevoked && !isLogged(command.serial)) at.acknowledged.add(command.serial);
+        if (serial && !isLogged(serial) && bodyOf(effect.response)['status'] === 'revoked')
+          at.acknowledged.add(serial);
         return orders(at, creators, seen, world);
       },
       step: (seen, world) => {
-        operators.see(seen);
+        const { node, input } = seen;
+        if (input.kind === 'command' && input.command.kind === 'revoke')
+          revoking[node]!.set(input.request, input.command.serial);
         followSigner(stateOn(seen.node, world), seen);
         return isBuilt(stateOn(seen.node, world), seen, world);
       },
