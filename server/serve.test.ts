@@ -22,7 +22,7 @@ delete process.env['FORCE_COLOR'];
 /** Only catches a hang: startup takes seconds on a busy machine. */
 const LIMIT_MS = 60_000;
 /** Few, but enough for a start, which reads many modules at once. */
-const DESCRIPTORS = 200;
+const DESCRIPTORS = 400;
 
 const ADMIN = '[admin]\nlisten_addr = "127.0.0.1:0"\n[tls]\nenabled = false\n';
 

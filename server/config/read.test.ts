@@ -208,6 +208,8 @@ test('the cluster page: [gossip] has its defaults', () => {
     gossipEnvelopeMaxAgeSecs: undefined,
     listenAddr: undefined,
     advertiseUrl: undefined,
+    nodeName: undefined,
+    serveMetrics: false,
   });
   assert.is(configOf('[gossip]\ntombstone_ttl_secs = 9000\n').gossip?.clockSkewToleranceSecs, 9000);
 });

@@ -11,7 +11,7 @@ test('failed keys reconnect one at a time, and changing module output is logged 
     lastError: () => `unplugged. The module printed: attempt ${probes.length}`,
     probe: () => new Promise<void>((resolve) => probes.push(resolve)),
   };
-  const cas = new Map(['a', 'b'].map((id) => [id, { issuer: { key }, successors: [] }]));
+  const cas = new Map(['a', 'b'].map((id) => [id, { id, issuer: { key }, successors: [] }]));
   const lines: string[] = [];
   const write = (line: string): unknown => lines.push(line);
   const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });

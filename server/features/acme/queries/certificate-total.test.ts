@@ -110,10 +110,10 @@ onEachDatabase('totals and exports', {
     const first = exportCertificates(reader, {}, NOW);
     const second = await exportCertificates(reader, {}, NOW).catch(({ fault }) => fault);
     assert.is(second, 'overloaded');
-    assert.match((await first).csv, `"ann","'=cmd|""ü""@example.com","'-k"\r\n`);
+    assert.match((await first).csv, `"ann","'=cmd|""ü""@example.com","'-k","",""\r\n`);
     assert.match(
       (await exportCertificates(reader, { cas: ['default'] }, NOW)).csv,
-      '"ann","",""\r\n',
+      '"ann","","","",""\r\n',
     );
   },
 
