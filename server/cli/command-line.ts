@@ -34,8 +34,8 @@ const VERSION: Option = { name: 'version', short: 'V', doc: 'Show the version.' 
 /** Includes the dashes that word processors substitute. */
 const DASHES = /^[-\u2013\u2014]+/;
 
-/** Hashes and older releases' IDs can start with a dash. A long option has only lowercase words. */
-const GENERATED_ID = /^(?!--[a-z-]+$)[\w-]{22,}$/;
+/** Hashes and older releases' IDs can start with a dash. Options are lowercase words. */
+const GENERATED_ID = /^(?!--[a-z]+-[a-z-]+$)[\w-]{22,}$/;
 /** EAB key ids are short enough to be mistaken for options. */
 const GENERATED_KID = /^[\w-]{12}$/;
 
