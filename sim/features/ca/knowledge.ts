@@ -78,8 +78,13 @@ export function caChecker(name: string, invariant: string, judge: Judge): Checke
       if (input.kind === 'configure') at.cas = ownKeys(input.policy);
       const isDue = input.kind === 'configure' || atUs >= at.checkedUs + CHECK_US;
       if (isDue) at.checkedUs = atUs;
-      const applied = () =>
-        (awakeUs[node] ?? 0) < atUs - LAG_US ? filesOn(node, atUs - LAG_US) : [];
+      const applied = () => {
+        // After a disk stall, the new policy can be queued behind earlier inputs.
+        const isQueued = world.nodes[node]!.policy.cas[0] !== at.cas[0];
+        return !isQueued && (awakeUs[node] ?? 0) < atUs - LAG_US
+          ? filesOn(node, atUs - LAG_US)
+          : [];
+      };
       const error = judge(seen, { sent, cas: at.cas, isDue, filesOn, applied }, world);
       return error === undefined ? undefined : nodeFinding(world, invariant, node, error);
     },

@@ -19,8 +19,8 @@ import { validOutcomes } from '../model/model.ts';
 import { NodeModelStore, type Origins } from '../model/store.ts';
 import { serialOfRenewal } from '../serial-number.ts';
 
-/** How long a node avoids a signer that has failed, and how long it waits for a second disk. */
-const [SIGNER_BACKOFF_MS, CONFIRMATION_MS] = [16_000, 1000];
+/** How long a node avoids a signer that has failed. */
+const SIGNER_BACKOFF_MS = 16_000;
 /** Another node may have shown a later status of these objects. */
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
@@ -139,10 +139,9 @@ function findReason(
   const { durability, barrierMs, finalizeWaitMs, parkedInputs } = world.options;
   const [route, waitedMs] = [routeOf(open), now.monoMs - open.sinceMs];
   if (!isReady) return 'not-ready';
-  if (open.isUnconfirmed) {
-    const isAlone = waitedMs >= CONFIRMATION_MS || at.peers.every((peer) => open.silent.has(peer));
-    return isAlone && DURABILITIES[durability] === 'strict' ? 'no-second-disk' : undefined;
-  }
+  // history.ts checks that the node was right to stop waiting.
+  if (open.isUnconfirmed && DURABILITIES[durability] === 'strict') return 'no-second-disk';
+  if (open.isUnconfirmed) return undefined;
   if (open.isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
   if (open.input.kind === 'request' && route === 'star-certificate') {
     const [id] = metadataOf(open.input.web).ids;
