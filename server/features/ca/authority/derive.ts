@@ -199,7 +199,11 @@ function entriesOf(crls: Derived['crls']): readonly CaRevocation[] {
   });
 }
 
-function certificatesOf({ issuer, parents, alternate = [] }: CaFiles): readonly Certificate[] {
+export function certificatesOf({
+  issuer,
+  parents,
+  alternate = [],
+}: CaFiles): readonly Certificate[] {
   return [issuer.certificate, ...parents, ...alternate];
 }
 

@@ -16,11 +16,12 @@ import {
   NO_CA_RECORDS,
 } from '../../../../core/features/ca/records.ts';
 import { toHex } from '../../../../core/lib/bytes.ts';
+import { isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { rootCrlSigner } from './chain.ts';
 import { chainWarnings } from './chain-warnings.ts';
 import type { CaFiles, CaHistory, Replacement } from './create.ts';
-import { type Derived, deriveRecords, keyHash } from './derive.ts';
+import { certificatesOf, type Derived, deriveRecords, keyHash } from './derive.ts';
 
 export interface Successor extends ScheduledIssuer {
   /** Distinguishes the successors of one CA. */
@@ -51,7 +52,8 @@ export function buildKeyHistory(
   own?: Signer,
 ): KeyHistory {
   const { first, chains, crls, records: derived } = deriveRecords(ca, files, history, own);
-  const all = mergeRecords(history.records ?? NO_CA_RECORDS, derived);
+  const stored = withoutRootRevocations(history.records ?? NO_CA_RECORDS, [...chains.values()]);
+  const all = mergeRecords(stored, derived);
   const hierarchy = new Hierarchy(all);
   const keys = hierarchy.keys(first, ({ id }) => chains.has(id));
   const filesOf = ({ chain, revocation }: KeyState): CaFiles => {
@@ -81,6 +83,18 @@ export function buildKeyHistory(
     revocations: all.revocations.filter(({ parent }) => crls.has(parent)),
   };
   return { loaded: files, files: filesOf(keys), successors, missing: keys.missing, records, crls };
+}
+
+/**
+ * A stolen member can forge a record, and no new intermediate would recover from one that revokes
+ * the root. So that takes a signed CRL.
+ */
+function withoutRootRevocations(records: CaRecords, chains: readonly CaFiles[]): CaRecords {
+  const roots = chains.flatMap(certificatesOf).filter(isSelfIssued);
+  const revocations = records.revocations.filter(({ parent, serial }) => {
+    return !roots.some((root) => root.serial === serial && keyHash(root) === parent);
+  });
+  return { ...records, revocations };
 }
 
 /** Every key of a CA with its certificates, oldest first. */

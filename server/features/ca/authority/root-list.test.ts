@@ -12,6 +12,7 @@ import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { readCaKey } from '../../../../io/pki/x509/keys.ts';
 import { unwrapOrRefuse } from '../../../../io/pki/x509/refusal.ts';
 import { openCa } from './ca.ts';
+import { keyHash } from './derive.ts';
 import { CRL_LABEL, findRootCrl } from './root-list.ts';
 import { rootListFile } from './testing/ceremony.ts';
 
@@ -65,6 +66,16 @@ test('RFC 5280 §5.2.3: the next CRL keeps all entries, has a higher number and 
     caContext,
   );
   assert.is(findRootCrl(pem, other.issuer.certificate), undefined);
+});
+
+test('a root is revoked only by its own CRL, not by a record that any member can write', () => {
+  const root = openCa(config, caContext).history!.files.parents[0]!;
+  const entry = { parent: keyHash(root), serial: root.serial, atMs: NOW_MS, reason: 2 };
+  const records = { issuers: [], chains: [], revocations: [entry] };
+  const { revocation, rootRevoked } = openCa(config, { ...caContext, records });
+  assert.equal([revocation?.serial, rootRevoked], [undefined, []]);
+  const later = [rootListFile(config, caContext, [entry])];
+  assert.is(openCa(config, { ...caContext, records, later }).revocation?.serial, root.serial);
 });
 
 test.run();
