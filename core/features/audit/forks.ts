@@ -27,7 +27,8 @@ const REPLACED = 'audit.replaced';
 
 type Replaced = { readonly chain: string; readonly page: AuditPage };
 
-const jobState = slot((_: Context) => ({ isDue: false }));
+/** `isWaiting`: a page that was set aside needs a record that has not arrived yet. */
+const jobState = slot((_: Context) => ({ isDue: false, isWaiting: false }));
 
 /** The local records for the pages that a commit replaces without evidently continuing them. */
 export function setAsideReplaced(node: Context, { records, previous }: Commit): readonly Draft[] {
@@ -35,6 +36,8 @@ export function setAsideReplaced(node: Context, { records, previous }: Commit): 
   const { schema } = node.replica;
   return written.flatMap((record) => {
     const before = previous(record);
+    const isNewPage = before === undefined || !record.id.startsWith(headId(''));
+    if (isNewPage && jobState(node).isWaiting) jobState(node).isDue = true;
     if (before === undefined || !schema.kind(AUDIT.name) || schema.invalid(before)) return [];
     const [page, next] = [readAuditPage(before), readAuditPage(record)];
     const [, chain = ''] = record.id.split('/');
@@ -52,13 +55,14 @@ export const KEEP_FORKS: Job = {
     nextMonoMs: (node) => (jobState(node).isDue ? node.now.monoMs : Infinity),
     takeDue: (node) => {
       const { isDue } = jobState(node);
-      jobState(node).isDue = false;
+      if (isDue) Object.assign(jobState(node), { isDue: false, isWaiting: false });
       return isDue;
     },
   },
   run: (tx, page) => {
     const visit = ([row]: readonly Draft[]): void => {
       if (row && keepLostLines(tx, row.fields as Replaced)) tx.forget(keyOf(row));
+      else if (row) jobState(tx.node).isWaiting = true;
     };
     return forPage(tx, page, { kind: REPLACED }, visit, 1);
   },

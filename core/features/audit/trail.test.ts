@@ -12,6 +12,7 @@ import { AUDIT_LIMITS } from './limits.ts';
 import {
   type AuditPage,
   computeEndHash,
+  forkName,
   headId,
   lineHash,
   pageAfter,
@@ -184,6 +185,27 @@ test('pages stay large while a member reads only the short ring', () => {
   const { database, metadata } = cluster.rig('b');
   cluster.restart('b', { database, metadata });
   assert.is(pagesFilled(), 3);
+});
+
+test('a displaced page becomes a fork as soon as the winning branch arrives', () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.split(['a'], ['b']);
+  submit(cluster.rig('a'), { chain: 'clients', lines: ['"won"'] });
+  const page = {
+    page: 0,
+    first: 1,
+    before: '',
+    end: lineHash(PRIMITIVES, '', '"lost"'),
+    lines: ['"lost"'],
+  };
+  const { database, metadata } = cluster.rig('b');
+  const row = { kind: 'audit.replaced', id: 'x', fields: { chain: 'a-clients', page } };
+  database.set('audit.replaced/x', { ...row, dot: { origin: '', seq: 0 } });
+  cluster.restart('b', { database, metadata });
+  cluster.run(3);
+  cluster.heal();
+  cluster.run(10);
+  assert.equal(pageAt(cluster.rig('a'), headId(forkName('a-clients', page.end))), page);
 });
 
 test.run();

@@ -1,6 +1,6 @@
 // Checks that a disk keeps every audit line that it has held, also when a restore or a clone forks a chain.
 // Detects: a merge that drops the losing branch, and full pages that no head leads to any more.
-// Misses: lines that were only on a disk that was replaced. No run is long enough to fill a ring.
+// Misses: lines that were only on a replaced disk or a removed node. No run is long enough to fill a ring.
 
 import type { Record } from '../../../core/crdt/record.ts';
 import { headId, readAuditPage } from '../../../core/features/audit/page.ts';
@@ -21,7 +21,7 @@ export function keptAuditLines(): Checker {
       return undefined;
     }),
     unsettled: (world) => {
-      for (const { index: node, disk } of world.nodes) {
+      for (const { index: node, disk } of world.cluster) {
         const lines = linesOn(node, world);
         const readable = readableLines([...disk.records()].filter(isAudit));
         const lost = [...lines].find((line) => !readable.has(line));

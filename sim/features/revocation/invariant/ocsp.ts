@@ -19,29 +19,32 @@ export function ocsp(): Checker {
   /** By serial number, the highest rank that any node has written. */
   const written = new Map<string, number>();
   const lookups = new WeakMap<object, { readonly serial: string; readonly stored: number }>();
-  const hooks = perWrite((node, world) => ({
-    step: ({ input }) => {
-      if (input.kind !== 'request') return;
-      const { disk, policy } = world.nodes[node]!;
-      const [, ca, serial] = TARGET.exec(input.web.target) ?? [];
-      if (serial === undefined || !policy.cas.some(({ id }) => id === ca)) return;
-      lookups.set(input, { serial, stored: rank(disk.get('certificate', serial)) });
-    },
-    write: ({ records }) => {
-      for (const record of records.filter(({ kind }) => kind === 'certificate'))
-        written.set(record.id, Math.max(rank(record), written.get(record.id) ?? 0));
-    },
-    reply: ({ input, response }) => {
-      if (!lookups.has(input) || response.status === 503) return undefined;
-      const { serial, stored } = lookups.get(input)!;
-      world.judged();
-      const status = response.status === 404 ? 'unknown' : String(bodyOf(response)['status']);
-      const right = STATUSES.slice(stored, Math.max(stored, written.get(serial) ?? 0) + 1);
-      if (right.includes(status)) return undefined;
-      const what = `reports ${serial} as ${status}, but it is ${right.join(' or ')}`;
-      return recordFinding(world, INVARIANT, node, serial, what);
-    },
-  }));
+  const hooks = perWrite((node, world) => {
+    let { disk, policy } = world.nodes[node]!;
+    return {
+      step: ({ input }) => {
+        if (input.kind === 'configure') policy = input.policy;
+        if (input.kind !== 'request') return;
+        const [, ca, serial] = TARGET.exec(input.web.target) ?? [];
+        if (serial === undefined || !policy.cas.some(({ id }) => id === ca)) return;
+        lookups.set(input, { serial, stored: rank(disk.get('certificate', serial)) });
+      },
+      write: ({ records }) => {
+        for (const record of records.filter(({ kind }) => kind === 'certificate'))
+          written.set(record.id, Math.max(rank(record), written.get(record.id) ?? 0));
+      },
+      reply: ({ input, response }) => {
+        if (!lookups.has(input) || response.status === 503) return undefined;
+        const { serial, stored } = lookups.get(input)!;
+        world.judged();
+        const status = response.status === 404 ? 'unknown' : String(bodyOf(response)['status']);
+        const right = STATUSES.slice(stored, Math.max(stored, written.get(serial) ?? 0) + 1);
+        if (right.includes(status)) return undefined;
+        const what = `reports ${serial} as ${status}, but it is ${right.join(' or ')}`;
+        return recordFinding(world, INVARIANT, node, serial, what);
+      },
+    };
+  });
   return { name: 'ocsp', assumesHonestPeers: true, ...hooks };
 }
 
