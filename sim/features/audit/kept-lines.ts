@@ -5,10 +5,11 @@
 import type { Record } from '../../../core/crdt/record.ts';
 import { headId, readAuditPage } from '../../../core/features/audit/page.ts';
 import { type Checker, perDisk, perRow } from '../../check/checker.ts';
+import type { DiskView } from '../../world/observation.ts';
 import { isExempt } from '../../world/release.ts';
 
 export function keptAuditLines(): Checker {
-  /** The lines that have been written to each disk. */
+  /** The lines that have been readable on each disk. */
   const linesOn = perDisk(() => new Set<string>());
   return {
     name: 'kept-audit-lines',
@@ -16,14 +17,15 @@ export function keptAuditLines(): Checker {
     ...perRow(({ after }, { node }, world) => {
       const lines = linesOn(node, world);
       if (isExempt(world.nodes[node]!, 'audit-log')) lines.clear();
-      else if (after && isAudit(after))
+      else if (after && isReadable(after, world.nodes[node]!.disk))
         for (const line of readAuditPage(after).lines) lines.add(line);
       return undefined;
     }),
     unsettled: (world) => {
       for (const { index: node, disk } of world.cluster) {
         const lines = linesOn(node, world);
-        const readable = readableLines([...disk.records()].filter(isAudit));
+        const pages = [...disk.records()].filter((record) => isReadable(record, disk));
+        const readable = new Set(pages.flatMap((page) => readAuditPage(page).lines));
         const lost = [...lines].find((line) => !readable.has(line));
         if (lines.size > 0) world.judged();
         if (lost !== undefined) return `n${node} has lost the audit line ${lost}`;
@@ -33,16 +35,8 @@ export function keptAuditLines(): Checker {
   };
 }
 
-function isAudit({ kind }: Record): boolean {
-  return kind === 'audit';
-}
-
-/** The lines of each head, and of the pages before it. */
-function readableLines(records: readonly Record[]): ReadonlySet<string> {
-  const pages = new Map(records.map((record) => [record.id, readAuditPage(record)]));
-  const readable = [...pages].filter(([id, page]) => {
-    const head = pages.get(headId(id.split('/')[1]!));
-    return page === head || page.page < (head?.page ?? 0);
-  });
-  return new Set(readable.flatMap(([, { lines }]) => lines));
+/** Whether this is a head, or a page before one. A page can arrive from a node whose head never does. */
+function isReadable(record: Record, disk: DiskView): boolean {
+  const head = record.kind === 'audit' && disk.get('audit', headId(record.id.split('/')[1]!));
+  return !!head && (head.id === record.id || readAuditPage(record).page < readAuditPage(head).page);
 }
