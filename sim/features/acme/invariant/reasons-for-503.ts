@@ -43,6 +43,8 @@ interface AtNode {
   readonly open: Map<number, Open>;
   /** The members whose last call has failed, and since when they have been unreachable. */
   readonly failing: Map<string, number>;
+  /** The members that it syncs with only on their calls, so that it cannot forward to them. */
+  readonly reversed: Set<string>;
   peers: readonly string[];
   signerFailedMs: number;
   /** The peer of its latest key scan, which holds up the deletable records of the others. */
@@ -60,6 +62,7 @@ export function reasonsFor503(): Checker {
       model,
       open: new Map(),
       failing: new Map(),
+      reversed: new Set(),
       peers: [],
       signerFailedMs: -Infinity,
       parked: 0,
@@ -108,6 +111,7 @@ function follow(at: AtNode, { input, now }: Observed<'step'>, { schema }: WorldV
     at.signerFailedMs = now.monoMs;
   if (kind === 'sync-response') {
     at.failing.delete(input.from);
+    at.reversed[input.isReversed ? 'add' : 'delete'](input.from);
     const { listing, base } = input.page as JsonObject;
     if (listing) at.scanning = input.from;
     const isFullSync = Array.isArray(base) && base.length === 0;
@@ -158,7 +162,7 @@ function findReason(
   const fromMs = route === 'new-order' ? open.sinceMs - world.options.recentlyGoneMs : -Infinity;
   const isPeerOut =
     open.sawFailure ||
-    standsInForCreator(open, world.nodes[node]!.id) ||
+    standsInForCreator(at, open, world.nodes[node]!.id) ||
     [...open.silent].some((peer) => (at.failing.get(peer) ?? Infinity) >= fromMs) ||
     waitedMs >= barrierMs;
   if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
@@ -174,10 +178,14 @@ function dependsOnPeers({ model }: AtNode, { input }: Open, wallMs: number): boo
 }
 
 /** A peer forwards a request for a third node's object only if it cannot reach that node. */
-function standsInForCreator({ input }: Open, id: string): boolean {
-  if (input.kind !== 'request' || input.via === undefined) return false;
+function standsInForCreator({ reversed, model }: AtNode, { input }: Open, id: string): boolean {
+  if (input.kind !== 'request') return false;
   const { route, ids } = metadataOf(input.web);
-  return STATEFUL.has(route) && !ids[0]!.startsWith(nodeTag(id));
+  if (!STATEFUL.has(route)) return false;
+  const isCreator = (node: string): boolean => ids[0]!.startsWith(nodeTag(node));
+  if (input.via !== undefined) return !isCreator(id);
+  const isHeld = model.get('order', ids[0]!) ?? model.get('authorization', ids[0]!);
+  return !isHeld && [...reversed].some(isCreator);
 }
 
 /** Whether the request needs a CA key that is revoked, or that has not reached this node. */
