@@ -2,7 +2,6 @@
 // until every surviving node is ready and has served new clients, so no progress can rely on its end.
 
 import { DURABILITIES } from '../core/gossip/contract.ts';
-import type { Pending } from './check/checker.ts';
 import { SECOND } from './lib/clock.ts';
 import { stream } from './lib/prng.ts';
 import {
@@ -45,6 +44,8 @@ export function drawPermanentFault(world: World): PermanentFault | undefined {
 export class Outage {
   readonly #world: World;
   readonly #fault: PermanentFault;
+  /** The nodes that were ready when the fault began. */
+  readonly #ready: ReadonlySet<NodeView>;
   /** When the last clients arrive. */
   readonly lastVisitUs: number;
   readonly #visits: { readonly node: NodeView; readonly unfinished: Visit }[] = [];
@@ -53,6 +54,7 @@ export class Outage {
     this.#world = world;
     this.#fault = fault;
     this.lastVisitUs = world.nowUs + SECOND_VISIT_US;
+    this.#ready = new Set(world.nodes.filter(({ isReady }) => isReady));
     const visitAll = (): void => {
       for (const node of this.#survivors()) {
         const visits = actors.flatMap((actor) => actor.visit?.(node.index) ?? []);
@@ -75,7 +77,7 @@ export class Outage {
         node.distrustsClock === true && 2 * (peers.length + 1) < world.nodes.length;
       if (world.excused('outvoted-clock', isOutvoted)) continue;
       if (!node.isReady || node.distrustsClock) {
-        const isNew = !node.disk.metadata.has('replica/established');
+        const isNew = node.startedEmpty === true && !this.#ready.has(node);
         const hasSource = peers.some(({ index }) => mayCall(node.index, index, world.options));
         if (world.excused('nothing-to-copy', isNew && !hasSource)) continue;
         yield { who: 'nodes', reason: `n${node.index} is not ready` };

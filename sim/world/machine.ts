@@ -83,6 +83,7 @@ export class Machine implements NodeView, Platform {
   ownId: string;
   policy: Policy;
   peerList: PeerList = 'all';
+  startedEmpty = true;
   disk: Disk;
   sidecar: string | undefined;
   /** The KEM keys of the running process, or of the last one. */
@@ -161,6 +162,7 @@ export class Machine implements NodeView, Platform {
     this.keys = keysAtStart(disk, this.keys);
     this.secret.inUse = this.secret.saved;
     this.peerList = 'all';
+    this.startedEmpty = !disk.metadata.has('replica/established');
     this.release = releaseAt(index, this.#env);
     this.policy = this.inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });

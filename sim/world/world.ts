@@ -38,6 +38,8 @@ export interface NodeView {
   readonly boot: number;
   readonly policy: Policy;
   readonly peerList?: PeerList;
+  /** Its process started on a database that had never completed a sync. */
+  readonly startedEmpty?: boolean;
   /** The earlier release that it runs; undefined for the current code. */
   readonly release?: Release | undefined;
   /** The text of the file outside the database, which a restore does not rewind. */

@@ -185,7 +185,7 @@ function standsInForCreator({ reversed, model }: AtNode, { input }: Open, id: st
   const isCreator = (node: string): boolean => ids[0]!.startsWith(nodeTag(node));
   if (input.via !== undefined) return !isCreator(id);
   const isHeld = model.get('order', ids[0]!) ?? model.get('authorization', ids[0]!);
-  return !isHeld && [...reversed].some(isCreator);
+  return (!isHeld || route === 'finalize') && [...reversed].some(isCreator);
 }
 
 /** Whether the request needs a CA key that is revoked, or that has not reached this node. */
