@@ -3,7 +3,7 @@
 // what the answer acknowledges. durability.ts then sees to it that the write reaches every node.
 // The workload says what an answer acknowledges, and adds the rules for what it reads.
 
-import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { keyText, nodeOf, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -162,6 +162,10 @@ function send(
     if (ledger.holders(record).some((volume) => volume.node !== node)) continue;
     if (world.excused('one-disk', answer.mayBeOnOneDisk && durability !== 'strict')) continue;
     if (nodes.some(({ index }) => index !== node && ledger.mayLack(index, record))) continue;
+    // Unlike a real one, a simulated clone keeps its disk when it gets an ID of its own. It then
+    // takes its earlier writes for the original's.
+    const author = nodeOf(record.dot.origin);
+    if (author !== nodes[node]!.id && isDisplaced(author, world)) continue;
     const what = `acknowledges ${recordText(record)}, which no other machine has`;
     return recordFinding(world, CONTRACT.acknowledgements, node, record, what);
   }
