@@ -110,7 +110,7 @@ dialog .row label { flex: 1 1 7rem; margin: 0; }
 output dl { display: grid; grid-template-columns: auto 1fr; gap: .2rem 1rem; }
 output dt { color: var(--soft); }
 output dd { margin: 0; }
-output pre { overflow-wrap: anywhere; white-space: pre-wrap; }
+output pre { line-break: anywhere; white-space: pre-wrap; }
 progress { width: 6rem; margin-right: .3rem; accent-color: var(--accent); vertical-align: -.2rem; }
 `;
 

@@ -207,6 +207,8 @@ test('an export has every entry, verifies, and overwrites no file', async () => 
     const copy = join(directory, 'export.jsonl.gz');
     assert.match((await akamu(single, 'audit', 'export', copy)).err, 'wrote 12000 entries');
     assert.match((await akamu(single, 'audit', 'export', copy)).err, 'already exists');
+    const unknown = await akamu(single, 'audit', 'export', `${copy}.2`, '--node', 'nobody');
+    assert.match(unknown.err, 'node "nobody" has no audit log');
     const { out } = await akamu(single, 'audit', 'verify');
     assert.match(out, 'lines 1 to 12000 are intact');
     assert.is((await akamu(single, 'audit', 'verify', '--file', copy)).out, out);

@@ -6,8 +6,9 @@ import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { FileError } from '../../../io/files/operator-file.ts';
-import { printable } from '../../../io/printable.ts';
+import { printable, quote } from '../../../io/printable.ts';
 import { parseTimeParameter } from '../../api/search.ts';
+import { AdminFailure } from '../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -31,6 +32,11 @@ export async function exportAudit(values: OptionValues, context: Context): Promi
   const node = prefix && (await resolveNodeId(server, prefix));
   const stored = await listChains(server);
   const chains = stored.chains.filter((name) => isSelected(name, { node }));
+  if (node && ![...chains, ...stored.headless].some((name) => name.startsWith(node))) {
+    throw new AdminFailure(
+      `node ${quote(node)} has no audit log; to see the nodes, run: akamu cluster status`,
+    );
+  }
   let count = 0;
   async function* chunks(): AsyncGenerator<string> {
     for (const chain of chains) {

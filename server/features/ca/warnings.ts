@@ -42,13 +42,16 @@ export function stateWarnings(ca: OpenedCa): readonly ChainWarning[] {
   }
   for (const { atMs } of ca.history?.missing.filter(({ local }) => local) ?? []) {
     const message = `this node lacks the key that was added on ${formatDate(atMs)}`;
-    warnings.push({ message, fix: 'add it to next_key_files, then run akamu reload' });
+    warnings.push({
+      message,
+      fix: 'copy it here, list it in next_key_files, and run akamu reload',
+    });
   }
   return warnings;
 }
 
 export function waitingText(urls: readonly string[]): string {
-  return `the new key is waiting for ${urls.join(', ')}; add it to next_key_files there, then run akamu reload`;
+  return `the new key is waiting for ${urls.join(', ')}; copy it there, list it in next_key_files, and run akamu reload`;
 }
 
 /** The revoked serial numbers that a root CRL of this CA lacks. */

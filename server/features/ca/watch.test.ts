@@ -152,7 +152,7 @@ test('a key in next_key_files is not replicated, and takes over once every node 
       () => a.node.engine.running!.node.hasFeature('ca-records'),
       () => 'no gate',
     );
-    assert.match(await a.run('renew --new-key'), `waiting for ${b.node.url};`);
+    assert.match(await a.run('renew --new-key'), `waiting for ${b.node.url}; copy it`);
     await b.reaches((ca) => ca.history!.missing.length);
     assert.match(await b.run('show'), 'this node lacks the key');
     assert.match(await b.run('renew --new-key', 1), 'this host lacks a key');

@@ -74,7 +74,7 @@ function actionsOn({ id, name, role, cas }: Operator): Html {
     id: `token-${id}`,
     kind: 'destructive',
     button: 'Replace token',
-    title: `Replace the token of ${name}?`,
+    title: `New token for ${name}`,
     text: 'The old token stops working, and all of their sessions end.',
     call: `POST ${path}/token`,
     fields: daysField('As before; 0 for never'),

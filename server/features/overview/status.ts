@@ -1,6 +1,7 @@
 // `akamu status`: readiness, CAs, certificates and cluster of the running server on one screen.
 // Invariant: a part that the server withholds is null, and is never shown as healthy or empty.
 
+import { pluralize } from '../../../core/lib/time.ts';
 import { oneWayText } from '../../../io/peer/one-way-links.ts';
 import { AdminFailure, type AdminServer, callAdmin, callRoute } from '../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/command.ts';
@@ -163,6 +164,6 @@ function caText(ca: CaStatus, nowMs: number): string {
 
 function clusterText({ mode, verdict, nodes, unreachable, unconfirmed }: ClusterHealth): string {
   if (mode === 'single-node') return 'single-node mode';
-  const count = `${nodes - unreachable.length - unconfirmed.length} of ${nodes} nodes reachable`;
+  const count = `${nodes - unreachable.length - unconfirmed.length} of ${pluralize(nodes, 'node')} reachable`;
   return `${verdict}, ${count}`;
 }

@@ -42,6 +42,14 @@ test("a cluster node prints no certbot command for the load balancer's name", ()
   assert.match(text, 'follow the setup guide');
 });
 
+test('a trial cluster says when the command needs the load balancer', () => {
+  const trial = (port: number) =>
+    greetingOf(`listen_addr = "127.0.0.1:8443"\nbase_url = "https://localhost:${port}"
+[server]\nvalidation_networks = ["127.0.0.1"]\n[admin]\nlisten_addr = "127.0.0.1:9000"\n[gossip]\n`);
+  assert.match(trial(9443), /start the load balancer first.*certbot/s);
+  assert.not.match(trial(8443), 'load balancer');
+});
+
 test('a missing root is not mentioned', () => {
   rmSync(root, { force: true });
   const text = greetingOf('[server]\nvalidation_networks = ["127.0.0.1"]\n');

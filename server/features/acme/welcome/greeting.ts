@@ -75,12 +75,19 @@ function firstCertificate(
   ];
   return [
     'To get a certificate, paste this into another terminal:',
+    ...(needsBalancer(config)
+      ? ['(start the load balancer first: see "akamu cluster balancer --help")']
+      : []),
     ...blanks.map((blank) => `(replace ${blank})`),
     '',
     ...certbotLines(config, { rootFile, name, isRoot: machine.isRoot, folder }).map(
       (line) => `  ${line}`,
     ),
   ];
+}
+
+function needsBalancer({ gossip, baseUrl, listenAddr }: Config): boolean {
+  return gossip !== undefined && !listenAddr.endsWith(`:${new URL(baseUrl).port}`);
 }
 
 function forOthers({ program }: Machine): readonly string[] {

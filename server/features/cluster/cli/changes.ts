@@ -2,13 +2,13 @@
 // Invariant: it succeeds only if the server no longer lists any change that was chosen.
 
 import { pluralize } from '../../../../core/lib/time.ts';
-import { printable } from '../../../../io/printable.ts';
+import { printable, quote } from '../../../../io/printable.ts';
 import type { Page } from '../../../api/find.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { columns } from '../../../cli/layout.ts';
+import { columns, wrapLine } from '../../../cli/layout.ts';
 import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
-import type { Change } from '../schemas.ts';
+import type { Change, ClusterStatus } from '../schemas.ts';
 
 interface Remedy {
   readonly action: string;
@@ -72,12 +72,15 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
   if (values.has('undo')) checkUndoOptions(values, context, isFiltered);
   const server = await findServer(values, context);
   const items = await fetchChanges(server, filters);
-  show(values, context, { items }, formatChanges);
+  const cluster = await fetchCluster(server);
+  if (filters.node && cluster) checkNode(filters.node, cluster, items);
+  show(values, context, { items }, () => formatChanges(items, context.isTerminal));
   if (isFiltered)
     warn(context, 'a stolen node can forge times and origins; also review the full list');
   if (!values.has('undo')) return;
 
-  const chosen = await undoEach(server, items, values, context);
+  const undoable = items.filter(({ type, id }) => type !== 'node' || id !== cluster?.node);
+  const chosen = await undoEach(server, undoable, values, context);
   const identify = ({ type, id, atMs }: Change): string => `${type} ${id} ${atMs}`;
   const remaining = new Set((await fetchChanges(server, filters)).map(identify));
   const failed = chosen.filter((change) => remaining.has(identify(change)));
@@ -97,6 +100,16 @@ function checkUndoOptions(values: OptionValues, { prompt }: Context, isFiltered:
   if (!values.has('yes') && prompt === undefined) {
     throw new UsageError('--undo has no terminal to confirm on; pass --yes');
   }
+}
+
+/** An empty list would suggest that the node did no harm. A thief can choose a name, but no ID. */
+function checkNode(prefix: string, cluster: ClusterStatus, changes: readonly Change[]): void {
+  const ids = [cluster, ...cluster.members, ...changes].map(({ node }) => node);
+  ids.push(...cluster.removed, ...Object.keys(cluster.replaced ?? {}));
+  if (ids.some((id) => id?.startsWith(prefix))) return;
+  throw new AdminFailure(
+    `no node ID starts with ${quote(prefix)}; to see the IDs, run: akamu cluster status --json`,
+  );
 }
 
 /** Returns the changes that were chosen. A failure does not stop the others. */
@@ -131,6 +144,16 @@ async function undoEach(
   return chosen;
 }
 
+/** Undefined in single-node mode. */
+async function fetchCluster(server: AdminServer): Promise<ClusterStatus | undefined> {
+  try {
+    return await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
+  } catch (error) {
+    if (error instanceof AdminFailure && error.status === 409) return undefined;
+    throw error;
+  }
+}
+
 async function fetchChanges(server: AdminServer, filters: Filters): Promise<readonly Change[]> {
   const changes: Change[] = [];
   for (let after: string | null | undefined; after !== null; ) {
@@ -153,13 +176,15 @@ function withdrawal(type: 'key' | 'chain' | 'file'): Remedy {
   };
 }
 
-function formatChanges({ items }: { readonly items: readonly Change[] }): string {
+function formatChanges(items: readonly Change[], isTerminal: boolean): string {
   if (items.length === 0) return 'no changes found\n';
   const rows = items.map(({ atMs, node, type, summary }) => {
     const time = atMs === null ? '-' : new Date(atMs).toISOString();
     return [time, node?.slice(0, NODE_CHARACTERS) ?? '-', type, summary];
   });
-  return `${columns([['TIME', 'BY NODE', 'TYPE', 'CHANGE'], ...rows]).join('\n')}\n`;
+  return columns([['TIME', 'BY NODE', 'TYPE', 'CHANGE'], ...rows])
+    .map((line) => `${wrapLine(line, isTerminal)}\n`)
+    .join('');
 }
 
 function label({ type, summary }: Change): string {

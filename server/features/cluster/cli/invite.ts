@@ -4,6 +4,7 @@
 
 import { realpathSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { basename } from 'node:path';
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
 import { replaceFile } from '../../../../io/files/durable-files.ts';
 import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
@@ -74,8 +75,8 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
     context.print(`${passphrase}\n`);
   }
   context.stderr(
-    `${hostnameNote(loaded.config)}next: copy the file to each new host, and run there: ` +
-      `akamu cluster join ${shellWord(output.path)}\n`,
+    `${hostnameNote(loaded.config)}next: copy the file to each new host, and run there:\n` +
+      `  akamu cluster join ${shellWord(basename(output.path))}\n`,
   );
 }
 

@@ -182,8 +182,20 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   assert.equal([await changeTypes(a, ...since), await changeTypes(a, `--node=${id}`)], [all, all]);
   const undo = ['cluster', 'changes', '--undo'];
   assert.match((await attempt(a, ...undo, '--yes')).err, 'add --since or --node');
-  const declined = await runCommand([...undo, '-c', a.configFile], { prompt: async () => 'no' });
-  assert.match(declined.out, / node .* root \S*foreign.* eab-key +before/s);
+  const byName = await attempt(a, ...undo, '--node', 'stolen', '--yes');
+  assert.is(byName.code, 1);
+  assert.match(byName.err, 'no node ID starts with "stolen"');
+  const questions: string[] = [];
+  const declined = await runCommand([...undo, '-c', a.configFile], {
+    isTerminal: true,
+    prompt: async (question) => {
+      questions.push(question);
+      return 'no';
+    },
+  });
+  assert.is(questions.filter((text) => text.startsWith('node ')).length, 1, 'b, but not a itself');
+  assert.not.match(declined.out, /.{81}/);
+  assert.match(declined.out, / node .* root\s+\S*foreign.* eab-key +before/s);
   assert.match(declined.err, 'undid 0 changes');
   const undone = await attempt(a, ...undo, `--node=${id}`, '--yes');
   assert.is(undone.code, 0, undone.err);

@@ -133,6 +133,7 @@ incarnation  1, 7 events
 in progress  0 leases, 0 requests waiting for a peer
 `,
   );
+  assert.match(statusPage({ ...HEALTHY, leases: 1 }, painter(false)), '1 lease, 0 requests');
   assert.match(statusPage({ ...HEALTHY, members: [] }, painter(false)), /^1 of 1 node reachable\n/);
 });
 

@@ -3,6 +3,7 @@
 // Never here: the cluster's rules (core/features/cluster/commands.ts defines the response).
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pluralize } from '../../../../core/lib/time.ts';
 import { elide } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
@@ -114,8 +115,11 @@ function detailRows(status: ClusterStatus): readonly Row[] {
   const name = (id: string): string => nodeName(status, id);
   return [
     ['this node', `${node} at ${url}`],
-    ['incarnation', `${incarnation}, ${position} events`],
-    ['in progress', `${leases} leases, ${redemptions} requests waiting for a peer`],
+    ['incarnation', `${incarnation}, ${pluralize(position, 'event')}`],
+    [
+      'in progress',
+      `${pluralize(leases, 'lease')}, ${pluralize(redemptions, 'request')} waiting for a peer`,
+    ],
     ...Object.entries(replaced).map(([id, by]): Row => ['replaced', `${name(id)} by ${name(by)}`]),
     ...status.removed.map((id): Row => ['removed', name(id)]),
     ...protocolRows(status),
