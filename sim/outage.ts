@@ -2,6 +2,7 @@
 // until every surviving node is ready and has served new clients, so no progress can rely on its end.
 
 import { DURABILITIES } from '../core/gossip/contract.ts';
+import type { Pending } from './check/checker.ts';
 import { SECOND } from './lib/clock.ts';
 import { stream } from './lib/prng.ts';
 import {
