@@ -6,7 +6,7 @@ import { APPLICATION } from './akamu/application.ts';
 import type { CheckerFactory } from './check/checker.ts';
 import type { MarkName } from './check/marks.ts';
 import { clients } from './features/acme/client/client.ts';
-import { planClients, planInvalid } from './features/acme/client/plan.ts';
+import { planClients, planInvalid, planMistakes } from './features/acme/client/plan.ts';
 import { ACME } from './features/acme/feature.ts';
 import { planGrants } from './features/acme/grants.ts';
 import { planManual } from './features/acme/manual.ts';
@@ -73,6 +73,7 @@ export const PLANNERS: readonly Planner[] = [
   planManual,
   planLookups,
   planInvalid,
+  planMistakes,
   planCaChanges,
 ];
 

@@ -3,7 +3,7 @@
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { CommitLog } from '../../core/runtime/commit-log.ts';
-import { StorageWatchdog } from '../../core/runtime/storage-watchdog.ts';
+import { type StorageOperation, StorageWatchdog } from '../../core/runtime/storage-watchdog.ts';
 import {
   everyNth,
   type Mutant,
@@ -68,6 +68,35 @@ export const STORAGE: readonly Mutant[] = [
     options: { diskHangsPerHour: 180, faultSecs: 120, safetySecs: 90, clients: 1 },
     build: UNCHANGED,
     patches: [patch(StorageWatchdog, 'check', () => () => {})],
+  },
+  {
+    name: 'a late storage probe never ends',
+    what: 'a node whose disk hung during a probe stays unready after the disk has recovered',
+    catchers: ['hung-disk', 'liveness: nodes'],
+    seeds: 4,
+    options: {
+      diskHangsPerHour: 180,
+      faultSecs: 20,
+      safetySecs: 120,
+      clients: 1,
+      flowsPerHour: 60,
+      gossipIntervalMs: 5000,
+    },
+    build: UNCHANGED,
+    patches: [
+      patch(StorageWatchdog, 'watch', (real) => {
+        return function <T>(
+          this: StorageWatchdog,
+          operation: StorageOperation,
+          done: (result: T) => void,
+        ) {
+          const isIdleProbe = done.name === 'probed' && !this.isStalled;
+          return real.call(this, operation, (result) => {
+            if (!isIdleProbe || !this.isStalled) done(result as T);
+          });
+        };
+      }),
+    ],
   },
   {
     name: 'a restart forgets what the replica was',

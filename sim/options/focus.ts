@@ -141,6 +141,7 @@ const NO_FAULTS: Focus = {
     gossipIntervalMs: [5000],
     availableFromSecs: [10],
     invalidPerHour: [2400],
+    everyMistake: [1],
     lookupsPerHour: [2400],
     realCrypto: [1],
   },

@@ -92,6 +92,12 @@ export const RUN_OPTIONS = {
     swarm: [0, 240],
     about: 'Invalid ACME requests, per cluster.',
   },
+  everyMistake: {
+    default: 0,
+    min: 0,
+    max: 1,
+    about: '1: clients make each known mistake in an order or a key change once.',
+  },
   bindings: {
     min: 0,
     max: 1,

@@ -23,6 +23,7 @@ const UNSUPPORTED = {
     'jobsPerHour',
     'manualPerHour',
     'invalidPerHour',
+    'everyMistake',
     'lookupsPerHour',
     'rekeySecs',
     'caChangesPerHour',

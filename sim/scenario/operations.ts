@@ -7,6 +7,7 @@ import { CSR_DEFECTS } from '../features/acme/client/certificate.ts';
 import { DEFECTS } from '../features/acme/client/exchange-metadata.ts';
 import { KEYS } from '../features/acme/client/flow.ts';
 import { RENEWED_NAMES, TARGET_NAMES } from '../features/acme/client/misuse.ts';
+import { KEY_CHANGE_DEFECTS } from '../features/acme/client/request.ts';
 import { RENEWAL_REQUEST_NAMES } from '../features/acme/client/subscription.ts';
 import { CHOICES, KEYED } from '../features/acme/profiles.ts';
 import {
@@ -45,8 +46,8 @@ const BY: OperationMember = {
   notation: oneOf(['account', 'key', 'other', 'stranger', 'wrong key']),
   default: 'account',
 };
-const CSR_DEFECT: OperationMember = {
-  notation: oneOf([...CSR_DEFECTS, 'another kind of key']),
+const MISTAKE: OperationMember = {
+  notation: oneOf([...CSR_DEFECTS, 'another kind of key', 'a deactivated authorization']),
   default: 'none',
 };
 const PROFILE: OperationMember = { notation: oneOf([...CHOICES, KEYED]), default: 'none' };
@@ -66,7 +67,7 @@ export const OPERATIONS: {
       identifiers: NAMES,
       forgets: OFF,
       hastes: OFF,
-      mistake: CSR_DEFECT,
+      mistake: MISTAKE,
       days: PICK,
       profile: PROFILE,
       follows: OFF,
@@ -93,6 +94,9 @@ export const OPERATIONS: {
     directory: {},
     wrong: { bend: { notation: oneOf(DEFECTS) } },
     invalid: { pick: PICK },
+    'invalid-key-change': {
+      mistake: { notation: oneOf(KEY_CHANGE_DEFECTS), default: 'signature' },
+    },
     trespass: {
       what: { notation: oneOf([...TARGET_NAMES, ...RENEWED_NAMES]) },
       whose: { ...OWNER, default: 'other' },

@@ -133,7 +133,11 @@ export class Machine implements NodeView, Platform {
   }
 
   get isReady(): boolean {
-    return this.node?.ready === true && !this.#running!.host.isStalled;
+    return this.node?.ready === true && !this.isStalled;
+  }
+
+  get isStalled(): boolean {
+    return this.#running?.host.isStalled === true;
   }
 
   get distrustsClock(): boolean {

@@ -33,6 +33,10 @@ export interface NodeView {
   /** It finds its own clock wrong, and so rejects clients. */
   readonly distrustsClock?: boolean;
   readonly diskHangs?: boolean;
+  /** How many times slower than usual its disk is. */
+  readonly slowdown?: number;
+  /** It finds that its storage hangs, and so rejects clients and peers. */
+  readonly isStalled?: boolean;
   readonly disk: DiskView;
   /** How many processes have started. */
   readonly boot: number;

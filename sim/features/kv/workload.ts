@@ -11,6 +11,7 @@ import { durableBeforeVisibleChecker } from '../../invariant/durable-before-visi
 import { expiryVotes } from '../../invariant/expiry-votes.ts';
 import { firstContact } from '../../invariant/first-contact.ts';
 import { type Acknowledges, historyChecker } from '../../invariant/history.ts';
+import { hungDisk } from '../../invariant/hung-disk.ts';
 import { leaseEpochs } from '../../invariant/lease-epochs.ts';
 import { leaseChecker } from '../../invariant/leases.ts';
 import { members } from '../../invariant/members.ts';
@@ -65,6 +66,7 @@ export const KV: Workload = {
     selfRepair,
     storms,
     expiryVotes,
+    hungDisk,
     () => historyChecker(acknowledged),
   ],
   requiredMarks: [

@@ -124,6 +124,7 @@ export const CERTIFICATE_STAGES: Stages = {
       const { authorizations = [], at = 0 } = flow.memory;
       const url = authorizations[at];
       if (url !== undefined) return { target: pathOf(url), payload: 'look' };
+      if (flow.with['mistake'] === 'a deactivated authorization') return go('spoil-order');
       if (flow.memory.finalize !== undefined) return go('finalize');
       return flow.memory.target === undefined ? done('authorized') : go('revoke');
     },
@@ -180,6 +181,14 @@ export const CERTIFICATE_STAGES: Stages = {
       withdraw(context);
       return status === 'valid' ? nextAuthorization(context) : refused(`it became ${status}`);
     },
+  },
+
+  /** Deactivating an authorization makes its order invalid (§7.1.6). The client finalizes anyway. */
+  'spoil-order': {
+    request: ({ flow: { memory } }) => {
+      return { target: pathOf(memory.authorizations![0]!), payload: { status: 'deactivated' } };
+    },
+    take: (_, response) => (response.status === 200 ? go('finalize') : failure(response)),
   },
 
   finalize: {

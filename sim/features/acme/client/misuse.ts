@@ -4,6 +4,7 @@
 // The correct responses are defined in sim/features/acme/model/model.ts.
 
 import type { JsonObject } from '../../../../core/lib/json.ts';
+import { BASE_URL } from '../policy.ts';
 import type { Defect } from './exchange-metadata.ts';
 import {
   done,
@@ -16,7 +17,7 @@ import {
   type Stages,
 } from './flow.ts';
 import { invalidRequests } from './invalid.ts';
-import type { RequestSpec } from './request.ts';
+import { type KeyChangeDefect, keyChangePayload, type RequestSpec } from './request.ts';
 import type { ClientState } from './state.ts';
 
 /** A target: the URLs that a client knows, and the request to send there. */
@@ -67,6 +68,15 @@ export const MISUSE_STAGES: Stages = {
 
   invalid: {
     request: (context) => pick(context, invalidRequests(pathOf(context.client.account!)))!,
+    take: outcomeOf,
+  },
+
+  'invalid-key-change': {
+    request: (context) => {
+      const defect = (context.flow.with['mistake'] ?? 'signature') as KeyChangeDefect;
+      const payload = keyChangePayload(BASE_URL, context.client, keyFor(context), defect);
+      return { target: '/acme/key-change', payload, isInvalid: true };
+    },
     take: outcomeOf,
   },
 

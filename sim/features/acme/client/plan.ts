@@ -14,6 +14,7 @@ import { CSR_DEFECTS } from './certificate.ts';
 import { DEFECTS } from './exchange-metadata.ts';
 import { KEYS } from './flow.ts';
 import { RENEWED_NAMES, TARGET_NAMES } from './misuse.ts';
+import { KEY_CHANGE_DEFECTS } from './request.ts';
 import { RENEWAL_REQUEST_NAMES } from './subscription.ts';
 
 type With = { readonly [member: string]: Json };
@@ -85,6 +86,26 @@ export const planInvalid: Planner = (draws, { invalidPerHour, clients, safetySec
   return times.map((atUs, count) => {
     const pick = first + count;
     return { kind: 'client', atUs, client: pick % clients, operation: 'invalid', with: { pick } };
+  });
+};
+
+/** Goes through the mistakes that random flows make rarely or never, spread evenly over the run. */
+export const planMistakes: Planner = (_, { everyMistake, clients, safetySecs }) => {
+  if (everyMistake === 0 || clients === 0) return [];
+  const orders = [...CSR_DEFECTS, 'a deactivated authorization'].map((mistake, index) => {
+    const identifiers = ['a', 'b'].map((host) => ({
+      type: 'dns',
+      value: `${host}.mistake-${index}.example`,
+    }));
+    return { operation: 'certificate', with: { identifiers, mistake } };
+  });
+  const keyChanges = KEY_CHANGE_DEFECTS.map((mistake) => ({
+    operation: 'invalid-key-change',
+    with: { mistake },
+  }));
+  return [...orders, ...keyChanges].map((flow, index, { length }) => {
+    const atUs = Math.floor(((index + 1) * safetySecs * SECOND) / (length + 1));
+    return { kind: 'client', atUs, client: index % clients, ...flow };
   });
 };
 

@@ -85,11 +85,29 @@ export function signedRequest(
   return web;
 }
 
+/** The parts of a key change's inner JWS that a client can get wrong. */
+export const KEY_CHANGE_DEFECTS = ['signature', 'url', 'account', 'oldKey'] as const;
+export type KeyChangeDefect = (typeof KEY_CHANGE_DEFECTS)[number];
+
 /** The payload of a key change (RFC 8555 §7.3.5): a JWS by the new key. */
-export function keyChangePayload(baseUrl: string, client: ClientState, newKey: SimKey): JsonObject {
-  const header = { alg: newKey.alg, jwk: newKey.jwk, url: `${baseUrl}/acme/key-change` };
-  const payload = { account: client.account!, oldKey: client.key.jwk };
-  return signedJws(newKey, header, JSON.stringify(payload), undefined);
+export function keyChangePayload(
+  baseUrl: string,
+  client: ClientState,
+  newKey: SimKey,
+  defect?: KeyChangeDefect,
+): JsonObject {
+  const url = `${baseUrl}/acme/${defect === 'url' ? 'elsewhere' : 'key-change'}`;
+  const payload = {
+    account: defect === 'account' ? `${baseUrl}/acme/account/nobody` : client.account!,
+    oldKey: (defect === 'oldKey' ? newKey : client.key).jwk,
+  };
+  const signer = defect === 'signature' ? client.key : newKey;
+  return signedJws(
+    signer,
+    { alg: newKey.alg, jwk: newKey.jwk, url },
+    JSON.stringify(payload),
+    undefined,
+  );
 }
 
 /** An external account binding (RFC 8555 §7.3.4): the account key, MACed with the EAB secret. */

@@ -4,6 +4,7 @@
 import { DeltaMerge } from '../../../../core/crdt/delta-merge.ts';
 import type { Draft } from '../../../../core/crdt/record.ts';
 import { signedOf } from '../../../../core/features/acme/routes.ts';
+import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -144,6 +145,19 @@ export const GUARDS: readonly Mutant[] = [
     build: onRecord((record, input) => {
       return SCHEMA.isTombstone(record) && incomingDelta(input) !== undefined ? undefined : record;
     }),
+  },
+  {
+    name: 'a key change needs no signature by the new key',
+    what: 'the inner JWS, which has no nonce, is not verified',
+    catchers: ['answers'],
+    seeds: 1,
+    options: { nodes: 1, flowsPerHour: 0, everyMistake: 1 },
+    build: onPrimitives((real) => ({
+      verify: (alg, jwk, message, signature) => {
+        const header = fromUtf8(fromBase64Url(message.split('.')[0]!)!)!;
+        return !header.includes('"nonce"') || real.verify(alg, jwk, message, signature);
+      },
+    })),
   },
   {
     name: 'a key that an account has changed to is free',
