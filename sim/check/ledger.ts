@@ -130,6 +130,7 @@ export class Ledger implements LedgerView {
       const { kind, id, fields } = record;
       if (!this.replacements.has('damaged') || !this.#world.schema.malformed(kind, id, fields))
         this.#store(volume, record);
+      else this.damagedKeys.add(keyText(record));
     }
     return volume;
   }

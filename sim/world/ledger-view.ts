@@ -37,7 +37,7 @@ export interface LedgerView {
   readonly lastCommit: readonly RowChange[];
   /** The ways in which disks have been replaced so far. */
   readonly replacements: ReadonlySet<DiskExchange>;
-  /** The rows that some disk has lost to damage. */
+  /** The rows that damage has removed from some disk, or left malformed. */
   readonly damagedKeys: ReadonlySet<string>;
   /** A machine's current disk. */
   volume(node: number): Volume;
