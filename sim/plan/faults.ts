@@ -7,8 +7,13 @@ import { type Draws, type Sequence, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
 import { type Fault, FIREWALLS, PEER_LISTS } from './plan.ts';
 
-/** Creates one fault at `atUs` for a node or the cluster. */
-type Make = (draw: Sequence, atUs: number, entity: number, options: Options) => Fault;
+/** Creates a fault, or a series of them, at `atUs` for a node or the cluster. */
+type Make = (
+  draw: Sequence,
+  atUs: number,
+  entity: number,
+  options: Options,
+) => Fault | readonly Fault[];
 
 interface Kind {
   readonly name: string;
@@ -76,7 +81,13 @@ const KINDS: readonly Kind[] = [
     make: (draw, atUs, node, options) => {
       // Most hangs should outlast the deadline.
       const forUs = lengthUs(draw, options) + draw.below(60 * SECOND);
-      return { kind: 'disk', atUs, node, fails: false, slowdown: 1, hangs: true, forUs };
+      const hang = { kind: 'disk', node, fails: false, slowdown: 1, hangs: true } as const;
+      if (draw.chance(500_000)) return { ...hang, atUs, forUs };
+      // A failing disk often responds for a moment, and then hangs again.
+      const halfUs = Math.floor(forUs / 2);
+      const startsUs = [atUs, atUs + halfUs + 1 + draw.below(SECOND)];
+      const inTime = startsUs.filter((startUs) => startUs < options.safetySecs * SECOND);
+      return inTime.map((startUs) => ({ ...hang, atUs: startUs, forUs: halfUs }));
     },
   },
   {
@@ -129,7 +140,7 @@ export function planFaults(draws: Draws, options: Options): readonly Fault[] {
     const entities = kind.each === 'node' ? options.nodes : 1;
     return Array.from({ length: entities }, (_, entity) => {
       if (kind.spares?.(entity, options)) return [];
-      return drawTimes(draws, `fault.${kind.name}`, entity, HOUR / rate, endUs).map(
+      return drawTimes(draws, `fault.${kind.name}`, entity, HOUR / rate, endUs).flatMap(
         (atUs, count) => {
           const draw = draws.sequence(stream(`fault.${kind.name}.${count}`), entity);
           return kind.make(draw, atUs, entity, options);
