@@ -110,6 +110,14 @@ test('a restore on an empty host points out a forgotten --ca-files', async () =>
   assert.match((await runCommand(['restore', '../backup'])).err, 'with --ca-files');
 });
 
+test('a restore without the vote file says that the issuance log stalls, and what to do', async () => {
+  const restore = async () => (await runCommand(['restore', '../backup', '--force'])).err;
+  enter(join(root, 'log'), { 'akamu.toml': '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"' });
+  assert.match(await restore(), /log-votes,.*stall.*log-key\.pem.*trust_anchor_id/s);
+  put({ 'data/ca/log-votes': '' });
+  assert.is(await restore(), '');
+});
+
 test('an owner is found by name, whatever its ID on the new host', () => {
   enter(join(root, 'host'), { 'etc/passwd': `pki:x:${statSync(root).uid}:1\n` });
   const system = { ...thisSystem(), root: '.' };

@@ -28,6 +28,7 @@ import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { readConfig } from '../../config/read.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { databaseLocation } from '../../node/store.ts';
+import { logRestoreWarnings } from '../issuance-log/files.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
 import {
@@ -99,7 +100,7 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
     if (before !== undefined) lines.push(`the previous database was kept as ${before}`);
     return `${lines.join('\n')}\n`;
   });
-  for (const warning of warnings) warn(context, warning);
+  for (const warning of [...warnings, ...logRestoreWarnings(config)]) warn(context, warning);
   if (!target.needsService) return;
   await installOn(system, new Map([['config', servicePaths(system).config]]), context).catch(
     (error) => {

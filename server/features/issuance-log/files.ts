@@ -1,8 +1,9 @@
 // The issuance log's files, for the commands that check a node's files or move them.
 
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import type { Config } from '../../config/config.ts';
 import type { FileCheck, FileSetting } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { callsPeers } from '../../config/node/gossip.ts';
@@ -36,6 +37,20 @@ export function logChecks({ config }: LoadedConfig): FileCheck[] {
     return [{ settings: [[path, named]], run: () => void loadCosigner(named, trustAnchorId) }];
   });
   return [{ settings, run }, ...cosigners];
+}
+
+/** For `akamu restore`. Backups omit the vote file, because an old copy could fork the log. */
+export function logRestoreWarnings(config: Config): readonly string[] {
+  if (!config.mtc.enabled) return [];
+  const key = logKeyFile(config);
+  const votes = votesFile(dirname(key));
+  if (existsSync(votes)) return [];
+  return [
+    `backups omit ${votes}, so the issuance log will stall unless it can recover from other nodes. ` +
+      'If this is the last node, put back its latest database and that file, or start a new log: ' +
+      `move ${key} away and set a new [mtc] trust_anchor_id. ` +
+      'For the steps, see "After a restore" in docs/issuance-log.md',
+  ];
 }
 
 /** The files that the log keeps in the folder of a key, without a setting that names them. */
