@@ -175,3 +175,6 @@ export function formatIssuer({ der }: Certificate): string {
 function shown(name: string | undefined): string {
   return quote((name ?? '').replaceAll('\n', ', '));
 }
+
+/** The `notAfter` of a certificate that never expires (RFC 5280 §4.1.2.5). */
+export const NO_EXPIRY_MS = Date.UTC(9999, 11, 31, 23, 59, 59);

@@ -2,6 +2,7 @@
 // Invariant: URLs are shown for copying and are never links, so the console leads to no other host.
 
 import { DAY_MS } from '../../../core/lib/time.ts';
+import { NO_EXPIRY_MS } from '../../../io/pki/x509/certificate.ts';
 import { certificateButtons, copyable, pemLink } from '../../console/controls.ts';
 import { badge, dateTime, day, mono, pluralize, relative } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
@@ -31,7 +32,7 @@ function casPage({ items }: CaList, { nowMs }: Viewer): Html {
     mono(ca.id),
     expiryBadge(ca.expiresMs, nowMs),
     ca.chain[0]?.keyType,
-    html`${day(ca.expiresMs)} ${relative(ca.expiresMs, nowMs)}`,
+    expiryDate(ca.expiresMs, nowMs),
     ca.profiles.join(', ') || 'None',
   ]);
   const columns = [
@@ -51,7 +52,7 @@ export function caExpiries({ items }: CaList, nowMs: number): Html {
   const rows = items.map((ca) => [
     linkTo(ca),
     expiryBadge(ca.expiresMs, nowMs),
-    html`${day(ca.expiresMs)} ${relative(ca.expiresMs, nowMs)}`,
+    expiryDate(ca.expiresMs, nowMs),
   ]);
   return renderTable([['Name', 'wide'], 'Status', 'Expires'], rows);
 }
@@ -119,7 +120,7 @@ ${renderDetails([
       : issuer,
   ],
   ['Valid from', dateTime(notBeforeMs)],
-  ['Expires', html`${dateTime(notAfterMs)} ${relative(notAfterMs, nowMs)}`],
+  ['Expires', expiryDate(notAfterMs, nowMs, dateTime)],
   ['Key type', keyType],
   ['Serial number', copyable(serial, 'serial number')],
   ['SHA-256 fingerprint', copyable(certificate.fingerprint, 'fingerprint')],
@@ -133,6 +134,10 @@ function endpointOf({ url, isInCertificates }: Endpoint, what: string): Html {
 
 function linkTo({ id, name }: CaDetails): Html {
   return html`<a href="${UI}/cas/${encodeURIComponent(id)}">${name}</a>`;
+}
+
+function expiryDate(ms: number, nowMs: number, format = day): Html {
+  return ms >= NO_EXPIRY_MS ? html`Never` : html`${format(ms)} ${relative(ms, nowMs)}`;
 }
 
 function expiryBadge(expiresMs: number, nowMs: number): Html {

@@ -17,7 +17,7 @@ import {
   readString,
   readUnsigned,
 } from '../../../io/pki/der-reader.ts';
-import { encodeTbs, parseCertificate } from '../../../io/pki/x509/certificate.ts';
+import { encodeTbs, NO_EXPIRY_MS, parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../io/pki/x509/extension-reader.ts';
 import {
   basicConstraintsCa,
@@ -48,7 +48,7 @@ const LAST_SERIAL: bigint = ((LOG + 1n) << 48n) - 1n;
 /** Starts before any such log existed, and has no well-defined expiry (RFC 5280 §4.1.2.5). */
 const VALIDITY = {
   notBeforeMs: Date.UTC(2025, 0, 1),
-  notAfterMs: Date.UTC(9999, 11, 31, 23, 59, 59),
+  notAfterMs: NO_EXPIRY_MS,
 } as const;
 const UNSIGNED = sequence(encodedOid(MTC_OID.unsigned));
 

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Role } from '../../../core/lib/role.ts';
+import { NO_EXPIRY_MS } from '../../../io/pki/x509/certificate.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -95,15 +96,17 @@ test('an overdue sync or a skewed clock is not healthy, as in the console', () =
   assert.not.match(text, /.{81}/);
 });
 
-test('the default CA is marked, and a retired one needs no renewal', () => {
+test('the default CA is marked, and neither a retired one nor the log needs renewal', () => {
   const ca = { name: '', isDefault: false, expiresMs: 0, isRevoked: true, isRetired: false };
   const cas = [
     { ...ca, id: 'lab', isDefault: true },
     { ...ca, id: 'old', isRetired: true },
+    { ...ca, id: 'log', isRevoked: false, expiresMs: NO_EXPIRY_MS },
   ];
   const rest = { healthy: false, ready: true, reason: null, version: null, directoryUrl: null };
   const text = statusText({ ...rest, cas, certificates: null, cluster: null }, 0);
   assert.match(text, /^CA +lab \(default\), revoked; run: .*\nCA +old, retired$/m);
+  assert.match(text, /^CA +log, never expires$/m);
 });
 
 test('orders are listed by state, and failed ones with the reason before the names', () =>

@@ -3,6 +3,7 @@
 
 import { pluralize } from '../../../core/lib/time.ts';
 import { oneWayText } from '../../../io/peer/one-way-links.ts';
+import { NO_EXPIRY_MS } from '../../../io/pki/x509/certificate.ts';
 import { AdminFailure, type AdminServer, callAdmin, callRoute } from '../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/command.ts';
 import { formatDetails } from '../../cli/search-results.ts';
@@ -159,6 +160,7 @@ function caText(ca: CaStatus, nowMs: number): string {
   if (ca.isRetired) return `${ca.id}, retired`;
   const name = ca.isDefault && ca.id !== 'default' ? `${ca.id} (default)` : ca.id;
   if (ca.isRevoked) return `${name}, revoked; run: akamu ca renew --new-key`;
+  if (ca.expiresMs >= NO_EXPIRY_MS) return `${name}, never expires`;
   return `${name}, valid until ${expiryText(ca.expiresMs, nowMs)}`;
 }
 

@@ -2,6 +2,7 @@
 // Never here: collecting the data (server/features/ca/queries.ts).
 
 import { DAY_MS, pluralize } from '../../../../core/lib/time.ts';
+import { NO_EXPIRY_MS } from '../../../../io/pki/x509/certificate.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
@@ -64,6 +65,7 @@ function revokedMark(isRevoked: boolean): string {
 
 /** Such as `2027-01-31 (in 36 days)`. */
 export function expiryText(ms: number, nowMs: number): string {
+  if (ms >= NO_EXPIRY_MS) return 'never';
   const days = Math.floor((ms - nowMs) / DAY_MS);
   const long = days < 730 ? pluralize(days, 'day') : `${Math.round(days / 365.25)} years`;
   const left = `in ${days === 0 ? 'less than a day' : long}`;
