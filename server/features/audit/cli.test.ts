@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { acmeEvent } from '../../../core/features/acme/events.ts';
+import { caEvent } from '../../../core/features/ca/events.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
@@ -100,13 +101,21 @@ test("text output and search use a reason's name, and JSON output its code", asy
   assert.equal([JSON.parse(others).event.reason, JSON.parse(others).event.why], [0, 'unspecified']);
 });
 
+test('a stored CA file reads as a sentence, and keeps its event name in JSON', async () => {
+  a.audit.report(caEvent({ kind: 'ca-file-added', id: 'web', file: 'web/kJ3', by: 'joe' }));
+  await a.audit.settled();
+  const list = ['audit', 'list', '--text', 'web/kJ3'];
+  assert.match((await akamu(a, ...list)).out, ' ca: stored file web/kJ3 for CA web by="joe"\n');
+  assert.match((await akamu(a, ...list, '--json')).out, 'ca: took over what was signed for a CA');
+});
+
 test('on a terminal, lines wrap at 80 columns with a hanging indent', async () => {
   const { out } = await akamu(a, 'audit', 'list', '--text', 'of-an-older-version');
   assert.match(out, /^.{81,}\n$/, 'programs get one line for one thing');
   const config = join(directory, `${a.port}.toml`);
   for (const [args, expected] of [
     [['list'], out],
-    [['verify'], /^[\w-]+ {2}lines 1 to \d+ are intact; final hash [\w-]{43}$/m],
+    [['verify'], /^\S+ {2}lines 1 to \d+ are intact; final hash [\w-]{43}$/m],
   ] as const) {
     const command = ['audit', ...args, '--config', config];
     const { out: seen } = await runCommand(command, { isTerminal: true });
@@ -130,12 +139,16 @@ test('verification shows progress on a terminal only', async () => {
 });
 
 test('chains are intact on every node, and in the file', async () => {
+  const { names } = JSON.parse((await akamu(a, 'cluster', 'status', '--json')).out);
+  assert.is.not(names[a.node], a.node);
   for (const [member, ...more] of [[a], [b], [a, '--file', file]] as [Member, ...string[]][]) {
     const { code, out } = await akamu(member, 'audit', 'verify', ...more);
     assert.is(code, 0, out);
+    const name = more.length === 0 ? names[a.node] : a.node;
+    assert.match(out, `${name}-clients  lines 1 to`);
     assert.match(
       out,
-      new RegExp(`^${a.node}  lines 1 to \\d+ are intact; final hash [\\w-]{43}$`, 'm'),
+      new RegExp(`^${name}  lines 1 to \\d+ are intact; final hash [\\w-]{43}$`, 'm'),
     );
   }
 });

@@ -21,9 +21,10 @@ import { withProgress } from '../../cli/progress.ts';
 import { readRouteOptions } from '../../cli/route-options.ts';
 import { findServer } from '../../cli/server-command.ts';
 import { downloadChain, fetchNodeNames, listChains, resolveNodeId } from './download.ts';
-import { writerName } from './node-names.ts';
+import { chainLabel, writerName } from './node-names.ts';
 import { AUDIT_FILTERS } from './parameters.ts';
 import type { AuditLine } from './queries.ts';
+import { CA_FILE_ADDED, sentenceParts } from './sentences.ts';
 import { verifyChains } from './verify-chain.ts';
 import { readLog, type Verdict, verifyCopy } from './verify-copy.ts';
 
@@ -77,7 +78,7 @@ export async function verifyAudit(values: OptionValues, context: Context): Promi
       verifyCopy(readLog(file), progress),
     );
     if (skipped > 0) context.stderr(`other syslog messages skipped: ${skipped}\n`);
-    return showVerdicts(verdicts, values, context);
+    return showVerdicts(verdicts, {}, values, context);
   }
   const config = await findServer(values, context);
   const { chains, headless } = await listChains(config);
@@ -87,18 +88,19 @@ export async function verifyAudit(values: OptionValues, context: Context): Promi
   const lost = headless.map((node) => {
     return { node, first: 0, last: 0, hash: '', faults: ['the last page is missing'] };
   });
-  return showVerdicts([...verdicts, ...lost], values, context);
+  return showVerdicts([...verdicts, ...lost], await fetchNodeNames(config), values, context);
 }
 
 function showVerdicts(
   verdicts: readonly Verdict[],
+  names: NodeNames,
   values: OptionValues,
   context: Context,
 ): ExitCode {
   if (values.has('json')) context.print(`${plainJson(verdicts)}\n`);
   else {
     for (const verdict of verdicts) {
-      context.print(`${wrapLine(verdictText(verdict), context.isTerminal)}\n`);
+      context.print(`${wrapLine(verdictText(verdict, names), context.isTerminal)}\n`);
     }
   }
   if (verdicts.length === 0) context.stderr('there is no audit log yet\n');
@@ -110,15 +112,16 @@ function showVerdicts(
   return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
 }
 
-function verdictText({ node, first, last, hash, faults }: Verdict): string {
+function verdictText({ node, first, last, hash, faults }: Verdict, names: NodeNames): string {
   if (node === '') {
     const [error = '', ...more] = faults;
     return `${error}${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
   }
+  const chain = printable(chainLabel(node, names));
   const range = `lines ${first} to ${last}`;
-  if (faults.length === 0) return `${printable(node)}  ${range} are intact; final hash ${hash}`;
+  if (faults.length === 0) return `${chain}  ${range} are intact; final hash ${hash}`;
   const shown = truncateList(faults, MAX_SHOWN_ERRORS).map((error) => printable(error));
-  return `${printable(node)}  ${last === 0 ? '' : `${range}: `}${shown.join('; ')}`;
+  return `${chain}  ${last === 0 ? '' : `${range}: `}${shown.join('; ')}`;
 }
 
 /** A field is one word, so that a line never wraps inside its value. */
@@ -126,8 +129,13 @@ function entryWords(
   { node, event: { at, event, ...about } }: AuditLine,
   names: NodeNames,
 ): readonly string[] {
-  const fields = Object.entries(withReasonName(about)).map(([name, value]) => {
+  const values: Record<string, unknown> = withReasonName(about);
+  const parts = event === CA_FILE_ADDED ? sentenceParts({ event, ...about }) : [];
+  const sentence = parts.map((part, index) => (index % 2 === 0 ? part : values[part])).join('');
+  const text = sentence === '' ? [event] : ['ca:', ...sentence.split(' ')];
+  const rest = Object.entries(values).filter(([name]) => !parts.includes(name));
+  const fields = rest.map(([name, value]) => {
     return `${printable(name)}=${typeof value === 'string' ? JSON.stringify(printable(value)) : value}`;
   });
-  return [printable(at), printable(writerName(node, names)), printable(event), ...fields];
+  return [...[at, writerName(node, names), ...text].map((word) => printable(word)), ...fields];
 }

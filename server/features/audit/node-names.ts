@@ -10,6 +10,12 @@ export function writerName(chain: string, names: NodeNames): string {
   return Object.entries(names).find(([id]) => chain.startsWith(id))?.[1] ?? chain.slice(0, 6);
 }
 
+/** Such as `node1-clients`. The chain of an unknown node keeps its full name. */
+export function chainLabel(chain: string, names: NodeNames): string {
+  const id = Object.keys(names).find((each) => chain.startsWith(each));
+  return id === undefined ? chain : names[id] + chain.slice(id.length);
+}
+
 export function withNodeNames(event: Event, names: NodeNames): Event {
   const known = NODE_FIELDS.filter((field) => Object.hasOwn(names, String(event[field])));
   const named = known.map((field) => [field, names[String(event[field])]]);

@@ -6,6 +6,9 @@ import type { EventType } from './parameters.ts';
 
 export type Event = { readonly event: string; readonly [field: string]: unknown };
 
+/** This name explains nothing, so `akamu audit list` also prints the sentence instead. */
+export const CA_FILE_ADDED = 'ca: took over what was signed for a CA';
+
 /** What follows the actor, by type and event name. `{field}` stands for a field's value. */
 const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: string } } = {
   certificate: {
@@ -53,7 +56,7 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
     'operator: login failed': 'failed to log in: {reason}',
   },
   ca: {
-    'ca: took over what was signed for a CA': 'imported a file for CA {id}',
+    [CA_FILE_ADDED]: 'stored file {file} for CA {id}',
     'ca: intermediate renewed': 'renewed the intermediate of CA {id}',
     'ca: chain changed': 'changed the chain of CA {id}',
     'ca: new intermediate key added': 'added a new key to CA {id}',

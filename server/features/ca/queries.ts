@@ -32,7 +32,7 @@ export interface CaSource {
   readonly authorities: Authorities;
   readonly version: string;
   readonly secret: ClusterSecret;
-  /** See `CaWatch.waitsFor`. */
+  /** See `CaWatch.waitsForNames`. */
   readonly waitsFor?: ReadonlyMap<string, readonly string[]>;
 }
 

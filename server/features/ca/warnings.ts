@@ -50,8 +50,8 @@ export function stateWarnings(ca: OpenedCa): readonly ChainWarning[] {
   return warnings;
 }
 
-export function waitingText(urls: readonly string[]): string {
-  return `the new key is waiting for ${urls.join(', ')}; copy it there, list it in next_key_files, and run akamu reload`;
+export function waitingText(nodes: readonly string[]): string {
+  return `the new key is waiting for ${nodes.join(', ')}; copy it there, list it in next_key_files, and run akamu reload`;
 }
 
 /** The revoked serial numbers that a root CRL of this CA lacks. */

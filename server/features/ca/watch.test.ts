@@ -152,7 +152,11 @@ test('a key in next_key_files is not replicated, and takes over once every node 
       () => a.node.engine.running!.node.hasFeature('ca-records'),
       () => 'no gate',
     );
-    assert.match(await a.run('renew --new-key'), `waiting for ${b.node.url}; copy it`);
+    const renewed = await a.run('renew --new-key');
+    const status = await (a.node.engine.operator() as OperatorSide).command({ kind: 'status' });
+    assert.ok(status?.ok);
+    for (const text of [renewed, await a.run('show')])
+      assert.match(text, `waiting for ${status.value.names[b.node.node]}; copy it`);
     await b.reaches((ca) => ca.history!.missing.length);
     assert.match(await b.run('show'), 'this node lacks the key');
     assert.match(await b.run('renew --new-key', 1), 'this host lacks a key');

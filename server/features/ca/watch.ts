@@ -44,6 +44,7 @@ export class CaWatch {
   readonly #watched: Watched;
   #source: CaSource;
   #waitsFor = new Map<string, readonly string[]>();
+  #namesByUrl = new Map<string, string | undefined>();
   #issuing: string;
   #warnedDay = dayOf(Date.now());
   #lastCheck: Promise<void> = Promise.resolve();
@@ -62,6 +63,12 @@ export class CaWatch {
   /** The URLs of the nodes that lack a local key, by the hash of that key. */
   get waitsFor(): ReadonlyMap<string, readonly string[]> {
     return this.#waitsFor;
+  }
+
+  /** Like `waitsFor`, with names. A peer that has never answered keeps its URL. */
+  get waitsForNames(): ReadonlyMap<string, readonly string[]> {
+    const name = (url: string): string => this.#namesByUrl.get(url) ?? url;
+    return new Map([...this.#waitsFor].map(([key, urls]) => [key, urls.map(name)]));
   }
 
   /** Starts the periodic checks. Returns a function that stops them. */
@@ -133,6 +140,12 @@ export class CaWatch {
         const result = await command({ kind: 'hold-ca-key', ca, key });
         if (result?.ok) waitsFor.set(key, result.value.waitsFor);
       }
+    }
+    const isWaiting = [...waitsFor.values()].some(({ length }) => length > 0);
+    const status = isWaiting ? await command({ kind: 'status' }) : undefined;
+    if (status?.ok) {
+      const { members, names } = status.value;
+      this.#namesByUrl = new Map(members.map(({ url, node }) => [url, names[node]]));
     }
     this.#waitsFor = waitsFor;
   }

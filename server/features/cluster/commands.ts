@@ -132,7 +132,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
         value: 'DATE',
         doc: 'Only changes since this date or time (UTC), such as 2027-01-31.',
       },
-      { name: 'node', value: 'ID', doc: 'Only changes made by this node (ID or ID prefix).' },
+      { name: 'node', value: 'ID', doc: 'Only changes made by this node (name, ID or ID prefix).' },
       { name: 'undo', doc: 'Offer to undo each change.' },
       YES,
       JSON_OPTION,

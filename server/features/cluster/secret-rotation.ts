@@ -137,8 +137,10 @@ export class SecretRotation {
         (error: unknown) => errorMessage(error),
       );
       if (reason === undefined) return undefined;
+      const status = await this.#options.driver.command({ kind: 'status' });
+      const name = (status?.ok && status.value.names[node]) || node;
       const fix = `start it, or remove it with: akamu node remove ${node}`;
-      return refusal('conflict', `cannot reach node ${node} at ${url} (${reason})`, fix);
+      return refusal('conflict', `cannot reach node ${name} at ${url} (${reason})`, fix);
     });
     return (await Promise.all(errors)).find((error) => error !== undefined);
   }

@@ -44,7 +44,7 @@ export const AUTHORITY_ROUTES = [
 
 function visibleTo({ cas }: Caller, server: ServerSide): readonly CaDetails[] {
   const { config, authorities, version, secret } = server;
-  const { waitsFor } = server.caWatch;
+  const waitsFor = server.caWatch.waitsForNames;
   return describeCas(
     { config: config(), authorities, version, secret: secret(), waitsFor },
     Date.now(),

@@ -129,7 +129,7 @@ export const CA_ROUTES = [
 function describeState(
   ca: string,
   history: KeyHistory,
-  { source, waitsFor }: CaWatch,
+  { source, waitsFor, waitsForNames }: CaWatch,
 ): Infer<typeof CA_STATE> {
   const { issuer, parents, revocation } = latestGeneration(history);
   const newestCrls = [...history.crls.values()].flatMap((crls) => newestCrl(crls) ?? []);
@@ -142,6 +142,7 @@ function describeState(
       root: keyHash(parents.at(-1) ?? issuer.certificate),
       isRevoked: revocation !== undefined,
       waitsFor: waitsFor.get(keyHash(issuer.certificate)) ?? [],
+      waitsForNames: waitsForNames.get(keyHash(issuer.certificate)) ?? [],
     },
   };
 }

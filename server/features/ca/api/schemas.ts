@@ -132,6 +132,7 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
     root: s.text(`The top of its default chain: ${KEY_HASH}.`),
     isRevoked: s.flag('Whether it was revoked.'),
     waitsFor: s.texts('For a local key: the URLs of the nodes that lack it.'),
+    waitsForNames: s.texts('The names of those nodes.'),
   }),
 });
 

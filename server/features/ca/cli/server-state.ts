@@ -47,9 +47,9 @@ export async function requireLoadedKey(target: Target, { publicKey }: Signer): P
 export async function confirmChain(
   target: Target,
   { issuer, parents }: CaFiles,
-): Promise<readonly string[]> {
+): Promise<Pick<ServerState['newest'], 'waitsFor' | 'waitsForNames'>> {
   const newest = (await stateAfter(target))?.newest;
-  if (newest === undefined) return [];
+  if (newest === undefined) return { waitsFor: [], waitsForNames: [] };
   const root = keyHash(parents.at(-1) ?? issuer.certificate);
   if (newest.certificate !== certificateId(issuer.certificate) || newest.root !== root) {
     throw new CaError(
@@ -57,7 +57,8 @@ export async function confirmChain(
         'or the server has other CA files; check akamu ca show, then run this command again',
     );
   }
-  if (!newest.isRevoked) return newest.waitsFor;
+  const { isRevoked, waitsFor, waitsForNames } = newest;
+  if (!isRevoked) return { waitsFor, waitsForNames };
   throw new CaError('the change was stored, but its chain is revoked; check akamu ca show');
 }
 

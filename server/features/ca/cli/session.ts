@@ -74,6 +74,7 @@ export interface Installed {
   readonly delayMs?: number;
   /** For a key in `next_key_files`: the URLs of the nodes that are not known to have it yet. */
   readonly waitsFor?: readonly string[];
+  readonly waitsForNames?: readonly string[];
   /** The file that it was written to, if it was not published. */
   readonly file?: string;
 }
@@ -203,10 +204,10 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
     if (isLocal) await requireLoadedKey(session, proposal.key);
     else if (hasNewKey) announceReplication(session);
     await publish(session, filesToPublish(proposal, state, delayMs));
-    const waitsFor = await confirmChain(session, next);
+    const lacking = await confirmChain(session, next);
     // A new key takes over from a revoked one at once.
     const waitMs = latestGeneration(history).revocation ? 0 : delayMs;
-    return { ...installed, ...(hasNewKey && { delayMs: waitMs }), ...(isLocal && { waitsFor }) };
+    return { ...installed, ...(hasNewKey && { delayMs: waitMs }), ...(isLocal && lacking) };
   }
   if (later !== undefined && (hasNewKey || history.successors.length > 0)) {
     throw new CaError('--output only works for the key in key_file; omit it');
@@ -286,6 +287,7 @@ export function installedText({
   hasNewKey,
   delayMs,
   waitsFor = [],
+  waitsForNames = waitsFor,
   file,
 }: Installed): string {
   const what = `${hasNewKey ? 'a new key and ' : ''}a new intermediate certificate`;
@@ -296,7 +298,11 @@ export function installedText({
       : `saved to ${file}: use it as cert_file on every node, then start them`;
   const summary = `CA ${ca} has ${what}, valid until ${formatDate(notAfterMs)}`;
   if (waitsFor.length === 0) return paragraphs(summary, next);
-  return paragraphs(summary, waitingText(waitsFor), 'akamu ca show lists the nodes that remain');
+  return paragraphs(
+    summary,
+    waitingText(waitsForNames),
+    'akamu ca show lists the nodes that remain',
+  );
 }
 
 /** A new key has its own CRL, which must be served somewhere. */

@@ -1,6 +1,7 @@
 // `akamu cluster changes`: lists the changes of authority, and offers to undo each.
 // Invariant: it succeeds only if the server no longer lists any change that was chosen.
 
+import type { NodeNames } from '../../../../core/gossip/contract.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printable, quote } from '../../../../io/printable.ts';
 import type { Page } from '../../../api/find.ts';
@@ -8,6 +9,7 @@ import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-cl
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { columns, wrapLine } from '../../../cli/layout.ts';
 import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
+import { writerName } from '../../audit/node-names.ts';
 import type { Change, ClusterStatus } from '../schemas.ts';
 
 interface Remedy {
@@ -19,7 +21,6 @@ interface Remedy {
 
 type Filters = Record<'since' | 'node', string | undefined>;
 
-const NODE_CHARACTERS = 8;
 const DISABLE: Remedy = {
   action: 'disable the operator',
   run: (server, operator) =>
@@ -67,14 +68,21 @@ const REMEDIES: Record<Change['type'], Remedy> = {
 };
 
 export async function reviewChanges(values: OptionValues, context: Context): Promise<void> {
-  const filters = { since: textOption(values, 'since'), node: textOption(values, 'node') };
-  const isFiltered = Boolean(filters.since || filters.node);
+  const [since, node] = [textOption(values, 'since'), textOption(values, 'node')];
+  const isFiltered = Boolean(since || node);
   if (values.has('undo')) checkUndoOptions(values, context, isFiltered);
   const server = await findServer(values, context);
-  const items = await fetchChanges(server, filters);
   const cluster = await fetchCluster(server);
+  const names = cluster?.names ?? {};
+  const filters = { since, node: node && resolveName(node, names) };
+  if (filters.node !== node && values.has('undo') && values.has('yes')) {
+    throw new AdminFailure(
+      'nodes choose their own names, so --undo --yes needs an ID; to see the IDs, run: akamu cluster status --json',
+    );
+  }
+  const items = await fetchChanges(server, filters);
   if (filters.node && cluster) checkNode(filters.node, cluster, items);
-  show(values, context, { items }, () => formatChanges(items, context.isTerminal));
+  show(values, context, { items }, () => formatChanges(items, names, context.isTerminal));
   if (isFiltered)
     warn(context, 'a stolen node can forge times and origins; also review the full list');
   if (!values.has('undo')) return;
@@ -102,13 +110,27 @@ function checkUndoOptions(values: OptionValues, { prompt }: Context, isFiltered:
   }
 }
 
-/** An empty list would suggest that the node did no harm. A thief can choose a name, but no ID. */
+/**
+ * Turns a name into an ID, and leaves anything else as it is. A thief can choose a name, and a
+ * successor often has that of a removed node, so a name must fit one node only.
+ */
+export function resolveName(given: string, names: NodeNames): string {
+  const ids = Object.keys(names);
+  const named = ids.filter((id) => `${names[id]}/`.startsWith(`${given}/`));
+  if (named.length === 0 || ids.includes(given)) return given;
+  const matches = ids.filter((id) => named.includes(id) || id.startsWith(given));
+  if (matches.length === 1) return matches[0]!;
+  const list = matches.map((id) => `\n  ${printable(`${id}  ${names[id]}`)}`).join('');
+  throw new AdminFailure(`${quote(given)} matches several nodes; pass one of these IDs:${list}`);
+}
+
+/** An empty list would suggest that the node did no harm. */
 function checkNode(prefix: string, cluster: ClusterStatus, changes: readonly Change[]): void {
   const ids = [cluster, ...cluster.members, ...changes].map(({ node }) => node);
   ids.push(...cluster.removed, ...Object.keys(cluster.replaced ?? {}));
   if (ids.some((id) => id?.startsWith(prefix))) return;
   throw new AdminFailure(
-    `no node ID starts with ${quote(prefix)}; to see the IDs, run: akamu cluster status --json`,
+    `no node has the name or ID ${quote(prefix)}; list the nodes with: akamu cluster status --json`,
   );
 }
 
@@ -176,11 +198,12 @@ function withdrawal(type: 'key' | 'chain' | 'file'): Remedy {
   };
 }
 
-function formatChanges(items: readonly Change[], isTerminal: boolean): string {
+function formatChanges(items: readonly Change[], names: NodeNames, isTerminal: boolean): string {
   if (items.length === 0) return 'no changes found\n';
-  const rows = items.map(({ atMs, node, type, summary }) => {
+  const rows = items.map(({ atMs, node, type, id, summary }) => {
     const time = atMs === null ? '-' : new Date(atMs).toISOString();
-    return [time, node?.slice(0, NODE_CHARACTERS) ?? '-', type, summary];
+    const text = type === 'node' ? summary.replace(id, () => printable(names[id] ?? id)) : summary;
+    return [time, node === null ? '-' : printable(writerName(node, names)), type, text];
   });
   return columns([['TIME', 'BY NODE', 'TYPE', 'CHANGE'], ...rows])
     .map((line) => `${wrapLine(line, isTerminal)}\n`)

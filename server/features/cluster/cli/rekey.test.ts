@@ -184,7 +184,7 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   assert.match((await attempt(a, ...undo, '--yes')).err, 'add --since or --node');
   const byName = await attempt(a, ...undo, '--node', 'stolen', '--yes');
   assert.is(byName.code, 1);
-  assert.match(byName.err, 'no node ID starts with "stolen"');
+  assert.match(byName.err, /needs an ID|no node has the name/);
   const questions: string[] = [];
   const declined = await runCommand([...undo, '-c', a.configFile], {
     isTerminal: true,

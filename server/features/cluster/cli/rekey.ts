@@ -2,6 +2,7 @@
 // Invariant: it succeeds only if the members are those that were shown, and all have confirmed.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeNames } from '../../../../core/gossip/contract.ts';
 import { printable } from '../../../../io/printable.ts';
 import {
   AdminFailure,
@@ -11,6 +12,7 @@ import {
 } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { confirm, findServer, show } from '../../../cli/server-command.ts';
+import { fetchNodeNames } from '../../audit/download.ts';
 import { exposedKeysText, fetchCas } from '../../ca/cli/exposed-keys.ts';
 import type { SecretStatus } from '../schemas.ts';
 
@@ -29,14 +31,15 @@ export async function rekeyCluster(values: OptionValues, context: Context): Prom
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', '/admin/gossip/secret');
   const { members } = await statusOf(server);
+  const names = await fetchNodeNames(server);
   if (members.length > 0) {
-    context.stderr(`these nodes will get the new secret:\n${listOf(members)}`);
+    context.stderr(`these nodes will get the new secret:\n${listOf(members, names)}`);
   }
   if (!(await confirm(values, context, QUESTION, 'the secret was not rotated')))
     return EXIT.failure;
   const nodes = members.map(({ node }) => node);
   const started = await callRoute(server, 'POST /admin/gossip/secret', { nodes }, 'members');
-  show(values, context, await confirmed(server, started), ({ generation, fingerprint }) => {
+  show(values, context, await confirmed(server, started, names), ({ generation, fingerprint }) => {
     return `rotated the cluster secret (generation ${generation}, ${fingerprint})\n`;
   });
   context.stderr(NEXT);
@@ -44,7 +47,11 @@ export async function rekeyCluster(values: OptionValues, context: Context): Prom
   return EXIT.ok;
 }
 
-async function confirmed(server: AdminServer, started: SecretStatus): Promise<SecretStatus> {
+async function confirmed(
+  server: AdminServer,
+  started: SecretStatus,
+  names: NodeNames,
+): Promise<SecretStatus> {
   const having = (share: Members[number]['share']): Members => {
     return status.members.filter((member) => member.share === share);
   };
@@ -55,13 +62,13 @@ async function confirmed(server: AdminServer, started: SecretStatus): Promise<Se
   }
   if (having('none').length > 0) {
     throw new AdminFailure(
-      `the secret was rotated, but these nodes joined in the meantime:\n${listOf(having('none'))}` +
+      `the secret was rotated, but these nodes joined in the meantime:\n${listOf(having('none'), names)}` +
         'remove them with akamu node remove --force, then run this command again',
     );
   }
   if (having('pending').length === 0) return status;
   throw new AdminFailure(
-    `the secret was rotated, but these nodes have not confirmed it:\n${listOf(having('pending'))}` +
+    `the secret was rotated, but these nodes have not confirmed it:\n${listOf(having('pending'), names)}` +
       'they may still admit the old secret; check their logs, then run this command again',
   );
 }
@@ -70,6 +77,8 @@ async function statusOf(server: AdminServer): Promise<SecretStatus> {
   return callRoute(server, 'GET /admin/gossip/secret', {}, 'members');
 }
 
-function listOf(members: Members): string {
-  return members.map(({ node, url }) => `  ${printable(node)}  ${printable(url)}\n`).join('');
+function listOf(members: Members, names: NodeNames): string {
+  return members
+    .map(({ node, url }) => `  ${printable(names[node] ?? node)}  ${printable(url)}\n`)
+    .join('');
 }
