@@ -21,6 +21,8 @@ import { serialOfRenewal } from '../serial-number.ts';
 
 /** How long a node avoids a signer that has failed. */
 const SIGNER_BACKOFF_MS = 16_000;
+/** How long a node waits for the answer to a forwarded request. */
+const FORWARD_TIMEOUT_MS = 5000;
 /** Another node may have shown a later status of these objects. */
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
@@ -33,6 +35,7 @@ interface Open {
   readonly silent: Set<string>;
   /** A call failed while it was waiting. */
   sawFailure?: boolean;
+  isForwarded?: boolean;
   isLost?: boolean;
   isUnconfirmed?: boolean;
 }
@@ -77,6 +80,9 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   for (const effect of effects) {
     if (effect.kind === 'persist') at.model.apply(effect.records, effect.forget);
     if (effect.kind === 'members') at.peers = effect.members.map((member) => member.node);
+    const relayed =
+      effect.kind === 'call' && effect.method === 'relay' && at.open.get(effect.request);
+    if (relayed) relayed.isForwarded = true;
     if (effect.kind !== 'release' && effect.kind !== 'respond') continue;
     const open = at.open.get(effect.request);
     if (open === undefined) continue;
@@ -146,7 +152,9 @@ function findReason(
   // history.ts checks that the node was right to stop waiting.
   if (open.isUnconfirmed && DURABILITIES[durability] === 'strict') return 'no-second-disk';
   if (open.isUnconfirmed) return undefined;
-  if (open.isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
+  // On a fast clock, the core gives up before the transport does.
+  const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
+  if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
   if (open.input.kind === 'request' && route === 'star-certificate') {
     const [id] = metadataOf(open.input.web).ids;
     const renewals = [...world.nodes[node]!.disk.records()].filter(
