@@ -165,8 +165,8 @@ export class Peers {
   startBarrier(monoMs: number, out: Effects): void {
     if (!this.barrier.mayBegin(monoMs)) return;
     const rounds = this.#rounds;
-    const reachable = this.#membership.peers.filter((peer) => rounds.isReachable(peer));
-    const away = rounds.peers.filter((peer) => !rounds.isReachable(peer));
+    const reachable = this.#membership.peers.filter((peer) => rounds.mayAnswer(peer, monoMs));
+    const away = rounds.peers.filter((peer) => !rounds.mayAnswer(peer, monoMs));
     const areLongGone = away.every((peer) => rounds.goneMs(peer, monoMs) >= LIMITS.recentlyGoneMs);
     const coverage = away.length === 0 ? 'all' : areLongGone ? 'just gone' : 'reachable';
     const called = reachable.filter((peer) => rounds.beginRequest(peer, monoMs));

@@ -42,6 +42,8 @@ interface Peer {
   readonly lastContactMonoMs: number | undefined;
   /** When its current run of failures began. */
   readonly goneMonoMs: number | undefined;
+  /** It called us between our last two requests, and both failed. */
+  readonly isOneWay?: boolean;
 }
 
 const FRESH: Peer = {
@@ -181,6 +183,12 @@ export class Rounds {
     return !isRefused && lastContactMonoMs! > goneMonoMs + LIMITS.directSyncMs;
   }
 
+  /** Whether to wait for a peer. On a lasting one-way link, its calls do not mean that it is back. */
+  mayAnswer(name: string, monoMs: number): boolean {
+    if (!this.isReachable(name)) return false;
+    return !this.#peers.get(name)!.isOneWay || this.goneMs(name, monoMs) < LIMITS.recentlyGoneMs;
+  }
+
   /** How long an unreachable peer has been failing. */
   goneMs(name: string, monoMs: number): number {
     return monoMs - this.#peers.get(name)!.goneMonoMs!;
@@ -258,7 +266,8 @@ export class Rounds {
     const pauseMs = Math.min(firstMs * 2 ** (failures - 1), LIMITS.backOffIntervals * intervalMs);
     const againMonoMs = monoMs + pauseMs - this.#draw(Math.ceil(pauseMs / 4));
     const { seen, lastContactMonoMs, goneMonoMs = monoMs } = peer;
-    const known = { seen, lastContactMonoMs, goneMonoMs };
+    const isOneWay = failures === 1 && (lastContactMonoMs ?? goneMonoMs) > goneMonoMs;
+    const known = { seen, lastContactMonoMs, goneMonoMs, isOneWay };
     this.#peers.set(name, { ...FRESH, failures, isRefused, againMonoMs, ...known });
   }
 

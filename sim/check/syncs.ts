@@ -4,6 +4,7 @@
 // arose, and it leaves no records to fetch. An earlier one may predate the write that a client saw.
 
 import { isJsonObject } from '../../core/lib/json.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import type { Observed } from './checker.ts';
 
 /** Marks a response that carries no delta, because one side lacked a base vector. */
@@ -21,6 +22,8 @@ export class Link {
   respondedMonoMs = -Infinity;
   /** The responses since a call last failed or had to be reversed; infinite if none has. */
   streak = Infinity;
+  /** Since its last response: a sync has failed, then the peer has called, then another has failed. */
+  direction: 'both' | 'failed' | 'called' | 'one-way' = 'both';
 
   constructor(peer: string, now: number) {
     this.peer = peer;
@@ -36,6 +39,8 @@ export class Link {
   fail(): void {
     this.reachableSince = Infinity;
     this.streak = 0;
+    if (this.direction === 'both') this.direction = 'failed';
+    if (this.direction === 'called') this.direction = 'one-way';
   }
 }
 
@@ -52,6 +57,10 @@ export class Syncs {
   see(step: Observed<'step'>): void {
     this.now++;
     this.#receive(step);
+    for (const link of this.links) {
+      const isLong = step.now.monoMs - link.respondedMonoMs >= LIMITS.recentlyGoneMs;
+      if (link.direction === 'one-way' && isLong) link.reachableSince = Infinity;
+    }
     for (const effect of step.effects) {
       if (effect.kind === 'members') {
         const members = effect.members.filter(({ node }) => !effect.farewells.includes(node));
@@ -69,8 +78,11 @@ export class Syncs {
     const missed =
       'why' in input && 'peer' in input && input.why !== 'yours' && this.to(input.peer);
     if (missed) missed.streak = 0;
+    const link = this.to(
+      input.kind === 'request' ? input.via?.from : 'from' in input && input.from,
+    );
+    if (link?.direction === 'failed') link.direction = 'called';
     if (input.kind !== 'sync-request' && input.kind !== 'sync-response') return;
-    const link = this.to(input.from);
     if (link === undefined) return;
     link.reachableSince = Math.min(link.reachableSince, this.now);
     if (input.kind === 'sync-request') return;
@@ -79,6 +91,7 @@ export class Syncs {
       if (!effects.some((one) => one.kind === 'send-sync' && one.peer === link.peer)) link.fail();
       return;
     }
+    link.direction = 'both';
     link.respondedMonoMs = now.monoMs;
     // During a key scan, a delta with all the records still has a cursor.
     const { page } = input;

@@ -57,6 +57,10 @@ function errorIn(
     for (const [id, record] of known) {
       const hasShare = shares.some((share) => share.id.startsWith(shareId(id, '')));
       if (hasShare !== (NODE.read(record, 'status') === 'removed')) continue;
+      // Beyond this limit a node forgets replaced IDs, which then need the new secret to return.
+      const former = [...known.keys()].filter((each) => world.ledger.wasDisplaced(each));
+      const isForgotten = former.includes(id) && former.length > world.options.removedMembers;
+      if (world.excused('displaced-member', !hasShare && isForgotten)) continue;
       return hasShare
         ? `gives a share to ${id}, which was removed`
         : `neither removes ${id} nor gives it a share`;
