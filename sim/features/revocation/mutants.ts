@@ -31,7 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'revocation lists lack the newest revocation',
     what: 'a list is built without the last serial number',
-    catchers: ['crl'],
+    catchers: ['crl-entries', 'crl'],
     seeds: 2,
     build: (base) => ({
       ...base,

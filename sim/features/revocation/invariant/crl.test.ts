@@ -2,10 +2,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { WebRequest } from '../../../../core/lib/web.ts';
-import { History, response, status } from '../../../testing/history.ts';
+import { History, response, stamp, status } from '../../../testing/history.ts';
 import { noteRequest } from '../../acme/client/exchange-metadata.ts';
 import { plainRequest } from '../../acme/client/request.ts';
 import { crl } from './crl.ts';
+import { crlEntries } from './crl-entries.ts';
 
 const order = (number: number) => {
   return {
@@ -55,11 +56,12 @@ test('RFC 5280 §5.2.3: two nodes that use the same number for different CRLs ar
 });
 
 test('a CRL that lacks a revocation that was durable when it was requested is caught', () => {
-  const history = new History(crl());
-  history.commit(0, [REVOKED]);
+  const history = new History(crlEntries());
+  const made = { at: stamp(1), value: { ca: 'c', notAfterMs: 1 } };
+  history.commit(0, [{ ...REVOKED, fields: { ...REVOKED.fields, made } }]);
   history.visible(0, order(5));
   history.step(0, { kind: 'crl-built', ca: 'c', number: 5, der: list() });
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /omits aa from CRL 5/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /CRL 5 omits aa/);
 });
 
 test('a CRL that lacks a revocation already confirmed to its reader is caught', () => {

@@ -1,17 +1,15 @@
-// Checks CRLs (RFC 5280 §5). CRL numbers increase per disk and CA, and no two nodes share one. A
-// CRL lists every revocation that was durable when it was requested. An acknowledged revocation is
-// in every later CRL from the node that wrote it (for a forwarded request, the target node).
+// Checks CRLs (RFC 5280 §5). CRL numbers increase per disk and CA, and no two nodes share one. An
+// acknowledged revocation is in every later CRL from the node that wrote it (for a forwarded request,
+// the target node). crl-entries.ts compares each CRL with the disk.
 // Detects: CRLs built too early, repeated numbers, stale CRLs. Misses: real DER CRLs, and the CRL
 // of the log's CA.
 
-import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
 import { type Checker, type Finding, type Observed, on, perDisk } from '../../../check/checker.ts';
 import { nodeFinding, nodeHistory, recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
-import { storedBy } from '../../../check/writes.ts';
-import type { DiskView } from '../../../world/observation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
 import type { ListOrder } from '../../acme/crypto.ts';
@@ -21,10 +19,6 @@ import { isLongExpired, readCrl } from './crl-entries.ts';
 interface AtNode {
   /** The highest CRL number requested, by CA. */
   readonly numbers: Map<string, number>;
-  /** Serials revoked on its disk, in the order they became durable. */
-  readonly revoked: Set<string>;
-  /** By CA and CRL number: how many of `revoked` that CRL must list. */
-  readonly ordered: Map<string, number>;
   /** Serials whose revocation it acknowledged, in order. */
   readonly acknowledged: Set<string>;
   /** Set when a signature fails: the CAs that have had a CRL signed since. */
@@ -42,7 +36,9 @@ type Awaited = { readonly acknowledged: Set<string> } & (
 );
 
 export function crl(): Checker {
-  const stateOn = perDisk(initialState);
+  const stateOn = perDisk(
+    (): AtNode => ({ numbers: new Map(), acknowledged: new Set(), failures: 0 }),
+  );
   const awaited = new Map<number, Awaited>();
   /** The node that built each CRL, by CA, number and tag. */
   const creators = new Map<string, number>();
@@ -53,10 +49,6 @@ export function crl(): Checker {
     ...on({
       start: ({ node }) => {
         revoking[node] = new Map();
-      },
-      durable: (seen, world) => {
-        for (const { id } of storedBy(seen).filter(isRevoked))
-          stateOn(seen.node, world).revoked.add(id);
       },
       visible: (seen, world) => {
         const at = stateOn(seen.node, world);
@@ -72,27 +64,11 @@ export function crl(): Checker {
         if (input.kind === 'command' && input.command.kind === 'revoke')
           revoking[node]!.set(input.request, input.command.serial);
         followSigner(stateOn(seen.node, world), seen);
-        return isBuilt(stateOn(seen.node, world), seen, world);
       },
       call: (seen, world) => onRequest(stateOn(seen.node, world), awaited, seen),
       reply: (seen, world) => onResponse((node) => stateOn(node, world), awaited, seen, world),
     }),
   };
-}
-
-function initialState(disk: DiskView): AtNode {
-  return {
-    numbers: new Map(),
-    revoked: new Set([...disk.records()].filter(isRevoked).map(({ id }) => id)),
-    ordered: new Map(),
-    acknowledged: new Set(),
-    failures: 0,
-  };
-}
-
-function isRevoked(record: Parameters<typeof storedStatus>[0]): boolean {
-  const isOnList = record.kind === 'certificate' && !isLogged(record.id);
-  return isOnList && storedStatus(record, 'status') === 'revoked';
 }
 
 /** Certificates issued from the log have their own CRL, which simulated clients never fetch. */
@@ -101,7 +77,7 @@ function isLogged(serial: string): boolean {
 }
 
 function orders(
-  { numbers, revoked, ordered }: AtNode,
+  { numbers }: AtNode,
   creators: Map<string, number>,
   { node, effect }: Observed<'visible'>,
   world: WorldView,
@@ -111,7 +87,6 @@ function orders(
   const { ca, number } = effect;
   const before = numbers.get(ca) ?? 0;
   numbers.set(ca, number);
-  ordered.set(`${ca} ${number}`, revoked.size);
   const key = `${ca} ${number} ${effect.tag}`;
   const creator = creators.get(key);
   creators.set(key, node);
@@ -132,20 +107,6 @@ function followSigner(node: AtNode, { input }: Observed<'step'>): void {
   } else if (input.kind === 'crl-built' && node.recovered !== undefined) {
     node.recovered = new Set([...node.recovered, input.ca]);
   }
-}
-
-function isBuilt(
-  { revoked, ordered }: AtNode,
-  { node, input }: Observed<'step'>,
-  world: WorldView,
-): Finding | undefined {
-  if (input.kind !== 'crl-built') return undefined;
-  const key = `${input.ca} ${input.number}`;
-  const count = ordered.get(key);
-  ordered.delete(key);
-  const listed = readCrl(input.der);
-  if (count === undefined || listed === undefined) return undefined;
-  return missing(revoked, count, listed, node, `CRL ${input.number}`, world);
 }
 
 function onRequest(
@@ -185,7 +146,7 @@ function onResponse(
   const { acknowledged, failures } = at(node);
   // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
   if (waits.acknowledged !== acknowledged) return undefined;
-  const finding = missing(acknowledged, waits.count, listed, node, 'the CRL that it serves', world);
+  const finding = missing(acknowledged, waits.count, listed, node, world);
   const lacksSigner = failures > waits.failures || waits.recovered?.has(listed.ca) === false;
   return finding && world.excused('stale-crl', lacksSigner) ? undefined : finding;
 }
@@ -196,7 +157,6 @@ function missing(
   count: number,
   { ca, revoked, thisUpdateMs }: ListOrder,
   node: number,
-  what: string,
   world: WorldView,
 ): Finding | undefined {
   const listed = new Set(revoked.map(({ serial }) => serial));
@@ -207,7 +167,7 @@ function missing(
     const stored = world.nodes[node]!.disk.get('certificate', serial);
     const issuer = (stored && registerMember(stored, 'made', 'ca')) ?? ca;
     if (issuer !== ca || isLongExpired(stored, thisUpdateMs)) continue;
-    const end = `omits ${serial} from ${what}, although it was revoked before`;
+    const end = `omits ${serial} from the CRL that it serves, although it was revoked before`;
     return recordFinding(world, 'a list holds every revocation before it', node, serial, end);
   }
   return undefined;
