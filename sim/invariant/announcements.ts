@@ -16,7 +16,8 @@ export function announcements(): Checker {
     ...on({}),
     unsettled: (world) => {
       const { cluster, options } = world;
-      if (options.nodes === 1) return undefined;
+      // Earlier releases neither read announcements nor correct them.
+      if (options.nodes === 1 || cluster.every(({ release }) => release)) return undefined;
       world.judged();
       for (const node of cluster) {
         const misled = cluster.find((other) => !isKnownTo(other, node));

@@ -217,7 +217,9 @@ function replacing(
   nowMs: number,
 ): readonly StatusText[] {
   if (!isPeriod(payload?.['notAfter'], nowMs)) return ['400 malformed'];
-  if (!isRenewable(payload?.['auto-renewal'], nowMs)) return ['400 malformed'];
+  const { validityMs } =
+    model.policy.profiles?.get(String(payload?.['profile']))?.terms ?? POLICY.cas[0];
+  if (!isRenewable(payload?.['auto-renewal'], validityMs, nowMs)) return ['400 malformed'];
   const replaces = payload?.['replaces'];
   if (replaces === undefined) return ['201'];
   const record = renewed(model, String(replaces));

@@ -14,15 +14,18 @@ import { POLICY } from '../policy.ts';
 import { readSerial } from '../serial-number.ts';
 import type { ModelStore, StatusText } from './types.ts';
 
-/** §3.1.1, §3.2: checks auto-renewal terms against the node's clock and the CA's max validity. */
-export function isRenewable(requested: Json | undefined, nowMs: number): boolean {
+/** §3.1.1, §3.2: checks auto-renewal terms against the node's clock and the maximum validity. */
+export function isRenewable(
+  requested: Json | undefined,
+  validityMs: number,
+  nowMs: number,
+): boolean {
   if (requested === undefined) return true;
   const { lifetime, ...times } = requested as JsonObject;
   const lifetimeMs = Number(lifetime) * 1000;
   const startMs = parseTime(String(times['start-date'])) ?? nowMs;
   const endMs = parseTime(String(times['end-date']));
   const { minLifetimeMs, maxDurationMs } = POLICY.autoRenewal!;
-  const { validityMs } = POLICY.cas[0];
   // §3.3: the next certificate must be available halfway through the lifetime.
   const isLong = lifetimeMs * 1.5 > validityMs;
   if (endMs === undefined || lifetimeMs < minLifetimeMs || isLong) return false;
