@@ -20,15 +20,8 @@ export function hungDisk(): Checker {
     watches: ['start', 'fault', 'sent'],
     observe: (seen, world) => {
       if (seen.kind === 'start') sinceUs.delete(seen.node);
-      for (const {
-        index,
-        diskHangs,
-        isUp,
-        slowdown,
-        isPaused,
-        isReady,
-        isStalled,
-      } of world.nodes) {
+      for (const node of world.nodes) {
+        const { index, diskHangs, isUp, slowdown, isPaused, isReady, isStalled } = node;
         // A fault is observed before it takes effect.
         const hangs = diskHangs || index === nodeThatBeginsToHang(seen);
         if (!isStalled || hangs || isPaused || slowdown !== 1) recoveredUs.delete(index);
@@ -39,7 +32,7 @@ export function hungDisk(): Checker {
           return nodeFinding(world, RECOVERY, index, what);
         }
         if (!hangs || !isUp || isPaused) sinceUs.delete(index);
-        else if (!sinceUs.has(index)) sinceUs.set(index, seen.atUs);
+        else if (!diskHangs || !sinceUs.has(index)) sinceUs.set(index, seen.atUs);
         else if (seen.atUs - sinceUs.get(index)! > LIMIT_SECS * SECOND) {
           world.judged();
           if (!isReady) continue;
