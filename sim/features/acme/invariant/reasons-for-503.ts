@@ -189,7 +189,7 @@ function dependsOnPeers({ model }: AtNode, { input }: Open, wallMs: number): boo
 function standsInForCreator({ reversed, model }: AtNode, { input }: Open, id: string): boolean {
   if (input.kind !== 'request') return false;
   const { route, ids } = metadataOf(input.web);
-  if (!STATEFUL.has(route)) return false;
+  if (!STATEFUL.has(route) && route !== 'star-certificate') return false;
   const isCreator = (node: string): boolean => ids[0]!.startsWith(nodeTag(node));
   if (input.via !== undefined) return !isCreator(id);
   const isHeld = model.get('order', ids[0]!) ?? model.get('authorization', ids[0]!);
