@@ -57,7 +57,7 @@ export class Admission {
   }
 
   /**
-   * Whether this node's handshake is answered under an earlier cluster secret. That admits nobody,
+   * Whether this node's handshake is answered under an earlier cluster secret. It admits no node,
    * but it is how a node that was removed before a rotation gets its removal notice.
    */
   acceptsEarlierSecret(node: string): boolean {

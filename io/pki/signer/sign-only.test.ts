@@ -86,7 +86,7 @@ function suite(): void {
   test('serial numbers stay the same on another node, and after a rekey', async () => {
     const { secret, serials } = await start();
     secret.save(secret.current.rotate(randomBytes(32)));
-    // Another spelling opens the key anew, as another process would.
+    // Another spelling reopens the key, as another process would.
     configure(token.signOnlyUri('issuing;id=%01'));
     assert.equal((await start()).serials, serials);
     rmSync(SECRET);

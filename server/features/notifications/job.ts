@@ -38,7 +38,7 @@ const OVERDUE_EVERY_MS = 5 * MINUTE_MS;
 const MAX_PAUSE_MS = 60 * MINUTE_MS;
 /** A receiver that is back must be sent a problem again before it considers it resolved. */
 const MAX_REPEAT_PAUSE_MS = 4 * MINUTE_MS;
-/** A wrong Retry-After must not silence a channel for good. */
+/** A wrong Retry-After must not silence a channel indefinitely. */
 const MAX_RETRY_AFTER_MS = 24 * 60 * MINUTE_MS;
 
 interface BackOff {
