@@ -1,5 +1,5 @@
 // The gossip state machine: membership, rounds and anti-entropy sessions, behind one `step`. It
-// knows records only through a schema and a validator. docs/replication.md explains the protocol.
+// knows records only through a schema and a validator. docs/internals/replication.md explains the protocol.
 //
 // Each peer is in one of these states (rounds.ts):
 //

@@ -9,7 +9,9 @@ import { readConfig } from '../testing/config.ts';
 import { parseCommandLine } from './command-line.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
-const DOCS = readdirSync(new URL('docs', ROOT)).filter((name) => name.endsWith('.md'));
+const DOCS = readdirSync(new URL('docs', ROOT), { recursive: true, encoding: 'utf8' }).filter(
+  (name) => name.endsWith('.md'),
+);
 const PAGES = ['README.md', ...DOCS.map((name) => `docs/${name}`)];
 const TEXTS = PAGES.map((page) => [page, readFileSync(new URL(page, ROOT), 'utf8')] as const);
 /** Values for the placeholders that readers fill in. */

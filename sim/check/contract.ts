@@ -1,4 +1,4 @@
-// The rules of "What a client can rely on" in docs/replication.md, as violations name them.
+// The rules of "What a client can rely on" in docs/internals/replication.md, as violations name them.
 
 export const CONTRACT = {
   oneNode: 'a node never answers from less than it had stored',

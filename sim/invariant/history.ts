@@ -1,4 +1,4 @@
-// Checks the history of requests and answers against the contract in docs/replication.md. It pairs
+// Checks the history of requests and answers against the contract in docs/internals/replication.md. It pairs
 // each answer with its request, however long that waited, and checks that another machine has stored
 // what the answer acknowledges. durability.ts then sees to it that the write reaches every node.
 // The workload says what an answer acknowledges, and adds the rules for what it reads.

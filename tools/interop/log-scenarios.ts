@@ -108,7 +108,7 @@ async function untilLogged(
   }
 }
 
-/** As docs/issuance-log.md says: nothing but the hash of the TBSCertificate, in an extension. */
+/** As docs/extras/issuance-log.md says: nothing but the hash of the TBSCertificate, in an extension. */
 function ordinaryEntry(der: Buffer): Buffer {
   const [tbs] = parts(only(der));
   const extension = Buffer.concat([Buffer.of(0xff, 0x00, 0, 32), sha256(tbs!.encoded)]);

@@ -10,7 +10,7 @@ import { ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 const PAGES: readonly string[] = [
   'README.md',
   'scenarios/README.md',
-  ...readdirSync(join(ROOT, 'docs'))
+  ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
 ];
@@ -50,13 +50,15 @@ test('log lines on the troubleshooting page exist in the code', () => {
 });
 
 test('files mentioned in the contributor docs exist', () => {
-  const lost = ['docs/architecture.md', 'docs/replication.md', 'docs/hacking.md'].flatMap(
-    (page) => {
-      const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/`([\w./-]+\.ts)[`,]/g);
-      const found = [...named].map((match) => match[1]!);
-      return found.filter((file) => !isSource(file)).map((file) => `${page}: ${file}`);
-    },
-  );
+  const lost = [
+    'docs/internals/architecture.md',
+    'docs/internals/replication.md',
+    'docs/internals/hacking.md',
+  ].flatMap((page) => {
+    const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/`([\w./-]+\.ts)[`,]/g);
+    const found = [...named].map((match) => match[1]!);
+    return found.filter((file) => !isSource(file)).map((file) => `${page}: ${file}`);
+  });
   assert.equal(lost, []);
 });
 
@@ -73,7 +75,7 @@ test('the contributor docs justify every dependency', () => {
   const { dependencies, optionalDependencies, devDependencies } = JSON.parse(
     readFileSync(join(ROOT, 'package.json'), 'utf8'),
   );
-  const page = readFileSync(join(ROOT, 'docs/hacking.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/internals/hacking.md'), 'utf8');
   const reasons = page.slice(page.indexOf('## Dependencies'));
   const names = Object.keys({ ...dependencies, ...optionalDependencies, ...devDependencies });
   assert.ok(names.length > 5, 'there are some');

@@ -129,7 +129,7 @@ export function stalledLog(
     stopped ?? '',
     ...truncateList(reasons, MAX_VOTERS),
     'Other certificates are still issued; orders with the mtc profile are on hold.',
-    `To fix: ${fix}. If you cannot, see “After a restore” in docs/issuance-log.md.`,
+    `To fix: ${fix}. If you cannot, see “After a restore” in docs/extras/issuance-log.md.`,
   ];
   const reading = { kind: 'outage', downMs } as const;
   return { id: 'log', title: 'The issuance log is stalled', lines, reading };

@@ -1,4 +1,4 @@
-// The rules of the contract in docs/replication.md that say which writes an ACME answer must reflect.
+// The rules of the contract in docs/internals/replication.md that say which writes an ACME answer must reflect.
 // answers.ts checks that it follows from the node's records; these check that they were recent enough.
 // Misses: order lists. With Byzantine nodes, only the rule for one node applies.
 
