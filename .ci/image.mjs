@@ -61,6 +61,10 @@ const INSTRUCTIONS = {
   USER(stage, text) {
     stage.user = knownUser(text);
   },
+  ARG(stage, text) {
+    if (text !== 'AKAMU_COMMIT') fail('unknown argument');
+    stage.env[text] = run(['git', '-C', clone, 'rev-parse', 'HEAD']).trim();
+  },
   ENV(stage, text) {
     for (const word of words(text)) {
       const [, name, value] = /^(\w+)=([^/]*)$/.exec(word) ?? fail('unsupported form');

@@ -5,6 +5,7 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { relative } from 'node:path';
+import './record-commit.js';
 
 const BUNDLE = 'dist/server/bundle.js';
 

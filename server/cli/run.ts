@@ -74,10 +74,10 @@ export function reportFailure(words: readonly string[], error: unknown, context:
   context.stderr(error instanceof InvalidConfig ? error.message : message);
 }
 
-/** Read from package.json at run time, so a build cannot carry an old one. */
+/** The version and, if the build knew it, the commit: `0.4.0+1a2b3c4`. */
 export function programVersion(): string {
-  const file = new URL('../../../package.json', import.meta.url);
-  const parsed: unknown = JSON.parse(readFileSync(file, 'utf8'));
-  const isObject = typeof parsed === 'object' && parsed !== null;
-  return isObject && 'version' in parsed ? String(parsed.version) : 'unknown';
+  const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
+  const { version } = JSON.parse(read('../../../package.json')) as { version: string };
+  const commit = read('../commit.txt');
+  return commit === '' ? version : `${version}+${commit}`;
 }

@@ -16,20 +16,34 @@ const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)
 const paths = packedPaths();
 const program = paths.filter((path) => PROGRAM.test(path));
 
-test('a package has the compiled program, the docs, the systemd unit and the example configuration', () => {
-  const others = paths.filter((path) => !PROGRAM.test(path) && !/^docs\/[\w-]+\.md$/.test(path));
+test('a package has the compiled program, the docs, the deployment files and the example configuration', () => {
+  const others = paths.filter((path) => !PROGRAM.test(path) && !/^(?:docs|deploy)\//.test(path));
   assert.equal(others.sort(), [
     'LICENSE',
     'README.md',
     'akamu.example.toml',
-    'deploy/akamu.service',
+    'dist/server/commit.txt',
     'package.json',
+    'scenarios/README.md',
   ]);
   assert.ok(paths.includes('docs/operating.md'), 'the page that the unit refers to');
   assert.ok(program.includes('dist/server/main.js'), 'the command');
   assert.ok(program.includes('dist/server/bundle.js'), 'the bundle that it runs');
   assert.ok(program.includes('dist/server/console/script/main.js'), 'the web console');
   assert.ok(program.includes('dist/sim/cli/main.js'), 'the simulator');
+});
+
+test('a package has every file that its docs link to', () => {
+  const pages = paths.filter((path) => path.endsWith('.md'));
+  const targets = pages.flatMap((page) => {
+    const links = readFileSync(join(ROOT, page), 'utf8').matchAll(/\]\(([^)#:\s]+)[)#]/g);
+    return [...links].map(([, link]) => join(page, '..', link!));
+  });
+  assert.ok(targets.includes('deploy/alerts.yaml'), 'the links were found');
+  assert.equal(
+    targets.filter((target) => !paths.some((path) => `${path}/`.startsWith(join(target, '/')))),
+    [],
+  );
 });
 
 test('a package has no tests and none of their tools', () => {
@@ -72,7 +86,15 @@ test('the lock file tells npm not to compile better-sqlite3', () => {
 function packedPaths(): readonly string[] {
   const folder = mkdtempSync(join(tmpdir(), 'akamu-package-'));
   try {
-    for (const name of ['dist', 'deploy', 'docs', 'README.md', 'LICENSE', 'akamu.example.toml']) {
+    for (const name of [
+      'dist',
+      'deploy',
+      'docs',
+      'scenarios',
+      'README.md',
+      'LICENSE',
+      'akamu.example.toml',
+    ]) {
       cpSync(join(ROOT, name), join(folder, name), { recursive: true });
     }
     for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/server/notes.txt']) {

@@ -23,7 +23,7 @@ type Row = readonly [name: string, text: string];
 
 const WATCH_MS = 2_000;
 const TITLES = ['STATUS', 'VERSION', 'LAST SYNC', 'LAG OUT', 'LAG IN'];
-const VERSION_WIDTH = 12;
+const VERSION_WIDTH = 15;
 
 export async function showStatus(values: OptionValues, context: Context): Promise<ExitCode> {
   const config = await findServer(values, context);
