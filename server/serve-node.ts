@@ -49,6 +49,7 @@ import { type NodeSecret, openSecret } from './features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from './features/cluster/options.ts';
 import { sharedSettings } from './features/cluster/shared-settings.ts';
 import { logReader } from './features/issuance-log/log-signer.ts';
+import { LOG_DESTINATION } from './features/issuance-log/settings.ts';
 import { LogUpkeep } from './features/issuance-log/upkeep.ts';
 import { isWithdrawn, revokedSerials } from './features/revocation/own-revocation.ts';
 import { ServiceManager } from './host/service-manager.ts';
@@ -126,7 +127,7 @@ export class ServerNode {
     this.validator = openValidator(config, log);
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), log));
     const reader = (id: string) => logReader(this.engine.operator(), id);
-    const tls = this.#outbound.to('cosigners');
+    const tls = this.#outbound.to(LOG_DESTINATION);
     this.issuanceLog = new LogUpkeep({ config, authorities, reader, log, tls });
     this.#attestation = attestation;
     this.#policy = this.#buildPolicy(config);

@@ -3,6 +3,7 @@
 import { planRekeys } from './features/cluster/rekey.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
+import { drawSettingChanges } from './akamu/reloads.ts';
 import type { CheckerFactory } from './check/checker.ts';
 import type { MarkName } from './check/marks.ts';
 import { clients } from './features/acme/client/client.ts';
@@ -57,7 +58,7 @@ export const TRACERS: readonly Tracer[] = FEATURES.flatMap(({ tracer }) => trace
 
 /** Simultaneous decisions run in this order, which affects the trace, so only append. */
 export const PLANNERS: readonly Planner[] = [
-  planFaults,
+  (draws, options) => planFaults(draws, options, drawSettingChanges),
   planClients,
   planOperators,
   planRotations,

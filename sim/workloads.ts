@@ -5,10 +5,10 @@ import { KV } from './features/kv/workload.ts';
 import { AKAMU } from './features.ts';
 import { workloadFor } from './options/focus.ts';
 import { planOf } from './options/resolve.ts';
+import { disabledOptions, type WorkloadChoice } from './options/workload.ts';
 import { inBursts, planAbsences } from './plan/long-runs.ts';
 import type { Options } from './plan/options.ts';
-import type { Plan } from './plan/plan.ts';
-import { disabledOptions, type WorkloadChoice, type WorkloadName } from './plan/workload.ts';
+import type { Plan, WorkloadName } from './plan/plan.ts';
 import type { Workload } from './run.ts';
 
 /** The size from which a swarm must hit the required marks of its workload. */

@@ -10,7 +10,6 @@ import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
 import type { Config } from '../config/config.ts';
 import type { OperatorSide } from '../node/engine.ts';
-import type { JobContext } from '../node/jobs.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import type { Answer } from './answer.ts';
 import type { Returns } from './schema.ts';
@@ -71,7 +70,6 @@ export interface ServerSide {
   readonly version: string;
   /** Absent unless the node's database is SQLite. */
   readonly sqlite?: SqliteInfo;
-  readonly tlsFor: JobContext['tlsFor'];
 }
 
 /** The caller, and any new session cookie for the browser. */

@@ -6,10 +6,8 @@
 import { errorMessage } from '../../core/lib/errors.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
-import type { ClientTls } from '../../io/pki/client-tls.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
-import type { Destination } from '../config/node/settings.ts';
 import type { DiskSpace } from '../host/disk.ts';
 import type { OperatorSide, OperatorView } from './engine.ts';
 
@@ -19,7 +17,6 @@ export interface JobContext {
   readonly config: () => Config;
   /** Reads the node's database directly, bypassing the core. */
   readonly reader: Reader;
-  readonly tlsFor: (destination: Destination) => ClientTls;
   /** Free space on the database's disk; undefined if the database is on another host. */
   readonly diskSpace: () => Promise<DiskSpace> | undefined;
   readonly log: Log;

@@ -10,7 +10,7 @@ import type { Now } from '../../core/lib/time.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
 import type { Options } from '../plan/options.ts';
-import type { WorkloadName } from '../plan/workload.ts';
+import type { WorkloadName } from '../plan/plan.ts';
 import type { Disk } from '../world/disk.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Build, Machine } from '../world/machine.ts';

@@ -5,8 +5,8 @@ import type { Option } from '../../server/cli/command.ts';
 import { columns, definitions } from '../../server/cli/layout.ts';
 import { LIMIT_NAMES, LIMIT_OPTIONS } from '../options/limits.ts';
 import { OPTION_NAMES, optionSpec, refuseOptions } from '../options/table.ts';
+import { type WorkloadChoice, workloadError } from '../options/workload.ts';
 import { flagOf, type OptionName, type Options } from '../plan/options.ts';
-import { type WorkloadChoice, workloadError } from '../plan/workload.ts';
 
 /** Flags that take a value, with its placeholder. */
 const VALUED = {

@@ -2,8 +2,8 @@
 // be sent between threads.
 
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
+import type { WorkloadChoice } from '../options/workload.ts';
 import type { Options } from '../plan/options.ts';
-import type { WorkloadChoice } from '../plan/workload.ts';
 import { run } from '../run.ts';
 import { defaultPlan } from '../workloads.ts';
 import { setupOf } from './setup.ts';

@@ -4,7 +4,7 @@
 import { checksInvariant } from '../check/checker.ts';
 import { EXIT_CODES, VERDICTS } from '../check/verdict.ts';
 import { HOUR } from '../lib/clock.ts';
-import type { WorkloadChoice } from '../plan/workload.ts';
+import type { WorkloadChoice } from '../options/workload.ts';
 import { add } from '../trace/recorder.ts';
 import { REQUIRED_MARKS_SEEDS, WORKLOADS, workloadOf } from '../workloads.ts';
 import { flagsText, overridesText, threadCount } from './arguments.ts';

@@ -3,7 +3,8 @@
 // Seeds take turns, so any `TURNS.length` consecutive seeds include every focus.
 
 import type { OptionName, Options } from '../plan/options.ts';
-import { type WorkloadName, workloadError } from '../plan/workload.ts';
+import type { WorkloadName } from '../plan/plan.ts';
+import { workloadError } from './workload.ts';
 
 type Swarm = { readonly [name in OptionName]?: readonly number[] };
 

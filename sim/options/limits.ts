@@ -3,7 +3,7 @@
 import { SHUTDOWN_LIMITS } from '../../core/shutdown.ts';
 import { ACME_VARIANTS } from '../features/acme/limits.ts';
 import { AUDIT_VARIANTS } from '../features/audit/limits.ts';
-import { LOG_VARIANTS } from '../features/issuance-log/limits.ts';
+import { LOG_VARIANTS } from '../features/issuance-log/options.ts';
 import { type Limits, RUNTIME_LIMITS, varyLimits } from '../plan/limits.ts';
 
 const SHUTDOWN_VARIANTS = varyLimits(SHUTDOWN_LIMITS, { leftAtOnce: [1] });

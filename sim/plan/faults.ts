@@ -2,10 +2,14 @@
 // A fault's random draws depend only on its kind, machine and index, so changing other rates or
 // removing machines does not affect it. sim/faults.ts injects the faults.
 
-import { HOUR, MS, SECOND } from '../lib/clock.ts';
+import type { JsonObject } from '../../core/lib/json.ts';
+import { HOUR, SECOND } from '../lib/clock.ts';
 import { type Draws, type Sequence, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
 import { type Fault, FIREWALLS, PEER_LISTS } from './plan.ts';
+
+/** Draws the application's settings that a reload changes. */
+type SettingChanges = (draw: Sequence, options: Options) => JsonObject;
 
 /** Creates a fault, or a series of them, at `atUs` for a node or the cluster. */
 type Make = (
@@ -13,6 +17,7 @@ type Make = (
   atUs: number,
   entity: number,
   options: Options,
+  changes: SettingChanges,
 ) => Fault | readonly Fault[];
 
 interface Kind {
@@ -28,12 +33,6 @@ interface Kind {
 /** A crash waits for fewer boundaries than this. A busy request crosses about a dozen. */
 export const BOUNDARIES = 24;
 const MAX_FAULTS = 100_000;
-/** Each can validate every kind of name. */
-const CHALLENGE_LISTS = [
-  ['http-01', 'dns-01'],
-  ['dns-01', 'tls-alpn-01'],
-  ['http-01', 'dns-01', 'tls-alpn-01', 'dns-account-01', 'dns-persist-01'],
-];
 
 const KINDS: readonly Kind[] = [
   {
@@ -127,12 +126,29 @@ const KINDS: readonly Kind[] = [
       return { kind: 'clone', atUs, node, source, downUs: lengthUs(draw, options) };
     },
   },
-  { name: 'reload', rate: 'reloadsPerHour', each: 'node', make: makeReload },
+  {
+    name: 'reload',
+    rate: 'reloadsPerHour',
+    each: 'node',
+    make: (draw, atUs, node, options, changes) => {
+      return {
+        kind: 'reload',
+        atUs,
+        node,
+        policy: changes(draw, options),
+        peers: draw.pick(PEER_LISTS),
+      };
+    },
+  },
   { name: 'partition', rate: 'partitionsPerHour', each: 'cluster', make: makePartition },
   { name: 'link', rate: 'linkFaultsPerHour', each: 'cluster', make: makeLink },
 ];
 
-export function planFaults(draws: Draws, options: Options): readonly Fault[] {
+export function planFaults(
+  draws: Draws,
+  options: Options,
+  changes: SettingChanges = () => ({}),
+): readonly Fault[] {
   const endUs = options.safetySecs * SECOND;
   return KINDS.flatMap((kind) => {
     const rate = options[kind.rate];
@@ -143,7 +159,7 @@ export function planFaults(draws: Draws, options: Options): readonly Fault[] {
       return drawTimes(draws, `fault.${kind.name}`, entity, HOUR / rate, endUs).flatMap(
         (atUs, count) => {
           const draw = draws.sequence(stream(`fault.${kind.name}.${count}`), entity);
-          return kind.make(draw, atUs, entity, options);
+          return kind.make(draw, atUs, entity, options, changes);
         },
       );
     }).flat();
@@ -192,19 +208,6 @@ function makeClock(draw: Sequence, atUs: number, node: number, options: Options)
       return { ...still, wallPpm: ppm, monoPpm: draw.pick([0, ppm]) };
     }
   }
-}
-
-function makeReload(draw: Sequence, atUs: number, node: number, options: Options): Fault {
-  const policy = {
-    orderExpiryMs: draw.pick([1, 6, 24, 24 * 7]) * (HOUR / MS),
-    profileHours: draw.pick([1, 24, 160]),
-    ...(options.rules === 1 && { closedNames: draw.below(7) }),
-    ...(options.logSecs > 0 && { keepsLog: draw.chance(700_000) }),
-    ...(draw.chance(300_000) && { challengeTypes: draw.pick(CHALLENGE_LISTS) }),
-    // Where EAB is required, clients could never register again.
-    ...(draw.chance(100_000) && options.bindings === 0 && { otherSecrets: true }),
-  };
-  return { kind: 'reload', atUs, node, policy, peers: draw.pick(PEER_LISTS) };
 }
 
 function makePartition(draw: Sequence, atUs: number, _: number, options: Options): Fault {

@@ -9,4 +9,6 @@ export interface OptionSpec {
   /** For an internal limit: the values that a seed draws from if it varies this limit. */
   readonly variants?: readonly number[];
   readonly about: string;
+  /** What a run's summary says if this option is not 0. */
+  readonly summary?: string;
 }

@@ -104,6 +104,7 @@ export const RUN_OPTIONS = {
     default: 0,
     swarm: [0, 0, 0, 0, 1],
     about: 'Require an EAB key for new accounts.',
+    summary: 'EAB required',
   },
   grants: {
     min: 0,
@@ -111,6 +112,7 @@ export const RUN_OPTIONS = {
     default: 0,
     swarm: [0, 0, 0, 0, 1],
     about: 'Create and revoke EAB keys that grant names without a challenge.',
+    summary: 'granted names',
   },
   discovery: {
     min: 0,
@@ -125,6 +127,7 @@ export const RUN_OPTIONS = {
     default: 0,
     swarm: [0, 0, 0, 1],
     about: 'Enable name policy, rate limits and subdomain authorization.',
+    summary: 'name policy',
   },
   serverFailPpm: {
     min: 0,
@@ -478,13 +481,6 @@ export const RUN_OPTIONS = {
     swarm: [2, 5, 10, 30],
     about: 'Mean duration of a fault.',
   },
-  logSecs: {
-    default: 0,
-    min: 0,
-    max: 100_000,
-    swarm: [0, 0, 2, 10],
-    about: 'Time between issuance log checkpoints; 0 disables the log.',
-  },
   rekeySecs: {
     default: 0,
     min: 0,
@@ -510,6 +506,7 @@ export const RUN_OPTIONS = {
     max: 1,
     default: 0,
     about: 'Use real hashes, keys, signatures and certificates.',
+    summary: 'real cryptography',
   },
   focus: {
     default: 0,
@@ -528,7 +525,7 @@ export const RUN_OPTIONS = {
   ...RUNTIME_LIMITS.options,
 } as const;
 
-// biome-ignore lint/suspicious/noEmptyInterface: applications add their limits by declaration merging
+// biome-ignore lint/suspicious/noEmptyInterface: applications add their options by declaration merging
 export interface DeclaredOptions {}
 
 export type OptionName = keyof typeof RUN_OPTIONS | keyof DeclaredOptions;

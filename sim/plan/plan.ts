@@ -9,7 +9,8 @@ import type { Json } from '../../core/lib/json.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Options } from './options.ts';
-import type { WorkloadName } from './workload.ts';
+
+export type WorkloadName = 'acme' | 'kv';
 
 export type Endpoint = number;
 

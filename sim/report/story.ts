@@ -4,7 +4,7 @@
 import type { Result } from '../check/verdict.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { LIMIT_NAMES } from '../options/limits.ts';
-import { optionSpec } from '../options/table.ts';
+import { OPTION_NAMES, optionSpec } from '../options/table.ts';
 import { PERMANENT_FAULTS } from '../outage.ts';
 import { isByzantine, isJoiner } from '../plan/members.ts';
 import { flagOf, type OptionName } from '../plan/options.ts';
@@ -119,11 +119,9 @@ function settingsOf({ options }: Plan): readonly string[] {
     ...(isChanged('tombstoneTtlSecs') ? [`tombstones kept for ${tombstoneTtl}`] : []),
     ...(limits.length > MAX_NAMED_LIMITS ? [`${limits.length} internal limits changed`] : limits),
     ...(options.skewMs > 0 ? [`clock skew up to ${roughDuration(options.skewMs * MS)}`] : []),
-    ...(options.logSecs > 0 ? ['issuance log'] : []),
-    ...(options.bindings > 0 ? ['EAB required'] : []),
-    ...(options.grants > 0 ? ['granted names'] : []),
-    ...(options.rules > 0 ? ['name policy'] : []),
-    ...(options.realCrypto > 0 ? ['real cryptography'] : []),
+    ...OPTION_NAMES.filter((name) => options[name] > 0).flatMap(
+      (name) => optionSpec(name).summary ?? [],
+    ),
   ];
 }
 

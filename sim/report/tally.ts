@@ -1,7 +1,7 @@
 // Counts what clients achieved and what became of messages, from the observations of a run.
 
 import { bodyOf } from '../check/response-body.ts';
-import type { WorkloadName } from '../plan/workload.ts';
+import type { WorkloadName } from '../plan/plan.ts';
 import type { Observation, Reply } from '../world/observation.ts';
 import { countText, numberText } from './layout.ts';
 

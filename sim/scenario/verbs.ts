@@ -32,7 +32,7 @@ import {
   type WorldSize,
 } from './notation.ts';
 
-const LIE_NAMES = [...LIES, ...APPLICATION.pollLies!].map(({ name }) => name);
+const LIE_NAMES = [...LIES, ...APPLICATION.pollLies!.lies].map(({ name }) => name);
 
 import { refuseOperation } from './operations.ts';
 

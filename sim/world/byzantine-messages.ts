@@ -27,6 +27,12 @@ export interface Lie {
   readonly ask?: Defect;
 }
 
+/** An application's lies in its polls and in their answers. */
+export interface PollLies {
+  readonly lies: readonly Lie[];
+  readonly isAnswer: (response: Members) => boolean;
+}
+
 const FAR_FUTURE = 'ffffffffffff-ffff-liar';
 const FAR_PAST = '000000000000-0000-liar';
 /** More records than a delta may hold. */

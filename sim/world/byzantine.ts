@@ -9,7 +9,7 @@ import { type Draws, stream } from '../lib/prng.ts';
 import { isByzantine } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
 import type { Endpoint } from '../plan/plan.ts';
-import { LIES, type Lie, type Members, type Tools } from './byzantine-messages.ts';
+import { LIES, type Lie, type Members, type PollLies, type Tools } from './byzantine-messages.ts';
 import type { Content, ContentOf } from './message.ts';
 
 const LIES_NOW = stream('liar.lies');
@@ -30,7 +30,7 @@ export class ByzantineNodes {
   readonly #options: Options;
   readonly #draws: Draws;
   readonly #mark: (name: string, node: number) => void;
-  readonly #pollLies: readonly Lie[];
+  readonly #pollLies: PollLies;
   readonly #sent: Members[][] = [];
   #areSilent = false;
 
@@ -38,7 +38,7 @@ export class ByzantineNodes {
     options: Options,
     draws: Draws,
     mark: (name: string, node: number) => void,
-    pollLies: readonly Lie[] = [],
+    pollLies: PollLies = { lies: [], isAnswer: () => false },
   ) {
     this.#pollLies = pollLies;
     this.#options = options;
@@ -69,20 +69,22 @@ export class ByzantineNodes {
     if (content.kind !== 'ask' && content.kind !== 'page' && content.kind !== 'poll') {
       return undefined;
     }
-    const isPaxos =
+    const isPoll =
       content.kind === 'poll' ||
-      (content.kind === 'page' && isJsonObject(content.page) && 'isFork' in content.page);
+      (content.kind === 'page' &&
+        isJsonObject(content.page) &&
+        this.#pollLies.isAnswer(content.page));
     const entity = from * this.#options.nodes + to;
-    for (const lie of this.#candidates(isPaxos ? this.#pollLies : LIES, planned, entity, key)) {
+    for (const lie of this.#candidates(isPoll ? this.#pollLies.lies : LIES, planned, entity, key)) {
       const draw = this.#draws.sequence(HOW, entity ^ key);
       const tools = { draw, sent: this.#sent[from] ?? [], reader: to };
       const altered = alteredBy(lie, content, tools);
       if (altered === undefined) continue;
       this.#mark(`lie: ${lie.name}`, from);
-      if (!isPaxos) this.#remember(from, altered as SyncContent);
+      if (!isPoll) this.#remember(from, altered as SyncContent);
       return { content: altered, lie: lie.name };
     }
-    if (!isPaxos) this.#remember(from, content as SyncContent);
+    if (!isPoll) this.#remember(from, content as SyncContent);
     return undefined;
   }
 

@@ -11,7 +11,7 @@ import type { NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
 import type { CrashDecision, PeerList, ReloadDecision } from '../plan/plan.ts';
-import type { Lie } from './byzantine-messages.ts';
+import type { PollLies } from './byzantine-messages.ts';
 import { ClusterSecret } from './cluster-secret.ts';
 import { Disk } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
@@ -47,7 +47,7 @@ export interface Application {
   /** Earlier releases, oldest first. The option `olderRelease` counts them from 1. */
   readonly releases?: readonly Release[];
   /** How Byzantine nodes alter polls and their answers. */
-  readonly pollLies?: readonly Lie[];
+  readonly pollLies?: PollLies;
   /** Fake cryptography, for runs that do not ask for the real one. */
   crypto(): Cryptography;
   /** The build without defects. */

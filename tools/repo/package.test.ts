@@ -17,14 +17,15 @@ const paths = packedPaths();
 const program = paths.filter((path) => PROGRAM.test(path));
 
 test('a package has the compiled program, the docs, the deployment files and the example configuration', () => {
-  const others = paths.filter((path) => !PROGRAM.test(path) && !/^(?:docs|deploy)\//.test(path));
+  const others = paths.filter(
+    (path) => !PROGRAM.test(path) && !/^(?:docs|deploy|scenarios)\//.test(path),
+  );
   assert.equal(others.sort(), [
     'LICENSE',
     'README.md',
     'akamu.example.toml',
     'dist/server/commit.txt',
     'package.json',
-    'scenarios/README.md',
   ]);
   assert.ok(paths.includes('docs/operating.md'), 'the page that the unit refers to');
   assert.ok(program.includes('dist/server/main.js'), 'the command');

@@ -8,7 +8,7 @@ import type { Transaction } from '../../runtime/transaction.ts';
 import { NOTICE } from '../acme/records/kinds.ts';
 
 export type Reading =
-  /** A member or the issuance log. `downMs` is null while it works. */
+  /** Something that can be down, such as a member. `downMs` is null while it works. */
   | { readonly kind: 'outage'; readonly downMs: number | null }
   | { readonly kind: 'disk'; readonly freePart: number }
   | { readonly kind: 'fault'; readonly isPresent: boolean };

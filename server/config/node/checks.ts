@@ -41,12 +41,6 @@ export function proxyErrors({ listenAddr, server }: Config): readonly Violation[
   return violation([['server', 'proxy_protocol']], message, fix);
 }
 
-export function outboundTlsErrors({
-  outbound: { certFile, keyFile },
-}: Config): readonly Violation[] {
-  return requiredTogether(['outbound'], 'cert_file', certFile, 'key_file', keyFile);
-}
-
 export function serverTlsErrors({ listenAddr, baseUrl, tls }: Config): readonly Violation[] {
   const found: Violation[] = [];
   if (tls.enabled && parseListenAddress(listenAddr)?.kind === 'unix') {

@@ -10,7 +10,6 @@ import {
   baseUrlWarnings,
   databaseErrors,
   listenerErrors,
-  outboundTlsErrors,
   proxyErrors,
   serverTlsErrors,
   startLimitWarnings,
@@ -18,10 +17,6 @@ import {
 import { GOSSIP, gossipErrors, reloadGossip } from './gossip.ts';
 
 const TLS_PROTOCOLS = ['TLSv1.2', 'TLSv1.3'] as const;
-
-/** The kinds of server that a node connects to over TLS. */
-const DESTINATIONS = ['smtp', 'webhook', 'syslog', 'cosigners', 'peers'] as const;
-export type Destination = (typeof DESTINATIONS)[number];
 
 const SERVER_DATABASE_CONNECTIONS = 10;
 const CLUSTER_SHUTDOWN_DELAY_SECS = 5;
@@ -204,36 +199,6 @@ const TLS = {
   },
 } satisfies SettingTable;
 
-const OUTBOUND = {
-  cert_file: {
-    type: 'text',
-    scope: 'node',
-    format: 'path',
-    optional: true,
-    example: '/etc/akamu/client.pem',
-    doc: 'Client certificate chain to present to servers that request one.',
-    breaks: 'If unset, Akamu issues and renews its own certificate for the host in base_url.',
-  },
-  key_file: {
-    type: 'text',
-    scope: 'node',
-    format: 'path',
-    optional: true,
-    example: '/etc/akamu/client-key.pem',
-    doc: 'Private key for cert_file.',
-  },
-  client_cert_for: {
-    type: 'choices',
-    scope: 'node',
-    values: DESTINATIONS,
-    min: 0,
-    derived: 'all of them if cert_file is set, otherwise only "syslog"',
-    example: ['syslog', 'smtp'],
-    doc: 'Kinds of server to present the client certificate to.',
-    breaks: 'Some servers reject a certificate that they do not trust, even if they need none.',
-  },
-} satisfies SettingTable;
-
 const LOG = {
   level: {
     type: 'choice',
@@ -344,13 +309,6 @@ const NETWORK = {
     doc: 'TLS for the ACME listener (listen_addr).',
     keys: TLS,
   },
-  outbound: {
-    type: 'section',
-    doc:
-      'TLS for connections to mail servers, webhooks, syslog, cosigners and peers. They are ' +
-      "verified against the system trust store and this node's own CAs.",
-    keys: OUTBOUND,
-  },
   gossip: {
     type: 'section',
     optional: true,
@@ -407,23 +365,14 @@ export const nodeSettings: Settings = {
     { section: 'server', order: 100, keys: CLIENTS },
   ],
   complete,
-  errors: [
-    listenerErrors,
-    proxyErrors,
-    serverTlsErrors,
-    outboundTlsErrors,
-    databaseErrors,
-    gossipErrors,
-  ],
+  errors: [listenerErrors, proxyErrors, serverTlsErrors, databaseErrors, gossipErrors],
   warnings: [baseUrlWarnings, startLimitWarnings],
   reload: reloadGossip,
   rustSettings: RUST_SETTINGS,
 };
 
 function complete(config: Config): Config {
-  const { database, server, outbound, gossip } = config;
-  // RFC 5425 §4.2.1 expects a syslog sender to have a certificate.
-  const clientCertFor = outbound.certFile === undefined ? (['syslog'] as const) : DESTINATIONS;
+  const { database, server, gossip } = config;
   return {
     ...config,
     database: {
@@ -434,7 +383,6 @@ function complete(config: Config): Config {
       ...server,
       shutdownDelaySecs: server.shutdownDelaySecs ?? (gossip ? CLUSTER_SHUTDOWN_DELAY_SECS : 0),
     },
-    outbound: { ...outbound, clientCertFor: outbound.clientCertFor ?? clientCertFor },
     gossip: gossip && {
       ...gossip,
       clockSkewToleranceSecs: gossip.clockSkewToleranceSecs ?? gossip.tombstoneTtlSecs,

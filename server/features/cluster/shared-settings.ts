@@ -21,7 +21,7 @@ import {
   type Leaf,
   type SettingTable,
 } from '../../config/setting/setting.ts';
-import { logKeyFile } from '../issuance-log/settings.ts';
+import { sharedLogKey } from '../issuance-log/files.ts';
 
 /** The paths of one CA's files on the responding host. */
 export type CaLocations = {
@@ -82,8 +82,8 @@ export function sharedSettings(config: Config): SharedSettings {
       config.attestation[`${format}Roots`].map((file) => resolve(file)),
     ]),
   );
-  const logKey = config.mtc.enabled && { logKey: logKeyFile(config) };
-  return { settings, cas, hasOwnTls, attestationRoots, ...logKey };
+  const logKey = sharedLogKey(config);
+  return { settings, cas, hasOwnTls, attestationRoots, ...(logKey !== undefined && { logKey }) };
 }
 
 function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject {

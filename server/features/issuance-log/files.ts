@@ -39,6 +39,12 @@ export function logChecks({ config }: LoadedConfig): FileCheck[] {
   return [{ settings, run }, ...cosigners];
 }
 
+/** The path of the key that a new node needs a copy of; undefined if there is no log. */
+export function sharedLogKey(config: Config): string | undefined {
+  const file = logKeyFile(config);
+  return config.mtc.enabled || existsSync(file) ? file : undefined;
+}
+
 /** For `akamu restore`. Backups omit the vote file, because an old copy could fork the log. */
 export function logRestoreWarnings(config: Config): readonly string[] {
   if (!config.mtc.enabled) return [];

@@ -16,6 +16,10 @@ import { type Violation, violation } from '../../config/violation.ts';
 import { profilesIn } from '../ca/settings/profiles.ts';
 
 export const LOG_KEY_NAME = 'log-key.pem';
+/** The servers that the log connects to, as [outbound] client_cert_for names them. */
+export const LOG_DESTINATION = 'cosigners';
+/** Not passed on to a new node, which keeps the key at the default path. */
+export const LOG_KEY_SECTION = ['mtc', 'signing_key'] as const;
 
 /** Matches absolute OIDs, as opposed to ids relative to IANA's enterprise number arc. */
 const ABSOLUTE_OID = /^[0-2]\./;

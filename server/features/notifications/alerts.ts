@@ -3,7 +3,6 @@
 // Invariant: names that clients chose appear on their own lines, never in a title.
 
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
-import type { LogStatus } from '../../../core/features/issuance-log/status.ts';
 import {
   CERTIFICATES,
   caWarningDays,
@@ -36,7 +35,6 @@ interface LocalNode {
   readonly name: string;
 }
 
-const MAX_VOTERS = 20;
 const MAX_NAMES = 3;
 
 /** The notification for what `findOverdue` finds. */
@@ -114,37 +112,6 @@ export async function memberAlerts(node: OperatorSide, upMs: number): Promise<re
     ],
     reading: { kind: 'outage', downMs: reachable === true ? null : (lastCallMs ?? upMs) },
   }));
-}
-
-/** `downMs`: how long this node has seen the issuance log stalled; null if it is not. */
-export function stalledLog(
-  { stopped, voters }: LogStatus,
-  downMs: number | null,
-  names: NodeNames,
-): Alert {
-  const absent = voters.filter(({ votes }) => !votes);
-  const reasons = absent.map(({ node, url, reason }) => `${names[node] ?? url ?? node}: ${reason}`);
-  const fix = voters.length === 1 ? 'restore the missing data' : 'bring these nodes back';
-  const lines = [
-    stopped ?? '',
-    ...truncateList(reasons, MAX_VOTERS),
-    'Other certificates are still issued; orders with the mtc profile are on hold.',
-    `To fix: ${fix}. If you cannot, see “After a restore” in docs/extras/issuance-log.md.`,
-  ];
-  const reading = { kind: 'outage', downMs } as const;
-  return { id: 'log', title: 'The issuance log is stalled', lines, reading };
-}
-
-/** Concerns only this node: the others keep the log going. */
-export function pausedLog({ host, name }: LocalNode, error: string | undefined): Alert {
-  const fix =
-    'To fix: give the server read and write access to that path. The log resumes automatically.';
-  return {
-    id: `log/${host}`,
-    title: `The issuance log is paused on ${name}`,
-    lines: [error ?? '', fix],
-    reading: { kind: 'fault', isPresent: error !== undefined },
-  };
 }
 
 /** Each node reports its own disk, which the others cannot see. */

@@ -7,7 +7,7 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import { joinLines } from '../../../core/lib/text.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Config } from '../../config/config.ts';
-import type { Destination } from '../../config/node/settings.ts';
+import type { TlsFor } from '../acme/own-certificates/outbound-tls.ts';
 import { type SmtpServer, sendMail } from '../acme/validate/mailer.ts';
 import { sendOnce } from '../audit/syslog.ts';
 import { type Message, subjectOf, testMessage, textOf } from './message.ts';
@@ -32,8 +32,6 @@ interface Delivery {
 }
 
 export type ChannelTest = Delivery & { readonly channel: Channel['name']; readonly target: string };
-
-export type TlsFor = (destination: Destination) => ClientTls;
 
 const TIMEOUT_MS = 15_000;
 /** Shorter than the time that the command line waits for the admin API. */

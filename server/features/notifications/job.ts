@@ -8,6 +8,7 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { JobContext, Task } from '../../node/jobs.ts';
+import { LogAlerts } from '../issuance-log/alerts.ts';
 import {
   type Alert,
   expiringCas,
@@ -16,9 +17,7 @@ import {
   fetchNodeNames,
   fullDisk,
   memberAlerts,
-  pausedLog,
   revokedCas,
-  stalledLog,
 } from './alerts.ts';
 import { type Channel, createChannels } from './channels.ts';
 import { buildMessage, type Message } from './message.ts';
@@ -71,8 +70,7 @@ export function noticeTasks(options: NoticeOptions): readonly Task[] {
 class NotificationService {
   readonly #options: NoticeOptions;
   readonly #sinceMs: number;
-  /** When the issuance log was first seen stalled. */
-  #stillMs: number | undefined;
+  readonly #logAlerts = new LogAlerts();
   /** Back-off state of the channels whose last delivery failed. */
   readonly #backOff = new Map<string, BackOff>();
   readonly #lookedMs = new Map<string, number>();
@@ -91,28 +89,20 @@ class NotificationService {
     const { authorities } = this.#options;
     const cas = [...expiringCas(authorities, nowMs), ...revokedCas(authorities, nowMs)];
     const members = await memberAlerts(node, nowMs - this.#sinceMs);
-    const alerts = [...cas, ...members, ...(await this.#log(node, nowMs))];
-    await this.#deliver(node, alerts, true);
-  }
-
-  async #log(node: OperatorSide, nowMs: number): Promise<readonly Alert[]> {
-    const answer = node.log && (await node.command({ kind: 'log-status' }));
-    if (!answer?.ok) return [];
-    this.#stillMs = answer.value.stopped === null ? undefined : (this.#stillMs ?? nowMs);
-    const downMs = this.#stillMs === undefined ? null : nowMs - this.#stillMs;
-    return [stalledLog(answer.value, downMs, await fetchNodeNames(node))];
+    const log = await this.#logAlerts.forCluster(node, await fetchNodeNames(node), nowMs);
+    await this.#deliver(node, [...cas, ...members, ...log], true);
   }
 
   async notifyForNode(node: OperatorSide): Promise<void> {
     const space = await this.#options.diskSpace();
-    const { baseUrl, mtc } = this.#options.config();
-    const { cluster, logError } = node;
-    const { host } = new URL(cluster?.descriptor.url ?? baseUrl);
+    const config = this.#options.config();
+    const { cluster } = node;
+    const { host } = new URL(cluster?.descriptor.url ?? config.baseUrl);
     const names = await fetchNodeNames(node);
     const local = { host, name: (cluster && names[cluster.descriptor.node]) ?? host };
     const all = [
       ...(space === undefined ? [] : [fullDisk(local, space)]),
-      ...(mtc.enabled ? [pausedLog(local, logError)] : []),
+      ...this.#logAlerts.forNode(node, config, local),
     ];
     if (all.length === 0) return;
     await this.#deliver(node, all, false);

@@ -4,6 +4,7 @@
 
 import type { Json } from '../../../core/lib/json.ts';
 import { printable } from '../../../io/printable.ts';
+import { LOG_ALERT } from '../issuance-log/alerts.ts';
 import { type Message, subjectOf, textOf } from './message.ts';
 import type { WebhookFormat } from './settings.ts';
 
@@ -16,7 +17,7 @@ const ALERT_NAMES: ReadonlyMap<string, string> = new Map([
   ['certificates', 'AkamuCertificatesNotRenewed'],
   ['ca', 'AkamuCaNeedsRenewal'],
   ['member', 'AkamuMemberUnreachable'],
-  ['log', 'AkamuIssuanceLogStopped'],
+  [LOG_ALERT.id, LOG_ALERT.name],
   ['disk', 'AkamuDatabaseDiskLow'],
   ['test', 'AkamuTest'],
 ]);

@@ -4,12 +4,12 @@
 
 import { toBase64 } from '../../../core/lib/bytes.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
-import type { Lie, Members } from '../../world/byzantine-messages.ts';
+import type { Lie, Members, PollLies } from '../../world/byzantine-messages.ts';
 
 /** The hash of a log that no node has. */
 const OTHER_HEAD = toBase64(new Uint8Array(32));
 
-export const LOG_LIES: readonly Lie[] = [
+const LIES: readonly Lie[] = [
   {
     name: 'a vote for the log is denied',
     page: (answer) => {
@@ -57,6 +57,8 @@ export const LOG_LIES: readonly Lie[] = [
     },
   },
 ];
+
+export const LOG_LIES: PollLies = { lies: LIES, isAnswer: (response) => 'isFork' in response };
 
 function withBatch(
   message: Members,

@@ -1,6 +1,7 @@
 // The issuance log's settings on a simulated node.
 
 import type { LogPolicy } from '../../../core/features/issuance-log/contract.ts';
+import type { Sequence } from '../../lib/prng.ts';
 import { isJoiner } from '../../plan/members.ts';
 import type { Options } from '../../plan/options.ts';
 import { RELEASES } from '../../release/releases.ts';
@@ -16,6 +17,14 @@ export function logPolicy(index: number, options: Options): LogPolicy | undefine
   if (logSecs === 0 || index < older) return undefined;
   const founder = `n${older < nodes && !isJoiner(older, options) ? older : 0}`;
   return { id: 'log', founder, intervalMs: logSecs * 1000 };
+}
+
+/** Whether a reload leaves the log on. */
+export function drawLogChange(
+  draw: Sequence,
+  { logSecs }: Options,
+): { readonly keepsLog?: boolean } {
+  return logSecs > 0 ? { keepsLog: draw.chance(700_000) } : {};
 }
 
 /** The policy with the log switched on or off. */

@@ -4,7 +4,7 @@ import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { SERIAL_DIGITS } from '../../ca/cli/serial.ts';
 
-/** Certificates from the issuance log have short serials, which differ only at the end. */
+/** Short serial numbers are sequential, so they differ only at the end. */
 const MAX_SHOWN = 16;
 
 /** A serial number as shown in lists. */

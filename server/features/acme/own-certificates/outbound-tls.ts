@@ -1,5 +1,5 @@
-// The one TLS policy for outgoing connections: SMTP, webhooks, syslog, cosigners and peers. They
-// trust the host's CAs and this node's own, and present a client certificate where configured.
+// The one TLS policy for outgoing connections. They trust the host's CAs and this node's own,
+// and present a client certificate where configured.
 // Invariant: a client certificate that cannot be loaded or renewed is logged, and the last good one
 // stays in use. Never here: validation, which trusts no CA (server/features/acme/validate/connect.ts).
 
@@ -15,7 +15,6 @@ import { describeError } from '../../../../io/operator-error.ts';
 import { type ClientTls, trustingContext } from '../../../../io/pki/client-tls.ts';
 import { tlsDistrust, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
-import type { Destination } from '../../../config/node/settings.ts';
 import {
   fromFiles,
   type IdentitySource,
@@ -24,8 +23,23 @@ import {
 } from '../../../http/tls.ts';
 import type { CertificateAuthority, OpenedCa } from '../../ca/authority/ca.ts';
 import { isOwnLeaf, revokedChainError, revokedIssuers } from '../../ca/distrust.ts';
+import type { Destination } from '../settings/outbound.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
+
+export type TlsFor = (destination: Destination) => ClientTls;
+
+declare module '../../../node/jobs.ts' {
+  interface JobContext {
+    readonly tlsFor: TlsFor;
+  }
+}
+
+declare module '../../../api/route.ts' {
+  interface ServerSide {
+    readonly tlsFor: TlsFor;
+  }
+}
 
 export interface OutboundOptions {
   readonly config: Config;

@@ -10,6 +10,7 @@ import type { Config, Settings } from '../../../config/config.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { type Violation, violation } from '../../../config/violation.ts';
 import { CHALLENGE_SECTIONS, emailErrors, emailWarnings } from './challenges.ts';
+import { completeOutbound, OUTBOUND_SECTIONS, outboundErrors } from './outbound.ts';
 import { imposedProfileErrors, POLICY_SECTIONS } from './policy.ts';
 import { relaxedByOmission } from './reload-guards.ts';
 import { RUST_SETTINGS } from './rust.ts';
@@ -281,11 +282,13 @@ declare module '../../../config/config.ts' {
 
 export const settings: Settings = {
   groups: [
+    { order: 35, keys: OUTBOUND_SECTIONS },
     { order: 60, keys: { ...POLICY_SECTIONS, ...CHALLENGE_SECTIONS } },
     { section: 'server', order: 10, keys: REQUESTS },
     { section: 'server', order: 30, keys: PROTOCOL },
   ],
-  errors: [eabKeyErrors, issuerNameErrors, imposedProfileErrors, emailErrors],
+  complete: completeOutbound,
+  errors: [outboundErrors, eabKeyErrors, issuerNameErrors, imposedProfileErrors, emailErrors],
   warnings: [networkWarnings, emailWarnings],
   reloadErrors: relaxedByOmission,
   rustSettings: RUST_SETTINGS,

@@ -17,7 +17,8 @@ import { portableSecretFile } from '../../ca/authority/cluster-secret-file.ts';
 import { caPaths } from '../../ca/authority/config.ts';
 import { loadIfPresent } from '../../ca/authority/files.ts';
 import { clusterSecretFile, isNextKeySetting } from '../../ca/settings/cas.ts';
-import { logKeyFile } from '../../issuance-log/settings.ts';
+import { sharedLogKey } from '../../issuance-log/files.ts';
+import { LOG_KEY_SECTION } from '../../issuance-log/settings.ts';
 import { LOCAL_LOG_KEY, LOCAL_SECRET, localCaPaths } from '../joined-config.ts';
 import type { Invitation } from './invitation-file.ts';
 
@@ -31,7 +32,7 @@ const OF_THIS_NODE = [
   ['gossip', 'advertise_url'],
   ['admin', 'bootstrap_operator_cert_file'],
   ['admin', 'bootstrap_operator_key_file'],
-  ['mtc', 'signing_key'],
+  LOG_KEY_SECTION,
 ] as const;
 
 export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'settings' | 'files'> {
@@ -75,8 +76,8 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
   const secret = clusterSecretFile(config);
   const content = portableSecretFile(secret, config.ca);
   if (content !== undefined) files.push({ path: LOCAL_SECRET, content: btoa(content) });
-  const logKey = logKeyFile(config);
-  if (config.mtc.enabled || existsSync(logKey)) carry(logKey, LOCAL_LOG_KEY);
+  const logKey = sharedLogKey(config);
+  if (logKey !== undefined) carry(logKey, LOCAL_LOG_KEY);
   for (const path of OF_THIS_NODE) setAt(table, path, undefined);
   return { settings: stringify(table), files };
 }

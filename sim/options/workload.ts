@@ -1,7 +1,8 @@
-// The names of the workloads, and the options that each cannot use. sim/workloads.ts has their
-// modules, planners, actors and checkers.
+// The options that each workload cannot use. sim/workloads.ts has their modules, planners, actors
+// and checkers.
 
-import type { OptionName, Options } from './options.ts';
+import type { OptionName, Options } from '../plan/options.ts';
+import type { WorkloadName } from '../plan/plan.ts';
 
 /** These options stay 0, because they need commands or records of Akamu's own modules. */
 const UNSUPPORTED = {
@@ -31,9 +32,7 @@ const UNSUPPORTED = {
     'permanentFault',
     'clockCheck',
   ],
-} as const satisfies { readonly [workload: string]: readonly OptionName[] };
-
-export type WorkloadName = keyof typeof UNSUPPORTED;
+} as const satisfies { readonly [W in WorkloadName]: readonly OptionName[] };
 
 export type WorkloadChoice = WorkloadName | 'any';
 
