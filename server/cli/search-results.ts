@@ -3,6 +3,7 @@
 
 import type { Page } from '../api/find.ts';
 import type { Api } from '../api/route.ts';
+import { parseTimeParameter } from '../api/search.ts';
 import { type AdminServer, callRoute } from './admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from './command.ts';
 import { columns, definitions, WIDTH } from './layout.ts';
@@ -37,16 +38,29 @@ export async function fetchFound<Name extends Search>(
 ): Promise<Page<Item<Name>>> {
   const items: Item<Name>[] = [];
   let next: string | null = null;
-  do {
-    const paging: object = {
-      limit: Math.min(PAGE, limit - items.length),
-      after: next ?? undefined,
-    };
-    const page = await callRoute(server, name, { ...query, ...paging }, 'items');
+  for await (const page of fetchPages(server, name, query, limit)) {
     items.push(...page.items);
     next = page.next;
-  } while (next !== null && items.length < limit);
+  }
   return { items, next };
+}
+
+/** Fetches each page when it is needed. */
+export async function* fetchPages<Name extends Search>(
+  server: AdminServer,
+  name: Name,
+  query: Api[Name]['input'],
+  limit: number = Infinity,
+): AsyncGenerator<Page<Item<Name>>> {
+  let after: string | undefined;
+  let left = limit;
+  do {
+    const paging: object = { limit: Math.min(PAGE, left), after };
+    const page = await callRoute(server, name, { ...query, ...paging }, 'items');
+    yield page;
+    left -= page.items.length;
+    after = page.next ?? undefined;
+  } while (after !== undefined && left > 0);
 }
 
 /** Prints the results, truncating the last column at the end of the line. `moreOf` adds lines to it. */
@@ -76,6 +90,15 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
     const last = rows[index]!.at(-1)!;
     return cut(line, Math.max(WIDTH, [...line].length - [...last].length));
   });
+}
+
+/** A UTC date or time, in Unix milliseconds. */
+export function timeOption(values: OptionValues, name: string): number | undefined {
+  try {
+    return parseTimeParameter(name, textOption(values, name));
+  } catch {
+    throw new UsageError(`--${name} must be a UTC date or time, such as 2027-01-31`);
+  }
 }
 
 function limitOption(values: OptionValues): number {

@@ -1,13 +1,6 @@
 // `akamu audit export`: streams the stored chains to a file, in the format of `audit_log_file`.
-// Invariant: it never overwrites a file, and leaves none if it fails.
 
-import { createWriteStream, openSync, rmSync } from 'node:fs';
-import { PassThrough } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
-import { FileError } from '../../../io/files/operator-file.ts';
 import { printable, quote } from '../../../io/printable.ts';
-import { parseTimeParameter } from '../../api/search.ts';
 import { AdminFailure } from '../../cli/admin-client.ts';
 import {
   type Context,
@@ -15,8 +8,9 @@ import {
   type ExitCode,
   type OptionValues,
   textOption,
-  UsageError,
 } from '../../cli/command.ts';
+import { writeNewFile } from '../../cli/new-file.ts';
+import { timeOption } from '../../cli/search-results.ts';
 import { findServer } from '../../cli/server-command.ts';
 import { downloadChain, listChains, resolveNodeId } from './download.ts';
 import { positionLines } from './feed.ts';
@@ -26,7 +20,7 @@ import { verifyChains } from './verify-chain.ts';
 /** Exits with 1 if a stored chain is broken, which the file, with its fresh hashes, may not show. */
 export async function exportAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'FILE')!;
-  const sinceMs = sinceOption(values);
+  const sinceMs = timeOption(values, 'since') ?? 0;
   const server = await findServer(values, context);
   const prefix = textOption(values, 'node');
   const node = prefix && (await resolveNodeId(server, prefix));
@@ -58,31 +52,4 @@ export async function exportAudit(values: OptionValues, context: Context): Promi
     return EXIT.ok;
   context.stderr('some stored entries are changed or missing; run: akamu audit verify\n');
   return EXIT.failure;
-}
-
-function sinceOption(values: OptionValues): number {
-  try {
-    return parseTimeParameter('since', textOption(values, 'since')) ?? 0;
-  } catch {
-    throw new UsageError('--since must be a UTC date or time, such as 2027-01-31');
-  }
-}
-
-async function writeNewFile(file: string, chunks: AsyncIterable<string>): Promise<void> {
-  let fd: number | undefined;
-  try {
-    fd = openSync(file, 'wx', 0o600);
-    const encoder = file.endsWith('.gz') ? createGzip() : new PassThrough();
-    await pipeline(chunks, encoder, createWriteStream(file, { fd, flush: true }));
-  } catch (error) {
-    if (fd !== undefined) rmSync(file, { force: true });
-    const { code, syscall } = error as NodeJS.ErrnoException;
-    if (syscall === undefined) throw error;
-    if (code === 'EEXIST') throw new FileError(file, 'already exists', 'choose another name');
-    throw new FileError(
-      file,
-      `cannot be written (${code})`,
-      'choose a writable directory with free space',
-    );
-  }
 }

@@ -37,10 +37,16 @@ export const CERTIFICATE_QUERY = {
   endsAfter: optionalText(
     '2027-01-01',
     'Only certificates expiring at or after this UTC date or time.',
+    {
+      name: 'expires-after',
+      value: 'TIME',
+      doc: 'Only certificates that expire at or after TIME.',
+    },
   ),
   endsBefore: optionalText(
     '2027-02-01',
     'Only certificates expiring before this UTC date or time.',
+    { name: 'expires-before', value: 'TIME', doc: 'Only certificates that expire before TIME.' },
   ),
   ca: optionalText('default', 'Filter by the ID of the issuing CA. Includes its earlier keys.', {
     value: 'ID',

@@ -12,6 +12,7 @@ import {
   search,
   showFound,
   table,
+  timeOption,
 } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { serialDigits } from '../../ca/cli/serial.ts';
@@ -56,6 +57,10 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   const within = textOption(values, 'within');
   const days = within === undefined || /^\d{1,5}$/.test(within) ? Number(within) : undefined;
   if (days === undefined) throw new UsageError('--within must be a number of days');
+  const expiry = ['expires-after', 'expires-before'].map((name) => timeOption(values, name));
+  if (within !== undefined && expiry.some((ms) => ms !== undefined)) {
+    throw new UsageError('--within cannot be used with --expires-after or --expires-before');
+  }
   const serialText = textOption(values, 'serial');
   const serial = serialText === undefined ? undefined : beginningOf(serialText);
   if (serialText !== undefined && serial === undefined)

@@ -46,6 +46,7 @@ export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilte
   ParsedDates &
   Paging & {
     readonly source?: CertificateSource | undefined;
+    readonly pem?: boolean | undefined;
     /** The only CAs that the caller may know about. */
     readonly cas?: readonly string[] | undefined;
   };
@@ -94,7 +95,11 @@ export async function itemsAt(
   const records = await loadRecords(reader, 'certificate', ids);
   const matching = [...records.values()].filter((record) => matchesFilters(record, search));
   const renewed = await renewedAmong(reader, notRenewed ? [] : matching, nowMs, cas);
-  return new Map(matching.map((each) => [each.id, itemOf(each, nowMs, renewed.has(each.id))]));
+  const items = matching.map((each) => ({
+    ...itemOf(each, nowMs, renewed.has(each.id)),
+    ...(search.pem && contents(each)),
+  }));
+  return new Map(items.map((item) => [item.serial, item]));
 }
 
 /**
@@ -157,14 +162,15 @@ export async function showCertificate(
 ): Promise<CertificateDetails | undefined> {
   const record = (await loadRecords(reader, 'certificate', [serial])).get(serial);
   if (record === undefined || CERTIFICATE.read(record, 'made') === undefined) return undefined;
-  const { order, profile, spkiHash, der } = certificateSpec(record);
   const renewed = await renewedAmong(reader, [record], nowMs, cas);
-  const bytes = Buffer.from(der, 'base64');
-  return {
-    ...itemOf(record, nowMs, renewed.has(serial)),
-    ...(profile !== undefined && { profile }),
-    ...{ order, key: spkiHash, pem: toPem('CERTIFICATE', bytes), x509: summarize(bytes) },
-  };
+  const x509 = summarize(Buffer.from(certificateSpec(record).der, 'base64'));
+  return { ...itemOf(record, nowMs, renewed.has(serial)), ...contents(record), x509 };
+}
+
+function contents(record: Record): Pick<CertificateDetails, 'profile' | 'order' | 'key' | 'pem'> {
+  const { order, profile, spkiHash, der } = certificateSpec(record);
+  const pem = toPem('CERTIFICATE', Buffer.from(der, 'base64'));
+  return { ...(profile !== undefined && { profile }), order, key: spkiHash, pem };
 }
 
 /** The conditions on `search_terms t` for the parts of a search that the index can answer. */

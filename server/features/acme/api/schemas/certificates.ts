@@ -22,12 +22,25 @@ const CERTIFICATE = {
   renewed: s.flag('True if later certificates of the same account cover all of its SANs.'),
 };
 
+const CONTENTS = {
+  order: s.text('Order ID.'),
+  profile: s.optional(s.text('The profile that the client requested, if any.')),
+  key: s.text('SHA-256 hash of the public key (SPKI), in base64url.'),
+  pem: s.text('The certificate in PEM format.'),
+};
+
 export const TOTAL = s.object('Total', 'Number of matches on all pages. Only with `total=true`.', {
   count: s.integer('Number of matches.'),
   isCapped: s.flag('True if counting stopped early, so there may be more.'),
 });
 
-export const CERTIFICATE_ITEM = s.object('Certificate', 'A certificate.', CERTIFICATE);
+export const CERTIFICATE_ITEM = s.object('Certificate', 'A certificate.', {
+  ...CERTIFICATE,
+  order: s.optional(CONTENTS.order),
+  profile: CONTENTS.profile,
+  key: s.optional(CONTENTS.key),
+  pem: s.optional(CONTENTS.pem),
+});
 
 export const CERTIFICATE_LIST = [
   s.page(CERTIFICATE_ITEM, { total: s.optional(TOTAL) }),
@@ -39,10 +52,7 @@ export const CERTIFICATE_LIST = [
 
 export const CERTIFICATE_DETAILS = s.object('CertificateDetails', 'A certificate.', {
   ...CERTIFICATE,
-  order: s.text('Order ID.'),
-  profile: s.optional(s.text('The profile that the client requested, if any.')),
-  key: s.text('SHA-256 hash of the public key (SPKI), in base64url.'),
-  pem: s.text('The certificate in PEM format.'),
+  ...CONTENTS,
   x509: s.nullable(
     s.object('X509', 'The contents of a certificate.', X509_MEMBERS),
     'Null if the certificate cannot be parsed.',
