@@ -6,7 +6,7 @@ import { runCommandLine } from '../../cli/run.ts';
 import { hostProof } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { entryOf } from './certificate-proof.ts';
-import { isWatched } from './cli/watch.ts';
+import { isWatched, MissingCertificates } from './cli/watch.ts';
 import { LOG_COMMANDS } from './commands.ts';
 import { certificate, certificateFrom, LogNode } from './testing/log-node.ts';
 import { ServedLog } from './testing/served-log.ts';
@@ -249,6 +249,13 @@ test('an asterisk matches anything, and wildcard certificates match the names th
   ];
   for (const [pattern, name] of yes) assert.ok(isWatched(pattern, name), `${pattern} ${name}`);
   for (const [pattern, name] of no) assert.not(isWatched(pattern, name), `${pattern} ${name}`);
+});
+
+test('log watch lists the latest missing certificates, and counts the rest', () => {
+  const missing = new MissingCertificates();
+  assert.is(missing.report(), '');
+  for (let index = 0; index < 1000; index++) missing.add(index, '0a1b');
+  assert.match(missing.report(), /^(entry 99\d: .*\n){10}and 990 before these; .*\n$/);
 });
 
 test.run();

@@ -24,6 +24,7 @@ type LoggedCertificate = ReturnType<typeof readLogEntry>;
 
 const USUAL = 'log-watch.json';
 const TILE = 256;
+const MAX_MISSING = 10;
 
 export async function watchLog(values: OptionValues, context: Context): Promise<void> {
   const pattern = patternIn(textOption(values, 'PATTERN')!);
@@ -43,14 +44,37 @@ export async function watchLog(values: OptionValues, context: Context): Promise<
     );
   }
   let index = from ?? size;
-  while (index < size) {
-    const { entries } = await tileOf(config, Math.floor(index / TILE));
-    const rest = entries.slice(index % TILE);
-    if (rest.length === 0) throw new OperatorError(`entry ${index} of the log is missing`);
-    for (const entry of rest) showEntry(values, context, pattern, index++, entry);
+  const missing = new MissingCertificates();
+  try {
+    while (index < size) {
+      const { entries } = await tileOf(config, Math.floor(index / TILE));
+      const rest = entries.slice(index % TILE);
+      if (rest.length === 0) throw new OperatorError(`entry ${index} of the log is missing`);
+      for (const entry of rest) showEntry(values, context, pattern, index++, entry, missing);
+      writePosition(file, pattern, index);
+    }
     writePosition(file, pattern, index);
+  } finally {
+    context.stderr(missing.report());
   }
-  writePosition(file, pattern, index);
+}
+
+/** Pruning can remove millions. Only the latest are listed, since it may not explain those. */
+export class MissingCertificates {
+  readonly #latest: string[] = [];
+  #earlier = 0;
+
+  add(index: number, serial: string): void {
+    this.#latest.push(`entry ${index}: certificate ${serial} is no longer stored on this node\n`);
+    if (this.#latest.length <= MAX_MISSING) return;
+    this.#latest.shift();
+    this.#earlier++;
+  }
+
+  report(): string {
+    const rest = `and ${this.#earlier} before these; look for pruned certificates in your archives\n`;
+    return this.#latest.join('') + (this.#earlier > 0 ? rest : '');
+  }
 }
 
 /** Normalizes a pattern like a certificate's names; undefined if it could never match. */
@@ -70,10 +94,15 @@ function showEntry(
   pattern: string,
   index: number,
   entry: KnownEntry,
+  missing: MissingCertificates,
 ): void {
   const { serial } = entry;
   if (serial === '') return;
   const certificate = certificateBehind(entry);
+  if (certificate === undefined) {
+    missing.add(index, serial);
+    return;
+  }
   if (typeof certificate === 'string') {
     context.stderr(`entry ${index}: ${certificate}\n`);
     return;
@@ -91,12 +120,16 @@ function showEntry(
   context.print(`${serial} ${printable(names.join(' '))} ${validity}\n`);
 }
 
-/** The certificate for an entry, or why it cannot be determined. */
-function certificateBehind({ serial, der, entry }: KnownEntry): LoggedCertificate | string {
+/** The certificate for an entry, or what is wrong with it. Undefined if it is not stored. */
+function certificateBehind({
+  serial,
+  der,
+  entry,
+}: KnownEntry): LoggedCertificate | string | undefined {
   const bytes = fromBase64(entry)!;
   const logged = readEntry(bytes);
   if (logged?.type === FORMAT.certificateEntry) return readLogEntry(logged.data);
-  if (der === null) return `certificate ${serial} is no longer stored on this node`;
+  if (der === null) return undefined;
   const certificate = fromBase64(der)!;
   if (entriesFor(certificate).some((each) => equalBytes(each, bytes)))
     return parseCertificate(certificate);
