@@ -93,7 +93,7 @@ test('an unchanged file changes nothing', () => {
 });
 
 test('the manual lists exactly the reloadable settings of [server] and [admin]', () => {
-  const page = readFileSync(new URL('../../../docs/operating.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/configuration.md', import.meta.url), 'utf8');
   for (const section of ['server', 'admin']) {
     const [, list = ''] =
       new RegExp(`^\\* in \`\\[${section}\\]\`:([^*]*?)\\n(?:\\*|\\n)`, 'm').exec(page) ?? [];

@@ -1,0 +1,128 @@
+# Empty hosts on a private network, for .ci/pages. Sourced, inside that script's namespaces.
+#
+# Each host has its own network, mounts and hostname, with overlays on /etc, /usr/local and /var/lib,
+# so nothing changes on this machine. The hosts have no systemd: `systemctl` is a stand-in that starts
+# the unit's command as the unit's user.
+
+checkout=$PWD
+node=$(realpath "$(command -v node)")
+# A tmpfs of this namespace: it disappears, like every process, when the script ends.
+scratch=/mnt
+declare -A holder=() address=(
+  [node1]=10.0.0.1 [node2]=10.0.0.2 [node3]=10.0.0.3 [single]=10.0.0.5
+  [balancer]=10.0.0.10 [client]=10.0.0.20 [laptop]=10.0.0.30
+)
+wait_limit_secs=60
+
+create_hosts() {
+  # The checkout or Node.js may be below the directory that becomes the scratch space.
+  exec {checkout_fd}<"$checkout" {node_fd}<"$node"
+  mount -t tmpfs scratch "$scratch"
+  mkdir "$scratch/checkout" "$scratch/bin"
+  mount --no-canonicalize --bind "/proc/$$/fd/$checkout_fd" "$scratch/checkout"
+  cp "/proc/$$/fd/$node_fd" "$scratch/node"
+  write_systemctl
+  ip link add switch type bridge
+  ip link set switch up
+  local host
+  for host in "${!address[@]}"; do create_host "$host"; done
+  # Three kinds of installation: a checkout in a home directory, a package that all users can read,
+  # and Node.js in a home directory, as nvm installs it.
+  install_akamu node1 /home/admin/src/akamu
+  for host in node2 single client; do install_akamu "$host"; done
+  on node3 install -D "$scratch/node" /home/admin/.nvm/bin/node
+  install_akamu node3 /home/admin/src/akamu /home/admin/.nvm/bin/node
+  # The laptop's home directory is a writable checkout.
+  overlay laptop "$scratch/checkout" /home/admin
+}
+
+create_host() {
+  local host=$1 path
+  unshare --net --mount --uts sleep infinity &
+  holder[$host]=$!
+  disown
+  eventually grep -qx sleep "/proc/$!/comm"
+  local enter=(nsenter --target "$!" --net --mount --uts)
+  for path in /etc /usr/local /var/lib; do overlay "$host" "$path" "$path"; done
+  for path in /home /run /var/log; do "${enter[@]}" mount -t tmpfs -o mode=755 tmpfs "$path"; done
+  "${enter[@]}" mkdir -p /home/admin/bin /var/log/nginx
+  on "$host" hostname "$host"
+  ip link add "$host" type veth peer name eth0 netns "${holder[$host]}"
+  ip link set "$host" master switch up
+  on "$host" ip -batch - <<<"link set lo up
+address add ${address[$host]}/24 dev eth0
+link set eth0 up"
+  # The nodes validate the CA's name at the client, so that its certificate also suits Caddy.
+  local target=${address[client]}
+  [[ $host == node* ]] || target=${address[balancer]}
+  on "$host" tee /etc/hosts >/dev/null <<<"127.0.0.1 localhost $host chat.example.com
+$target ca.example.com"
+}
+
+# overlay HOST SOURCE TARGET
+overlay() {
+  local layer=$scratch/$1$3
+  mkdir -p "$layer"/{upper,work}
+  nsenter --target "${holder[$1]}" --mount \
+    mount -t overlay overlay -o "lowerdir=$2,upperdir=$layer/upper,workdir=$layer/work" "$3"
+}
+
+install_akamu() {
+  local host=$1 package=${2-/usr/local/lib/node_modules/akamu} runtime=${3-$node}
+  on "$host" install -d "$package"
+  on "$host" mount --bind -o ro "$scratch/checkout" "$package"
+  on "$host" install /dev/stdin bin/akamu <<<"#!/bin/sh
+exec $runtime $package/dist/server/main.js \"\$@\""
+}
+
+# Hides what the unit's ProtectHome and PrivateTmp hide. As with Type=notify, a start returns once the
+# node is listening.
+write_systemctl() {
+  install /dev/stdin "$scratch/bin/systemctl" <<'END'
+#!/bin/bash
+set -eu
+if [[ $* == 'stop akamu' ]]; then
+  kill "$(<"$LOG.pid")"
+  exec tail --pid "$(<"$LOG.pid")" -s 0.2 -f /dev/null
+fi
+if [[ $* == 'restart akamu' ]]; then
+  systemctl stop akamu
+  exec systemctl start akamu
+fi
+[[ $* == 'enable --now akamu' || $* == 'start akamu' ]]
+setting() { sed -n "s/^$1=//p" /etc/systemd/system/akamu.service; }
+cd "$(setting WorkingDirectory)"
+umask "$(setting UMask)"
+: >"$LOG"
+setsid unshare --mount sh -ec 'for path in /home /root /tmp; do mount -t tmpfs tmpfs $path; done; exec "$@"' - \
+  setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups \
+  --{inh,ambient}-caps="+$(setting AmbientCapabilities | sed 's/CAP_\(.*\)/\L\1/')" \
+  $(setting ExecStart) </dev/null >>"$LOG" 2>&1 &
+echo $! >"$LOG.pid"
+until grep -q 'node: listening' "$LOG"; do kill -0 $!; sleep 0.1; done
+END
+}
+
+# on HOST COMMAND…: runs it as root in the administrator's home directory, with a strict umask.
+on() {
+  nsenter --target "${holder[$1]}" --net --mount --uts env -i -C /home/admin HOME=/home/admin LOG="$scratch/$1.log" \
+    PATH="/home/admin/bin:$scratch/bin:$PATH" sh -c 'umask 077; exec "$@"' - "${@:2}"
+}
+
+copy() {
+  on "$1" cat "$2" | on "$3" install -D -m 600 /dev/stdin "$4"
+}
+
+destroy() {
+  ip link delete "$1"
+  kill -KILL "$(<"$scratch/$1.log.pid")" "${holder[$1]}"
+  rm -rf "${scratch:?}/$1"
+}
+
+eventually() {
+  local deadline=$((SECONDS + wait_limit_secs))
+  until "$@" >/dev/null 2>&1; do
+    ((SECONDS < deadline)) || { "$@" && return; echo "FAILED: timed out: $*"; return 1; }
+    sleep 0.2
+  done
+}
