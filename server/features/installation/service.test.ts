@@ -1,5 +1,5 @@
 // `akamu service install` in a scratch root, with a recorder in place of useradd and the like.
-// .ci/setup runs the real programs, in mount namespaces.
+// .ci/pages runs the real programs, in mount namespaces.
 
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -1,4 +1,4 @@
-// `akamu cluster balancer`. The real programs run its output in .ci/setup.
+// `akamu cluster balancer`. The real programs run its output in .ci/pages.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
