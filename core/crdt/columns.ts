@@ -35,6 +35,11 @@ export interface Selection {
   readonly state?: string;
   readonly expiresBeforeMs?: number;
   readonly expiresAfterMs?: number;
+  /**
+   * A hint: every match has this search term, with its expiry as the time. A database then reads the
+   * term's entries after `expiresAfterMs`, for each page, and never visits an older record.
+   */
+  readonly term?: string;
   /** The last ID of the previous page. */
   readonly afterId?: string;
   readonly limit: number;

@@ -4,6 +4,7 @@
 // Never here: SQL, or anything specific to one database.
 
 import type { Cell } from './row.ts';
+import type { Dialect } from './sql/views.ts';
 import { StoreError } from './store.ts';
 
 export type Rows = readonly (readonly Cell[])[];
@@ -15,6 +16,7 @@ export interface Connection {
 }
 
 export interface Reader {
+  readonly dialect: Dialect;
   rows(sql: string, values?: readonly Cell[]): Promise<Rows>;
   close(): Promise<void>;
 }
@@ -25,6 +27,7 @@ const IDLE_MS = 60_000;
 
 /** Runs queries one at a time. Rejects with a `StoreError`. */
 export class ReaderOnDemand implements Reader {
+  readonly dialect: Dialect;
   readonly #open: () => Promise<Connection>;
   readonly #idleMs: number;
   #connection: Promise<Connection> | undefined;
@@ -33,7 +36,8 @@ export class ReaderOnDemand implements Reader {
   #idle: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(open: () => Promise<Connection>, idleMs: number = IDLE_MS) {
+  constructor(dialect: Dialect, open: () => Promise<Connection>, idleMs: number = IDLE_MS) {
+    this.dialect = dialect;
     this.#open = open;
     this.#idleMs = idleMs;
   }

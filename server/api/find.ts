@@ -29,7 +29,7 @@ export const MAX_ITEMS = 200;
 
 /** Lists of ids are padded to one of two lengths, so that there are few different statements. */
 const SHORT_LIST = 50;
-const LONG_LIST = 500;
+export const LONG_LIST = 500;
 
 /** Empty pages that one request skips; after that the caller has to follow `next`. */
 const MAX_EMPTY_PAGES = 20;
@@ -72,6 +72,25 @@ export function all(conditions: readonly Sql[]): Sql {
     sql: conditions.map(({ sql }) => `(${sql})`).join(' AND '),
     values: conditions.flatMap(({ values }) => values),
   };
+}
+
+/** The condition that a column has one of these values, of which there are at most `LONG_LIST`. */
+export function oneOf(column: string, values: readonly Cell[]): Sql {
+  const [first] = values;
+  if (first === undefined) return { sql: 'FALSE', values };
+  if (values.length === 1) return { sql: `${column} = ?`, values };
+  const length = values.length > SHORT_LIST ? LONG_LIST : SHORT_LIST;
+  const padded = Array.from({ length }, (_, at) => values[at] ?? first);
+  return { sql: `${column} IN (${placeholders(padded)})`, values: padded };
+}
+
+/**
+ * The condition that the record of `search_terms t` also has `term`, an SQL expression. A database may
+ * turn EXISTS into a join that reads every entry of that term; a scalar subquery stays one lookup.
+ */
+export function hasTerm(term: string): string {
+  return `((SELECT 1 FROM search_terms same
+    WHERE same.term = ${term} AND same.at_ms = t.at_ms AND same.id = t.id) IS NOT NULL)`;
 }
 
 /** The places in rows of time and id. */
@@ -143,6 +162,6 @@ export function paddedChunks(texts: readonly string[]): readonly (readonly strin
 }
 
 /** `?, ?, ?` for the values of one part. */
-export function placeholders(part: readonly string[]): string {
+export function placeholders(part: readonly Cell[]): string {
   return part.map(() => '?').join(', ');
 }

@@ -1,7 +1,6 @@
 // Reads all records of a kind from the database, a page at a time.
 // Invariant: the page size bounds each query, and never the result.
 
-import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Store } from '../../io/store/store.ts';
@@ -11,11 +10,10 @@ export async function* scanRecords(
   store: Pick<Store, 'select'>,
   kind: string,
   prefix = '',
-  filter: Pick<Selection, 'state' | 'expiresAfterMs'> = {},
 ): AsyncGenerator<Record> {
   const limit = LIMITS.selectionPage;
   for (let afterId = prefix; ; ) {
-    const page = await store.select({ ...filter, kind, afterId, limit });
+    const page = await store.select({ kind, afterId, limit });
     const matching = page.filter(({ id }) => id.startsWith(prefix));
     yield* matching;
     if (matching.length < limit) return;

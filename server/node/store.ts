@@ -128,7 +128,8 @@ export async function openSnapshot(config: DatabaseConfig): Promise<Session> {
 /** Opens a separate connection for operators' searches. Queries reject with a `StoreError`. */
 export function openReader(config: DatabaseConfig): Reader {
   const target = databaseTarget(config);
-  return new ReaderOnDemand(async () => {
+  const dialect = target === undefined || target.kind === 'memory' ? 'sqlite' : target.kind;
+  return new ReaderOnDemand(dialect, async () => {
     if (target === undefined || target.kind === 'memory') {
       throw new StoreError('failed', 'an in-memory database cannot be searched; use a file');
     }
@@ -138,7 +139,7 @@ export function openReader(config: DatabaseConfig): Reader {
   });
 }
 
-function openSession(server: DatabaseServer): Promise<Session> {
+export function openSession(server: DatabaseServer): Promise<Session> {
   const connector = server.kind === 'postgres' ? postgresConnector : mariadbConnector;
   // A lost connection is reported by the next query.
   return connector(server).openReader(() => {});

@@ -84,10 +84,11 @@ export interface LogBenchOptions {
 
 export interface SearchBenchOptions {
   readonly command: 'search';
-  readonly records: number;
+  readonly hosts: number;
+  readonly expired: number;
   readonly rounds: number;
+  readonly databaseUrl: string | undefined;
   readonly asJson: boolean;
-  readonly directory: string | undefined;
 }
 
 export interface RenewalsBenchOptions {
@@ -178,9 +179,12 @@ log: what the issuance log costs when it is short, and when it is long
   --from 10000         entries of the short one
   --to 1000000         entries of the long one
 
-search: what operators wait for in a large database (SQLite)
-  --records 300000     records, of which a third are certificates
-  --rounds 5           rounds; medians are printed
+search: searches, statistics and periodic jobs, with and without a long history
+  --hosts 10000        hosts that renew a 24-hour certificate every day
+  --expired 1000000    expired certificates to add
+  --rounds 7           alternating rounds; the fastest is printed
+  --database sqlite    or postgres or mariadb, as for join
+  --json               the result as JSON on standard output
 
 renewals: how searches and recalls scale with the certificates that share one name
   --from 1000          certificates in the small database
@@ -194,7 +198,7 @@ issuance and growth:
   --dir DIRECTORY      where the temporary directory with the databases goes
   --json               the result as JSON on standard output
 
-join, gossip, cluster, log and search: --dir and --json as well; plain HTTP throughout
+join, gossip, cluster and log: --dir and --json as well; plain HTTP throughout
 
 Exit code: 0 everything issued, 1 any failure, 2 usage. A peer that hangs is restarted and measured
 again, and reported, but is no failure.
@@ -203,6 +207,8 @@ again, and reported, but is no failure.
 const flags = {
   clients: { type: 'string' },
   seconds: { type: 'string' },
+  expired: { type: 'string' },
+  hosts: { type: 'string' },
   entries: { type: 'string' },
   flows: { type: 'string' },
   rounds: { type: 'string' },
@@ -235,7 +241,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   crl: ['entries', 'rounds', 'before', 'dir', 'json'],
   gossip: ['quick', 'dir', 'json'],
   log: ['from', 'to', 'dir', 'json'],
-  search: ['records', 'rounds', 'dir', 'json'],
+  search: ['hosts', 'expired', 'rounds', 'database', 'json'],
   renewals: ['from', 'to', 'rounds', 'database', 'json'],
   cluster: ['nodes', 'clients', 'seconds', 'rounds', 'before', 'log', 'sticky', 'dir', 'json'],
 };
@@ -281,9 +287,11 @@ export function parseOptions(args: readonly string[]): Options {
     case 'search':
       return {
         command,
-        records: parseInteger('records', values.records ?? '300000', 1_000, 100_000_000),
-        rounds: parseInteger('rounds', values.rounds ?? '5', 1, 100),
-        ...outputOptions(values),
+        hosts: parseInteger('hosts', values.hosts ?? '10000', 10, 1_000_000),
+        expired: parseInteger('expired', values.expired ?? '1000000', 1, 100_000_000),
+        rounds: parseInteger('rounds', values.rounds ?? '7', 1, 100),
+        databaseUrl: databaseUrl(values.database ?? 'sqlite'),
+        asJson: values.json ?? false,
       };
     default:
       return clusterOptions(values);

@@ -5,7 +5,6 @@
 
 import type { Reader } from '../../io/store/reader.ts';
 import { StoreError } from '../../io/store/store.ts';
-import { MARIADB, POSTGRES } from '../../io/store/testing/test-database.ts';
 import { MAX_ITEMS, type Position, parseCursor } from '../../server/api/find.ts';
 import {
   type CertificateSearch,
@@ -14,7 +13,7 @@ import {
 import { countAll } from '../../server/features/acme/queries/statistics.ts';
 import {
   certificateOf,
-  createSqlite,
+  createOn,
   NOW,
   open,
   type Sample,
@@ -73,8 +72,7 @@ async function measureAll(
   print: (line: string) => void,
 ): Promise<readonly Measured[]> {
   print(`${count} certificates of one name`);
-  const host = [POSTGRES, MARIADB].find(({ url }) => url !== undefined && url === databaseUrl);
-  const database = await open(await (host?.create() ?? createSqlite()));
+  const database = await open(await createOn(databaseUrl));
   try {
     const records = Array.from({ length: count }, (_, at) =>
       certificateOf(at, sampleAt(at / count)),
@@ -83,7 +81,8 @@ async function measureAll(
       await database.write(...records.slice(at, at + WRITTEN_AT_ONCE));
     }
     // Autovacuum would do this at some point during the run.
-    if (host === POSTGRES) await database.exec('ANALYZE records, search_terms');
+    if (database.reader.dialect === 'postgres')
+      await database.exec('ANALYZE records, search_terms');
     await database.reader.rows('SELECT 1');
     const measured: Measured[] = [];
     for (const [what, run] of Object.entries(TASKS)) {

@@ -1,102 +1,77 @@
-// The search benchmark: the latency of each operator search on a large database.
-// Invariant: the searches are those of the product, over the connection that it uses for them. The CPU
-// time is that of this process, which does nothing else. Never here: how records look (tools/database).
+// The search benchmark: how long searches, statistics and periodic jobs take, before and after expired
+// certificates are added.
+// Invariant: both databases are measured in alternation, and their ratio is the result. Times are elapsed
+// time, because a database server does its work in another process.
 
-import { DAY_MS } from '../../core/lib/time.ts';
-import { findAccounts } from '../../server/features/acme/queries/accounts.ts';
 import {
-  type CertificateSearch,
-  findCertificates,
-} from '../../server/features/acme/queries/certificates.ts';
-import { countAll } from '../../server/features/acme/queries/statistics.ts';
-import { openReader } from '../../server/node/store.ts';
-import { fillDatabase } from '../database/fill.ts';
-import { hashOf, issueOnce } from '../database/model-database.ts';
-import { nameOf } from '../database/population.ts';
-import { createNode } from '../load/akamu.ts';
-import { ownCpuMs } from '../rig/process-usage.ts';
-import { openTestbed } from '../rig/testbed.ts';
+  createOn,
+  type Database,
+  open,
+} from '../../server/features/acme/queries/testing/databases.ts';
+import { addCertificates, DAILY_TASKS, searchTask, type Task } from '../database/history.ts';
 import type { SearchBenchOptions } from './options.ts';
-import { figure, percentile, table } from './report.ts';
+import { figure, table } from './report.ts';
 
 export interface SearchResult {
   readonly options: SearchBenchOptions;
   readonly searches: readonly Measured[];
 }
 
+/** Each list has the value without history, then the value with it. */
 interface Measured {
   readonly what: string;
-  readonly found: number;
-  readonly p50Ms: number;
-  readonly cpuMs: number;
+  readonly found: readonly number[];
+  readonly fastestMs: readonly number[];
 }
 
-const SEED = 1;
+const TASKS = { ...DAILY_TASKS, 'part of every name': searchTask({ name: 'example' }) };
+/** A CRL lists certificates for two days after they expire, so both databases have those. */
+const RECENT_DAYS = 3;
 
 export async function runSearch(
   options: SearchBenchOptions,
   print: (line: string) => void,
 ): Promise<SearchResult> {
-  const testbed = await openTestbed(options.directory);
-  const node = await createNode(testbed, 'search');
+  const { hosts, expired, databaseUrl, rounds } = options;
+  const databases: Awaited<ReturnType<typeof open>>[] = [];
   try {
-    await issueOnce(testbed, node);
-    print(`filling a database with ${options.records} records`);
-    const file = node.databaseFile;
-    fillDatabase({ file, count: options.records, seed: SEED, hash: hashOf(node) });
-    return { options, searches: await measureAll(file, options.rounds) };
+    for (const count of [RECENT_DAYS * hosts, RECENT_DAYS * hosts + expired]) {
+      print(`filling a database with ${count} certificates`);
+      const database = await open(await createOn(databaseUrl));
+      databases.push(database);
+      await addCertificates(database, { hosts, revokedEvery: 101 }, 0, count);
+    }
+    const searches: Measured[] = [];
+    for (const [what, task] of Object.entries(TASKS)) {
+      searches.push({ what, ...(await measure(task, databases, rounds)) });
+    }
+    return { options, searches };
   } finally {
-    await node.stop();
-    testbed.close();
+    for (const database of databases) await database.close();
   }
 }
 
-async function measureAll(file: string, rounds: number): Promise<readonly Measured[]> {
-  const reader = openReader({ url: `sqlite://${file}`, maxConnections: 1, requireTls: false });
-  const nowMs = Date.now();
-  const certificates = (search: Partial<CertificateSearch>) => async (): Promise<number> => {
-    return (await findCertificates(reader, { limit: 50, ...search }, nowMs)).items.length;
-  };
-  const name = nameOf(100);
-  const soon = { endsAfterMs: nowMs, endsBeforeMs: nowMs + 90 * DAY_MS, soonest: true };
-  const searches: readonly (readonly [what: string, run: () => Promise<number>])[] = [
-    ['the newest certificates', certificates({})],
-    ['what ends soon', certificates({ ...soon, state: 'valid' })],
-    ['what ends soon and was not renewed', certificates({ ...soon, notRenewed: true })],
-    ['a name by its beginning', certificates({ name: `${name.slice(0, 10)}*` })],
-    ['a part of a name', certificates({ name: name.slice(2, 12) })],
-    ['a part that no name has', certificates({ name: 'nobody' })],
-    [
-      'the newest accounts',
-      async () => (await findAccounts(reader, { limit: 50 }, nowMs)).items.length,
-    ],
-    ['all statistics', async () => (await countAll(reader, nowMs)).valid],
-  ];
-  const measured: Measured[] = [];
-  try {
-    for (const [what, run] of searches) {
-      const elapsedMs: number[] = [];
-      // The first run reads from disk, and later ones hit the cache.
-      let found = await run();
-      const cpuBeforeMs = ownCpuMs();
-      for (let round = 0; round < rounds; round++) {
-        const beganMs = performance.now();
-        found = await run();
-        elapsedMs.push(performance.now() - beganMs);
-      }
-      const cpuMs = (ownCpuMs() - cpuBeforeMs) / rounds;
-      measured.push({ what, found, p50Ms: percentile(elapsedMs, 50), cpuMs });
+async function measure(
+  task: Task,
+  databases: readonly Database[],
+  rounds: number,
+): Promise<Omit<Measured, 'what'>> {
+  const found: number[] = [];
+  const fastestMs: number[] = [];
+  for (let round = 0; round < rounds; round++) {
+    for (const [at, { reader, store }] of databases.entries()) {
+      const beganMs = performance.now();
+      found[at] = await task(reader, store);
+      fastestMs[at] = Math.min(fastestMs[at] ?? Infinity, performance.now() - beganMs);
     }
-  } finally {
-    await reader.close();
   }
-  return measured;
+  return { found, fastestMs };
 }
 
 export function renderSearch({ options, searches }: SearchResult): string {
-  const rows = searches.map(({ what, found, p50Ms, cpuMs }) => {
-    return [what, String(found), figure(p50Ms), figure(cpuMs)];
+  const rows = searches.map(({ what, found, fastestMs: [before, after] }) => {
+    return [what, found.join('; '), ...[before, after, after! / before!].map(figure)];
   });
-  const titles = [`of ${options.records} records`, 'found', 'ms', 'CPU ms'];
+  const titles = [`${options.hosts} hosts`, 'found', 'ms', `with ${options.expired} more`, 'ratio'];
   return `${table([titles, ...rows])}\n`;
 }

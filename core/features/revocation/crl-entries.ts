@@ -11,6 +11,7 @@ import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import type { BuildCrl } from '../acme/app.ts';
 import { isCompromised, revocationReason } from '../acme/compromise.ts';
 import { certificateSpec } from '../acme/records/records.ts';
+import { TERMS } from '../acme/records/search-terms.ts';
 
 export interface CrlEntry {
   /** In hexadecimal. */
@@ -23,28 +24,46 @@ export interface CrlEntry {
 const PAGE = 1000;
 /** A client whose clock is behind still accepts a certificate that has expired. */
 const AFTER_EXPIRY_MS = 2 * DAY_MS;
+/** Each page by search term sorts all remaining entries, so a longer list continues without it. */
+const PAGES_BY_TERM = 10;
 
-export class CrlScan {
+/** Pages through the revoked certificates that expire after a given time. */
+export class RevokedScan {
   /** The next query to run, or undefined when the scan is complete. */
   query: Selection | undefined;
+  readonly #selection: Selection;
+  #pages = 0;
+
+  constructor(expiresAfterMs: number, limit: number = PAGE) {
+    this.#selection = { kind: 'certificate', state: 'revoked', expiresAfterMs, limit };
+    this.query = { ...this.#selection, term: TERMS.revoked };
+  }
+
+  /** Moves `query` past `page`, its result. */
+  advance(page: readonly Record[]): void {
+    const query = ++this.#pages < PAGES_BY_TERM ? this.query! : this.#selection;
+    this.query = page.length < query.limit ? undefined : { ...query, afterId: page.at(-1)!.id };
+  }
+}
+
+export class CrlScan extends RevokedScan {
   /** Up to a page of serials that an older version revoked without blocking the compromised key. */
   readonly unnoted: string[] = [];
   readonly #ca: string;
 
   constructor(order: Pick<BuildCrl, 'ca' | 'shownMs' | 'thisUpdateMs'>, limit: number = PAGE) {
     // RFC 5280 §3.3: an entry stays until it has appeared on a CRL issued after its expiry.
-    const expiresAfterMs = Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS);
-    this.query = { kind: 'certificate', state: 'revoked', expiresAfterMs, limit };
+    super(Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS), limit);
     this.#ca = order.ca;
   }
 
   /** Takes the result of `query`, returns its entries, and advances `query`. */
   take(page: readonly Record[]): readonly CrlEntry[] {
-    const query = this.query!;
-    this.query = page.length < query.limit ? undefined : { ...query, afterId: page.at(-1)!.id };
+    const { limit } = this.query!;
+    this.advance(page);
     const own = page.filter((certificate) => certificateSpec(certificate).ca === this.#ca);
     for (const { id } of own.filter(isUnnoted)) {
-      if (this.unnoted.length < query.limit) this.unnoted.push(id);
+      if (this.unnoted.length < limit) this.unnoted.push(id);
     }
     return own.map(entryOf);
   }

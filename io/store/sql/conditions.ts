@@ -17,6 +17,11 @@ export interface Condition {
   readonly isWord: boolean;
 }
 
+export interface Query {
+  readonly sql: string;
+  readonly parameters: readonly (string | number)[];
+}
+
 const PARTIAL_KINDS: readonly string[] = ['order', 'authorization'];
 
 export function conditionsOf(selection: Selection): readonly Condition[] {
@@ -36,8 +41,21 @@ export function conditionsOf(selection: Selection): readonly Condition[] {
   add('state', '=', state, isIndexedState(state));
   add('expires_ms', '<', expiresBeforeMs);
   add('expires_ms', '>', expiresAfterMs);
-  add('id', '>', afterId);
+  // With a term, `termHits` applies the cursor. A second range would compete with the lookup by ID.
+  if (selection.term === undefined) add('id', '>', afterId);
   return found;
+}
+
+/** A query for the IDs that a selection's term leads to, in order, as column `hit`. */
+export function termHits({
+  term,
+  expiresAfterMs = -1,
+  afterId = '',
+}: Selection): Query | undefined {
+  if (term === undefined) return undefined;
+  const sql = `SELECT DISTINCT id AS hit FROM search_terms
+    WHERE term = ? AND at_ms > ? AND id > ? ORDER BY hit`;
+  return { sql, parameters: [term, Math.floor(expiresAfterMs), afterId] };
 }
 
 /** Whether a partial index serves this state. */

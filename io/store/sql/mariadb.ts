@@ -10,7 +10,7 @@ import type { Changes } from '../changes.ts';
 import type { DatabaseServer } from '../database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, TERM_CELLS } from '../row.ts';
 import type { Store } from '../store.ts';
-import { conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';
+import { conditionsOf, isIndexedState, RECORD_COLUMNS, termHits } from './conditions.ts';
 import { connectMariadb, explainMariadb, type Link, prepareMariadb } from './mariadb-open.ts';
 import { openServerStore } from './server-store.ts';
 import {
@@ -112,9 +112,14 @@ class MariadbSession implements Session {
   async select(selection: Selection): Promise<FoundRow[]> {
     const conditions = conditionsOf(selection);
     const where = conditions.map(({ column, operator }) => `${column} ${operator} ?`);
-    const parameters = conditions.map(({ value }) => value);
-    const sql = `SELECT ${RECORD_COLUMNS} FROM records ${hintFor(selection)}
-      WHERE ${where.join(' AND ')} ORDER BY id LIMIT ?`;
+    const hits = termHits(selection);
+    const parameters = [...(hits?.parameters ?? []), ...conditions.map(({ value }) => value)];
+    const source =
+      hits === undefined
+        ? `records ${hintFor(selection)}`
+        : `(${hits.sql}) hits STRAIGHT_JOIN records FORCE INDEX (PRIMARY) ON id = hit`;
+    const sql = `SELECT ${RECORD_COLUMNS} FROM ${source}
+      WHERE ${where.join(' AND ')} ORDER BY ${hits === undefined ? 'id' : 'hit'} LIMIT ?`;
     return (await this.#query(sql, [...parameters, selection.limit])) as FoundRow[];
   }
 
@@ -127,7 +132,10 @@ class MariadbSession implements Session {
   }
 
   async query(sql: string, values: readonly Cell[]): Promise<Cell[][]> {
-    return (await this.#query(sql, values)) as Cell[][];
+    const result = await this.#query(sql, values);
+    if (!sql.startsWith('BEGIN NOT ATOMIC')) return result as Cell[][];
+    // A compound statement returns a result set for each SELECT that it ran, and then its status.
+    return Array.isArray(result) ? result.slice(0, -1).flat() : [];
   }
 
   async freeze(): Promise<void> {

@@ -10,7 +10,7 @@ import type { Changes } from '../changes.ts';
 import type { DatabaseServer } from '../database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, type Row, TERM_CELLS, type TermRow } from '../row.ts';
 import type { Store } from '../store.ts';
-import { type Condition, conditionsOf, RECORD_COLUMNS } from './conditions.ts';
+import { type Condition, conditionsOf, RECORD_COLUMNS, termHits } from './conditions.ts';
 import { connectPostgres, explainPostgres, preparePostgres } from './postgres-open.ts';
 import { openServerStore } from './server-store.ts';
 import {
@@ -123,11 +123,7 @@ class PostgresSession implements Session {
   }
 
   async query(sql: string, values: readonly Cell[]): Promise<Cell[][]> {
-    let at = 0;
-    return (await this.#query(
-      sql.replaceAll('?', () => `$${++at}`),
-      values,
-    )) as Cell[][];
+    return (await this.#query(numberPlaceholders(sql), values)) as Cell[][];
   }
 
   async freeze(): Promise<void> {
@@ -212,13 +208,24 @@ function columnsOf(rows: readonly (Row | TermRow)[], count: number): unknown[][]
   return columns;
 }
 
+function numberPlaceholders(sql: string): string {
+  let at = 0;
+  return sql.replaceAll('?', () => `$${++at}`);
+}
+
 function selectionSql(selection: Selection): { sql: string; parameters: unknown[] } {
-  const parameters: unknown[] = [];
+  const hits = termHits(selection);
+  const parameters: unknown[] = [...(hits?.parameters ?? [])];
   const where = conditionsOf(selection).flatMap((condition) => sqlOf(condition, parameters));
   parameters.push(selection.limit);
-  const sql = `SELECT ${RECORD_COLUMNS} FROM records WHERE ${where.join(' AND ')}
-    ORDER BY id LIMIT $${parameters.length}`;
-  return { sql, parameters };
+  const matches = `SELECT ${RECORD_COLUMNS} FROM records WHERE ${where.join(' AND ')}`;
+  // The inner LIMIT keeps the planner from choosing a join that starts with the records.
+  const ordered =
+    hits === undefined
+      ? `${matches} ORDER BY id`
+      : `SELECT found.* FROM (${numberPlaceholders(hits.sql)}) hits,
+        LATERAL (${matches} AND id = hit LIMIT 1) found ORDER BY hit`;
+  return { sql: `${ordered} LIMIT $${parameters.length}`, parameters };
 }
 
 function sqlOf({ column, operator, value, isWord }: Condition, parameters: unknown[]): string[] {

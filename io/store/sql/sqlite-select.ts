@@ -3,12 +3,13 @@
 // number of prepared statements is bounded.
 
 import type { Selection } from '../../../core/crdt/columns.ts';
-import { conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';
-
-export interface Query {
-  readonly sql: string;
-  readonly parameters: readonly (string | number)[];
-}
+import {
+  conditionsOf,
+  isIndexedState,
+  type Query,
+  RECORD_COLUMNS,
+  termHits,
+} from './conditions.ts';
 
 // The first index whose condition holds is named in the query, so that no plan depends on
 // statistics. If none applies, the primary key is used to scan the kind in id order.
@@ -37,6 +38,11 @@ export function selectionQuery(selection: Selection): Query {
     parameters.push(value);
     return `${column} ${operator} ?`;
   });
+  const hits = termHits(selection);
+  if (hits !== undefined) {
+    conditions.push(`id IN (${hits.sql})`);
+    parameters.push(...hits.parameters);
+  }
   const choice = INDEX_CHOICES.find(({ serves }) => serves(selection));
   const hint = choice === undefined ? '' : ` INDEXED BY ${choice.index}`;
   parameters.push(selection.limit);

@@ -75,7 +75,7 @@ export const POSTGRES_TABLES: readonly string[] = [
     END $$`,
 ];
 
-const BYTEWISE = 'CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin';
+export const BYTEWISE = 'CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin';
 
 export const MARIADB_TABLES: readonly string[] = [
   `CREATE TABLE IF NOT EXISTS records (

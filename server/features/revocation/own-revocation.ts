@@ -2,9 +2,9 @@
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { recallOf } from '../../../core/features/acme/records/recall.ts';
+import { RevokedScan } from '../../../core/features/revocation/crl-entries.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { OperatorView } from '../../node/engine.ts';
-import { scanRecords } from '../../node/scan-records.ts';
 
 /** Whether the certificate was revoked or recalled, and so must be replaced now. */
 export async function isWithdrawn(view: OperatorView, serial: string): Promise<boolean> {
@@ -28,7 +28,11 @@ export async function revokedSerials(
   nowMs: number,
 ): Promise<ReadonlySet<string>> {
   const serials = new Set<string>();
-  const filter = { state: 'revoked', expiresAfterMs: nowMs };
-  for await (const { id } of scanRecords(store, CERTIFICATE.name, '', filter)) serials.add(id);
+  const scan = new RevokedScan(nowMs);
+  while (scan.query) {
+    const page = await store.select(scan.query);
+    for (const { id } of page) serials.add(id);
+    scan.advance(page);
+  }
   return serials;
 }

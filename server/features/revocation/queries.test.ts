@@ -54,7 +54,8 @@ onEachDatabase('recalls', {
     const counted = counting(reader);
     assert.is(await countReplaced(counted), 410);
     // An index row and a record for each certificate of the three pages, and of the name once.
-    assert.is(counted.count, 2 * 410 + 2 * 824);
+    // Each page also lists the recalls.
+    assert.is(counted.count, 2 * 410 + 2 * 824 + 3);
   },
 
   'a host that renews between two batches of a recall counts': async ({ reader, write }) => {

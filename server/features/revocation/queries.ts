@@ -20,9 +20,10 @@ import {
   isValid,
 } from '../../../core/features/revocation/replacement.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { groupBy, loadRecords } from '../../api/find.ts';
+import { groupBy, hasTerm, loadRecords, oneOf } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
 import { namesOf } from '../acme/queries/certificates.ts';
+import { resolveTerms } from '../acme/queries/patterns.ts';
 import { queryHits } from '../acme/queries/renewals.ts';
 import type { RECALLS } from './schemas.ts';
 
@@ -48,10 +49,8 @@ const SAMPLES = 10;
 const CACHED_FROM = 10;
 const BEYOND = `${TERMS.recall.slice(0, -1)};`;
 
-const also = (term: string): string => `EXISTS (SELECT 1 FROM search_terms x
-  WHERE x.term = '${term}' AND x.at_ms = t.at_ms AND x.id = t.id)`;
-const REVOKED = also(TERMS.revoked);
-const REPLACED = also(TERMS.replaced);
+const REVOKED = hasTerm(`'${TERMS.revoked}'`);
+const REPLACED = hasTerm(`'${TERMS.replaced}'`);
 
 /** All recalls, the newest first. */
 export async function findRecalls(
@@ -151,11 +150,14 @@ export async function recalledAfter(
   recall?: string,
 ): Promise<RecalledPage> {
   const { term, atMs, id } = cursor ?? { term: TERMS.recall + (recall ?? ''), atMs: nowMs, id: '' };
-  const last = recall === undefined ? BEYOND : `${TERMS.recall}${recall} `;
-  const sql = `SELECT t.term, t.at_ms, t.id FROM search_terms t
-    WHERE t.term >= ? AND t.term < ? AND (t.term > ? OR t.at_ms > ? OR (t.at_ms = ? AND t.id > ?))
+  const recalls =
+    recall === undefined
+      ? await resolveTerms(reader, TERMS.recall, '*')
+      : oneOf('t.term', [TERMS.recall + recall]);
+  const sql = `SELECT t.term, t.at_ms, t.id FROM search_terms t WHERE ${recalls.sql}
+      AND t.term >= ? AND (t.term > ? OR t.at_ms > ? OR (t.at_ms = ? AND t.id > ?))
       AND t.at_ms > ? AND NOT ${REVOKED} ORDER BY t.term, t.at_ms, t.id LIMIT ${PAGE}`;
-  const rows = await reader.rows(sql, [term, last, term, atMs, atMs, id, nowMs]);
+  const rows = await reader.rows(sql, [...recalls.values, term, term, atMs, atMs, id, nowMs]);
   const found = await loadRecords(
     reader,
     'certificate',

@@ -14,6 +14,7 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import {
   afterCursor,
   all,
+  hasTerm,
   loadRecords,
   type Page,
   pageOf,
@@ -60,7 +61,7 @@ async function findPage(
       : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.opened] };
   const conditions = all([
     base,
-    ...exact.map(withTerm),
+    ...exact.map((term) => ({ sql: hasTerm('?'), values: [term] })),
     ...(state === undefined ? [] : [inState(state)]),
     afterCursor(search.after, 'DESC'),
   ]);
@@ -92,16 +93,9 @@ export async function showAccount(
   const found = (await itemsOf(reader, [id], nowMs)).get(id);
   if (found === undefined) return undefined;
   const { thumbprint } = accountKey(found.record);
-  const sql = `SELECT count(*) FROM search_terms t WHERE t.term = ? AND t.at_ms > ? AND NOT EXISTS
-    (SELECT 1 FROM search_terms r WHERE r.term = ? AND r.at_ms = t.at_ms AND r.id = t.id)`;
+  const sql = `SELECT count(*) FROM search_terms t WHERE t.term = ? AND t.at_ms > ? AND NOT ${hasTerm('?')}`;
   const [row] = await reader.rows(sql, [TERMS.account + id, nowMs, TERMS.revoked]);
   return { ...found.item, thumbprint, certificates: Number(row?.[0]) };
-}
-
-function withTerm(term: string): Sql {
-  const sql = `EXISTS (SELECT 1 FROM search_terms k
-    WHERE k.term = ? AND k.at_ms = t.at_ms AND k.id = t.id)`;
-  return { sql, values: [term] };
 }
 
 /** Filters by the stored state. Losing its EAB key to another account shows only in the result. */

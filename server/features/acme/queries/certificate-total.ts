@@ -33,7 +33,7 @@ export async function countCertificates(
   const { cas, notRenewed, ca, userAgent, issuedAfterMs, issuedBeforeMs } = search;
   const needsRecords = (ca ?? userAgent ?? issuedAfterMs ?? issuedBeforeMs) !== undefined;
   if (!needsRecords && cas === undefined && notRenewed !== true) {
-    const { sql, values } = all(filtersOf(search, nowMs));
+    const { sql, values } = all(await filtersOf(reader, search, nowMs));
     const counting = `SELECT count(*) FROM
       (SELECT DISTINCT t.at_ms, t.id FROM search_terms t WHERE ${sql} LIMIT ?) found`;
     const count = Number((await reader.rows(counting, [...values, caps.indexed + 1]))[0]?.[0]);

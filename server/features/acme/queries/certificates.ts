@@ -21,7 +21,10 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import {
   afterCursor,
   all,
+  hasTerm,
+  LONG_LIST,
   loadRecords,
+  oneOf,
   type Page,
   type Position,
   pageOf,
@@ -34,7 +37,7 @@ import type { Inputs } from '../../../api/shape.ts';
 import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
 import { clientDetails, matchesClient } from './clients.ts';
-import { termsLike } from './patterns.ts';
+import { resolveTerms } from './patterns.ts';
 import { type Hit, queryHits, Renewals } from './renewals.ts';
 import type { CertificateSource } from './states.ts';
 
@@ -113,13 +116,14 @@ export async function findPositions(
 ): Promise<readonly Position[]> {
   const { limit, cas, notRenewed } = search;
   const direction = search.soonest ? 'ASC' : 'DESC';
-  const filters = filtersOf(search, nowMs);
+  const filters = await filtersOf(reader, search, nowMs);
   const positions = new Map<string, Position>();
   let { after } = search;
   // A certificate has a row for each matching name. Every batch has room for a whole certificate.
   let size = limit + 1 + MAX_VALUES;
   while (positions.size <= limit) {
-    const { sql, values } = all([...filters, afterCursor(after, direction)]);
+    // The cursor comes first: of two bounds on a column, SQLite seeks to the first.
+    const { sql, values } = all([afterCursor(after, direction), ...filters]);
     const batch = `SELECT t.term, t.at_ms, t.id FROM search_terms t WHERE ${sql}
       ORDER BY t.at_ms ${direction}, t.id ${direction} LIMIT ?`;
     const rows = await queryHits(reader, batch, [...values, size]);
@@ -127,6 +131,7 @@ export async function findPositions(
     const cutOff = rows[size - 1]?.id;
     let hits: readonly Hit[] = rows.filter(({ id }) => id !== cutOff);
     after = hits.at(-1);
+    if (notRenewed && search.name === undefined) hits = await expandToNames(reader, hits);
     const renewals = new Renewals(reader, nowMs, cas);
     if (notRenewed) hits = await renewals.notRenewed(hits);
     else if (cas !== undefined) hits = await renewals.visible(hits);
@@ -174,13 +179,21 @@ function contents(record: Record): Pick<CertificateDetails, 'profile' | 'order' 
 }
 
 /** The conditions on `search_terms t` for the parts of a search that the index can answer. */
-export function filtersOf(search: CertificateSearch, nowMs: number): readonly Sql[] {
-  return [...sourceOf(search), ...conditionsOf(search, nowMs)];
+export async function filtersOf(
+  reader: Reader,
+  search: CertificateSearch,
+  nowMs: number,
+): Promise<readonly Sql[]> {
+  return [
+    ...(await sourceOf(reader, search)),
+    ...(search.serial === undefined ? [] : await serialConditions(reader, search.serial)),
+    ...conditionsOf(search, nowMs),
+  ];
 }
 
 /** The conditions on index terms, starting from the most selective one. */
-function sourceOf(search: CertificateSearch): readonly Sql[] {
-  const { name, account, key, address, state, source, notRenewed } = search;
+async function sourceOf(reader: Reader, search: CertificateSearch): Promise<readonly Sql[]> {
+  const { name, account, key, address, state, source } = search;
   const exact = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
     ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
@@ -189,37 +202,54 @@ function sourceOf(search: CertificateSearch): readonly Sql[] {
     ...(address === undefined ? [] : [TERMS.address + address]),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
-  const isNamed = name !== undefined || notRenewed === true;
-  const first = isNamed
-    ? termsLike(TERMS.name, name ?? '')
-    : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
-  const rest = exact.map((term) => ({ sql: `EXISTS (${sameWith('?')})`, values: [term] }));
+  const first =
+    name !== undefined
+      ? await resolveTerms(reader, TERMS.name, name)
+      : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
+  const rest = exact.map((term) => ({ sql: hasTerm('?'), values: [term] }));
   return [first, ...rest];
 }
 
+/** The index is sorted by expiry, so this looks up when the certificates with a serial prefix expire. */
+async function serialConditions(reader: Reader, prefix: string): Promise<readonly Sql[]> {
+  // `g` sorts after every hex digit, so this range is a prefix match.
+  const range = { sql: 't.id >= ? AND t.id < ?', values: [prefix, `${prefix}g`] };
+  const sql = `SELECT expires_ms FROM records t WHERE kind = 'certificate' AND ${range.sql}
+    ORDER BY id LIMIT ${LONG_LIST + 1}`;
+  const times = (await reader.rows(sql, range.values)).map(([ms]) => Number(ms));
+  if (times.length > LONG_LIST) return [range];
+  return [range, oneOf('t.at_ms', times.filter(Number.isSafeInteger))];
+}
+
 function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] {
-  const { serial, state, source, endsAfterMs, endsBeforeMs, notRenewed } = search;
+  const { state, source, endsAfterMs, endsBeforeMs, notRenewed } = search;
   const found: Sql[] = [];
   const add = (sql: string, ...values: Sql['values']): void => void found.push({ sql, values });
-  // `g` sorts after every hex digit, so this range is a prefix match.
-  if (serial !== undefined) add('t.id >= ? AND t.id < ?', serial, `${serial}g`);
-  if (state === 'valid') add(`t.at_ms > ? AND NOT EXISTS (${REVOKED})`, nowMs);
-  if (state === 'expired') add(`t.at_ms <= ? AND NOT EXISTS (${REVOKED})`, nowMs);
+  if (state === 'valid') add(`t.at_ms > ? AND NOT ${REVOKED}`, nowMs);
+  if (state === 'expired') add(`t.at_ms <= ? AND NOT ${REVOKED}`, nowMs);
   if (endsAfterMs !== undefined) add('t.at_ms >= ?', endsAfterMs);
   if (endsBeforeMs !== undefined) add('t.at_ms < ?', endsBeforeMs);
-  if (notRenewed) add(`NOT EXISTS (${REVOKED})`);
+  if (notRenewed) add(`NOT ${REVOKED}`);
   const excluded = source === 'acme' ? [SERVER, MANUAL] : source === 'users' ? [SERVER] : [];
-  for (const account of excluded) add(`NOT EXISTS (${sameWith('?')})`, TERMS.account + account);
+  for (const account of excluded) add(`NOT ${hasTerm('?')}`, TERMS.account + account);
   return found;
 }
 
-/** A subquery for another term of the same certificate. */
-function sameWith(term: string): string {
-  return `SELECT 1 FROM search_terms same
-    WHERE same.term = ${term} AND same.at_ms = t.at_ms AND same.id = t.id`;
+const REVOKED = hasTerm(`'${TERMS.revoked}'`);
+
+/** Replaces each hit with one for every name of its certificate. */
+async function expandToNames(reader: Reader, hits: readonly Hit[]): Promise<readonly Hit[]> {
+  const ids = hits.map(({ id }) => id);
+  const records = await loadRecords(reader, 'certificate', ids);
+  return hits.flatMap((hit) => {
+    const record = records.get(hit.id);
+    return record && CERTIFICATE.read(record, 'made') ? nameHits(record, hit.atMs) : [];
+  });
 }
 
-const REVOKED = sameWith(`'${TERMS.revoked}'`);
+function nameHits(record: Record, atMs: number): readonly Hit[] {
+  return namesOf(record).map((name) => ({ term: termOf(TERMS.name, name), atMs, id: record.id }));
+}
 
 /** The serial numbers of the certificates that have names, all of which were renewed. */
 async function renewedAmong(
@@ -228,10 +258,7 @@ async function renewedAmong(
   nowMs: number,
   cas: readonly string[] | undefined,
 ): Promise<ReadonlySet<string>> {
-  const hits = records.flatMap((record) => {
-    const position = { atMs: certificateSpec(record).notAfterMs, id: record.id };
-    return namesOf(record).map((name) => ({ term: termOf(TERMS.name, name), ...position }));
-  });
+  const hits = records.flatMap((record) => nameHits(record, certificateSpec(record).notAfterMs));
   const renewals = new Renewals(reader, nowMs, cas);
   const renewed = new Set((await renewals.visible(hits)).map(({ id }) => id));
   for (const { id } of await renewals.notRenewed(hits)) renewed.delete(id);

@@ -1,7 +1,9 @@
 // Matches search terms against a substring, or against a pattern with the wildcard `*`.
 
 import { foldTerm } from '../../../../core/features/acme/records/search-terms.ts';
-import type { Sql } from '../../../api/find.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { findDistinctTerms, type TermPattern } from '../../../../io/store/sql/distinct-terms.ts';
+import { LONG_LIST, oneOf, type Sql } from '../../../api/find.ts';
 
 /**
  * Converts a search string to a LIKE pattern: a substring match, or a whole match if it contains
@@ -27,14 +29,25 @@ export function isLike(term: string, field: string, text: string): boolean {
   return term.slice(at).endsWith(last);
 }
 
-/** Matches a field's terms against a search string. A fixed prefix narrows the index range. */
+/** Matches a field's terms against a search string, by reading all of their entries. */
 export function termsLike(field: string, text: string): Sql {
-  const pattern = `${field}${patternOf(field, text)}`;
-  const start = text.includes('*') ? foldTerm(field, text).split('*', 1)[0]! : '';
+  const { from, until, like } = termPattern(field, text);
   return {
     sql: `t.term >= ? AND t.term < ? AND t.term LIKE ? ESCAPE '!'`,
-    values: [field + start, beyondText(field + start), pattern],
+    values: [from, until, like],
   };
+}
+
+/** Like `termsLike`, for terms with many entries each. If few terms match, the condition lists them. */
+export async function resolveTerms(reader: Reader, field: string, text: string): Promise<Sql> {
+  const terms = await findDistinctTerms(reader, termPattern(field, text), LONG_LIST + 1);
+  return terms.length > LONG_LIST ? termsLike(field, text) : oneOf('t.term', terms);
+}
+
+/** A fixed prefix narrows the index range. */
+function termPattern(field: string, text: string): TermPattern {
+  const from = field + (text.includes('*') ? foldTerm(field, text).split('*', 1)[0]! : '');
+  return { from, until: beyondText(from), like: field + patternOf(field, text) };
 }
 
 /** The smallest string that sorts after all strings with this prefix, in UTF-8 order. */

@@ -121,6 +121,12 @@ onEachDatabase('renewals', {
     assert.ok(counted.count < 130, `${counted.count} rows`);
   },
 
+  'a damaged row does not stop the statistics': async ({ reader, write, exec }) => {
+    await write(...recordsOf(hourly(2)));
+    await exec(`UPDATE records SET fields = '{"made' WHERE id = '000001'`);
+    assert.is((await countAll(reader, NOW)).valid, 2);
+  },
+
   'the time is a parameter, so prepared statements do not pile up': async ({ reader, write }) => {
     await write(...recordsOf(hourly(2)));
     const statements = new Set<string>();
@@ -130,12 +136,8 @@ onEachDatabase('renewals', {
     };
     const sizes = [];
     for (const nowMs of [NOW, NOW + 86_400_001]) {
-      await findCertificates(
-        { rows, close: async () => {} },
-        { notRenewed: true, limit: 5 },
-        nowMs,
-      );
-      await countAll({ rows, close: async () => {} }, nowMs);
+      await findCertificates({ ...counting(reader), rows }, { notRenewed: true, limit: 5 }, nowMs);
+      await countAll({ ...counting(reader), rows }, nowMs);
       sizes.push(statements.size);
     }
     assert.is(sizes[1], sizes[0]);

@@ -5,7 +5,8 @@
 // long-lived and short-lived certificates.)
 // Never here: a self-join, which is quadratic when many certificates share a name.
 
-import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { MAX_TERM_LENGTH } from '../../../../core/crdt/columns.ts';
+import { SERVER } from '../../../../core/features/acme/records/records.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { groupBy, paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
@@ -121,27 +122,48 @@ export async function queryHits(
   return rows.map(([term, atMs, id]) => ({ term: `${term}`, atMs: Number(atMs), id: `${id}` }));
 }
 
+/** Each `notBeforeMs` is NULL for a damaged row. PostgreSQL finds text faster than it parses JSON. */
+const DIALECTS = {
+  sqlite: {
+    position: 'instr',
+    integer: 'INTEGER',
+    notBeforeMs: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.notBeforeMs') END`,
+  },
+  postgres: {
+    position: 'strpos',
+    integer: 'BIGINT',
+    notBeforeMs: `substring(split_part(fields, '"notBeforeMs":', 2) from '^[0-9]+')`,
+  },
+  mariadb: {
+    position: 'instr',
+    integer: 'SIGNED',
+    notBeforeMs: `JSON_VALUE(fields, '$.made.value.notBeforeMs')`,
+  },
+};
+
 /**
  * The valid certificates that are their account's newest for a name, each once, and whether they are due.
- * These are the ones that findCertificates lists as not renewed, found without reading any record. The
- * statement ends with two more parameters, for the range of expiry times.
+ * These are the ones that findCertificates lists as not renewed, apart from Akamu's own. The statement
+ * ends with two more parameters, for the range of expiry times.
  */
-export function notRenewedAt(nowMs: number): Sql {
-  const began = `max(CASE WHEN term = '${TERMS.issued}' THEN at_ms END) OVER (PARTITION BY id)`;
-  const isAccount = `term >= '${TERMS.account}' AND term < 'account;'`;
-  const account = `max(CASE WHEN ${isAccount} THEN term END) OVER (PARTITION BY id)`;
-  const sql = `SELECT DISTINCT at_ms, id,
-    CASE WHEN 3 * (at_ms - ?) <= at_ms - began_ms THEN 1 ELSE 0 END AS is_due FROM (
-    SELECT at_ms, id, began_ms,
-      rank() OVER (PARTITION BY term, account ORDER BY began_ms DESC) AS place
-    FROM (SELECT term, at_ms, id, ${began} AS began_ms, ${account} AS account FROM (
-      SELECT term, at_ms, id FROM search_terms WHERE term = '${TERMS.issued}'
-      UNION ALL SELECT term, at_ms, id FROM search_terms WHERE ${isAccount} AND at_ms > ?
-      UNION ALL SELECT term, at_ms, id FROM search_terms t
-        WHERE term >= '${TERMS.name}' AND term < 'name;' AND at_ms > ?
-          AND NOT EXISTS (SELECT 1 FROM search_terms gone
-            WHERE gone.term = '${TERMS.revoked}' AND gone.at_ms = t.at_ms AND gone.id = t.id)
-    ) terms) dated WHERE term >= '${TERMS.name}'
-  ) ranked WHERE place = 1 AND at_ms >= ? AND at_ms < ?`;
-  return { sql, values: [nowMs, nowMs, nowMs] };
+export function notRenewedAt({ dialect }: Reader, nowMs: number): Sql {
+  const { position, integer, notBeforeMs } = DIALECTS[dialect];
+  const comma = `${position}(names, ',')`;
+  const firstName = `CASE WHEN ${comma} > 0 THEN substr(names, 1, ${comma} - 1) ELSE names END`;
+  // MariaDB sorts unbounded text on disk.
+  const bounded = (text: string): string => `substr(${text}, 1, ${MAX_TERM_LENGTH})`;
+  // Each step of the recursion drops one name from the list, so every name comes first in one row.
+  const sql = `WITH RECURSIVE live (id, at_ms, began_ms, account, names) AS (
+      SELECT id, CAST(expires_ms AS ${integer}), CAST(${notBeforeMs} AS ${integer}),
+          ${bounded('owner')}, lower(name)
+        FROM records WHERE kind = 'certificate' AND expires_ms > ?
+          AND state <> 'revoked' AND owner <> '${SERVER}' AND name <> ''
+      UNION ALL SELECT id, at_ms, began_ms, account, substr(names, ${comma} + 1)
+        FROM live WHERE ${comma} > 0)
+    SELECT DISTINCT at_ms, id, CASE WHEN 3 * (at_ms - ?) <= at_ms - began_ms THEN 1 ELSE 0 END AS is_due
+    FROM (SELECT at_ms, id, began_ms,
+      rank() OVER (PARTITION BY ${bounded(firstName)}, account ORDER BY began_ms DESC) AS place
+      FROM live) ranked
+    WHERE place = 1 AND at_ms >= ? AND at_ms < ?`;
+  return { sql, values: [nowMs, nowMs] };
 }

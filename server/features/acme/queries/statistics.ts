@@ -81,17 +81,14 @@ export async function countAll(reader: Reader, nowMs: number): Promise<Statistic
     const spans = { firstMs: todayMs, spanMs: WEEK_MS, spans: WEEKS };
     return perSpan(reader, rows, spans, nowMs, ...more);
   };
-  const daily = (rows: Sql): Promise<Counts> => {
-    return perSpan(reader, rows, { firstMs, spanMs: DAY_MS, spans: DAYS });
-  };
-  const ending = await weekly(ofTerm(TERMS.ends));
-  const revoked = await weekly(ofTerm(TERMS.revoked));
-  const notRenewed = await weekly(withoutOwn(notRenewedAt(nowMs)), 'sum(is_due)');
-  const issued = await daily(ofTerm(TERMS.issued));
-  const failed = await daily(FAILED);
+  const ending = await weekly(ofTerm(TERMS.ends, nowMs));
+  const revoked = await weekly(ofTerm(TERMS.revoked, nowMs));
+  const notRenewed = await weekly(notRenewedAt(reader, nowMs), 'sum(is_due)');
+  const issued = await issuedPerDay(reader, firstMs);
+  const failed = await perSpan(reader, FAILED, { firstMs, spanMs: DAY_MS, spans: DAYS });
   const count = async (term: string, sinceMs: number): Promise<number> => {
-    const sql = `SELECT count(*) FROM search_terms WHERE term = ? AND at_ms > ? AND ${NOT_OWN}`;
-    return Number((await reader.rows(sql, [term, sinceMs]))[0]?.[0]);
+    const sql = `SELECT count(*) FROM search_terms WHERE term = ? AND at_ms > ? AND id NOT IN (${OWN})`;
+    return Number((await reader.rows(sql, [term, sinceMs, sinceMs]))[0]?.[0]);
   };
   // Earlier releases left two rows for an account that two nodes had created.
   const accounts = 'SELECT count(DISTINCT id) FROM search_terms WHERE term = ?';
@@ -108,7 +105,7 @@ export async function countAll(reader: Reader, nowMs: number): Promise<Statistic
     })),
     days: Array.from({ length: DAYS }, (_, at) => ({
       fromMs: firstMs + at * DAY_MS,
-      issued: countOf(issued, at),
+      issued: issued[at]!,
       failed: countOf(failed, at),
     })),
     reasons: await reasonsSince(reader, firstMs),
@@ -122,18 +119,34 @@ const FAILED: Sql = {
   values: [],
 };
 
-/** There are few of Akamu's own certificates, so the database reads their ids once per statement. */
-const NOT_OWN = `id NOT IN
-  (SELECT own.id FROM search_terms own WHERE own.term = '${TERMS.account}${SERVER}')`;
+/** Selects Akamu's own certificates that expire at or after a given time. There are few of them. */
+const OWN = `SELECT own.id FROM search_terms own
+  WHERE own.term = '${TERMS.account}${SERVER}' AND own.at_ms >= ?`;
 
-function ofTerm(term: string): Sql {
+function ofTerm(term: string, nowMs: number): Sql {
   const sql = `SELECT at_ms FROM search_terms
-    WHERE term = ? AND at_ms >= ? AND at_ms < ? AND ${NOT_OWN}`;
-  return { sql, values: [term] };
+    WHERE term = ? AND id NOT IN (${OWN}) AND at_ms >= ? AND at_ms < ?`;
+  return { sql, values: [term, nowMs] };
 }
 
-function withoutOwn({ sql, values }: Sql): Sql {
-  return { sql: `SELECT * FROM (${sql}) every_one WHERE ${NOT_OWN}`, values };
+/**
+ * A month of short-lived certificates far outnumbers the valid ones. Counting each day's index range is
+ * several times faster than filtering and grouping the entries.
+ */
+async function issuedPerDay(reader: Reader, firstMs: number): Promise<readonly number[]> {
+  const ownStarts = `SELECT (SELECT not_before_ms FROM certificates WHERE serial = found.id)
+    FROM (${OWN}) found`;
+  const ownDays = (await reader.rows(ownStarts, [firstMs])).map(([ms]) =>
+    Math.floor((Number(ms) - firstMs) / DAY_MS),
+  );
+  const sql = 'SELECT count(*) FROM search_terms WHERE term = ? AND at_ms >= ? AND at_ms < ?';
+  const counts: number[] = [];
+  for (let day = 0; day < DAYS; day++) {
+    const fromMs = firstMs + day * DAY_MS;
+    const [row] = await reader.rows(sql, [TERMS.issued, fromMs, fromMs + DAY_MS]);
+    counts.push(Number(row?.[0]) - ownDays.filter((each) => each === day).length);
+  }
+  return counts;
 }
 
 /** By span number: the row count, followed by any other sums. */

@@ -29,7 +29,9 @@ import { entryOf } from '../certificate-proof.ts';
 import { withLog } from '../route.ts';
 import { ServedLog } from './served-log.ts';
 
-const NO_SEARCHES = new ReaderOnDemand(() => Promise.reject(new Error('this node has no SQL')));
+const NO_SEARCHES = new ReaderOnDemand('sqlite', () =>
+  Promise.reject(new Error('this node has no SQL')),
+);
 
 const key = generateCaKey('ec:P-256', (length) => new Uint8Array(length));
 

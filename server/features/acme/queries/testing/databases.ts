@@ -9,10 +9,13 @@ import type { Record } from '../../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../../core/modules.ts';
 import type { Reader } from '../../../../../io/store/reader.ts';
 import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
+import type { Store } from '../../../../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../../../io/store/testing/test-database.ts';
 import { openReader, openStore } from '../../../../node/store.ts';
 
 export interface Database {
+  readonly url: string;
+  readonly store: Store;
   readonly reader: Reader;
   /** Commits records through the store, in one batch. */
   write(...records: readonly Record[]): Promise<void>;
@@ -71,6 +74,8 @@ export async function open({ url, sql, dispose }: Location) {
   const store = await openStore(SCHEMA, config, { mustExist: false });
   const reader = openReader(config);
   return {
+    url,
+    store,
     reader,
     write: (...records: readonly Record[]) =>
       store.commit({ records, forget: [], meta: new Map() }),
@@ -84,6 +89,12 @@ export async function open({ url, sql, dispose }: Location) {
       await dispose();
     },
   };
+}
+
+/** A new database on the test server with this URL, or in SQLite without one. */
+export function createOn(serverUrl: string | undefined): Promise<Location> {
+  const host = [POSTGRES, MARIADB].find(({ url }) => url !== undefined && url === serverUrl);
+  return host?.create() ?? createSqlite();
 }
 
 export async function createSqlite(): Promise<Location> {
@@ -107,6 +118,7 @@ export async function createSqlite(): Promise<Location> {
 export function counting(reader: Reader): Reader & { count: number } {
   const counted = {
     count: 0,
+    dialect: reader.dialect,
     close: () => reader.close(),
     rows: async (...question: Parameters<Reader['rows']>) => {
       const rows = await reader.rows(...question);

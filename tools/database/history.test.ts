@@ -1,0 +1,131 @@
+// Daily work reads no more from a database with a long history. The measure is the database's own count
+// of rows read or, for SQLite, the bytes that it reads from its file.
+
+import { existsSync, readFileSync } from 'node:fs';
+import * as assert from 'uvu/assert';
+import type { Selection } from '../../core/crdt/columns.ts';
+import { RevokedScan } from '../../core/features/revocation/crl-entries.ts';
+import { databaseTarget } from '../../io/address.ts';
+import type { Rows } from '../../io/store/reader.ts';
+import { type Cell, type FoundRow, rowToRecord } from '../../io/store/row.ts';
+import { findDistinctTerms } from '../../io/store/sql/distinct-terms.ts';
+import type { Session } from '../../io/store/sql/session.ts';
+import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
+import { selectionQuery } from '../../io/store/sql/sqlite-select.ts';
+import {
+  type Database,
+  onEachDatabase,
+} from '../../server/features/acme/queries/testing/databases.ts';
+import { openSession } from '../../server/node/store.ts';
+import { addCertificates, DAILY_TASKS, type Task } from './history.ts';
+
+/** A new connection, and a counter of what it has read. */
+interface Meter extends Pick<Session, 'select' | 'end'> {
+  query(sql: string, values: readonly Cell[]): Promise<Rows>;
+  reads(): Promise<number>;
+}
+
+const SITE = { hosts: 10, revokedEvery: 3 };
+/** Enough to fill the statistics' month and every page of results, and to make indexes worth using. */
+const RECENT = 2_000;
+const OLD = 8_000;
+const IO_COUNTERS = '/proc/thread-self/io';
+const ROWS_READ = {
+  postgres: `SELECT sum(pg_stat_get_xact_tuples_returned(oid)) FROM pg_class
+    WHERE relnamespace = current_schema()::regnamespace`,
+  mariadb: `SELECT sum(variable_value) FROM information_schema.session_status
+    WHERE variable_name IN ('ROWS_READ', 'HANDLER_ICP_ATTEMPTS')`,
+};
+
+function meterSqlite(file: string): Meter {
+  const connection = connectSqlite(file, 0);
+  const query: Meter['query'] = async (sql, values) =>
+    connection.prepare(sql).all(...values) as Rows;
+  return {
+    query,
+    select: async (selection) => {
+      const { sql, parameters } = selectionQuery(selection);
+      return (await query(sql, parameters)) as FoundRow[];
+    },
+    reads: async () => Number(/rchar: (\d+)/.exec(readFileSync(IO_COUNTERS, 'utf8'))![1]),
+    end: async () => void connection.close(),
+  };
+}
+
+async function openMeter(url: string): Promise<Meter> {
+  const target = databaseTarget({ url });
+  assert.ok(target !== undefined && target.kind !== 'memory');
+  if (target.kind === 'sqlite') return meterSqlite(target.path);
+  const session = await openSession(target);
+  await session.freeze();
+  const reads = async () => Number((await session.query(ROWS_READ[target.kind], []))[0]?.[0]);
+  return Object.assign(session, { reads });
+}
+
+async function measure({ url, reader: { dialect } }: Database, task: Task) {
+  const meter = await openMeter(url);
+  const close = () => meter.end();
+  const rows = (sql: string, values: readonly Cell[] = []) => meter.query(sql, values);
+  const select = async (selection: Selection) =>
+    (await meter.select(selection)).map((row) => rowToRecord(...row));
+  try {
+    const before = await meter.reads();
+    const found = await task({ dialect, rows, close }, { select });
+    return { found, reads: (await meter.reads()) - before };
+  } finally {
+    await close();
+  }
+}
+
+onEachDatabase('history', {
+  'a skip scan finds the same terms wherever it runs out of seeks': async (database) => {
+    await addCertificates(database, { ...SITE, hosts: 12 }, 0, 36);
+    const pattern = { from: 'name:', until: 'name;', like: '%1.%' };
+    for (let maxSeeks = 1; maxSeeks <= 14; maxSeeks++) {
+      const find = (limit: number) => findDistinctTerms(database.reader, pattern, limit, maxSeeks);
+      assert.equal((await find(9)).toSorted(), [
+        'name:host1.example.com',
+        'name:host11.example.com',
+      ]);
+      assert.is((await find(1)).length, 1);
+    }
+  },
+
+  'leftover search terms neither add revoked certificates nor cut the list short': async (
+    database,
+  ) => {
+    const { store, exec } = database;
+    await addCertificates(database, SITE, 0, 90);
+    await exec("INSERT INTO search_terms SELECT 'revoked', expires_ms + 1, id FROM records");
+    await exec('DELETE FROM records WHERE seq < 9');
+    const scan = new RevokedScan(0, 2);
+    const found = [];
+    while (scan.query) {
+      const page = await store.select(scan.query);
+      found.push(...page);
+      scan.advance(page);
+    }
+    assert.is(found.length, 27);
+    assert.equal(found, await store.select({ kind: 'certificate', state: 'revoked', limit: 99 }));
+  },
+
+  'five times the history changes no result, and does not double what is read': async (
+    database,
+  ) => {
+    // Only Linux counts a thread's reads.
+    if (database.reader.dialect === 'sqlite' && !existsSync(IO_COUNTERS)) return;
+    await addCertificates(database, SITE, 0, RECENT);
+    const baseline = [];
+    for (const [what, task] of Object.entries(DAILY_TASKS)) {
+      baseline.push({ what, task, before: await measure(database, task) });
+    }
+    await addCertificates(database, SITE, RECENT, OLD);
+    const growing: string[] = [];
+    for (const { what, task, before } of baseline) {
+      const { found, reads } = await measure(database, task);
+      assert.is(found, before.found, what);
+      if (!(reads < 2 * before.reads)) growing.push(`${what}: ${before.reads}, then ${reads}`);
+    }
+    assert.equal(growing, []);
+  },
+}).run();
