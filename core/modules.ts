@@ -9,6 +9,7 @@ import { cluster } from './features/cluster/module.ts';
 import { issuanceLog } from './features/issuance-log/module.ts';
 import { notifications } from './features/notifications/module.ts';
 import { operators } from './features/operators/module.ts';
+import { retention } from './features/retention/module.ts';
 import { revocation } from './features/revocation/module.ts';
 import type { WebResponse } from './lib/web.ts';
 import type { RuntimeEffect, RuntimeInput } from './runtime/contract.ts';
@@ -26,6 +27,7 @@ const MODULES = [
   notifications,
   issuanceLog,
   cluster,
+  retention,
   shutdown,
 ] as const;
 

@@ -10,6 +10,7 @@ import { issuanceLogFeature } from './features/issuance-log/feature.ts';
 import { notificationsFeature } from './features/notifications/feature.ts';
 import { operatorsFeature } from './features/operators/feature.ts';
 import { overviewFeature } from './features/overview/feature.ts';
+import { retentionFeature } from './features/retention/feature.ts';
 import { revocationFeature } from './features/revocation/feature.ts';
 
 export const FEATURES: readonly Feature[] = [
@@ -20,6 +21,7 @@ export const FEATURES: readonly Feature[] = [
   acmeFeature,
   revocationFeature,
   clusterFeature,
+  retentionFeature,
   installationFeature,
   overviewFeature,
   notificationsFeature,

@@ -15,7 +15,7 @@ export interface Columns {
   readonly expiresMs?: number | undefined;
 }
 
-/** An entry in the index for searches that the columns cannot answer. It outlives its record. */
+/** An entry in the index for searches that the columns cannot answer. */
 export interface SearchTerm {
   readonly term: string;
   /** The time to sort by, Unix ms. */
@@ -40,6 +40,8 @@ export interface Selection {
    * term's entries after `expiresAfterMs`, for each page, and never visits an older record.
    */
   readonly term?: string;
+  /** Orders by `expiresMs` first, so that a page costs the same however many records match. */
+  readonly byExpiry?: true;
   /** The last ID of the previous page. */
   readonly afterId?: string;
   readonly limit: number;

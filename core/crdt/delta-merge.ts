@@ -10,6 +10,7 @@ import { isPastHorizon, type KeyedHash, type Step } from './digest.ts';
 import { digestAfter } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
 import { mergeRecord } from './merge.ts';
+import { isPruned, pruningAfter } from './pruning.ts';
 import { keyText, type Origin, type Record, type RecordKey } from './record.ts';
 import { type ReplicaState, type ReplicaUpdate, vectorOf } from './replica.ts';
 import {
@@ -50,6 +51,7 @@ export class DeltaMerge {
     if (this.#hasExpired(theirs)) return;
     const key = keyText(theirs);
     const ours = this.#after.get(key) ?? this.#before.get(key) ?? this.#lostTombstone(key);
+    if (ours === undefined && this.#wasPruned(theirs)) return;
     if (
       ours === undefined &&
       this.#state.schema.isDeletable(theirs.kind) &&
@@ -101,6 +103,7 @@ export class DeltaMerge {
       seq: this.#seq,
       ahead: withDifferences(this.#state.ahead, [...this.#raised]),
       manifest: manifestAfter(this.#state, put),
+      pruning: pruningAfter(this.#state, put),
       generation: this.#state.generation + (this.#isLate ? 1 : 0),
       ...digestAfter(this.#state, hash, steps),
     };
@@ -130,6 +133,11 @@ export class DeltaMerge {
     if (covers(this.#vector, theirs.dot)) return true;
     // A record past the watermark always has an expiry time.
     return this.#state.schema.expiresMsOf(theirs)! < this.#expiredMs;
+  }
+
+  /** A write that is new to us is stored however old it is, so that modules see it before it goes. */
+  #wasPruned(theirs: Record): boolean {
+    return isPruned(this.#state, theirs) && covers(this.#vector, theirs.dot);
   }
 
   /** Notes a dot of another origin: it is either the highest that we hold, or arrived late. */

@@ -74,7 +74,7 @@ export interface Delta {
     readonly vector: VersionVector;
     /**
      * Covers the records that expire on `day` or later, none of which the sender has dropped. The
-     * sum is null if the sender has no digest, or holds records beyond its vector.
+     * sum is null if the sender has no digest, is pruning, or holds records beyond its vector.
      */
     readonly digest: { readonly day: number; readonly sum: string | null };
   } | null;

@@ -57,6 +57,8 @@ export interface KindSpec<F extends FieldTable = FieldTable, R extends keyof F =
   readonly isDeletable?: true;
   /** Every node drops a record after this time (Unix ms), without a tombstone. It never changes. */
   readonly expiresMs?: (fields: Fields) => number | undefined;
+  /** A record is removed once the pruning watermark has passed this time: see pruning.ts. */
+  readonly prunableMs?: (fields: Fields) => number | undefined;
   /** Records that are sent ahead of bulk data, because they are small and others wait for them. */
   readonly isUrgent?: true | ((fields: Fields) => boolean);
   /** Often looked up when absent. Even a single node then keeps a Bloom filter of the keys. */

@@ -14,6 +14,7 @@ import type { Record, RecordKey } from './record.ts';
 import {
   compareDay,
   dropPull,
+  hasComparableDigest,
   newScan,
   type Pull,
   pauseFullSync,
@@ -213,8 +214,7 @@ function agreement(
 ): boolean | undefined {
   const isComparable =
     digest.sum !== null &&
-    state.ahead.size === 0 &&
-    state.hasDigest &&
+    hasComparableDigest(state) &&
     compareDay(state) === digest.day &&
     sameVector(vectorOf(state), vector);
   return isComparable ? digestFrom(state.digest, digest.day) === digest.sum : undefined;

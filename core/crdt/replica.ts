@@ -1,7 +1,7 @@
 // A replica is the replication state that a node keeps next to its records. Each origin numbers its
 // writes, a record carries the dot of one, and the version vector says which have been seen.
 //
-//   Held(w):    we store a version that includes write w, or its record was deleted or expired.
+//   Held(w):    we store a version that includes write w, or its record was deleted, expired or pruned.
 //   Invariant:  the vector covers w  ⇒  Held(w).
 //
 // A write takes the next dot. A merge keeps our version, adopts theirs with its dot, or stores the
@@ -22,6 +22,7 @@ import { type Timestamp, timestampMs } from './hlc.ts';
 import { first } from './lattice.ts';
 import { EMPTY_MANIFEST, type Manifest, manifestAfter } from './manifest.ts';
 import { joinFields, leqFields } from './merge.ts';
+import { isPruning, NO_PRUNING, type Pruning, pruningAfter } from './pruning.ts';
 import type { Dot, Fields, Origin, Record, RecordKey } from './record.ts';
 import type { Schema } from './schema.ts';
 import {
@@ -79,6 +80,7 @@ export interface ReplicaState extends DigestState {
   readonly isEstablished: boolean;
   /** Identifies this process. This member and those below are not persisted. */
   readonly boot: string;
+  readonly pruning: Pruning;
   /** The expiry clock: a time that our clock has been past for a while, Unix ms; 0 if unknown. */
   readonly clockMs: number;
   /** Incremented when a record may have arrived below a cursor, which invalidates all cursors. */
@@ -119,6 +121,7 @@ export function emptyReplica(schema: Schema, origin: Origin, boot: string): Repl
     scrub: null,
     isEstablished: false,
     boot,
+    pruning: NO_PRUNING,
     clockMs: 0,
     generation: 0,
     chains: 0,
@@ -176,13 +179,14 @@ export function write(
   }
   if (put.length === 0) return { state, put, remove: [] };
   const manifest = manifestAfter(state, put);
+  const pruning = pruningAfter(state, put);
   if (hash === undefined) {
     const isKnown = state.isEstablished && !state.hasDigest;
     const alone = isKnown ? state : { ...state, isEstablished: true, hasDigest: false };
-    return { state: { ...alone, seq, manifest }, put, remove: [] };
+    return { state: { ...alone, seq, manifest, pruning }, put, remove: [] };
   }
   return {
-    state: { ...state, seq, manifest, ...digestAfter(state, hash, steps) },
+    state: { ...state, seq, manifest, pruning, ...digestAfter(state, hash, steps) },
     put,
     remove: [],
   };
@@ -217,6 +221,27 @@ export function expiryWatermarkMs(state: ReplicaState): number {
 /** The first day of expiry from which we hold all that we cover, and can compare digests. */
 export function compareDay(state: ReplicaState): number {
   return Math.max(state.peerDay, state.digest.horizonDay);
+}
+
+/** Whether the digest is that of any other node with this version vector. */
+export function hasComparableDigest(state: ReplicaState): boolean {
+  return state.hasDigest && state.ahead.size === 0 && !isPruning(state);
+}
+
+/** Removes pruned records, after which none is left that ended before `doneMs`. */
+export function prune(
+  state: ReplicaState,
+  hash: KeyedHash | undefined,
+  remove: readonly Record[],
+  doneMs: number,
+): ReplicaUpdate {
+  const steps = remove.map((before) => ({ before, after: undefined }));
+  const counted = hash ? digestAfter(state, hash, steps) : { hasDigest: false };
+  return {
+    state: { ...state, ...counted, pruning: { ...state.pruning, doneMs } },
+    put: [],
+    remove,
+  };
 }
 
 /** Purges the tombstones in `records` that are older than `ttlMs`, and raises the GC watermark. */

@@ -6,7 +6,7 @@
 
 import { assert } from '../lib/assert.ts';
 import { compareText } from './canonical.ts';
-import type { Columns } from './columns.ts';
+import type { Columns, Selection } from './columns.ts';
 import type { Field, Kind } from './kind.ts';
 import { LATTICES, type Lattice, UNKNOWN_BOUNDS } from './lattice.ts';
 import type { Draft } from './record.ts';
@@ -77,6 +77,11 @@ export class Schema {
     return this.kind(kind)?.expiresMs?.(fields);
   }
 
+  /** The time that the pruning watermark must pass to remove a record; Infinity if it stays. */
+  prunableMsOf({ kind, fields }: Draft): number {
+    return this.kind(kind)?.prunableMs?.(fields) ?? Infinity;
+  }
+
   stateOf({ kind, fields }: Draft): string | undefined {
     const state = this.kind(kind)?.state?.(fields) ?? fields['status'];
     return typeof state === 'string' ? state : undefined;
@@ -85,6 +90,11 @@ export class Schema {
   columnsOf(record: Draft): Columns {
     const columns = this.kind(record.kind)?.columns?.(record.fields);
     return { ...columns, state: this.stateOf(record) };
+  }
+
+  /** The part of a selection's order that comes before the ID, for stores in memory. */
+  compareIn({ byExpiry }: Selection, a: Draft, b: Draft): number {
+    return byExpiry ? (this.columnsOf(a).expiresMs ?? 0) - (this.columnsOf(b).expiresMs ?? 0) : 0;
   }
 
   /** The part of a record from a peer that cannot be merged; undefined if it is well formed. */

@@ -19,7 +19,13 @@ import {
 import { digestFrom } from './digest.ts';
 import { scrubbed } from './manifest.ts';
 import { type Dot, keyText, type Origin, type Record } from './record.ts';
-import { compareDay, type ReplicaState, storedVector, vectorOf } from './replica.ts';
+import {
+  compareDay,
+  hasComparableDigest,
+  type ReplicaState,
+  storedVector,
+  vectorOf,
+} from './replica.ts';
 import type { Schema } from './schema.ts';
 import { coversAll, EMPTY_VECTOR, entriesAhead, joinVectors } from './version-vector.ts';
 import type { Range, View } from './view.ts';
@@ -257,8 +263,7 @@ function list(state: ReplicaState, view: View, after: Position, limits: DeltaLim
 
 function digestOf(state: ReplicaState): NonNullable<Delta['complete']>['digest'] {
   const day = compareDay(state);
-  const isComplete = state.ahead.size === 0 && state.hasDigest;
-  return { day, sum: isComplete ? digestFrom(state.digest, day) : null };
+  return { day, sum: hasComparableDigest(state) ? digestFrom(state.digest, day) : null };
 }
 
 /** Collects records up to a limit. The first one always fits. */

@@ -127,6 +127,7 @@ export class Gossip {
       bulkLimits: (wallMs) => (wallMs < this.#quietFromMs ? page : bulkPage),
       codecs: new VectorCodecs(protocolNames(membership.announcements.own.protocol)),
       lastRequestWasFullSync: new Set(),
+      clocks: new Map(),
     };
   }
 
@@ -162,6 +163,12 @@ export class Gossip {
     // A configured peer that has never answered may be the one with the right clock.
     const { peers, unknownUrls } = this.#membership;
     return this.#votes.agreedMs(ownMs, [...peers, ...unknownUrls], monoMs);
+  }
+
+  /** A peer's wall clock, Unix ms, if a sync with it has completed since this monotonic time. */
+  clockOf(peer: string, sinceMonoMs: number): number | undefined {
+    const clock = this.#sessions.clocks.get(peer);
+    return clock && clock.monoMs >= sinceMonoMs ? clock.wallMs : undefined;
   }
 
   step(node: Instant, input: MemoryInput): readonly GossipEffect[];

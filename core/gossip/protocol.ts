@@ -30,6 +30,8 @@ export const FEATURES = {
   'token-expiry': 2,
   /** The audit log uses small pages in a longer ring. */
   'small-audit-pages': 2,
+  /** Expired certificates are deleted below a watermark (core/crdt/pruning.ts). */
+  pruning: 2,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
@@ -49,9 +51,16 @@ export function protocolOfRequest(request: Json): number {
   return count(protocol) ? protocol : 0;
 }
 
-/** Adds our version to a response, unless the requester would reject it. */
-export function withProtocol(response: Json, ours: number, theirs: number): Json {
-  return ours === 0 || theirs === 0 ? response : { ...(response as JsonObject), protocol: ours };
+/** Adds our version and wall clock to a response, unless the requester would reject it. */
+export function withProtocol(response: Json, ours: number, theirs: number, wallMs: number): Json {
+  if (ours === 0 || theirs === 0) return response;
+  return { ...(response as JsonObject), protocol: ours, now: Math.floor(wallMs) };
+}
+
+/** The sender's wall clock in a response, Unix ms. Earlier releases send none. */
+export function readClock(response: Json): number | undefined {
+  const { now } = response as JsonObject;
+  return count(now) ? now : undefined;
 }
 
 /** The version in a response or an announcement. */

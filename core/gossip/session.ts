@@ -20,10 +20,11 @@ import {
   type VersionVector,
 } from '../crdt/version-vector.ts';
 import type { Json } from '../lib/json.ts';
+import type { Now } from '../lib/time.ts';
 import type { Store, Sync, SyncResult } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { type Merger, mergeDelta } from './merge.ts';
-import { protocolOfRequest, readProtocol, withProtocol } from './protocol.ts';
+import { FEATURES, protocolOfRequest, readClock, readProtocol, withProtocol } from './protocol.ts';
 import { withoutInvalid } from './set-aside.ts';
 import { IN_FULL, type VectorCodecs, wantsInFull } from './vector-codec.ts';
 import { viewOf } from './view.ts';
@@ -36,6 +37,8 @@ export interface Sessions extends Merger {
   readonly codecs: VectorCodecs;
   /** The peers whose last request from us belonged to a full sync. */
   readonly lastRequestWasFullSync: Set<string>;
+  /** By peer: its wall clock in its last complete response, and our monotonic time then. */
+  readonly clocks: Map<string, Now>;
   readonly sha256: (text: string) => Uint8Array;
 }
 
@@ -76,7 +79,8 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   if (delta !== null && lacks) out.mark('a call carried what the peer lacked');
   // A peer that we have not heard from may only know an old key of ours, so it gets our record.
   const greeting = seen === null ? nodeRecordDelta(store, out, sessions, node) : null;
-  const push = delta === null ? greeting : encodeDelta(delta, encoder);
+  const { protocol } = sessions.membership.announcements.of(peer);
+  const push = delta === null ? greeting : encodeDelta(comparable(store, protocol, delta), encoder);
   const isBrief = reason !== 'round' && seen !== null && pull === undefined;
   sessions.lastRequestWasFullSync[pull?.everything ? 'add' : 'delete'](peer);
   out.push({ kind: 'send-sync', peer, url, ask: encodeRequest(request, encoder), push, isBrief });
@@ -94,8 +98,10 @@ export function receivePush(
   const delta = decodeDelta(store.replica.schema, json, decoder);
   if (decoder.isLost) return RESEND;
   if (delta === undefined || delta.scan !== null) return REJECTED;
+  const { protocol } = sessions.membership.announcements.of(peer);
+  const merged = mergeDelta(store, out, sessions, peer, comparable(store, protocol, delta));
   // The request itself shows whether to sync again.
-  return { ...mergeDelta(store, out, sessions, peer, delta), followUp: 'rest' };
+  return { ...merged, followUp: 'rest' };
 }
 
 /** Answers a request. With `piggyback` limits, the delta is smaller and has no key scan. */
@@ -122,8 +128,10 @@ export function answerRequest(
   if (request.cursor?.boot === store.snapshot.boot && delta.since === null)
     out.mark('a cursor was invalidated');
   const protocol = protocolOfRequest(json);
-  const encoded = encodeDelta(delta, codec.encoder(sessions.sha256, decoder.named));
-  const reply = withProtocol(encoded, sessions.membership.announcements.own.protocol, protocol);
+  const encoder = codec.encoder(sessions.sha256, decoder.named);
+  const encoded = encodeDelta(comparable(store, protocol, delta), encoder);
+  const { own } = sessions.membership.announcements;
+  const reply = withProtocol(encoded, own.protocol, protocol, store.now.wallMs);
   // A passive node starts no rounds, so it repairs itself when it is called.
   const needsRepair = sessions.membership.isPassive && fullSyncWith(store.replica, peer);
   const isBehind = needsRepair || !coversAll(vectorOf(store.replica), request.vector);
@@ -165,10 +173,22 @@ export function receiveResponse(
   const fullSync = fullSyncWith(store.replica, peer);
   const isFullSync = fullSync?.chain === delta.chain;
   const resumesFullSync = fullSync !== undefined && !isFullSync && !waitsForKeyScan(store, peer);
-  const result = { ...mergeDelta(store, out, sessions, peer, delta), protocol: readProtocol(json) };
+  const protocol = readProtocol(json);
+  const merged = mergeDelta(store, out, sessions, peer, comparable(store, protocol, delta));
+  const result = { ...merged, protocol };
+  const wallMs = merged.gain?.isComplete ? readClock(json) : undefined;
+  if (wallMs !== undefined) sessions.clocks.set(peer, { wallMs, monoMs: store.now.monoMs });
   // A full sync that has to wait must not fail a barrier, so an ordinary request follows.
   if (isFullSync && result.isDeferred) return { ...result, followUp: 'again', isDeferred: false };
   return { ...result, resumesFullSync };
+}
+
+/** Drops the digest of a delta to or from an earlier release, which keeps what we have pruned. */
+function comparable({ replica }: Store, protocol: number, delta: Delta): Delta {
+  const { complete } = delta;
+  if (complete === null || protocol >= FEATURES.pruning || replica.pruning.beforeMs === 0)
+    return delta;
+  return { ...delta, complete: { ...complete, digest: { ...complete.digest, sum: null } } };
 }
 
 /** Whether a key scan with another peer holds up this peer's deletable records. */

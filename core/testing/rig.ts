@@ -396,7 +396,7 @@ export class Rig {
       (record) =>
         record.kind === selection.kind && matchesSelection(SCHEMA.columnsOf(record), selection),
     );
-    found.sort((a, b) => (a.id < b.id ? -1 : 1));
+    found.sort((a, b) => SCHEMA.compareIn(selection, a, b) || (a.id < b.id ? -1 : 1));
     const rest = found.filter(({ id }) => id > (selection.afterId ?? ''));
     return rest.slice(0, selection.limit);
   }

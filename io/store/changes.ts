@@ -43,11 +43,15 @@ export function changesOf(schema: Schema, { records, forget, meta }: Batch): Cha
   const forgotten = new Set(forget.map(keyText));
   const rows: Row[] = [];
   const terms: TermRow[] = [];
-  const revised: RecordKey[] = [];
+  const keys = forget.map(({ kind, id }) => ({ kind, id }));
+  // The terms of a pruned record go with it. Those of other kinds have their own retention.
+  const isPrunable = ({ kind }: RecordKey): boolean => schema.kind(kind)?.prunableMs !== undefined;
+  const revised = keys.filter(isPrunable);
   const outdated = new Map<string, number>();
   for (const [key, record] of new Map(records.map((each) => [keyText(each), each]))) {
     const { kind, id, fields } = record;
     if (!forgotten.has(key)) rows.push(recordToRow(schema, record));
+    else if (isPrunable(record)) continue;
     if (schema.kind(kind)?.mayDropTerms?.(fields)) revised.push({ kind, id });
     for (const { term, atMs, retentionMs } of storableTerms(schema, record)) {
       terms.push([term, atMs, id]);
@@ -60,7 +64,6 @@ export function changesOf(schema: Schema, { records, forget, meta }: Batch): Cha
     if (value === null) drop.push(key);
     else put.push([key, value]);
   }
-  const keys = forget.map(({ kind, id }) => ({ kind, id }));
   return { rows, terms, revised, stale: [], outdated: [...outdated], forget: keys, put, drop };
 }
 

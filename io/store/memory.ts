@@ -107,14 +107,19 @@ export class MemoryStore extends BaseStore implements Store {
   #select(selection: Selection): FoundRow[] {
     if (!isSatisfiable(selection)) return [];
     const { kind, afterId, limit } = selection;
-    return this.#page(limit, (record) => {
+    const isWanted = (record: Record): boolean => {
       const isBeyond = afterId === undefined || compareBytes(record.id, afterId) > 0;
       return (
         isBeyond &&
         record.kind === kind &&
         matchesSelection(this.schema.columnsOf(record), selection)
       );
-    });
+    };
+    return this.#page(
+      limit,
+      isWanted,
+      (a, b) => this.schema.compareIn(selection, a, b) || byId(a, b),
+    );
   }
 
   #page(

@@ -89,7 +89,9 @@ export class Disk implements DiskView {
       )
         found.push(record);
     }
-    return found.sort(byId).slice(0, limit);
+    return found
+      .sort((a, b) => this.#schema.compareIn(selection, a, b) || byId(a, b))
+      .slice(0, limit);
   }
 
   range({ origin, afterSeq, limit }: RangeQuery): readonly Record[] {

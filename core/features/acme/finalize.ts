@@ -150,11 +150,16 @@ export function concludeIssuance(
   const spec = { ca: caOf(ordered), ...about, identifiers: names, ...issued };
   writeCertificate(tx, serial, { made: first(at, spec), status: 'valid' });
   tx.put(ORDER, id, { certificate: first(at, { serial }), status: 'valid' });
-  if (replaced !== undefined) {
+  if (replaced !== undefined && !mayBePruned(tx, replaced)) {
     tx.put(CERTIFICATE, replaced, { replaced: first(at, { order: id }) });
   }
   const label = identifiers.map(({ value }) => value).join(',');
   audit(tx, { kind: 'certificate-issued', serial, order: id, account, names: label, ...sender });
+}
+
+/** Writing to a pruned certificate would leave a record without an expiry, which never goes. */
+function mayBePruned(tx: Transaction, serial: string): boolean {
+  return tx.replica.pruning.beforeMs > 0 && tx.get('certificate', serial) === undefined;
 }
 
 /** Submits an entry to the issuance log. Returns an error, or undefined while the order waits. */

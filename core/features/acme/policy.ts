@@ -53,6 +53,8 @@ export interface Policy {
   readonly profiles?: ReadonlyMap<string, Profile>;
   /** Name policy and rate limits. If absent, only the CAs' own constraints apply. */
   readonly rules?: OrderRules;
+  /** How long certificates are kept after they expire. If absent, forever. */
+  readonly retentionMs?: number;
   /** The settings that every node of a cluster must share. */
   readonly fingerprints?: Fingerprints;
   readonly label?: NodeLabel;

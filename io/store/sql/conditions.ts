@@ -58,6 +58,10 @@ export function termHits({
   return { sql, parameters: [term, Math.floor(expiresAfterMs), afterId] };
 }
 
+export function orderOf({ byExpiry }: Selection): string {
+  return byExpiry ? 'expires_ms, id' : 'id';
+}
+
 /** Whether a partial index serves this state. */
 export function isIndexedState(state: string | undefined): boolean {
   return state !== undefined && INDEXED_STATES.includes(state);

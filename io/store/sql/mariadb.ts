@@ -10,7 +10,7 @@ import type { Changes } from '../changes.ts';
 import type { DatabaseServer } from '../database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, TERM_CELLS } from '../row.ts';
 import type { Store } from '../store.ts';
-import { conditionsOf, isIndexedState, RECORD_COLUMNS, termHits } from './conditions.ts';
+import { conditionsOf, isIndexedState, orderOf, RECORD_COLUMNS, termHits } from './conditions.ts';
 import { connectMariadb, explainMariadb, type Link, prepareMariadb } from './mariadb-open.ts';
 import { openServerStore } from './server-store.ts';
 import {
@@ -119,7 +119,7 @@ class MariadbSession implements Session {
         ? `records ${hintFor(selection)}`
         : `(${hits.sql}) hits STRAIGHT_JOIN records FORCE INDEX (PRIMARY) ON id = hit`;
     const sql = `SELECT ${RECORD_COLUMNS} FROM ${source}
-      WHERE ${where.join(' AND ')} ORDER BY ${hits === undefined ? 'id' : 'hit'} LIMIT ?`;
+      WHERE ${where.join(' AND ')} ORDER BY ${hits === undefined ? orderOf(selection) : 'hit'} LIMIT ?`;
     return (await this.#query(sql, [...parameters, selection.limit])) as FoundRow[];
   }
 

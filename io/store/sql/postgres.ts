@@ -10,7 +10,7 @@ import type { Changes } from '../changes.ts';
 import type { DatabaseServer } from '../database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, type Row, TERM_CELLS, type TermRow } from '../row.ts';
 import type { Store } from '../store.ts';
-import { type Condition, conditionsOf, RECORD_COLUMNS, termHits } from './conditions.ts';
+import { type Condition, conditionsOf, orderOf, RECORD_COLUMNS, termHits } from './conditions.ts';
 import { connectPostgres, explainPostgres, preparePostgres } from './postgres-open.ts';
 import { openServerStore } from './server-store.ts';
 import {
@@ -222,7 +222,7 @@ function selectionSql(selection: Selection): { sql: string; parameters: unknown[
   // The inner LIMIT keeps the planner from choosing a join that starts with the records.
   const ordered =
     hits === undefined
-      ? `${matches} ORDER BY id`
+      ? `${matches} ORDER BY ${orderOf(selection)}`
       : `SELECT found.* FROM (${numberPlaceholders(hits.sql)}) hits,
         LATERAL (${matches} AND id = hit LIMIT 1) found ORDER BY hit`;
   return { sql: `${ordered} LIMIT $${parameters.length}`, parameters };

@@ -6,6 +6,7 @@ import type { Selection } from '../../../core/crdt/columns.ts';
 import {
   conditionsOf,
   isIndexedState,
+  orderOf,
   type Query,
   RECORD_COLUMNS,
   termHits,
@@ -47,7 +48,8 @@ export function selectionQuery(selection: Selection): Query {
   const hint = choice === undefined ? '' : ` INDEXED BY ${choice.index}`;
   parameters.push(selection.limit);
   const where = conditions.join(' AND ');
-  const page = `SELECT rowid FROM records${hint} WHERE ${where} ORDER BY id LIMIT ?`;
-  const sql = `SELECT ${RECORD_COLUMNS} FROM records WHERE rowid IN (${page}) ORDER BY id`;
+  const order = orderOf(selection);
+  const page = `SELECT rowid FROM records${hint} WHERE ${where} ORDER BY ${order} LIMIT ?`;
+  const sql = `SELECT ${RECORD_COLUMNS} FROM records WHERE rowid IN (${page}) ORDER BY ${order}`;
   return { sql, parameters };
 }

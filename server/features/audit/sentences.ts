@@ -18,6 +18,9 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
     'ca: issuance failed': 'could not issue a certificate: {detail}',
     'ca: certificates recalled': 'recalled certificates',
     'ca: certificates recalled no more': 'ended a recall',
+    'retention: pruning expired certificates': 'pruned certificates that expired before {before}',
+    'retention: pruning date withdrawn':
+      'withdrew the pruning date {before}, as the clock went back',
     'acme: auto-renewal canceled': 'canceled the auto-renewal of order {order}',
   },
   account: {

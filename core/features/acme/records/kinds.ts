@@ -208,6 +208,8 @@ export const CERTIFICATE = kind('certificate', {
     return status !== undefined && (status === 'revoked') === (revocation !== undefined);
   },
   isUrgent: (fields) => fields['revocation'] !== undefined,
+  // A revoked certificate stays, so a revocation that races the watermark wins on every node.
+  prunableMs: (fields) => (fields['status'] === 'valid' ? columns(fields).expiresMs : undefined),
   countedAs: 'certificates',
   terms: certificateTerms,
   mayDropTerms: (fields) => fields['recall'] !== undefined,

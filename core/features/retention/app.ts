@@ -1,0 +1,17 @@
+// The part of the policy that retention reads.
+
+import type { Context as RuntimeContext } from '../../runtime/context.ts';
+import type { Transaction as RuntimeTransaction } from '../../runtime/transaction.ts';
+import type { ClusterApp } from '../cluster/app.ts';
+import type { WithLog } from '../issuance-log/app.ts';
+
+/** The name under which nodes announce their retention. */
+export const RETENTION_SETTING = 'server.certificate_retention_days';
+
+export interface RetentionApp extends ClusterApp {
+  readonly options: ClusterApp['options'] &
+    WithLog['options'] & { readonly policy: { readonly retentionMs?: number } };
+}
+
+export type Context = RuntimeContext<RetentionApp>;
+export type Transaction = RuntimeTransaction<RetentionApp>;

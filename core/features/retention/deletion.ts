@@ -1,0 +1,74 @@
+// Deletes this node's certificates below the pruning watermark, oldest first, a page per commit.
+// Invariant: a certificate stays until this node's issuance log has it, and nothing is deleted while
+// the watermark is ahead of this node's clock.
+
+import type { Selection } from '../../crdt/columns.ts';
+import { isPruned, isPruning } from '../../crdt/pruning.ts';
+import { keyOf, type Record } from '../../crdt/record.ts';
+import { prune } from '../../crdt/replica.ts';
+import { LIMITS } from '../../lib/limits.ts';
+import { slot } from '../../runtime/context.ts';
+import type { Job } from '../../runtime/module.ts';
+import { indexKey } from '../issuance-log/rows.ts';
+import type { Context, RetentionApp, Transaction } from './app.ts';
+import { RETENTION_LIMITS } from './limits.ts';
+import { isAheadOfClock } from './status.ts';
+
+/** When the next page may start: never, while one is running. */
+const turnOf = slot((_: Context) => ({ monoMs: 0 }));
+
+export const DELETE: Job<RetentionApp> = {
+  timer: {
+    nextMonoMs,
+    takeDue: (node) => {
+      if (node.now.monoMs < nextMonoMs(node)) return false;
+      turnOf(node).monoMs = Number.POSITIVE_INFINITY;
+      return true;
+    },
+  },
+  run: (tx) => {
+    const isBlocked = isAheadOfClock(tx.node) || !deletePage(tx);
+    const pauseMs = isBlocked ? RETENTION_LIMITS.pruneCheckMs : LIMITS.jobPauseMs;
+    turnOf(tx.node).monoMs = tx.now.monoMs + pauseMs;
+    return undefined;
+  },
+};
+
+/** The oldest unrevoked certificates that expired at `fromMs` or later, and before `toMs`. */
+export function prunableBetween(fromMs: number, toMs: number, limit: number): Selection {
+  const period = { expiresAfterMs: fromMs - 1, expiresBeforeMs: toMs };
+  return { kind: 'certificate', state: 'valid', ...period, byExpiry: true, limit };
+}
+
+function nextMonoMs(node: Context): number {
+  if (!isPruning(node.replica)) return Number.POSITIVE_INFINITY;
+  return Math.max(turnOf(node).monoMs, node.now.monoMs);
+}
+
+/** Returns false if some certificates have to wait for the issuance log. */
+function deletePage(tx: Transaction): boolean {
+  const { replica } = tx;
+  const { pruning } = tx.snapshot;
+  const limit = RETENTION_LIMITS.prunePage;
+  const rows = tx.select(prunableBetween(pruning.doneMs, pruning.beforeMs, limit));
+  // A row is as old as its load: since then the certificate may have been revoked.
+  const current = tx.records(rows.map(keyOf)).filter((row) => row !== undefined);
+  const due = current.filter((row) => isPruned(replica, row));
+  const logged = onlyLogged(tx, due);
+  const isAll = logged.length === due.length;
+  const endMs = rows.length < limit ? Infinity : replica.schema.prunableMsOf(rows.at(-1)!);
+  // A certificate that has arrived since the load is not among the rows.
+  const isComplete = isAll && pruning === replica.pruning;
+  const doneMs = isComplete ? Math.min(endMs, pruning.beforeMs) : replica.pruning.doneMs;
+  tx.update = prune(replica, tx.node.gossip?.hash, logged, doneMs);
+  if (logged.length > 0) tx.mark('certificates were pruned');
+  if (!isAll) tx.mark('pruning waited for the issuance log');
+  return isAll;
+}
+
+function onlyLogged(tx: Transaction, certificates: readonly Record[]): readonly Record[] {
+  const { log } = tx.policy;
+  if (log === undefined) return certificates;
+  const entries = tx.records(certificates.map(({ id }) => indexKey(log.id, id)));
+  return certificates.filter((_, at) => entries[at] !== undefined);
+}

@@ -1,0 +1,18 @@
+// The audit events of pruning. `before` is the watermark, in RFC 3339.
+
+import { defineEvents, event, type MaybeBy } from '../../lib/event.ts';
+import { auditor } from '../audit/trail.ts';
+
+export const retentionEvent = defineEvents({
+  'pruning-advanced': event<{ before: string } & MaybeBy>(
+    'info',
+    'retention: pruning expired certificates',
+  ),
+  'pruning-reset': event<{ before: string }>(
+    'warn',
+    'retention: pruning date withdrawn',
+    'pruning date withdrawn, because the clock has gone back',
+  ),
+});
+
+export const audit = auditor(retentionEvent);

@@ -1,0 +1,16 @@
+// The limits of pruning.
+
+import { DAY_MS } from '../../lib/time.ts';
+
+export const RETENTION_LIMITS = {
+  /** The smallest automatic advance of the watermark. Each one is an audit entry. */
+  pruneStepMs: 3_600_000,
+  /** How often a node checks whether the watermark can move, or a deletion can continue. */
+  pruneCheckMs: 5000,
+  /** Certificates deleted in one commit. */
+  prunePage: 200,
+  /** Downtime leaves the watermark behind. Beyond this, the status asks for a confirmation. */
+  pruneLagMs: 7 * DAY_MS,
+  /** A watermark that is more recent than this was set by a wrong clock. Retentions are longer. */
+  pruneMarginMs: DAY_MS,
+};

@@ -1,0 +1,71 @@
+// Where the pruning watermark is, where it should be, and what holds it back.
+// Invariant: none of this reads the database.
+
+import { isPruning } from '../../crdt/pruning.ts';
+import { featureGate } from '../../gossip/gates.ts';
+import { stoppedLog } from '../issuance-log/status.ts';
+import { type Context, RETENTION_SETTING } from './app.ts';
+import { RETENTION_LIMITS } from './limits.ts';
+
+interface Obstacle {
+  readonly reason: 'upgrade' | 'setting' | 'majority' | 'log' | 'clock';
+  /** The IDs of the nodes that cause it, or their URLs if they have never answered. */
+  readonly nodes: readonly string[];
+}
+
+const CONFIRMATION = { reason: 'confirmation', nodes: [] as readonly string[] } as const;
+
+export interface RetentionStatus {
+  /** Null if this node is set to keep certificates forever. */
+  readonly retentionMs: number | null;
+  /** The watermark: certificates that expired before it are pruned, unless they were revoked. */
+  readonly beforeMs: number | null;
+  /** The current time minus the retention. */
+  readonly targetMs: number | null;
+  /** This node has not finished deleting. */
+  readonly isPruning: boolean;
+  readonly waitsFor: Obstacle | typeof CONFIRMATION | null;
+}
+
+export function retentionStatus(node: Context): RetentionStatus {
+  const { retentionMs = null } = node.policy;
+  const { beforeMs } = node.replica.pruning;
+  const status = { retentionMs, beforeMs: beforeMs || null, isPruning: isPruning(node.replica) };
+  if (retentionMs === null) return { ...status, targetMs: null, waitsFor: null };
+  const targetMs = node.now.wallMs - retentionMs;
+  const isBehind = targetMs - beforeMs > RETENTION_LIMITS.pruneLagMs;
+  const waitsFor = obstacleOf(node) ?? missingMajority(node) ?? (isBehind ? CONFIRMATION : null);
+  return { ...status, targetMs, waitsFor };
+}
+
+/** Whether the watermark is so recent that this node's clock, or the one that set it, is wrong. */
+export function isAheadOfClock({ replica, now }: Context, nowMs = now.wallMs): boolean {
+  return replica.pruning.beforeMs > Math.max(0, nowMs - RETENTION_LIMITS.pruneMarginMs);
+}
+
+/** What forbids any advance. For a member that is down, its last announcement counts. */
+export function obstacleOf(node: Context): Obstacle | undefined {
+  const gate = featureGate(node, 'pruning');
+  if (!gate.enabled) return { reason: 'upgrade', nodes: gate.waitsFor };
+  const nodes = withOtherRetention(node);
+  if (nodes.length > 0) return { reason: 'setting', nodes };
+  if (isAheadOfClock(node)) return { reason: 'clock', nodes };
+  return stoppedLog(node) === undefined ? undefined : { reason: 'log', nodes };
+}
+
+function missingMajority({ gossip, now }: Context): Obstacle | undefined {
+  if (gossip === undefined) return undefined;
+  const [{ peers }, live] = [gossip.membership, gossip.rounds.live(now.monoMs)];
+  const nodes = peers.filter((peer) => !live.includes(peer)).sort();
+  return 2 * nodes.length > peers.length ? { reason: 'majority', nodes } : undefined;
+}
+
+function withOtherRetention({ gossip, policy }: Context): readonly string[] {
+  if (gossip === undefined) return [];
+  const { peers, announcements, unknownUrls } = gossip.membership;
+  const ours = policy.fingerprints?.[RETENTION_SETTING];
+  const differing = peers.filter((peer) => {
+    return ours === undefined || announcements.of(peer).settings[RETENTION_SETTING] !== ours;
+  });
+  return [...differing.sort(), ...unknownUrls];
+}
