@@ -1,9 +1,7 @@
 // Consistency checks for the admin route table.
 
-import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ADMIN_ERRORS } from './api/errors.ts';
 import { openApi } from './api/openapi.ts';
 import { createRouter } from './api/router.ts';
 import { download, flag, type Returns } from './api/schema.ts';
@@ -70,14 +68,6 @@ test('a route can return JSON, a download, or either', () => {
     description: 'A flag. Rows.',
     content: { 'application/json': { schema: json }, ...content },
   });
-});
-
-test('docs/api.md lists every error code with its status and meaning', () => {
-  const page = readFileSync(new URL('../../docs/api.md', import.meta.url), 'utf8');
-  const rows = ADMIN_ERRORS.map(({ code, status, meaning }) => {
-    return `| \`${code}\` | ${status} | ${meaning} |`;
-  });
-  assert.equal(page.match(/^\| `\w+` \| \d{3} \|.*$/gm), rows);
 });
 
 test.run();

@@ -1,5 +1,5 @@
-// What each error code of the admin API means. The OpenAPI document is generated from this table,
-// and a test compares it with docs/api.md.
+// What each error code of the admin API means. The OpenAPI document and the table in docs/api.md
+// are generated from it.
 
 import { type AdminErrorCode, ERROR_STATUS } from '../../core/admin/errors.ts';
 

@@ -256,14 +256,6 @@ test('help shows every command and every option, within 80 columns', async () =>
   assert.match((await akamu(['config', '--help'])).out, 'Usage: akamu config COMMAND [OPTIONS]\n');
 });
 
-test('the command reference has a row for every command', () => {
-  const page = readFileSync(new URL('../../../docs/commands.md', import.meta.url), 'utf8');
-  for (const command of COMMANDS) {
-    const row = `| \`${calledAs(command)}\` | ${command.summary} |\n`;
-    assert.ok(page.includes(row), `it should say ${row}`);
-  }
-});
-
 test('the version is that of package.json', async () => {
   assert.match(programVersion(), /^\d+\.\d+\.\d+/);
   assert.equal(await akamu(['--version']), { code: 0, out: 'akamu 1.2.3\n', err: '' });

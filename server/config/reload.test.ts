@@ -1,11 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { issuesWithoutProfile } from '../features/ca/settings/profiles.ts';
-import { readConfig, SCHEMA } from '../testing/config.ts';
+import { readConfig } from '../testing/config.ts';
 import type { Config } from './config.ts';
 import { reloadChanges } from './reload.ts';
-import type { Section } from './setting/setting.ts';
 
 function config(text: string): Config {
   const result = readConfig(text, 'test.toml');
@@ -90,18 +88,6 @@ test('a CA with profiles does not open up when the file drops it or makes it the
 
 test('an unchanged file changes nothing', () => {
   assert.equal(reloadChanges(config(''), config('')).needRestart, []);
-});
-
-test('the manual lists exactly the reloadable settings of [server] and [admin]', () => {
-  const page = readFileSync(new URL('../../../docs/configuration.md', import.meta.url), 'utf8');
-  for (const section of ['server', 'admin']) {
-    const [, list = ''] =
-      new RegExp(`^\\* in \`\\[${section}\\]\`:([^*]*?)\\n(?:\\*|\\n)`, 'm').exec(page) ?? [];
-    const named = [...list.matchAll(/`(\w+)`/g)].map((match) => match[1]!);
-    const table = (SCHEMA.keys[section] as Section).keys;
-    const keys = Object.keys(table).filter((key) => table[key]!.reloadable);
-    assert.equal(named.sort(), keys.sort());
-  }
 });
 
 test.run();

@@ -11,7 +11,7 @@ import { ownUrl } from '../../server/config/peer-address.ts';
 import { ALL_METRICS } from '../../server/metrics.ts';
 import { readConfig } from '../../server/testing/config.ts';
 import { ALERTS } from './alerts.ts';
-import { DEPLOYED } from './files.ts';
+import { generatedFiles } from './files.ts';
 
 const read = (name: string): string => {
   return readFileSync(new URL(`../../../deploy/${name}`, import.meta.url), 'utf8');
@@ -33,7 +33,9 @@ function unknownIn(expr: string): readonly string[] {
 }
 
 test('generated files are up to date; npm run deploy rewrites them', () => {
-  for (const [name, content] of DEPLOYED) assert.is(read(name), content(), name);
+  for (const [file, content] of generatedFiles()) {
+    assert.fixture(readFileSync(file, 'utf8'), content, file.pathname);
+  }
 });
 
 test('alerts and panels query metrics and labels that exist, and every metric has a panel', () => {

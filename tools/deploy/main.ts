@@ -1,9 +1,7 @@
-// `npm run deploy`: generates files in deploy/ from the program's tables.
+// `npm run deploy`: generates files in deploy/ and the manual's reference tables.
 // Invariant: a test checks that the committed files match.
 
 import { writeFileSync } from 'node:fs';
-import { DEPLOYED } from './files.ts';
+import { generatedFiles } from './files.ts';
 
-for (const [name, content] of DEPLOYED) {
-  writeFileSync(new URL(`../../../deploy/${name}`, import.meta.url), content());
-}
+for (const [file, content] of generatedFiles()) writeFileSync(file, content);

@@ -1,10 +1,9 @@
-// Checks the docs against the code: links, metrics, log lines, file names, scripts, dependencies.
+// Checks the docs against the code: links, log lines, file names, scripts, dependencies.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ALL_METRICS } from '../../server/metrics.ts';
 import { ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
 const PAGES: readonly string[] = [
@@ -28,13 +27,6 @@ test('links between pages resolve, and the README lists every page', () => {
 test('the README is at most 120 lines long', () => {
   const lines = readFileSync(join(ROOT, 'README.md'), 'utf8').trimEnd().split('\n');
   assert.ok(lines.length <= 120, `${lines.length} lines`);
-});
-
-test('the metrics page lists exactly the metrics that exist', () => {
-  const metrics = Object.keys(ALL_METRICS);
-  const page = readFileSync(join(ROOT, 'docs/metrics.md'), 'utf8');
-  const documented = [...page.matchAll(/`((?:akamu|process)_\w+)/g)].map((match) => match[1]!);
-  assert.equal([...new Set(documented)].sort(), metrics.sort());
 });
 
 test('log lines on the troubleshooting page exist in the code', () => {

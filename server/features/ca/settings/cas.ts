@@ -45,6 +45,7 @@ const CA = {
     scope: 'cluster',
     optional: true,
     example: false,
+    reloadable: true,
     doc:
       'For a CA other than the default: issue only through profiles. If false, /acme/ID/directory ' +
       'also offers the default certificate. Default: true if a profile names this CA.',
@@ -258,6 +259,7 @@ const CA = {
     max: 16,
     derived: 'caa_identities in [server]',
     example: ['ca.example.com'],
+    reloadable: true,
     doc: 'Domain names that identify this CA in CAA records. Overrides the [server] setting.',
   },
 } satisfies SettingTable;
