@@ -117,6 +117,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'a backup was put back',
   'a node came back empty',
   'a disk lost a record',
+  'a repair fetched records by key',
   'tombstones were purged',
   'a full reconciliation ran',
   'an expired order was swept',

@@ -8,7 +8,7 @@
 import type { KeyScan } from './delta.ts';
 import { isPastHorizon, type KeyedHash, type Step } from './digest.ts';
 import { digestAfter } from './digest-state.ts';
-import { manifestAfter } from './manifest.ts';
+import { lostTombstone, manifestAfter } from './manifest.ts';
 import { mergeRecord } from './merge.ts';
 import { isPruned, pruningAfter } from './pruning.ts';
 import { keyText, type Origin, type Record, type RecordKey } from './record.ts';
@@ -46,11 +46,11 @@ export class DeltaMerge {
     });
   }
 
-  /** Merges one record from a peer. `heldAt` is the peer's vector, if it came in a key scan. */
+  /** Merges one record from a peer. `heldAt` is the peer's vector, in a key scan or a repair. */
   take(theirs: Record, heldAt?: VersionVector): void {
     if (this.#hasExpired(theirs)) return;
     const key = keyText(theirs);
-    const ours = this.#after.get(key) ?? this.#before.get(key) ?? this.#lostTombstone(key);
+    const ours = this.#after.get(key) ?? this.#before.get(key) ?? lostTombstone(this.#state, key);
     if (ours === undefined && this.#wasPruned(theirs)) return;
     if (
       ours === undefined &&
@@ -108,11 +108,6 @@ export class DeltaMerge {
       ...digestAfter(this.#state, hash, steps),
     };
     return { state, put, remove: [] };
-  }
-
-  #lostTombstone(key: string): Record | undefined {
-    const entry = this.#state.manifest.get(key);
-    return entry && this.#state.schema.isTombstone(entry) ? entry : undefined;
   }
 
   /** Whether a deletable record that has no row here was deleted, rather than being new or lost. */

@@ -9,6 +9,7 @@ import { isSumText } from './digest.ts';
 import type { Dot, Origin, Record, RecordKey } from './record.ts';
 import { isKindName, type Schema } from './schema.ts';
 import { id as isId } from './shape.ts';
+import { type Cells, cellsFromJson, cellsToJson, isWidth } from './sketch.ts';
 import {
   isOrigin,
   isSeq,
@@ -44,7 +45,19 @@ export interface SyncRequest {
   readonly scan: { readonly after: Position } | null;
   /** The requester's expiry clock: see ReplicaState. */
   readonly clockMs: number;
+  readonly repair?: RepairRequest | undefined;
 }
+
+/** Asks a peer to build a sketch, to send it, or to send the records that it named. */
+export type RepairRequest =
+  | { readonly kind: 'prepare' }
+  | { readonly kind: 'compare'; readonly width: number }
+  | { readonly kind: 'fetch'; readonly keys: readonly RecordKey[] };
+
+export type RepairResponse =
+  | { readonly kind: 'sketch'; readonly cells: Cells }
+  /** The delta's records include the sender's versions of the first `count` keys. */
+  | { readonly kind: 'fetched'; readonly count: number };
 
 /** All deletable records that the sender holds between two positions, at one instant. */
 export interface KeyScan {
@@ -82,6 +95,7 @@ export interface Delta {
   /** The sender's expiry clock: see ReplicaState. */
   readonly clockMs: number;
   readonly isEstablished: boolean;
+  readonly repair?: RepairResponse | undefined;
 }
 
 /** Encodes version vectors for one peer, in full or as diffs against a shared base. */
@@ -125,6 +139,7 @@ export function encodeRequest(
     cursor: cursorToJson(request.cursor, encode),
     listing: request.scan && { after: positionToJson(request.scan.after) },
     clockMs: request.clockMs,
+    ...(request.repair && { repair: repairToJson(request.repair) }),
   };
 }
 
@@ -153,6 +168,7 @@ export function encodeDelta(
     },
     clockMs: delta.clockMs,
     isEstablished: delta.isEstablished,
+    ...(delta.repair && { repair: repairToJson(delta.repair) }),
   };
 }
 
@@ -174,6 +190,7 @@ export function decodeRequest(
         after: readPosition(readMembers(listing, ['after'])['after']),
       })),
       clockMs: readCount(request['clockMs']),
+      ...('repair' in request && { repair: readRepairRequest(request['repair']) }),
     };
   });
 }
@@ -212,6 +229,7 @@ export function decodeDelta(
       scan: nullOr(delta['listing'], (listing) => readKeyScan(schema, listing, decoder)),
       clockMs: readCount(delta['clockMs']),
       isEstablished: readBoolean(delta['isEstablished']),
+      ...('repair' in delta && { repair: readRepairResponse(delta['repair']) }),
     };
   });
 }
@@ -347,6 +365,27 @@ function readKeyScan(schema: Schema, json: unknown, { decode }: VectorDecoder): 
     vector: must(decode(listing['vector'])),
     records: readRecords(schema, listing['records']),
   };
+}
+
+function readRepairRequest(json: unknown): RepairRequest {
+  const { kind, width, keys } = readMembers(json, ['kind']);
+  if (kind === 'prepare') return { kind };
+  if (kind === 'compare' && isWidth(width)) return { kind, width };
+  if (kind !== 'fetch' || !Array.isArray(keys)) throw new Malformed();
+  if (keys.length === 0 || keys.length > MAX_DELTA_RECORDS) throw new Malformed();
+  return { kind, keys: keys.map((key) => must(readPosition(key) ?? undefined)) };
+}
+
+function readRepairResponse(json: unknown): RepairResponse {
+  const { kind, cells, count } = readMembers(json, ['kind']);
+  if (kind === 'sketch') return { kind, cells: must(cellsFromJson(cells)) };
+  if (kind !== 'fetched' || count === 0) throw new Malformed();
+  return { kind, count: readCount(count) };
+}
+
+function repairToJson(repair: RepairRequest | RepairResponse): Json {
+  if (repair.kind === 'sketch') return { ...repair, cells: cellsToJson(repair.cells) };
+  return repair.kind === 'fetch' ? { ...repair, keys: repair.keys.map(positionToJson) } : repair;
 }
 
 export function sameCursor(a: Cursor, b: Cursor): boolean {

@@ -1,10 +1,11 @@
-// Applies record changes to the digest, and to the partial digest of a running scrub (scrub.ts).
+// Applies record changes to the digest and the sketch, and to those of a running scrub (scrub.ts).
 // Invariant: a scrub counts each record once. Versions that it has yet to reach are skipped here,
 // and a new version has a dot that it has passed or that is beyond its end.
 
 import { advance, type Digest, type KeyedHash, type Step } from './digest.ts';
 import type { Dot, Record } from './record.ts';
 import type { Schema } from './schema.ts';
+import { type Sketch, sketchAfter } from './sketch.ts';
 import { covers, type VersionVector } from './version-vector.ts';
 
 /** A scrub in progress. Dots after `from` and up to `to` are not in `sums` yet. */
@@ -12,6 +13,7 @@ export interface Scrub {
   readonly from: VersionVector;
   readonly to: VersionVector;
   readonly sums: Digest['sums'];
+  readonly sketch: Sketch | null;
 }
 
 export interface DigestState {
@@ -20,22 +22,25 @@ export interface DigestState {
   readonly hasDigest: boolean;
   /** The scrub in progress, if any. Not persisted. */
   readonly scrub: Scrub | null;
+  /** Exists only around a repair. Not persisted. */
+  readonly sketch: Sketch | null;
 }
 
 /** The digest and the scrub after these changes. */
 export function digestAfter(
-  {
-    schema,
-    digest,
-    hasDigest: isCounted,
-    scrub: progress,
-  }: DigestState & { readonly schema: Schema },
+  state: DigestState & { readonly schema: Schema },
   hash: KeyedHash,
   steps: readonly Step[],
 ): DigestState {
-  if (steps.length === 0) return { digest, hasDigest: isCounted, scrub: progress };
-  const after = isCounted ? advance(schema, digest, hash, steps) : digest;
-  if (progress === null) return { digest: after, hasDigest: isCounted, scrub: progress };
+  const { schema, digest, hasDigest, sketch, scrub: progress } = state;
+  if (steps.length === 0) return { digest, hasDigest, sketch, scrub: progress };
+  const changed = {
+    digest: hasDigest ? advance(schema, digest, hash, steps) : digest,
+    hasDigest,
+    sketch: sketchAfter(schema, sketch, hash, steps),
+    scrub: progress,
+  };
+  if (progress === null) return changed;
   const known = (record: Record | undefined): Record | undefined => {
     return record && !isOpen(progress, record.dot) ? record : undefined;
   };
@@ -43,8 +48,18 @@ export function digestAfter(
     before: known(before),
     after: known(after),
   }));
-  const { sums } = advance(schema, { ...digest, sums: progress.sums }, hash, counted);
-  return { digest: after, hasDigest: isCounted, scrub: { ...progress, sums } };
+  return { ...changed, scrub: scrubAfter(state, progress, hash, counted) };
+}
+
+/** The scrub after it has counted these changes. */
+export function scrubAfter(
+  { schema, digest }: DigestState & { readonly schema: Schema },
+  progress: Scrub,
+  hash: KeyedHash,
+  steps: readonly Step[],
+): Scrub {
+  const { sums } = advance(schema, { ...digest, sums: progress.sums }, hash, steps);
+  return { ...progress, sums, sketch: sketchAfter(schema, progress.sketch, hash, steps) };
 }
 
 function isOpen({ from, to }: Scrub, dot: Dot): boolean {

@@ -136,12 +136,12 @@ function dayOf(schema: Schema, record: Record): number {
   return expiresMs === undefined ? NEVER : Math.max(0, Math.floor(expiresMs / DAY_MS));
 }
 
-function isCounted(schema: Schema, digest: Digest, record: Record): boolean {
+export function isCounted(schema: Schema, digest: Digest, record: Record): boolean {
   return !schema.isTombstone(record) && !isPastHorizon(schema, digest, record);
 }
 
 /** A record's hash. It is cached because the record's next change has to subtract it. */
-function contribution({ kind, id, fields }: Record, hash: KeyedHash, isKept: boolean): Sum {
+export function contribution({ kind, id, fields }: Record, hash: KeyedHash, isKept: boolean): Sum {
   const cached = COUNTED.get(fields);
   if (cached?.id === id && cached.kind === kind && cached.hash === hash) return cached.sum;
   const sum = hash(`${kind}/${id}/${fieldsText(fields)}`);

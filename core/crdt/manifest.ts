@@ -109,3 +109,12 @@ function entryOf({ kind, id, fields: { born, deleted }, dot }: Record): Entry {
   };
   return { kind, id, fields, dot };
 }
+
+/** The tombstone of a key that has no row, if the manifest has one. */
+export function lostTombstone(
+  { schema, manifest }: { readonly schema: Schema; readonly manifest: Manifest },
+  key: string,
+): Record | undefined {
+  const entry = manifest.get(key);
+  return entry && schema.isTombstone(entry) ? entry : undefined;
+}

@@ -102,8 +102,9 @@ export function receive(
   const gone = [...goneBefore, ...goneNow];
   const toDelete = delta.complete === null || gone.length === 0 ? [] : view.load(gone);
   const inScan = new Set(scan?.records);
+  const fetchedAt = delta.repair?.kind === 'fetched' ? delta.complete?.vector : undefined;
   for (const record of taken) {
-    merging.take(record, inScan.has(record) ? scan?.vector : undefined);
+    merging.take(record, inScan.has(record) ? scan?.vector : fetchedAt);
   }
   const merged = merging.outcome(hash);
   if (taken.length < incoming.length) return { ...merged, result: 'waits', agrees: undefined };

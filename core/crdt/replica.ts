@@ -119,6 +119,7 @@ export function emptyReplica(schema: Schema, origin: Origin, boot: string): Repl
     peerDay: 0,
     hasDigest: true,
     scrub: null,
+    sketch: null,
     isEstablished: false,
     boot,
     pruning: NO_PRUNING,

@@ -1,16 +1,17 @@
 // The scrub rebuilds the digest from the database, because single-node mode keeps no digest and a
 // disk can lose rows. It runs after a start and after a divergence. It reads records in dot order,
-// so it also finds kinds that this version does not know.
+// so it also finds kinds that this version does not know. For a repair, it builds a sketch too.
 // Invariant: each record is counted once, whatever is written meanwhile, and records that share a
 // dot are counted together.
 
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
-import { advance, type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
-import type { Scrub } from './digest-state.ts';
+import { type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
+import { type Scrub, scrubAfter } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
 import type { Record } from './record.ts';
-import { type ReplicaState, type ReplicaUpdate, storedVector } from './replica.ts';
+import { compareDay, type ReplicaState, type ReplicaUpdate, storedVector } from './replica.ts';
+import { emptySketch, type Sketch } from './sketch.ts';
 import { EMPTY_VECTOR, entriesAhead, joinVectors } from './version-vector.ts';
 import type { Range, View } from './view.ts';
 
@@ -18,11 +19,26 @@ import type { Range, View } from './view.ts';
 const MAX_OF_ONE_DOT = 10_000;
 
 /** Starts a scrub, replacing any that is in progress. */
-export function beginScrub(state: ReplicaState): ReplicaState {
+export function beginScrub(state: ReplicaState, withSketch = false): ReplicaState {
   const to = storedVector(state);
   const isCounted = to.size === 0 || (state.hasDigest && state.digest.sums.size > 0);
-  const progress = to.size === 0 ? null : { from: EMPTY_VECTOR, to, sums: new Map() };
+  const sketch = withSketch ? emptySketch({ ...state.digest, horizonDay: compareDay(state) }) : null;
+  const progress = to.size === 0 ? null : { from: EMPTY_VECTOR, to, sums: new Map(), sketch };
   return { ...state, hasDigest: isCounted, scrub: progress };
+}
+
+/** The sketch, unless a watermark has moved since it was begun. */
+export function currentSketch(
+  state: ReplicaState,
+  sketch: Sketch | null = state.sketch,
+): Sketch | undefined {
+  return sketch?.scope.horizonDay === compareDay(state) ? sketch : undefined;
+}
+
+/** Starts a scrub that builds a sketch, unless one exists or is being built. */
+export function prepareSketch(state: ReplicaState): ReplicaState {
+  const sketch = currentSketch(state) ?? currentSketch(state, state.scrub?.sketch);
+  return sketch === undefined ? beginScrub(state, true) : state;
 }
 
 /**
@@ -46,7 +62,6 @@ export function scrub(
     return pages[at]!.rows.filter((row) => row.dot.seq <= last && see(row));
   });
   const steps = rows.map((after) => ({ before: undefined, after }));
-  const { sums } = advance(state.schema, { ...state.digest, sums: progress.sums }, hash, steps);
   const reached = open.map(([origin, last], at): [string, number] => {
     return [origin, Math.min(last, pages[at]!.through)];
   });
@@ -54,7 +69,7 @@ export function scrub(
   // A database written by an older version has no manifest yet.
   const manifest = manifestAfter(state, rows);
   return {
-    state: { ...state, manifest, scrub: { ...progress, from, sums } },
+    state: { ...state, manifest, scrub: { ...scrubAfter(state, progress, hash, steps), from } },
     put: [],
     remove: [],
   };
@@ -67,10 +82,10 @@ export function hasLost(before: ReplicaState, after: ReplicaState): boolean {
 }
 
 /** Ends the scrub, and makes its sums the digest. */
-function counted(state: ReplicaState, { sums }: Scrub): ReplicaState {
+function counted(state: ReplicaState, { sums, sketch }: Scrub): ReplicaState {
   const { horizonDay } = state.digest;
   const digest: Digest = { sums: forgetDays({ sums, horizonDay }, horizonDay).sums, horizonDay };
-  return { ...state, digest, hasDigest: true, scrub: null };
+  return { ...state, digest, hasDigest: true, sketch, scrub: null };
 }
 
 /** The first rows of a range, and the sequence number up to which they are complete. */

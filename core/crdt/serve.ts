@@ -17,7 +17,7 @@ import {
   type SyncRequest,
 } from './delta.ts';
 import { digestFrom } from './digest.ts';
-import { scrubbed } from './manifest.ts';
+import { lostTombstone, scrubbed } from './manifest.ts';
 import { type Dot, keyText, type Origin, type Record } from './record.ts';
 import {
   compareDay,
@@ -27,7 +27,9 @@ import {
   vectorOf,
 } from './replica.ts';
 import type { Schema } from './schema.ts';
-import { coversAll, EMPTY_VECTOR, entriesAhead, joinVectors } from './version-vector.ts';
+import { currentSketch } from './scrub.ts';
+import { fold } from './sketch.ts';
+import { covers, coversAll, EMPTY_VECTOR, entriesAhead, joinVectors } from './version-vector.ts';
 import type { Range, View } from './view.ts';
 
 export interface DeltaLimits {
@@ -91,7 +93,32 @@ export function serve(
     scan: request.scan && list(state, view, request.scan.after, limits),
     clockMs: state.clockMs,
     isEstablished: state.isEstablished,
+    ...(isComplete && answerRepair(state, view, request, batch.records, limits)),
   };
+}
+
+/** What a repair adds to a complete delta. It has limits of its own, so that it always advances. */
+function answerRepair(
+  state: ReplicaState,
+  view: View,
+  { repair, vector }: SyncRequest,
+  records: readonly Record[],
+  limits: DeltaLimits,
+): Pick<Delta, 'records' | 'repair'> | undefined {
+  if (repair === undefined || repair.kind === 'prepare') return undefined;
+  if (repair.kind === 'compare') {
+    const sketch = hasComparableDigest(state) ? currentSketch(state) : undefined;
+    return sketch && { records, repair: { kind: 'sketch', cells: fold(sketch.cells, repair.width) } };
+  }
+  const keys = repair.keys.slice(0, limits.records);
+  const batch = new Batch(limits);
+  const left = view.load(keys).findIndex((row, at) => {
+    const record = row ?? lostTombstone(state, keyText(keys[at]!));
+    // Versions beyond the requester's vector reach it in the ordinary way.
+    return record !== undefined && covers(vector, record.dot) && !batch.take(record);
+  });
+  const count = left < 0 ? keys.length : left;
+  return { records: [...batch.records, ...records], repair: { kind: 'fetched', count } };
 }
 
 /** True if the requester has seen only its own writes. */

@@ -257,8 +257,8 @@ export interface SyncResult {
   readonly origin?: string | undefined;
   /** The peer has records for us that have to wait for a later round. */
   readonly isDeferred?: boolean;
-  /** This was an ordinary sync in the middle of a full sync, which resumes immediately. */
-  readonly resumesFullSync?: boolean;
+  /** This was an ordinary sync in the middle of a repair, which continues immediately. */
+  readonly continuesRepair?: boolean;
   /** The version that it speaks, if the message could show that. */
   readonly protocol?: number;
   /** Set if a delta was merged. */

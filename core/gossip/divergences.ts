@@ -1,6 +1,6 @@
 // Reports damage and its repair as one incident: one error when it is found, however many peers and
-// full syncs it involves, and one line when the digests match again.
-// Never here: finding the damage (merge.ts, maintenance.ts).
+// attempts it involves, and one line when the digests match again.
+// Never here: finding the damage (repair.ts, maintenance.ts).
 
 import type { JsonObject } from '../lib/json.ts';
 import type { Effects } from './effects.ts';
@@ -29,10 +29,11 @@ export class Divergences {
     );
   }
 
-  /** A peer has our vector but another digest, and a full sync with it starts. */
+  /** A peer has our vector but another digest. */
   differs(peer: string, monoMs: number, out: Effects): void {
+    if (this.#peers.has(peer) && !this.#isDue(monoMs)) return;
     this.#peers.add(peer);
-    this.#report('replicas have diverged; starting a full sync', { peer }, monoMs, out);
+    this.#report('replicas have diverged; starting a repair', { peer }, monoMs, out);
   }
 
   /** A peer has our digest. Those that have gone are not waited for. */
@@ -45,8 +46,12 @@ export class Divergences {
     this.#reportedMonoMs = undefined;
   }
 
+  #isDue(monoMs: number): boolean {
+    return monoMs >= (this.#reportedMonoMs ?? Number.NEGATIVE_INFINITY) + REMINDER_MS;
+  }
+
   #report(message: string, fields: JsonObject, monoMs: number, out: Effects): void {
-    const isDue = monoMs >= (this.#reportedMonoMs ?? Number.NEGATIVE_INFINITY) + REMINDER_MS;
+    const isDue = this.#isDue(monoMs);
     if (isDue) this.#reportedMonoMs = monoMs;
     out.log(isDue ? 'error' : 'info', message, fields);
   }

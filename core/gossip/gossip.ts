@@ -36,7 +36,6 @@ import type {
   SyncResult,
   Validator,
 } from './contract.ts';
-import { Divergences } from './divergences.ts';
 import { Effects } from './effects.ts';
 import { ClockVotes } from './expiry-clock.ts';
 import { firstOpening } from './gates.ts';
@@ -46,6 +45,7 @@ import { Membership, type MembershipOptions, type MembershipView } from './membe
 import { Peers } from './peers.ts';
 import { protocolNames } from './protocol.ts';
 import { RecordCheck } from './record-check.ts';
+import { Repairs } from './repair.ts';
 import { reinstate, replace } from './replacement.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
 import {
@@ -119,11 +119,11 @@ export class Gossip {
     this.acknowledgements = this.#acks;
     this.#bootstrap = new Bootstrap(schema, intervalMs);
     const check = (this.check = new RecordCheck(schema, validator, membership));
-    const divergences = new Divergences((peer) => this.#rounds.isAnswering(peer));
-    this.#maintenance = new Maintenance(hash, intervalMs, divergences);
+    const repairs = new Repairs(hash, membership, this.#rounds);
+    this.#maintenance = new Maintenance(hash, intervalMs, repairs);
     this.#votes = new ClockVotes(options.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs);
     this.#sessions = {
-      ...{ hash, check, divergences, sha256, membership, fanOut, limits: page },
+      ...{ hash, check, repairs, sha256, membership, fanOut, limits: page },
       bulkLimits: (wallMs) => (wallMs < this.#quietFromMs ? page : bulkPage),
       codecs: new VectorCodecs(protocolNames(membership.announcements.own.protocol)),
       lastRequestWasFullSync: new Set(),
@@ -381,6 +381,7 @@ export class Gossip {
       this.#rounds.keep(membership.peers);
       this.#bootstrap.keep(membership.peers);
       this.#sessions.codecs.keep(membership.members);
+      this.#sessions.repairs.prune();
       this.#peers.prune();
       this.#acks.prune();
     }

@@ -8,35 +8,36 @@ import type { Record } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 import { hasLost, scrub } from '../crdt/scrub.ts';
 import { EMPTY_VECTOR, type VersionVector } from '../crdt/version-vector.ts';
+import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Store } from './contract.ts';
-import type { Divergences } from './divergences.ts';
 import type { Effects } from './effects.ts';
+import type { Repairs } from './repair.ts';
 import { viewOf } from './view.ts';
 
 export class Maintenance {
   readonly #hash: KeyedHash;
-  readonly #divergences: Divergences;
+  readonly #repairs: Repairs;
   readonly #adoptAfterMs: number;
   #adoptAtMonoMs = 0;
   /** The dots beyond our vector at the last check, and the origins that have not moved since. */
   #ahead: VersionVector = EMPTY_VECTOR;
   #stuck: ReadonlySet<string> = new Set();
-  /** Identifies the scrub in progress by the vector at which it ends. */
-  #scrubbing: VersionVector | undefined;
+  /** A batch of the scrub is queued. If the scrub restarts, that batch continues the new one. */
+  #isScrubbing = false;
 
-  constructor(hash: KeyedHash, intervalMs: number, divergences: Divergences) {
+  constructor(hash: KeyedHash, intervalMs: number, repairs: Repairs) {
     this.#hash = hash;
-    this.#divergences = divergences;
+    this.#repairs = repairs;
     this.#adoptAfterMs = Math.max(LIMITS.orphanRounds * intervalMs, LIMITS.adoptAfterMs);
   }
 
   /** Queues the work that is due. */
   tick(replica: ReplicaState, monoMs: number, out: Effects): void {
-    const to = replica.scrub?.to;
-    if (to !== undefined && to !== this.#scrubbing)
+    if (replica.scrub !== null && !this.#isScrubbing) {
+      this.#isScrubbing = true;
       out.push({ kind: 'queue', input: { kind: 'scrub' } });
-    this.#scrubbing = to;
+    }
     if (monoMs < this.#adoptAtMonoMs) return;
     this.#adoptAtMonoMs = monoMs + this.#adoptAfterMs;
     const stuck = [...replica.ahead].filter(([origin, seq]) => this.#ahead.get(origin) === seq);
@@ -48,8 +49,7 @@ export class Maintenance {
   /** Scrubs one batch, and queues the next. */
   scrub(store: Store, out: Effects): void {
     const { replica } = store;
-    // A scrub that was restarted has two chains of batches, and the other one has finished it.
-    if (replica.scrub === null) return;
+    assert(replica.scrub !== null, 'only its last batch ends a scrub');
     const keys: Record[] = [];
     const update = scrub(replica, viewOf(store), this.#hash, LIMITS.selectionPage, (row) => {
       keys.push(row);
@@ -58,8 +58,9 @@ export class Maintenance {
       const { origin, seq } = row.dot;
       return cached === undefined || (cached?.dot.origin === origin && cached.dot.seq === seq);
     });
-    // If a record has since arrived below the end of these rows, they are read again.
-    const isCurrent = store.snapshot.generation === replica.generation;
+    // The rows are read again if a record has since arrived below their end, or the scrub restarted.
+    const { generation, scrub: then } = store.snapshot;
+    const isCurrent = generation === replica.generation && then?.to === replica.scrub.to;
     const isLast = isCurrent && update.state.scrub === null;
     if (isCurrent) {
       out.commit(replica, update);
@@ -70,10 +71,11 @@ export class Maintenance {
       out.push({ kind: 'queue', input: { kind: 'scrub' }, isPaced: replica.hasDigest });
       return;
     }
+    this.#isScrubbing = false;
     out.mark('records were counted');
     if (!hasLost(replica, update.state)) return;
     out.mark('a count found other records');
-    this.#divergences.lost(store.now.monoMs, out);
+    this.#repairs.lost(store.now.monoMs, out);
   }
 
   adoptOrphans(store: Store, out: Effects): void {

@@ -7,27 +7,24 @@ import type { KeyedHash } from '../crdt/digest.ts';
 import { type Receipt, receive } from '../crdt/receive.ts';
 import { keyOf } from '../crdt/record.ts';
 import {
-  fullSyncWith,
-  pullEverything,
   type ReplicaState,
   reincarnate,
   vectorOf,
 } from '../crdt/replica.ts';
-import { beginScrub } from '../crdt/scrub.ts';
 import { joinVectors, MAX_ORIGINS } from '../crdt/version-vector.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Store, SyncResult } from './contract.ts';
-import type { Divergences } from './divergences.ts';
 import type { Effects } from './effects.ts';
 import { nextIncarnation } from './incarnation.ts';
 import type { Membership } from './membership.ts';
 import type { RecordCheck } from './record-check.ts';
+import type { Repairs } from './repair.ts';
 import { viewOf } from './view.ts';
 
 export interface Merger {
   readonly hash: KeyedHash;
   readonly check: RecordCheck;
-  readonly divergences: Divergences;
+  readonly repairs: Repairs;
   readonly membership: Membership;
 }
 
@@ -57,30 +54,12 @@ export function mergeDelta(
   const kinds = added.map(({ kind }) => kind);
   const gain = { kinds, isComplete: result === 'complete', isEstablished: delta.isEstablished };
   const stored = { vector: about.seen, last: delta.known ?? undefined };
-  out.commit(replica, { ...receipt, state: repairIfDiverged(store, out, merger, peer, receipt) });
-  // A full sync waits for the next round, so that a divergence that never heals cannot flood the
+  out.commit(replica, { ...receipt, state: merger.repairs.merged(peer, delta, receipt, now.monoMs, out) });
+  // A new repair waits for the next sync, so that a divergence that never heals cannot flood the
   // network.
   const isMore = result === 'merged' && delta.next !== null;
   const isDeferred = result === 'waits';
   return { ...about, followUp: isMore ? 'again' : 'rest', isDeferred, agrees, gain, stored };
-}
-
-/** The state after a receipt, with a full sync if the digests differ and none is running. */
-function repairIfDiverged(
-  { now }: Store,
-  out: Effects,
-  { divergences }: Merger,
-  peer: string,
-  { agrees, state }: Receipt,
-): ReplicaState {
-  if (agrees === true) divergences.agrees(peer, out);
-  if (agrees !== false || fullSyncWith(state, peer)) return state;
-  out.mark('a divergence was noticed');
-  const pulling = pullEverything(state, peer);
-  if (!fullSyncWith(pulling, peer)) return pulling;
-  divergences.differs(peer, now.monoMs, out);
-  // Our own digest may be the wrong one, so rebuild it as well.
-  return pulling.scrub === null ? beginScrub(pulling) : pulling;
 }
 
 function isValid(

@@ -150,7 +150,7 @@ export class Peers {
     }
     // Even a passive node does this, so that it gets what does not fit into one push, and finds out
     // that a peer answers again.
-    const hasMore = followUp === 'again' || (result.resumesFullSync && !result.isDeferred);
+    const hasMore = followUp === 'again' || (result.continuesRepair && !result.isDeferred);
     const isDue = hasMore || isStale || !this.#rounds.isAnswering(peer);
     if (isDue && this.#rounds.beginRequest(peer, monoMs)) this.sync(peer, out);
   }

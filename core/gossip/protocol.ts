@@ -26,6 +26,8 @@ export const FEATURES = {
   'chain-expiry': 2,
   /** A forwarded request carries its client's address and user agent. */
   'client-details': 2,
+  /** A repair fetches only the records that differ (repair.ts). */
+  'repair-sketches': 2,
   /** Operator tokens can expire. */
   'token-expiry': 2,
   /** The audit log uses small pages in a longer ring. */

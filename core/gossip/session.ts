@@ -48,6 +48,8 @@ export type Answered = SyncResult & { readonly reply?: Json };
 export const REJECTED: SyncResult = { followUp: 'reject', seen: undefined, clockMs: 0 };
 const LOST: SyncResult = { followUp: 'lost', seen: undefined, clockMs: 0 };
 const RESEND: Answered = { ...LOST, reply: IN_FULL };
+/** A wider sketch may not fit the fast channel. */
+const MAX_BRIEF_WIDTH = 256;
 
 /** Sends a request, and pushes what the peer seems to lack, so a write arrives in one message. */
 export function startSync(store: Store, out: Effects, sessions: Sessions, sync: Sync): void {
@@ -70,8 +72,9 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   // Every node pushes its own writes. Those of others are passed on only if rounds skip peers.
   const lacks = seen !== null && !coversAll(seen, vector);
   const isOurs = lacks && (sessions.fanOut > 0 || hasUnseenWrites(node, vector, seen));
+  const repair = sessions.repairs.request(store.replica, peer, sessions.limits.records);
   // After a divergence the peer may need repair too, and it compares digests only in a delta.
-  const isDiverged = pull?.everything === true && pull.cursor === null && seen !== null;
+  const isDiverged = seen !== null && (repair !== undefined || (pull?.everything === true && pull.cursor === null));
   const encoder = sessions.codecs.of(peer).encoder(sessions.sha256);
   // While we catch up, the peer sees our vector and fetches what it lacks. In a full sync it cannot.
   const isPushed = isOurs && (pull === undefined || pull.everything);
@@ -81,9 +84,11 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   const greeting = seen === null ? nodeRecordDelta(store, out, sessions, node) : null;
   const { protocol } = sessions.membership.announcements.of(peer);
   const push = delta === null ? greeting : encodeDelta(comparable(store, protocol, delta), encoder);
-  const isBrief = reason !== 'round' && seen !== null && pull === undefined;
+  const isLarge = repair?.kind === 'compare' && repair.width > MAX_BRIEF_WIDTH;
+  const isBrief = reason !== 'round' && seen !== null && pull === undefined && !isLarge;
   sessions.lastRequestWasFullSync[pull?.everything ? 'add' : 'delete'](peer);
-  out.push({ kind: 'send-sync', peer, url, ask: encodeRequest(request, encoder), push, isBrief });
+  const ask = encodeRequest({ ...request, repair }, encoder);
+  out.push({ kind: 'send-sync', peer, url, ask, push, isBrief });
 }
 
 /** Merges the delta that came with a request. */
@@ -104,7 +109,7 @@ export function receivePush(
   return { ...merged, followUp: 'rest' };
 }
 
-/** Answers a request. With `piggyback` limits, the delta is smaller and has no key scan. */
+/** Answers a request. With `piggyback` limits, the delta is smaller and has no key scan or repair. */
 export function answerRequest(
   store: Store,
   out: Effects,
@@ -122,18 +127,19 @@ export function answerRequest(
   const seen = request.vector.size === 0 ? undefined : request.vector;
   const usual =
     seen && isNewcomer(request) ? sessions.bulkLimits(store.startedMs) : sessions.limits;
-  const served = piggyback === undefined ? request : { ...request, scan: null };
+  const served = piggyback === undefined ? request : { ...request, scan: null, repair: undefined };
   const limits = piggyback === undefined ? usual : smaller(sessions.limits, piggyback);
   const delta = withoutInvalid(out, sessions, serve(store.snapshot, viewOf(store), served, limits));
   if (request.cursor?.boot === store.snapshot.boot && delta.since === null)
     out.mark('a cursor was invalidated');
+  if (served.repair !== undefined) sessions.repairs.requested(store, out);
   const protocol = protocolOfRequest(json);
   const encoder = codec.encoder(sessions.sha256, decoder.named);
   const encoded = encodeDelta(comparable(store, protocol, delta), encoder);
   const { own } = sessions.membership.announcements;
   const reply = withProtocol(encoded, own.protocol, protocol, store.now.wallMs);
   // A passive node starts no rounds, so it repairs itself when it is called.
-  const needsRepair = sessions.membership.isPassive && fullSyncWith(store.replica, peer);
+  const needsRepair = sessions.membership.isPassive && sessions.repairs.isDue(store.replica, peer);
   const isBehind = needsRepair || !coversAll(vectorOf(store.replica), request.vector);
   const followUp = isBehind && piggyback === undefined ? 'again' : 'rest';
   const { clockMs, origin } = request;
@@ -180,7 +186,9 @@ export function receiveResponse(
   if (wallMs !== undefined) sessions.clocks.set(peer, { wallMs, monoMs: store.now.monoMs });
   // A full sync that has to wait must not fail a barrier, so an ordinary request follows.
   if (isFullSync && result.isDeferred) return { ...result, followUp: 'again', isDeferred: false };
-  return { ...result, resumesFullSync };
+  const hasAdvanced = delta.repair !== undefined && result.gain?.isComplete === true;
+  const hasNextStep = hasAdvanced && sessions.repairs.isDue(store.replica, peer);
+  return { ...result, continuesRepair: resumesFullSync || hasNextStep };
 }
 
 /** Drops the digest of a delta to or from an earlier release, which keeps what we have pruned. */

@@ -1,7 +1,7 @@
 // Keeps records that peers would reject out of deltas, and removes them from the replica, so that
 // one invalid record does not block the others.
 // Invariant: a record is set aside only when it is about to be sent, and a local copy stays. From
-// then on it is a lost row, so a full sync restores any valid version that a peer has.
+// then on it is a lost row, so a repair restores any valid version that a peer has.
 
 import type { Delta } from '../crdt/delta.ts';
 import { digestAfter } from '../crdt/digest-state.ts';

@@ -106,6 +106,12 @@ export const LIMITS = {
   keyScanWaits: 64,
   /** Origins in one batch of the scrub. */
   scrubOrigins: 100,
+  /** Cells in each table of a sketch, a power of four. It can name about 10,000 records. */
+  sketchWidth: 4096,
+  /** Sketches are not compared while the peer lacks more writes, which would look like damage. */
+  sketchLagWrites: 1000,
+  /** How long a sketch is kept after the rounds in which peers might have asked for it. */
+  sketchKeepMs: 60_000,
 
   /** A version vector with at most this many entries is as short as a diff, so it is sent whole. */
   wholeVectorEntries: 4,

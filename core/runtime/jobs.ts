@@ -184,7 +184,7 @@ function purgeTombstones(tx: Transaction, page: Page): Page | undefined {
 
 /**
  * Starts the repair of lost rows. Evicts any cached copies, which would hide the loss, and rebuilds
- * the digest, so that it differs from those of peers and triggers a full reconciliation.
+ * the digest, so that it differs from those of peers and triggers a repair.
  */
 function reportLost(tx: Transaction, update: ReplicaUpdate, lost: readonly Entry[]): ReplicaUpdate {
   const manifest = new Map(update.state.manifest);

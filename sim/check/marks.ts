@@ -76,6 +76,8 @@ export const MARKS = {
   'a count found other records': 'what is lost without a word is noticed after the next start',
   'a divergence was noticed':
     'two nodes hold different things and say that they have seen the same',
+  'a repair fetched records by key': 'they are older than the vector, and may have been deleted',
+  'a sketch was too small': 'a wider one follows, or a full sync',
   'a message was lost': 'whoever waits for it needs another way',
   'a request was parked for rows': 'it runs again from its start, later',
   'a request waited for a record': 'somebody else answers it by a write',

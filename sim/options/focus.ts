@@ -81,6 +81,7 @@ const EMPTY_DISKS: Focus = {
     emptiesPerHour: [30, 60],
     rebuilds: [0, 1, 1],
     damagesPerHour: [0, 40, 40],
+    sketchWidth: [4096, 1],
     pageRecords: [50, 3],
   },
 };

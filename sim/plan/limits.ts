@@ -46,6 +46,7 @@ export const RUNTIME_LIMITS = varyLimits(LIMITS, {
   keyScanRows: [1, 3],
   keyScanWaits: [1, 4],
   scrubOrigins: [1, 2],
+  sketchWidth: [1],
 
   wholeVectorEntries: [1],
   rebaseEntries: [1, 2],

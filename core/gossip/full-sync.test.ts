@@ -9,7 +9,7 @@ import { Cluster } from '../testing/cluster.ts';
 const PAGE = { records: 4, bytes: 100_000 };
 const ONE_WAY_MS = 100;
 
-/** A cluster with 100 records, whose node `b` has lost one and has begun to fetch all from `a`. */
+/** A cluster with 100 records. Node `b` has lost one, and has no sketches, so it fetches all. */
 function underRepair(names: readonly string[], operators = 0): Cluster {
   const cluster = new Cluster(names, { durability: 'replicated' }, PAGE);
   for (let at = 0; at < operators; at++) {
@@ -24,6 +24,7 @@ function underRepair(names: readonly string[], operators = 0): Cluster {
   cluster.run(3);
   const { database, metadata } = cluster.rig('b');
   database.delete('notice/notice-99');
+  cluster.protocols.set('b', 1);
   cluster.restart('b', { database, metadata });
   for (const rig of cluster.rigs.values()) rig.settle = () => {};
   hopUntil(cluster, () => repairs(cluster, 'a') && repairs(cluster, 'b'));
