@@ -6,8 +6,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../modules.ts';
 import { runs } from '../testing/property-runs.ts';
+import { encodeRequest } from './delta.ts';
 import { first } from './lattice.ts';
 import { replicaFrom } from './metadata.ts';
+import { syncRequest } from './receive.ts';
 import { keyText } from './record.ts';
 import { deletion, pullEverything } from './replica.ts';
 import { Cluster, countAt, heal, type Node, purgeAt, TTL_MS } from './testing/cluster.ts';
@@ -31,6 +33,14 @@ function fetchPage(cluster: Cluster, node: number, peer: number): void {
 /** Fetches enough pages for a session and for the full reconciliation that it may trigger. */
 function sync(cluster: Cluster, node: number, peer: number): void {
   for (let pages = 0; pages < 12; pages++) fetchPage(cluster, node, peer);
+}
+
+/** Fetches one operator by its key, as a repair does. */
+function fetchKey(cluster: Cluster, node: number, peer: number, id: string): void {
+  const repair = { kind: 'fetch', keys: [{ kind: 'operator', id }] } as const;
+  const ask = encodeRequest({ ...syncRequest(cluster.nodes[node]!.state), repair });
+  cluster.deliver({ from: node, to: peer, ask });
+  cluster.deliver(cluster.wire.pop()!);
 }
 
 function restart(cluster: Cluster, node: Node): void {
@@ -124,6 +134,19 @@ test('a record that was lost here and deleted elsewhere does not come back from 
   sync(cluster, 1, 2);
   assert.equal(liveAt(damaged), ['b']);
   assertConverges(cluster, 'b');
+});
+
+test('a fetch by key brings a record that the node never had, but not one that it purged', () => {
+  const cluster = withOperators(3, 'ab', 2);
+  const joiner = cluster.nodes[2]!;
+  cluster.lose(cluster.nodes[1]!, 'operator/a');
+  restart(cluster, cluster.nodes[1]!);
+  sync(cluster, 2, 1);
+  assert.equal(liveAt(joiner), ['b']);
+  fetchKey(cluster, 2, 0, 'a');
+  deleteAndPurge(cluster, joiner, 'b');
+  fetchKey(cluster, 2, 0, 'b');
+  assert.equal(liveAt(joiner), ['a']);
 });
 
 test('a node that never received a record passes its tombstone on', () => {

@@ -22,7 +22,9 @@ const MAX_OF_ONE_DOT = 10_000;
 export function beginScrub(state: ReplicaState, withSketch = false): ReplicaState {
   const to = storedVector(state);
   const isCounted = to.size === 0 || (state.hasDigest && state.digest.sums.size > 0);
-  const sketch = withSketch ? emptySketch({ ...state.digest, horizonDay: compareDay(state) }) : null;
+  const sketch = withSketch
+    ? emptySketch({ ...state.digest, horizonDay: compareDay(state) })
+    : null;
   const progress = to.size === 0 ? null : { from: EMPTY_VECTOR, to, sums: new Map(), sketch };
   return { ...state, hasDigest: isCounted, scrub: progress };
 }

@@ -6,8 +6,7 @@ import { first, last } from '../crdt/lattice.ts';
 import { replicaFrom } from '../crdt/metadata.ts';
 import type { Record } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
-import { emptyReplica } from '../crdt/replica.ts';
-import { HASH } from '../crdt/testing/hash.ts';
+import { prepareSketch } from '../crdt/scrub.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { DAY_MS } from '../lib/time.ts';
@@ -15,11 +14,7 @@ import { SCHEMA } from '../modules.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
-import type { Store } from './contract.ts';
-import { Divergences } from './divergences.ts';
-import { Effects } from './effects.ts';
 import type { GossipOptions } from './gossip.ts';
-import { Maintenance } from './maintenance.ts';
 
 const HOUR_MS = 3_600_000;
 const PAGE = { records: 50, bytes: 100_000 };
@@ -262,13 +257,22 @@ test('a restart adds no vector entry unless something has been written since', (
   assert.ok(entries().length <= before.length + 2);
 });
 
-test('a batch that is still queued when the scrub has finished does nothing', () => {
-  const out = new Effects();
-  new Maintenance(HASH, 1000, new Divergences(() => true)).scrub(
-    { replica: emptyReplica(SCHEMA, 'a.1', 'boot') } as Store,
-    out,
-  );
-  assert.equal(out.list, []);
+test('a scrub that restarts during a read counts the writes since that read', () => {
+  const before = new Rig({ node: 'a', gossip: gossipOf('a', []) });
+  before.advance(1000);
+  const { database, metadata } = before;
+  const rig = new Rig({ node: 'a', database, metadata, gossip: gossipOf('a', []), holds: hold(1) });
+  rig.advance(1000);
+  assert.is(rig.held, 1);
+  Client.registered(rig);
+  const { context } = rig.node;
+  Object.assign(context, { replica: prepareSketch(context.replica) });
+  rig.advance(1000);
+  assert.is(rig.held, 1, 'one chain of batches serves both scrubs');
+  rig.releaseLoads();
+  for (let second = 0; second < 4; second++) rig.advance(1000);
+  assert.ok(context.replica.sketch);
+  assert.not(marksOf(rig).includes('a count found other records'));
 });
 
 test.run();

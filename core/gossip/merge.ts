@@ -6,11 +6,7 @@ import type { Delta } from '../crdt/delta.ts';
 import type { KeyedHash } from '../crdt/digest.ts';
 import { type Receipt, receive } from '../crdt/receive.ts';
 import { keyOf } from '../crdt/record.ts';
-import {
-  type ReplicaState,
-  reincarnate,
-  vectorOf,
-} from '../crdt/replica.ts';
+import { type ReplicaState, reincarnate, vectorOf } from '../crdt/replica.ts';
 import { joinVectors, MAX_ORIGINS } from '../crdt/version-vector.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Store, SyncResult } from './contract.ts';
@@ -54,7 +50,10 @@ export function mergeDelta(
   const kinds = added.map(({ kind }) => kind);
   const gain = { kinds, isComplete: result === 'complete', isEstablished: delta.isEstablished };
   const stored = { vector: about.seen, last: delta.known ?? undefined };
-  out.commit(replica, { ...receipt, state: merger.repairs.merged(peer, delta, receipt, now.monoMs, out) });
+  out.commit(replica, {
+    ...receipt,
+    state: merger.repairs.merged(peer, delta, receipt, now.monoMs, out),
+  });
   // A new repair waits for the next sync, so that a divergence that never heals cannot flood the
   // network.
   const isMore = result === 'merged' && delta.next !== null;

@@ -144,7 +144,10 @@ export class Repairs {
     }
     out.mark('a sketch was too small');
     const width = GROWTH * stage.width;
-    this.#stages.set(peer, width > LIMITS.sketchWidth ? { kind: 'full-sync' } : { ...stage, width });
+    this.#stages.set(
+      peer,
+      width > LIMITS.sketchWidth ? { kind: 'full-sync' } : { ...stage, width },
+    );
   }
 
   #fetch(peer: string, keys: readonly RecordKey[]): void {

@@ -74,7 +74,8 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   const isOurs = lacks && (sessions.fanOut > 0 || hasUnseenWrites(node, vector, seen));
   const repair = sessions.repairs.request(store.replica, peer, sessions.limits.records);
   // After a divergence the peer may need repair too, and it compares digests only in a delta.
-  const isDiverged = seen !== null && (repair !== undefined || (pull?.everything === true && pull.cursor === null));
+  const isDiverged =
+    seen !== null && (repair !== undefined || (pull?.everything === true && pull.cursor === null));
   const encoder = sessions.codecs.of(peer).encoder(sessions.sha256);
   // While we catch up, the peer sees our vector and fetches what it lacks. In a full sync it cannot.
   const isPushed = isOurs && (pull === undefined || pull.everything);

@@ -4,7 +4,12 @@
 
 import { HLC_ZERO, nextTimestamp, timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { joinVectors, type VersionVector, vectorToJson } from '../../core/crdt/version-vector.ts';
+import {
+  covers,
+  joinVectors,
+  type VersionVector,
+  vectorToJson,
+} from '../../core/crdt/version-vector.ts';
 import { originalVector } from '../../core/gossip/vector-codec.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -98,6 +103,30 @@ export const EXCHANGE: readonly Mutant[] = [
     seeds: 1,
     failure: 16,
     build: onStep(persistsLate),
+  },
+  {
+    name: 'a repair fetches nothing',
+    what: 'records that the requester’s vector covers are left out, although it asked for them',
+    catchers: ['liveness: convergence'],
+    seeds: 3,
+    options: { damagesPerHour: 200 },
+    build: onDeltaSent((page) => {
+      if (page['repair'] === undefined) return page;
+      const base = decodedVector(page['base']!);
+      const records = page['records'] as readonly [string, string, string, number][];
+      return {
+        ...page,
+        records: records.filter(([, , origin, seq]) => !covers(base, { origin, seq })),
+      };
+    }),
+  },
+  {
+    name: 'a repair waits for a sketch that never comes',
+    what: 'responses lose their sketch',
+    catchers: ['liveness: convergence'],
+    seeds: 3,
+    options: { damagesPerHour: 200 },
+    build: onDeltaSent(({ repair: _, ...page }) => page),
   },
   {
     name: 'peers are never answered',

@@ -16,6 +16,7 @@ import { runLog } from './log.ts';
 import { renderLog } from './log-report.ts';
 import { type Options, parseOptions, UsageError, usage } from './options.ts';
 import { renderRenewals, runRenewals } from './renewals.ts';
+import { renderRepair, runRepair } from './repair.ts';
 import { renderSearch, runSearch } from './search.ts';
 import { renderSim, runSim } from './sim.ts';
 
@@ -58,6 +59,11 @@ async function run(options: Options): Promise<number> {
   if (options.command === 'crl') {
     const result = await runCrl(options, print);
     process.stdout.write(options.asJson ? toJson(result) : renderCrl(result));
+    return 0;
+  }
+  if (options.command === 'repair') {
+    const result = await runRepair(options, print);
+    process.stdout.write(options.asJson ? toJson(result) : renderRepair(result));
     return 0;
   }
   if (options.command === 'gossip') {

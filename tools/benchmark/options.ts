@@ -5,6 +5,7 @@
 import { parseArgs } from 'node:util';
 import type { Budget } from '../load/load.ts';
 import type { CrlBenchOptions } from './crl.ts';
+import type { RepairBenchOptions } from './repair.ts';
 
 export interface IssuanceOptions {
   readonly command: 'issuance';
@@ -108,6 +109,7 @@ export type Options =
   | GrowthOptions
   | SimOptions
   | JoinOptions
+  | RepairBenchOptions
   | CrlBenchOptions
   | GossipBenchOptions
   | ClusterBenchOptions
@@ -122,6 +124,7 @@ export const usage = `Usage: npm run bench -- issuance [options]
        npm run bench -- growth [options]
        npm run bench -- sim [options]
        npm run bench -- join [options]
+       npm run bench -- repair [options]
        npm run bench -- crl [options]
        npm run bench -- gossip [options]
        npm run bench -- cluster [options]
@@ -157,6 +160,11 @@ join: a new, empty node meets one that holds much, while clients get certificate
   --database sqlite    of the new node; postgres and mariadb need AKAMU_TEST_POSTGRES_URL or
                        AKAMU_TEST_MARIADB_URL, with an empty database
   --max-seconds 1800   give up after so long
+
+repair: time and traffic to get lost rows back (takes --dir and --json too)
+  --records 1000000    records on each node
+  --lost 1             certificates that one node loses
+  --nodes 3            nodes of the cluster
 
 crl: how long clients wait while a large CRL is built and sent (takes --dir and --json too)
   --entries 1000,10000,100000   revoked certificates
@@ -220,6 +228,7 @@ const flags = {
   seeds: { type: 'string' },
   'max-seconds': { type: 'string' },
   'plain-http': { type: 'boolean' },
+  lost: { type: 'string' },
   records: { type: 'string' },
   database: { type: 'string' },
   nodes: { type: 'string' },
@@ -239,6 +248,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   sim: ['seeds', 'rounds', 'json'],
   join: ['records', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
   crl: ['entries', 'rounds', 'before', 'dir', 'json'],
+  repair: ['records', 'lost', 'nodes', 'dir', 'json'],
   gossip: ['quick', 'dir', 'json'],
   log: ['from', 'to', 'dir', 'json'],
   search: ['hosts', 'expired', 'rounds', 'database', 'json'],
@@ -276,6 +286,8 @@ export function parseOptions(args: readonly string[]): Options {
       return simOptions(values);
     case 'join':
       return joinOptions(values);
+    case 'repair':
+      return repairOptions(values);
     case 'crl':
       return crlOptions(values);
     case 'gossip':
@@ -349,6 +361,17 @@ function joinOptions(values: Values): JoinOptions {
     seconds: parseInteger('seconds', values.seconds ?? '5', 1, 600),
     databaseUrl: databaseUrl(values.database ?? 'sqlite'),
     maxSeconds: parseInteger('max-seconds', values['max-seconds'] ?? '1800', 10, 86_400),
+    ...outputOptions(values),
+  };
+}
+
+function repairOptions(values: Values): RepairBenchOptions {
+  const records = parseInteger('records', values.records ?? '1000000', 1_000, 10_000_000);
+  return {
+    command: 'repair',
+    records,
+    lost: parseInteger('lost', values.lost ?? '1', 1, Math.floor(records / 4)),
+    nodes: parseInteger('nodes', values.nodes ?? '3', 2, 16),
     ...outputOptions(values),
   };
 }
