@@ -108,7 +108,9 @@ function answerRepair(
   if (repair === undefined || repair.kind === 'prepare') return undefined;
   if (repair.kind === 'compare') {
     const sketch = hasComparableDigest(state) ? currentSketch(state) : undefined;
-    return sketch && { records, repair: { kind: 'sketch', cells: fold(sketch.cells, repair.width) } };
+    return (
+      sketch && { records, repair: { kind: 'sketch', cells: fold(sketch.cells, repair.width) } }
+    );
   }
   const keys = repair.keys.slice(0, limits.records);
   const batch = new Batch(limits);

@@ -80,7 +80,9 @@ export class Repairs {
     if (stage.kind === 'fetch') return { ...stage, keys: stage.keys.slice(0, maxKeys) };
     const seen = this.#rounds.seenBy(peer);
     const isClose = seen !== undefined && lag(seen, vectorOf(replica)) <= LIMITS.sketchLagWrites;
-    return isClose && hasComparableDigest(replica) && currentSketch(replica) ? stage : { kind: 'prepare' };
+    return isClose && hasComparableDigest(replica) && currentSketch(replica)
+      ? stage
+      : { kind: 'prepare' };
   }
 
   /** A peer is repairing itself from this node, and needs our sketch. */

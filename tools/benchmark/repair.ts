@@ -1,7 +1,7 @@
 // The repair benchmark: one node of a cluster restarts with certificates missing from its database.
 // Measures the time and the traffic until every node reports the repair as complete.
 // Invariant: the nodes are separate processes with the default configuration, and every byte between
-// any two of them counts, including those of ordinary rounds.
+// any two of them counts, including those of ordinary rounds. An idle phase shows their share.
 
 import { execFileSync } from 'node:child_process';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
@@ -89,10 +89,11 @@ async function measure(
   const damaged = nodes[0]!;
   const countBytes = (): number => links.reduce((sum, { bytes }) => sum + bytes, 0);
   const phase = async (what: string, isOver: () => boolean): Promise<Phase> => {
-    print(what);
     const [startMs, before] = [performance.now(), countBytes()];
     await until(isOver, () => `timed out ${what}:\n${damaged.logTail()}`, LIMIT_MS, POLL_MS);
-    return { what, seconds: (performance.now() - startMs) / 1000, bytes: countBytes() - before };
+    const [seconds, bytes] = [(performance.now() - startMs) / 1000, countBytes() - before];
+    print(`${what}: ${figure(seconds)} s, ${bytes} bytes`);
+    return { what, seconds, bytes };
   };
   await damaged.stop();
   const stored = countRows(damaged, `SELECT 1 ${CERTIFICATES}`);
@@ -105,6 +106,8 @@ async function measure(
       nodes.every((node) => node.log().includes('repair complete')),
     ),
   ];
+  const endMs = performance.now() + 1000 * phases[1]!.seconds;
+  phases.push(await phase('idling for as long', () => performance.now() >= endMs));
   await damaged.stop();
   const missing = stored - countRows(damaged, `SELECT 1 ${CERTIFICATES}`);
   if (missing !== 0) throw new Error(`${missing} certificates are still missing`);
