@@ -2,9 +2,13 @@
 // Never here: running them (.ci/pages does, for some pages).
 
 import { readdirSync, readFileSync } from 'node:fs';
+import { parse, stringify } from 'smol-toml';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { COMMANDS } from '../commands.ts';
+import { isTable } from '../config/check.ts';
+import { starterConfig } from '../config/starter.ts';
+import { collectWarnings } from '../config/warnings.ts';
 import { readConfig } from '../testing/config.ts';
 import { parseCommandLine } from './command-line.ts';
 
@@ -18,8 +22,10 @@ const TEXTS = PAGES.map((page) => [page, readFileSync(new URL(page, ROOT), 'utf8
 const PLACEHOLDERS = /COMMAND|…/;
 
 function blocksOf(text: string, language: string): readonly string[] {
-  const blocks = text.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\``, 'gm'));
-  return [...blocks].map((match) => match[1]!);
+  const blocks = text.matchAll(new RegExp(`^( *)\`\`\`${language}\\n([\\s\\S]*?)^ *\`\`\``, 'gm'));
+  return [...blocks].map(([, indent, block]) =>
+    block!.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
+  );
 }
 
 /** Splits a line roughly as a shell would, up to a comment, a pipe or the next command. */
@@ -52,19 +58,50 @@ test('every command in the docs is valid', () => {
   assert.equal(wrong, []);
 });
 
-test('every config snippet in the docs is accepted', () => {
+const STARTER = starterConfig({
+  host: 'ca.example.com',
+  port: 8443,
+  caName: 'Example CA',
+  organization: 'example.com',
+  networks: ['10.0.0.0/8'],
+  everywhere: '::',
+});
+
+/** Merges tables. As in a file, a repeated `[[header]]` adds a table, and `[ca]` edits the first. */
+function merge(base: unknown, added: unknown): unknown {
+  if (Array.isArray(base) && base.some(isTable)) {
+    return Array.isArray(added) ? [...base, ...added] : base.with(0, merge(base[0], added));
+  }
+  if (!isTable(base) || !isTable(added)) return added;
+  const entries = Object.entries(added).map(([key, value]) => [key, merge(base[key], value)]);
+  return { ...base, ...Object.fromEntries(entries) };
+}
+
+/** The errors and warnings once a reader has added `snippet` to the file that `init` writes. */
+function checkSnippet(snippet: string): readonly string[] {
+  const parts = snippet
+    .replaceAll(/^# In \[+([\w.]+)\]+:$/gm, '[$1]')
+    .split('# At the end of the file:');
+  const text = stringify([STARTER, ...parts].map((part) => parse(part)).reduce<unknown>(merge, {}));
+  const read = readConfig(text, 'akamu.toml', 'none');
+  const found = read.ok ? collectWarnings({ ...read, text, file: 'akamu.toml' }) : read.errors;
+  return found.map(({ message }) => message);
+}
+
+test('a snippet fails if it adds a CA by accident, or names a port that init does not use', () => {
+  const setting = 'ocsp_url = "http://ca.example.com:8080/ca/ocsp"';
+  assert.equal(checkSnippet(`# In [[ca]]:\n${setting}`), []);
+  assert.not.equal(checkSnippet(`[[ca]]\n${setting}`), []);
+  assert.not.equal(checkSnippet(`# In [[ca]]:\n${setting.replace(':8080', '')}`), []);
+});
+
+test('every config snippet in the docs can be added to the file that init writes', () => {
   const shown = TEXTS.flatMap(([page, text]) => {
     return blocksOf(text, 'toml').map((block) => [page, block] as const);
   });
   assert.ok(shown.length > 15, 'they were found');
   const wrong = shown.flatMap(([page, block]) => {
-    // Readers must not be able to copy a working key from the docs.
-    const read = readConfig(
-      block.replaceAll(/"(?:the|another) key"/g, `"${'A'.repeat(43)}"`),
-      page,
-      'none',
-    );
-    return read.ok ? [] : read.errors.map(({ message }) => `${page}: ${message}`);
+    return checkSnippet(block).map((message) => `${page}: ${message}`);
   });
   assert.equal(wrong, []);
 });

@@ -1,4 +1,4 @@
-// `npm run drill`: follows docs/rollover.md on three nodes under client load, through a renewal, a
+// `npm run drill`: follows docs/keys.md on three nodes under client load, through a renewal, a
 // new intermediate key and a new root. The CA comes from OpenSSL, or with `--from` from an earlier
 // release, which also fills the databases before its nodes are upgraded.
 // Invariant: no client flow may fail, and every certificate must verify for the clients of its time.

@@ -1,10 +1,10 @@
 // Checks the docs against the code: links, log lines, file names, scripts, dependencies.
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
+import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
 const PAGES: readonly string[] = [
   'README.md',
@@ -24,14 +24,30 @@ test('links between pages resolve, and the README lists every page', () => {
   assert.equal(unnamed, []);
 });
 
+test('pages and anchors named in the source, deploy/ and .ci/ exist', () => {
+  const others = ['deploy', '.ci']
+    .flatMap((folder) => filesUnder(join(ROOT, folder), ''))
+    .filter((path) => statSync(path).isFile())
+    .map((path) => ({ path, text: readFileSync(path, 'utf8') }));
+  const named = [...SOURCES, ...others].flatMap(({ path, text }) => {
+    return [...text.matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([link]) => ({ path, link }));
+  });
+  assert.ok(named.length > 20, 'they were found');
+  assert.equal(
+    named.filter(({ link }) => !exists('README.md', link)),
+    [],
+  );
+});
+
 test('the README is at most 120 lines long', () => {
   const lines = readFileSync(join(ROOT, 'README.md'), 'utf8').trimEnd().split('\n');
   assert.ok(lines.length <= 120, `${lines.length} lines`);
 });
 
-test('log lines on the troubleshooting page exist in the code', () => {
+test('log lines in the troubleshooting tables exist in the code', () => {
   const page = readFileSync(join(ROOT, 'docs/troubleshooting.md'), 'utf8');
-  const own = page.slice(page.indexOf('## `/readyz`'));
+  const log = readFileSync(join(ROOT, 'docs/extras/issuance-log.md'), 'utf8');
+  const own = page.slice(page.indexOf('## `/readyz`')) + log.slice(log.indexOf('## Log messages'));
   const lines = [...own.matchAll(/^\| `([^`]+)` \|/gm)].map((match) => match[1]!);
   assert.ok(lines.length > 10, 'the tables were found');
   const code = SHIPPED.map(({ text }) => text).join('\n');
