@@ -41,6 +41,7 @@ const RESULT = {
   ownNonceMs: [1, 1, 1],
   foreignNonceMs: [1.5, 1.5, 9],
   equalMs: 80,
+  peerBytes: 30_000,
   startMs: [1500, 2500, 1000],
   failures: [],
 } as const;

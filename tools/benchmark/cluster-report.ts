@@ -53,7 +53,15 @@ export function renderCluster(result: ClusterResult): string {
   const cpu = (name: ClusterPart['name']): number | undefined => {
     return summaries.find((one) => one.name === name)?.serverCpuMsPerCert;
   };
-  const [now, before, sticky] = [cpu('cluster'), cpu('cluster before'), cpu('cluster, sticky')];
+  const [now, sticky] = [cpu('cluster'), cpu('cluster, sticky')];
+  const compared = [
+    ['CPU time on one node', cpu('one node'), cpu('one node before')],
+    ['CPU time in the cluster', now, cpu('cluster before')],
+    ['Traffic between nodes', result.peerBytes, result.peerBytesBefore],
+  ] as const;
+  const changes = compared.flatMap(([what, after, before]) => {
+    return after && before ? `${what}: ${figure(after / before)} of what it was before.` : [];
+  });
   const [usual, slowest] = [median(result.startMs), Math.max(...result.startMs)];
   const withLog = (['one node', 'cluster'] as const).flatMap((name) => {
     const [off, on] = [name, `${name}, log` as const].map((part) => {
@@ -65,11 +73,8 @@ export function renderCluster(result: ClusterResult): string {
   });
   const lines = [
     `Issuance through ${options.nodes} nodes: ${figure(share)} % of what one node gives.`,
-    ...(now && before
-      ? [
-          `A certificate of the cluster costs ${figure(now / before)} of the CPU time it did before.`,
-        ]
-      : []),
+    `Nodes exchange ${figure(result.peerBytes / 1000)} kB per certificate.`,
+    ...changes,
     ...(now && sticky
       ? [`Where clients stay with one node it costs ${figure(sticky / now)} of the CPU time.`]
       : []),

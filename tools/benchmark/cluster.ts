@@ -20,6 +20,7 @@ export interface ClusterPart {
   readonly name:
     | 'one node'
     | 'one node, log'
+    | 'one node before'
     | 'cluster'
     | 'cluster, log'
     | 'cluster, sticky'
@@ -43,6 +44,9 @@ export interface ClusterResult {
   readonly equalMs: number;
   /** Samples of the time until the same number of new nodes, started together, were serving. */
   readonly startMs: readonly number[];
+  /** Traffic between nodes per certificate, and the same for the checkout of `--before`. */
+  readonly peerBytes: number;
+  readonly peerBytesBefore?: number;
   readonly failures: readonly string[];
 }
 
@@ -56,6 +60,7 @@ interface Group {
 const WARMUP_FLOWS = 2_500;
 /** Split into turns, because a process that idles for a minute drops its compiled code. */
 const WARMUP_TURNS = 10;
+const TRAFFIC_FLOWS = 600;
 const STARTS = 5;
 const NONCE_REQUESTS = 500;
 const NONCE_WARMUP = 100;
@@ -81,7 +86,9 @@ export async function runCluster(
     await start('one node', 1);
     const { nodes } = await start('cluster', options.nodes);
     if (options.before !== undefined) {
-      await start('cluster before', options.nodes, { program: programIn(options.before) });
+      const each = { program: programIn(options.before) };
+      await start('one node before', 1, each);
+      await start('cluster before', options.nodes, each);
     }
     if (options.withSticky) await start('cluster, sticky', options.nodes);
     if (options.withLog) {
@@ -102,7 +109,7 @@ async function measureAll(
   cluster: readonly AkamuProcess[],
   print: (line: string) => void,
 ): Promise<ClusterResult> {
-  const { clients: workers, rounds, seconds } = options;
+  const { clients: workers, rounds, seconds, before } = options;
   const pool = new CsrPool('c');
   const known = testbed.responder.keyAuthorizations;
   const load = { name: `${workers} clients`, workers, accounts: workers };
@@ -153,6 +160,12 @@ async function measureAll(
       ...nonces,
       equalMs,
       startMs,
+      peerBytes: await measureTraffic(testbed, options.nodes, load),
+      ...(before !== undefined && {
+        peerBytesBefore: await measureTraffic(testbed, options.nodes, load, {
+          program: programIn(before),
+        }),
+      }),
       failures,
     };
   } finally {
@@ -168,6 +181,34 @@ function runAfresh(
 ): Promise<LoadResult> {
   for (const client of clients) client.close();
   return runFlows(clients, pool, budget);
+}
+
+/** Uses a cluster of its own, because the links that count the bytes take CPU time. */
+async function measureTraffic(
+  testbed: Testbed,
+  size: number,
+  load: Load,
+  each?: Partial<AkamuOptions>,
+): Promise<number> {
+  const cluster = await startCluster(testbed, size, each, { isDirect: false });
+  let clients: readonly AcmeClient[] = [];
+  try {
+    const { nodes, origins } = cluster;
+    clients = await openClients(
+      load,
+      nodes[0]!.directoryUrl,
+      testbed.responder.keyAuthorizations,
+      origins,
+    );
+    const startBytes = cluster.peerBytes;
+    const { failures } = await runFlows(clients, new CsrPool('t'), { flows: TRAFFIC_FLOWS });
+    if (failures.length > 0) throw new Error(`while measuring traffic: ${failures[0]}`);
+    await untilEqual(nodes);
+    return (cluster.peerBytes - startBytes) / TRAFFIC_FLOWS;
+  } finally {
+    for (const client of clients) client.close();
+    await cluster.close();
+  }
 }
 
 /** The time from starting all nodes together on empty databases until the last one serves. */

@@ -179,7 +179,7 @@ cluster: what several nodes cost and give, clients choosing a node at random for
   --clients 10         clients, each with its own account
   --seconds 4          length of a measured part
   --rounds 3           interleaved rounds; medians are printed
-  --before CHECKOUT    a cluster of another built checkout takes part
+  --before CHECKOUT    also measure another built checkout
   --log                one node and a cluster that keep the issuance log take part
   --sticky             a cluster takes part whose clients stay with one node each
 

@@ -61,13 +61,14 @@ export async function startCluster(
   { directory, validation }: Testbed,
   size: number,
   options: Partial<AkamuOptions> = {},
+  { isDirect = true } = {},
 ): Promise<TestCluster> {
   const cluster = await TestCluster.start({
     directory: mkdtempSync(join(directory, 'cluster-')),
     databases: Array.from({ length: size }, () => 'sqlite'),
     validation,
     each: { gossip: {}, ...options },
-    isDirect: true,
+    isDirect,
   });
   await untilEqual(cluster.nodes).catch(async (error: unknown) => {
     await cluster.close();
