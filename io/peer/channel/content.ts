@@ -28,22 +28,17 @@ const BESIDE = 2;
 const HEAD_BYTES = 5;
 const TEXT_AT = HEAD_BYTES + 4;
 /** Below this size, compression does not save a packet. */
-const COMPRESS_FROM = 1_024;
-const QUALITY = 2;
+const COMPACT = { fromBytes: 1_024, quality: 2 };
+/** For messages that a client may be waiting for. */
+export const QUICK = { fromBytes: 4_096, quality: 1 };
 /** Allows for a delta that contains a record that contains a field, which has its own limit. */
 const MAX_DEPTH = 40;
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-export function packText(json: JsonText): Uint8Array {
+export function packText(json: JsonText, { fromBytes, quality } = COMPACT): Uint8Array {
   const text = Buffer.from(json);
-  if (text.length < COMPRESS_FROM) return packed(PLAIN, text.length, text);
-  return packed(BROTLI, text.length, compress(text));
-}
-
-/** Skips compression: when a client is waiting, a few extra packets are cheaper. */
-export function packPlain(json: JsonText): Uint8Array {
-  const text = Buffer.from(json);
-  return packed(PLAIN, text.length, text);
+  if (text.length < fromBytes) return packed(PLAIN, text.length, text);
+  return packed(BROTLI, text.length, compress(text, quality));
 }
 
 export function packWithAttachment(json: JsonText, attachment: Uint8Array): Uint8Array {
@@ -131,10 +126,10 @@ export function parseContent(text: JsonText): Json {
   }
 }
 
-function compress(text: Uint8Array): Uint8Array {
+function compress(text: Uint8Array, quality: number): Uint8Array {
   return brotliCompressSync(text, {
     params: {
-      [constants.BROTLI_PARAM_QUALITY]: QUALITY,
+      [constants.BROTLI_PARAM_QUALITY]: quality,
       [constants.BROTLI_PARAM_SIZE_HINT]: text.length,
     },
   });

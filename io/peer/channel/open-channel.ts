@@ -30,9 +30,10 @@ import {
   bodyHash,
   type Content,
   hasAttachment,
-  packPlain,
+  packText,
   packWithAttachment,
   parseContent,
+  QUICK,
   requireMembers,
   unpack,
   unpackedBytes,
@@ -335,7 +336,7 @@ class ThreadedChannel implements Channel {
   async #pack({ json, bytes }: Content): Promise<Uint8Array> {
     const text = JSON.stringify(json);
     if (bytes !== undefined) return packWithAttachment(text, bytes);
-    if (text.length <= INLINE_BYTES) return packPlain(text);
+    if (text.length <= INLINE_BYTES) return packText(text, QUICK);
     return (await this.#thread.run(['pack', text])) as Uint8Array;
   }
 

@@ -10,7 +10,7 @@ import { makeNodeKeys, type NodeKeys, rotateKemKey, signingKeyOf } from '../iden
 import { AUTH_ENVELOPED_DATA, envelop } from './auth-enveloped-data.ts';
 import { encode } from './cbor.ts';
 import type { ChannelLimits } from './channel.ts';
-import { bodyHash, packPlain, packText, unpack } from './content.ts';
+import { bodyHash, packText, QUICK, unpack } from './content.ts';
 import { ChannelRefusal, REFUSAL_NAMES, REFUSALS, type RefusalName } from './refusal.ts';
 import { WINDOWS } from './replay-guard.ts';
 import { type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
@@ -220,7 +220,7 @@ test('compressed content that is not JSON, not UTF-8 or too deeply nested is rej
   const [brackets, escaped] = ['['.repeat(50), '"['.repeat(50)];
   for (const json of [brackets, escaped, [[brackets]], { [escaped]: '\\' }]) {
     const text = JSON.stringify(json);
-    for (const packed of [packText(text), packPlain(text)]) {
+    for (const packed of [packText(text), packText(text, { ...QUICK, fromBytes: 0 })]) {
       assert.equal(unpack(packed, 100_000), json);
     }
   }
@@ -230,7 +230,7 @@ test('any JSON that peers can send round-trips', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
       const text = JSON.stringify(value);
-      for (const packed of [packText(text), packPlain(text)]) {
+      for (const packed of [packText(text), packText(text, { ...QUICK, fromBytes: 0 })]) {
         assert.equal(unpack(packed, 1_000_000), JSON.parse(text));
       }
     }),
