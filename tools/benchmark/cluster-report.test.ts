@@ -77,7 +77,10 @@ test('clients that stay with one node are compared with those that do not', () =
 test('another build is compared by server cost per certificate', () => {
   const former = part('cluster before', 60);
   const parts = [...RESULT.parts, { ...former, serverCpuMs: 2 * former.serverCpuMs }];
-  assert.match(renderCluster({ ...RESULT, parts }), /costs 0\.50 of the CPU time it did before/);
+  assert.match(
+    renderCluster({ ...RESULT, parts }),
+    /CPU time in the cluster: 0\.50 of what it was before/,
+  );
 });
 
 test('the issuance log is compared by the time of an order and by CPU time', () => {
