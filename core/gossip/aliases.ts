@@ -41,7 +41,9 @@ export class Aliases {
 
   /** Whether any node has ever answered at this alias. */
   has(url: string): boolean {
-    return [[...this.#own], ...this.#reported.values()].flat().some(([, each]) => each === url);
+    return [[...this.#own], ...this.#reported.values()].some((aliases) =>
+      aliases.some(([, each]) => each === url),
+    );
   }
 
   /** Takes over the field from this node's own record, after a start. */

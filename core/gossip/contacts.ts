@@ -32,11 +32,17 @@ export class Contacts {
   }
 
   get unidentified(): readonly string[] {
-    return [...this.#contacts].filter(([, { node }]) => node === undefined).map(([url]) => url);
+    return this.#urlsWhere(({ node }) => node === undefined);
   }
 
   get unanswered(): readonly string[] {
-    return [...this.#contacts].filter(([, { failures }]) => failures > 0).map(([url]) => url);
+    return this.#urlsWhere(({ failures }) => failures > 0);
+  }
+
+  #urlsWhere(isWanted: (contact: Contact) => boolean): readonly string[] {
+    const urls: string[] = [];
+    for (const [url, contact] of this.#contacts) if (isWanted(contact)) urls.push(url);
+    return urls;
   }
 
   has(url: string): boolean {

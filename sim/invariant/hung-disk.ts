@@ -21,7 +21,7 @@ export function hungDisk(): Checker {
     observe: (seen, world) => {
       if (seen.kind === 'start') sinceUs.delete(seen.node);
       for (const node of world.nodes) {
-        const { index, diskHangs, isUp, slowdown, isPaused, isReady, isStalled } = node;
+        const { index, diskHangs, isUp, slowdown, isPaused, isStalled } = node;
         // A fault is observed before it takes effect.
         const hangs = diskHangs || index === nodeThatBeginsToHang(seen);
         if (!isStalled || hangs || isPaused || slowdown !== 1) recoveredUs.delete(index);
@@ -35,7 +35,7 @@ export function hungDisk(): Checker {
         else if (!diskHangs || !sinceUs.has(index)) sinceUs.set(index, seen.atUs);
         else if (seen.atUs - sinceUs.get(index)! > LIMIT_SECS * SECOND) {
           world.judged();
-          if (!isReady) continue;
+          if (!node.isReady) continue;
           sinceUs.delete(index);
           const what = `is ready, although its disk has hung for ${LIMIT_SECS} s`;
           return nodeFinding(world, INVARIANT, index, what);

@@ -224,6 +224,24 @@ const LOG_WRITERS: Focus = {
   },
 };
 
+/**
+ * Syncs grow with the square of the cluster's size. Fast rounds and tiny deltas would multiply them
+ * into many millions of events, so a large cluster gossips as it does in production.
+ */
+const LARGE_CLUSTER: Focus = {
+  name: 'large cluster',
+  swarm: {
+    safetySecs: [120],
+    gossipIntervalMs: [15_000],
+    ownershipTtlSecs: [150],
+    pageRecords: [500],
+    pageBytes: [500_000],
+    buggifyPpm: [0],
+    crashesPerHour: [6, 15],
+  },
+};
+const LARGE_FROM_NODES = 12;
+
 const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [LOG_WRITERS, 'acme'],
   [GC, 'kv'],
@@ -248,6 +266,7 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
 ];
 
 export function focusOf(seed: number, overrides: Partial<Options>): Focus {
+  if ((overrides.nodes ?? 0) >= LARGE_FROM_NODES && overrides.focus !== 0) return LARGE_CLUSTER;
   const [focus] = turnOf(seed, overrides);
   // Any given option may be a fault.
   if (focus === NO_FAULTS && Object.keys(overrides).length > 0) return MIXED;

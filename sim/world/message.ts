@@ -97,8 +97,17 @@ export function overTheWire(content: PeerContent): PeerContent {
   return { ...content, answer: { ...copyOf(rest), body: body.slice() } };
 }
 
+/** The same as a round trip through JSON, but plain data is never turned into text. */
 function copyOf<T>(value: T): T {
-  return JSON.parse(JSON.stringify(value));
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value;
+  // Adding zero turns -0 into 0.
+  if (typeof value === 'number' && Number.isFinite(value)) return (value + 0) as T;
+  if (Array.isArray(value)) return value.map(copyOf) as T;
+  if (value?.constructor !== Object || Object.hasOwn(value, '__proto__'))
+    return JSON.parse(JSON.stringify(value ?? null));
+  const copy = {} as T;
+  for (const name in value) if (value[name] !== undefined) copy[name] = copyOf(value[name]);
+  return copy;
 }
 
 /** What a machine answers while its process is down, if anything. */
