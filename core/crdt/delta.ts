@@ -21,7 +21,7 @@ import {
 
 /** Where a delta ended. Only the sender interprets it; the receiver sends it back unchanged. */
 export interface Cursor {
-  /** The sender's process. A restart invalidates its cursors. */
+  /** The sender's process. After a restart, only the checkpoint is valid. */
   readonly boot: string;
   /** The sender's generation: see ReplicaState. */
   readonly generation: number;
@@ -29,6 +29,16 @@ export interface Cursor {
   readonly bulk: VersionVector;
   /** For each origin, the sequence number up to which all urgent records were sent. */
   readonly urgent: VersionVector;
+  readonly checkpoint?: Checkpoint | undefined;
+}
+
+/** Where a transfer resumes if its cursor is no longer valid: see checkpoint.ts. */
+export interface Checkpoint {
+  /** The sender's origin and revision when it took the checkpoint. */
+  readonly origin: Origin;
+  readonly revision: number;
+  /** The cursor's `bulk` at that time. */
+  readonly sent: VersionVector;
 }
 
 /** A position in key scan order. Null is the start, or the end if used as an upper bound. */
@@ -272,7 +282,7 @@ function readMembers(
 
 function readCursor(json: unknown, { decode }: VectorDecoder): Cursor | null {
   return nullOr(json, (value) => {
-    const { boot, generation, bulk, urgent } = readMembers(value, [
+    const { boot, generation, bulk, urgent, checkpoint } = readMembers(value, [
       'boot',
       'bulk',
       'generation',
@@ -284,8 +294,20 @@ function readCursor(json: unknown, { decode }: VectorDecoder): Cursor | null {
       generation: generation as number,
       bulk: must(decode(bulk)),
       urgent: must(decode(urgent)),
+      ...(checkpoint !== undefined && { checkpoint: readCheckpoint(checkpoint, decode) }),
     };
   });
+}
+
+function readCheckpoint(json: unknown, decode: VectorDecoder['decode']): Checkpoint {
+  const { origin, revision, sent } = readMembers(json, ['origin', 'revision', 'sent']);
+  if (typeof revision !== 'number') throw new Malformed();
+  return { origin: readOrigin(origin), revision, sent: must(decode(sent)) };
+}
+
+/** The inverse of `cursorToJson`; undefined for anything but a cursor. */
+export function cursorFromJson(json: unknown): Cursor | undefined {
+  return attempt(() => readCursor(json, IN_FULL)) ?? undefined;
 }
 
 function readShort(json: unknown): string {
@@ -393,13 +415,15 @@ export function sameCursor(a: Cursor, b: Cursor): boolean {
   return isOfOne && sameVector(a.bulk, b.bulk) && sameVector(a.urgent, b.urgent);
 }
 
-function cursorToJson(cursor: Cursor | null, encode: VectorEncoder['encode']): Json {
+export function cursorToJson(cursor: Cursor | null, encode = IN_FULL.encode): Json {
+  const checkpoint = cursor?.checkpoint;
   return (
     cursor && {
       boot: cursor.boot,
       generation: cursor.generation,
       bulk: encode(cursor.bulk),
       urgent: encode(cursor.urgent),
+      ...(checkpoint && { checkpoint: { ...checkpoint, sent: encode(checkpoint.sent) } }),
     }
   );
 }

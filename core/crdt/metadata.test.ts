@@ -20,6 +20,12 @@ function apply(
   }
 }
 
+function reload(metadata: Map<string, string>, boot: string): ReplicaState {
+  const { loaded, ...state } = replicaFrom(SCHEMA, metadata, boot) as ReplicaState;
+  assert.is(loaded?.origin, state.origin);
+  return state;
+}
+
 test('invalid metadata entries are reported by name', () => {
   const metadata = new Map([['replica/origin', 'n.1']]);
   const bad = [
@@ -43,7 +49,7 @@ test('a database without replica metadata has no replica, and unrelated entries 
   assert.is(replicaFrom(SCHEMA, new Map([['node', 'x']]), 'boot'), undefined);
   const metadata = new Map([['node', 'x']]);
   apply(metadata, undefined, EMPTY);
-  assert.equal(replicaFrom(SCHEMA, metadata, 'boot'), EMPTY);
+  assert.equal(reload(metadata, 'boot'), EMPTY);
 });
 
 test('a replica is restored from its changes, and a write changes only a few entries', () => {
@@ -63,17 +69,17 @@ test('a replica is restored from its changes, and a write changes only a few ent
     digest: { ...written.digest, horizonDay: 2 },
   };
   apply(metadata, written, seen);
-  assert.equal(replicaFrom(SCHEMA, metadata, 'boot'), seen);
+  assert.equal(reload(metadata, 'boot'), seen);
   const moved = reincarnate({ ...seen, ahead: new Map() }, 'n.2');
   apply(metadata, seen, moved);
-  assert.equal(replicaFrom(SCHEMA, metadata, 'boot'), moved);
+  assert.equal(reload(metadata, 'boot'), moved);
 });
 
-test('fetches do not survive a restart', () => {
+test('a full sync does not survive a restart', () => {
   const pull = { cursor: null, chain: 'x', everything: true, scan: null };
   const metadata = new Map<string, string>();
   apply(metadata, undefined, { ...EMPTY, pulls: new Map([['p', pull]]), chains: 4, generation: 2 });
-  assert.equal(replicaFrom(SCHEMA, metadata, 'next'), emptyReplica(SCHEMA, 'n.1', 'next'));
+  assert.equal(reload(metadata, 'next'), emptyReplica(SCHEMA, 'n.1', 'next'));
 });
 
 test.run();

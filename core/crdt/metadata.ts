@@ -1,12 +1,15 @@
 // Stores the durable part of a replica as key-value metadata, and restores it after a restart.
 // Invariant: a state change commits together with its records, or the vector would cover records
-// that are missing. Transfers in progress are not stored; they start again from the vector.
+// that are missing. The same goes for the cursors that a new node stores to resume its download.
 
+import { parseJson } from '../lib/json.ts';
 import { compareText } from './canonical.ts';
+import { revisionOf } from './checkpoint.ts';
+import { cursorFromJson, cursorToJson } from './delta.ts';
 import { type Sum, sumFromText, sumText } from './digest.ts';
 import { EMPTY_MANIFEST, type Entry, entryFromText, entryText, type Manifest } from './manifest.ts';
 import type { Origin } from './record.ts';
-import { emptyReplica, type ReplicaState } from './replica.ts';
+import { emptyReplica, type Pull, type ReplicaState } from './replica.ts';
 import type { Schema } from './schema.ts';
 import { differences, EMPTY_VECTOR, isOrigin, isSeq } from './version-vector.ts';
 
@@ -22,6 +25,8 @@ const VECTORS = [
 ] as const;
 /** Not under `replica/`, where older versions reject keys that they do not know. */
 const MANIFEST = 'manifest/';
+const CURSOR = 'cursor/';
+const NO_PULLS: ReplicaState['pulls'] = new Map();
 
 /** The metadata that differs between two states. `before` is undefined for the first state. */
 export function changedMetadata(before: ReplicaState | undefined, after: ReplicaState): Metadata {
@@ -52,6 +57,7 @@ export function changedMetadata(before: ReplicaState | undefined, after: Replica
     }
   }
   noteManifest(metadata, before?.manifest ?? EMPTY_MANIFEST, after.manifest);
+  noteCursors(metadata, storedPulls(before), storedPulls(after));
   const oldSums = before?.digest.sums;
   if (oldSums === after.digest.sums) return metadata;
   for (const [day, sum] of after.digest.sums) {
@@ -62,6 +68,35 @@ export function changedMetadata(before: ReplicaState | undefined, after: Replica
     if (!after.digest.sums.has(day)) metadata.set(`replica/digest/${day}`, null);
   }
   return metadata;
+}
+
+function storedPulls(state: ReplicaState | undefined): ReplicaState['pulls'] {
+  return state === undefined || state.isEstablished ? NO_PULLS : state.pulls;
+}
+
+function noteCursors(
+  metadata: Map<string, string | null>,
+  before: ReplicaState['pulls'],
+  after: ReplicaState['pulls'],
+): void {
+  if (before === after) return;
+  for (const peer of new Set([...before.keys(), ...after.keys()])) {
+    const cursor = after.get(peer)?.cursor ?? null;
+    if (cursor === (before.get(peer)?.cursor ?? null)) continue;
+    metadata.set(CURSOR + peer, cursor && JSON.stringify(cursorToJson(cursor)));
+  }
+}
+
+/** The transfers to resume. Key scans start over, and so does a transfer with a malformed cursor. */
+function loadPulls(metadata: ReadonlyMap<string, string>, boot: string): ReplicaState['pulls'] {
+  const pulls = new Map<string, Pull>();
+  for (const [name, text] of metadata) {
+    const cursor = name.startsWith(CURSOR) && cursorFromJson(parseJson(text));
+    if (!cursor) continue;
+    const pull = { cursor, chain: `${boot}.0`, everything: false, scan: null };
+    pulls.set(name.slice(CURSOR.length), pull);
+  }
+  return pulls;
 }
 
 function noteManifest(
@@ -114,7 +149,7 @@ export function replicaFrom(
   const isCounted = !metadata.has('replica/uncounted');
   const isEstablished = metadata.has('replica/established');
   const flags = { hasDigest: isCounted, isEstablished };
-  return {
+  const state = {
     ...emptyReplica(schema, origin, boot),
     ...vectors,
     ...flags,
@@ -122,7 +157,10 @@ export function replicaFrom(
     manifest,
     digest,
     peerDay,
+    pulls: isEstablished ? NO_PULLS : loadPulls(metadata, boot),
   };
+  // Single-node mode keeps the origin, so a backup that ran in it may have repeated revisions.
+  return isCounted ? { ...state, loaded: { origin, revision: revisionOf(state) } } : state;
 }
 
 function take(

@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../lib/time.ts';
 import { SCHEMA } from '../modules.ts';
-import { type Delta, decodeDelta, encodeDelta, type SyncRequest } from './delta.ts';
+import { type Delta, decodeDelta, encodeDelta, type SyncRequest, sameCursor } from './delta.ts';
 import { advance, digestFrom, EMPTY_DIGEST } from './digest.ts';
 import { first } from './lattice.ts';
 import { receive, syncRequest } from './receive.ts';
@@ -86,7 +86,10 @@ test('a page from an earlier fetch is not mistaken for the next page of the curr
   receiver.records.clear();
   put('w', '2');
   take(cluster, receiver, 'n0', page(syncRequest(receiver.state, 'n0'), 2, 400));
-  assert.equal(syncRequest(receiver.state, 'n0').cursor, cursor, 'the cursors are alike by chance');
+  assert.ok(
+    sameCursor(syncRequest(receiver.state, 'n0').cursor!, cursor!),
+    'the cursors are alike by chance',
+  );
   assert.is(take(cluster, receiver, 'n0', late), 'merged');
   assert.is(vectorOf(receiver.state).get('n0.i0'), undefined);
 });
@@ -373,6 +376,8 @@ test('a record that an honest peer lists as deleted, then sends as a tombstone, 
   purgeOperator(cluster, peer, 'b');
   const restore = backUp(cluster, peer);
   purgeOperator(cluster, peer, 'a');
+  // The backup is now older than any checkpoint, so the transfer will start over.
+  cluster.keep(peer, { ...peer.state, peerDay: 1 });
   fetchPage(cluster);
   fetchPage(cluster);
   assertListedAsDeleted(node);

@@ -15,7 +15,7 @@ import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { DAY_MS } from '../lib/time.ts';
 import { inOrder } from './canonical.ts';
-import type { Cursor, Position } from './delta.ts';
+import type { Checkpoint, Cursor, Position } from './delta.ts';
 import { EMPTY_DIGEST, forgetDays, type KeyedHash, type Step } from './digest.ts';
 import { type DigestState, digestAfter } from './digest-state.ts';
 import { type Timestamp, timestampMs } from './hlc.ts';
@@ -35,7 +35,7 @@ import {
   withDot,
 } from './version-vector.ts';
 
-/** A transfer from one peer. It is not persisted, so it starts over after a restart. */
+/** A transfer from one peer. Only its cursor survives a restart, and only on a new node. */
 export interface Pull {
   /** Where the peer's last delta ended. */
   readonly cursor: Cursor | null;
@@ -81,6 +81,8 @@ export interface ReplicaState extends DigestState {
   /** Identifies this process. This member and those below are not persisted. */
   readonly boot: string;
   readonly pruning: Pruning;
+  /** The state in which this process found its database, if checkpoints may rely on it. */
+  readonly loaded?: Omit<Checkpoint, 'sent'>;
   /** The expiry clock: a time that our clock has been past for a while, Unix ms; 0 if unknown. */
   readonly clockMs: number;
   /** Incremented when a record may have arrived below a cursor, which invalidates all cursors. */

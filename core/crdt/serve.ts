@@ -7,6 +7,7 @@
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { compareText, estimateSize } from './canonical.ts';
+import { resumeFrom, takeCheckpoint } from './checkpoint.ts';
 import {
   type Cursor,
   type Delta,
@@ -18,7 +19,7 @@ import {
 } from './delta.ts';
 import { digestFrom } from './digest.ts';
 import { lostTombstone, scrubbed } from './manifest.ts';
-import { type Dot, keyText, type Origin, type Record } from './record.ts';
+import { type Dot, keyText, nodeOf, type Origin, type Record } from './record.ts';
 import {
   compareDay,
   hasComparableDigest,
@@ -29,7 +30,7 @@ import {
 import type { Schema } from './schema.ts';
 import { currentSketch } from './scrub.ts';
 import { fold } from './sketch.ts';
-import { covers, coversAll, EMPTY_VECTOR, entriesAhead, joinVectors } from './version-vector.ts';
+import { covers, coversAll, EMPTY_VECTOR, entriesAhead, joinVectors, type VersionVector } from './version-vector.ts';
 import type { Range, View } from './view.ts';
 
 export interface DeltaLimits {
@@ -69,7 +70,7 @@ export function serve(
   limits: DeltaLimits,
 ): Delta {
   assert(limits.records >= 1 && limits.records <= MAX_DELTA_RECORDS, 'a page holds some records');
-  const since = usable(state, request.cursor);
+  const since = resumeFrom(state, request.cursor);
   const { streams, areAll } = readStreams(state, view, request, since, limits.records);
   const batch = new Batch(limits);
   const isComplete =
@@ -84,11 +85,11 @@ export function serve(
   return {
     base: request.vector,
     chain: request.chain,
-    since,
+    since: since && request.cursor,
     known: lastKnown(state, request.origin),
     records: filled.records,
     gcWatermark: state.gcWatermark,
-    next: filled.next && { ...filled.next, ...alreadySent(filled.next, since) },
+    next: filled.next && carryOver(state, filled.next, since),
     complete: isComplete ? { vector: vectorOf(state), digest: digestOf(state) } : null,
     scan: request.scan && list(state, view, request.scan.after, limits),
     clockMs: state.clockMs,
@@ -123,15 +124,10 @@ function answerRepair(
   return { records: [...batch.records, ...records], repair: { kind: 'fetched', count } };
 }
 
-/** True if the requester has seen only its own writes. */
-export function isNewcomer({ vector, origin }: SyncRequest): boolean {
-  return vector.size <= 1 && [...vector.keys()].every((seen) => seen === origin);
-}
-
-/** The cursor, unless it is from another process or a record may have arrived below it since. */
-function usable(state: ReplicaState, cursor: Cursor | null): Cursor | null {
-  if (cursor === null || cursor.boot !== state.boot) return null;
-  return cursor.generation === state.generation ? cursor : null;
+/** True if a node has seen only its own writes. */
+export function isNewcomer(node: string, vector: VersionVector): boolean {
+  for (const origin of vector.keys()) if (nodeOf(origin) !== node) return false;
+  return true;
 }
 
 function readStreams(
@@ -158,7 +154,7 @@ function readStreams(
   const areAll = starts.splice(LIMITS.deltaOrigins).length === 0;
   const share = Math.ceil((2 * records) / Math.max(1, starts.length));
   // One extra row shows that more follow. The first delta's rows double as its lookahead.
-  const isNew = isNewcomer(request);
+  const isNew = isNewcomer(nodeOf(request.origin ?? ''), request.vector);
   const isFirst = since === null && !isNew;
   const limit = Math.max(LIMITS.rowsPerOrigin, isFirst ? share : Math.min(records + 1, share));
   const lookahead = isNew ? [] : starts.filter(({ from, urgentFrom }) => urgentFrom > from);
@@ -263,11 +259,12 @@ function endOf(state: ReplicaState, request: SyncRequest): Cursor | null {
   return { boot: state.boot, generation: state.generation, bulk: all, urgent: all };
 }
 
-/** Carries over the cursor positions of origins that this delta did not read. */
-function alreadySent(next: Cursor, since: Cursor | null): Pick<Cursor, 'bulk' | 'urgent'> {
+/** Adds the positions of origins that this delta did not read, and the latest checkpoint. */
+function carryOver(state: ReplicaState, next: Cursor, since: Cursor | null): Cursor {
   const bulk = joinVectors(since?.bulk ?? EMPTY_VECTOR, next.bulk);
   const urgent = joinVectors(since?.urgent ?? EMPTY_VECTOR, next.urgent);
-  return { bulk, urgent: entriesAhead(urgent, bulk) };
+  const checkpoint = takeCheckpoint(state, bulk) ?? since?.checkpoint;
+  return { ...next, bulk, urgent: entriesAhead(urgent, bulk), checkpoint };
 }
 
 function isSentAhead(schema: Schema, row: Record, urgentFrom: number): boolean {

@@ -86,6 +86,13 @@ function gains(vector: VersionVector, seen: VersionVector): readonly Difference[
   return entries.filter(([origin, seq]) => seq > (seen.get(origin) ?? 0));
 }
 
+/** How many writes a vector covers. */
+export function countWrites(vector: VersionVector): number {
+  let count = 0;
+  for (const seq of vector.values()) count += seq;
+  return count;
+}
+
 export function sameVector(a: VersionVector, b: VersionVector): boolean {
   return coversAll(a, b) && coversAll(b, a);
 }

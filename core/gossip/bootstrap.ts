@@ -30,6 +30,11 @@ export class Bootstrap {
     return this.#nextMonoMs;
   }
 
+  /** Whether the node has been allowed to serve. */
+  get isOver(): boolean {
+    return this.#knowsEnough;
+  }
+
   /** Schedules the next check for the timeout. A first sync with a peer brings it forward. */
   looked(monoMs: number): void {
     const sinceMonoMs = this.#wasEstablished ? this.#startMonoMs : this.#firstMonoMs;

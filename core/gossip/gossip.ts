@@ -36,6 +36,7 @@ import type {
   SyncResult,
   Validator,
 } from './contract.ts';
+import { Download } from './download.ts';
 import { Effects } from './effects.ts';
 import { ClockVotes } from './expiry-clock.ts';
 import { firstOpening } from './gates.ts';
@@ -97,6 +98,7 @@ export class Gossip {
   readonly #peers: Peers;
   readonly #sessions: Sessions;
   readonly #bootstrap: Bootstrap;
+  readonly #download: Download;
   readonly #maintenance: Maintenance;
   readonly #votes: ClockVotes;
   /** Peers whose first sync is complete but not logged yet. */
@@ -118,12 +120,13 @@ export class Gossip {
     this.#acks = new Acknowledgements(durability, membership, this.#rounds, this.#peers);
     this.acknowledgements = this.#acks;
     this.#bootstrap = new Bootstrap(schema, intervalMs);
+    const download = (this.#download = new Download(membership, this.#rounds));
     const check = (this.check = new RecordCheck(schema, validator, membership));
     const repairs = new Repairs(hash, membership, this.#rounds);
     this.#maintenance = new Maintenance(hash, intervalMs, repairs);
     this.#votes = new ClockVotes(options.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs);
     this.#sessions = {
-      ...{ hash, check, repairs, sha256, membership, fanOut, limits: page },
+      ...{ hash, check, repairs, download, sha256, membership, fanOut, limits: page },
       bulkLimits: (wallMs) => (wallMs < this.#quietFromMs ? page : bulkPage),
       codecs: new VectorCodecs(protocolNames(membership.announcements.own.protocol)),
       lastRequestWasFullSync: new Set(),
@@ -138,6 +141,7 @@ export class Gossip {
       this.#membership.handshakes.nextMonoMs,
       this.#peers.barrier.nextMonoMs,
       this.#bootstrap.nextMonoMs,
+      this.#download.nextMonoMs,
       this.#acks.nextMonoMs,
     );
   }
@@ -154,6 +158,8 @@ export class Gossip {
 
   /** What the initial sync still waits for; undefined once it is over, which is final. */
   awaited({ replica, now }: Instant): string | undefined {
+    const progress = this.#download.progress;
+    if (progress !== undefined) return progress;
     const isOver = this.#bootstrap.knowsEnough(replica.isEstablished, this.#membership, now.monoMs);
     return isOver ? undefined : this.#bootstrap.waitsFor;
   }
@@ -187,7 +193,7 @@ export class Gossip {
         this.#committed(node, input.records, input.isMerge, out);
         break;
       case 'synced':
-        this.#synced(input, monoMs, out);
+        this.#synced(node, input, out);
         break;
       case 'hold':
         this.#acks.hold(input.request, input.dots, monoMs, out);
@@ -356,6 +362,7 @@ export class Gossip {
       now: { monoMs },
     } = node;
     const [membership, vector] = [this.#membership, vectorOf(replica)];
+    this.#download.check(node, out);
     const isSynced = this.awaited(node) === undefined;
     this.#bootstrap.looked(monoMs);
     const serves = isSynced && !membership.isRemoved;
@@ -423,7 +430,8 @@ export class Gossip {
       this.#rounds.hurry(now.monoMs);
   }
 
-  #synced(synced: Synced, monoMs: number, out: Effects): void {
+  #synced(node: Instant, synced: Synced, out: Effects): void {
+    const { monoMs } = node.now;
     const { peer, isResponse, isReversed, result } = synced;
     const { followUp, clockMs, gain } = result;
     if (isReversed && isResponse) out.mark('a sync was reversed');
@@ -432,6 +440,9 @@ export class Gossip {
     if (before !== undefined && before !== (result.origin ?? before))
       this.#membership.restarted(peer);
     this.#noteContact(peer, isResponse && !isReversed, monoMs, out);
+    if (isResponse && gain?.isEstablished && !this.#bootstrap.isOver)
+      this.#download.received(node, peer, out);
+    this.#download.check(node, out);
     this.#peers.synced(synced, monoMs, out);
     this.#acks.noteContact(peer, isResponse, result.stored, out);
     if (gain === undefined) return;

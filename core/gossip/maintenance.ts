@@ -38,7 +38,8 @@ export class Maintenance {
       this.#isScrubbing = true;
       out.push({ kind: 'queue', input: { kind: 'scrub' } });
     }
-    if (monoMs < this.#adoptAtMonoMs) return;
+    // All that a new node has downloaded lies beyond its vector.
+    if (monoMs < this.#adoptAtMonoMs || !replica.isEstablished) return;
     this.#adoptAtMonoMs = monoMs + this.#adoptAfterMs;
     const stuck = [...replica.ahead].filter(([origin, seq]) => this.#ahead.get(origin) === seq);
     this.#stuck = new Set(stuck.map(([origin]) => origin));

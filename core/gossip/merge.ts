@@ -10,6 +10,7 @@ import { type ReplicaState, reincarnate, vectorOf } from '../crdt/replica.ts';
 import { joinVectors, MAX_ORIGINS } from '../crdt/version-vector.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Store, SyncResult } from './contract.ts';
+import type { Download } from './download.ts';
 import type { Effects } from './effects.ts';
 import { nextIncarnation } from './incarnation.ts';
 import type { Membership } from './membership.ts';
@@ -21,6 +22,7 @@ export interface Merger {
   readonly hash: KeyedHash;
   readonly check: RecordCheck;
   readonly repairs: Repairs;
+  readonly download: Download;
   readonly membership: Membership;
 }
 
@@ -35,7 +37,8 @@ export function mergeDelta(
   if (!isValid(store, out, merger, peer, delta)) return { ...about, followUp: 'reject' };
   const { replica, now } = store;
   const expiredMs = now.wallMs - LIMITS.expiredRetentionMs;
-  const receipt = receive(replica, viewOf(store), merger.hash, peer, delta, expiredMs);
+  const before = merger.download.prioritize(replica, peer);
+  const receipt = receive(before, viewOf(store), merger.hash, peer, delta, expiredMs);
   if (receipt.result === 'forgotten') {
     const origin = nextIncarnation(replica);
     out.commit(replica, { state: reincarnate(replica, origin) });

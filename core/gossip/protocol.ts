@@ -38,6 +38,9 @@ export const FEATURES = {
 
 export type Feature = keyof typeof FEATURES;
 
+/** The first version whose cursors carry checkpoints. Each pair of nodes decides for itself. */
+export const CHECKPOINT_PROTOCOL = 2;
+
 /** Cannot be the name of a vector, which has no space. */
 const PREFIX = 'protocol ';
 

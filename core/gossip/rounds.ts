@@ -69,6 +69,7 @@ export class Rounds {
   /** The deadline for each peer's next call, and the peers for whose call we hold back a push. */
   readonly #callsMonoMs = new Map<string, number>();
   readonly #awaited = new Set<string>();
+  #only: readonly string[] | undefined;
 
   /** `seed` is any 32 bits, so that nodes do not run in lockstep. */
   constructor(options: RoundOptions, seed: number) {
@@ -81,8 +82,9 @@ export class Rounds {
   get nextMonoMs(): number {
     if (this.#peers.size === 0) return Number.POSITIVE_INFINITY;
     let nextMonoMs = Math.min(this.#nextMonoMs, this.#hurriedMonoMs);
-    for (const { againMonoMs } of this.#peers.values()) {
-      if (againMonoMs !== undefined) nextMonoMs = Math.min(nextMonoMs, againMonoMs);
+    for (const [name, { againMonoMs }] of this.#peers) {
+      if (againMonoMs !== undefined && this.#isAllowed(name))
+        nextMonoMs = Math.min(nextMonoMs, againMonoMs);
     }
     for (const name of this.#awaited)
       nextMonoMs = Math.min(nextMonoMs, this.#callsMonoMs.get(name)!);
@@ -161,6 +163,16 @@ export class Rounds {
     this.#rotation = this.#rotation.filter((name) => wanted.has(name));
   }
 
+  /** Allows requests to these peers only. Undefined lifts the restriction, and starts a round. */
+  restrict(names: readonly string[] | undefined): void {
+    this.#only = names;
+    if (names === undefined) this.#nextMonoMs = 0;
+  }
+
+  #isAllowed(name: string): boolean {
+    return this.#only?.includes(name) ?? true;
+  }
+
   /** True if a peer is answering, or has been heard from since the last request failed. */
   isReachable(name: string): boolean {
     return this.#peers.get(name)?.failures === 0;
@@ -232,10 +244,10 @@ export class Rounds {
     return behind.slice(0, count).filter((name) => this.#beginOrDefer(name, monoMs));
   }
 
-  /** Marks a request as in flight. Returns false if one already is, or during a back-off. */
+  /** Marks a request as in flight. Returns false if one already is, or none may be sent now. */
   beginRequest(name: string, monoMs: number): boolean {
     const peer = this.#peers.get(name);
-    if (peer === undefined) return false;
+    if (peer === undefined || !this.#isAllowed(name)) return false;
     const { requestMonoMs, againMonoMs = monoMs } = peer;
     if (monoMs < againMonoMs) return false;
     if (requestMonoMs !== undefined && monoMs - requestMonoMs < TIMEOUT_MS) return false;

@@ -3,7 +3,9 @@
 // Invariant: a delta is built from one instant, so its rows and its version vector belong together.
 // Never here: when to sync (rounds.ts), or what goes into a delta (core/crdt/serve.ts).
 
+import { withoutCheckpoint } from '../crdt/checkpoint.ts';
 import {
+  type Cursor,
   type Delta,
   decodeDelta,
   decodeRequest,
@@ -11,9 +13,10 @@ import {
   encodeRequest,
 } from '../crdt/delta.ts';
 import { syncRequest } from '../crdt/receive.ts';
-import { fullSyncWith, reconciler, vectorOf } from '../crdt/replica.ts';
+import { dropPull, fullSyncWith, reconciler, vectorOf } from '../crdt/replica.ts';
 import { type DeltaLimits, isNewcomer, serve } from '../crdt/serve.ts';
 import {
+  countWrites,
   coversAll,
   EMPTY_VECTOR,
   hasUnseenWrites,
@@ -24,7 +27,7 @@ import type { Now } from '../lib/time.ts';
 import type { Store, Sync, SyncResult } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { type Merger, mergeDelta } from './merge.ts';
-import { FEATURES, protocolOfRequest, readClock, readProtocol, withProtocol } from './protocol.ts';
+import { CHECKPOINT_PROTOCOL, FEATURES, protocolOfRequest, readClock, readProtocol, withProtocol } from './protocol.ts';
 import { withoutInvalid } from './set-aside.ts';
 import { IN_FULL, type VectorCodecs, wantsInFull } from './vector-codec.ts';
 import { viewOf } from './view.ts';
@@ -77,8 +80,13 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   const isDiverged =
     seen !== null && (repair !== undefined || (pull?.everything === true && pull.cursor === null));
   const encoder = sessions.codecs.of(peer).encoder(sessions.sha256);
+  // A peer that is far behind and has none of our writes is new. A push would repeat its download.
+  const isDownloading =
+    isOurs &&
+    !hasUnseenWrites(node, seen, EMPTY_VECTOR) &&
+    countWrites(vector) - countWrites(seen) > sessions.limits.records;
   // While we catch up, the peer sees our vector and fetches what it lacks. In a full sync it cannot.
-  const isPushed = isOurs && (pull === undefined || pull.everything);
+  const isPushed = isOurs && !isDownloading && (pull === undefined || pull.everything);
   const delta = isDiverged || isPushed ? pushFor(store, out, sessions, seen) : null;
   if (delta !== null && lacks) out.mark('a call carried what the peer lacked');
   // A peer that we have not heard from may only know an old key of ours, so it gets our record.
@@ -127,17 +135,18 @@ export function answerRequest(
   // A full sync hides the peer's vector. Its deltas stay small, because confirmations wait for them.
   const seen = request.vector.size === 0 ? undefined : request.vector;
   const usual =
-    seen && isNewcomer(request) ? sessions.bulkLimits(store.startedMs) : sessions.limits;
+    seen && isNewcomer(peer, seen) ? sessions.bulkLimits(store.startedMs) : sessions.limits;
   const served = piggyback === undefined ? request : { ...request, scan: null, repair: undefined };
   const limits = piggyback === undefined ? usual : smaller(sessions.limits, piggyback);
   const delta = withoutInvalid(out, sessions, serve(store.snapshot, viewOf(store), served, limits));
-  if (request.cursor?.boot === store.snapshot.boot && delta.since === null)
-    out.mark('a cursor was invalidated');
+  if (request.cursor !== null) markCursor(store, out, request.cursor, delta);
   if (served.repair !== undefined) sessions.repairs.requested(store, out);
   const protocol = protocolOfRequest(json);
-  const encoder = codec.encoder(sessions.sha256, decoder.named);
-  const encoded = encodeDelta(comparable(store, protocol, delta), encoder);
   const { own } = sessions.membership.announcements;
+  const hasCheckpoints = Math.min(protocol, own.protocol) >= CHECKPOINT_PROTOCOL;
+  if (!hasCheckpoints && piggyback === undefined) dropCheckpoint(store, out, peer);
+  const sent = comparable(store, protocol, hasCheckpoints ? delta : withoutCheckpoint(delta));
+  const encoded = encodeDelta(sent, codec.encoder(sessions.sha256, decoder.named));
   const reply = withProtocol(encoded, own.protocol, protocol, store.now.wallMs);
   // A passive node starts no rounds, so it repairs itself when it is called.
   const needsRepair = sessions.membership.isPassive && sessions.repairs.isDue(store.replica, peer);
@@ -150,6 +159,18 @@ export function answerRequest(
   const isOurs = (request.vector.get(store.replica.origin) ?? 0) <= store.replica.seq;
   const stored = isDurable && isOurs ? { vector: seen } : undefined;
   return { followUp, seen, stored, clockMs, origin: origin ?? undefined, protocol, reply };
+}
+
+function markCursor({ snapshot }: Store, out: Effects, cursor: Cursor, { since }: Delta): void {
+  if (cursor.boot !== snapshot.boot) {
+    if (since !== null) out.mark('a transfer resumed after its sender restarted');
+  } else if (cursor.generation !== snapshot.generation) out.mark('a cursor was invalidated');
+}
+
+/** A peer that was downgraded in mid-transfer may reject every request with its own checkpoint. */
+function dropCheckpoint({ replica }: Store, out: Effects, peer: string): void {
+  if (replica.pulls.get(peer)?.cursor?.checkpoint === undefined) return;
+  out.commit(replica, { state: dropPull(replica, peer) });
 }
 
 /** Merges the delta that a peer responded with. */
@@ -208,7 +229,7 @@ function waitsForKeyScan({ replica }: Store, peer: string): boolean {
 function pushFor(store: Store, out: Effects, sessions: Sessions, vector: VersionVector): Delta {
   const request = { origin: null, vector, cursor: null, chain: '', scan: null, clockMs: 0 };
   const delta = serve(store.snapshot, viewOf(store), request, sessions.limits);
-  return withoutInvalid(out, sessions, delta);
+  return withoutCheckpoint(withoutInvalid(out, sessions, delta));
 }
 
 /** A delta with only the record of one node; null if there is none yet. */

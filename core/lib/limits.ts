@@ -64,6 +64,8 @@ export const LIMITS = {
   acknowledgeWarningMs: 60_000,
   /** For this long after a member became unreachable, clients may refer to its last writes. */
   recentlyGoneMs: 60_000,
+  /** A new node tries its other peers when its source has made no progress for this long. */
+  downloadStallMs: 30_000,
   /** Minimum time before orphaned records are adopted. */
   adoptAfterMs: 60_000,
   /** Rounds without progress after which records beyond the vector count as orphans. */

@@ -24,7 +24,13 @@ export function builtInCommands(commands: () => readonly Command[]): readonly Co
         'Exits with 0 if it is ready. Otherwise prints the reason and exits with 1. Use it as a',
         'health check.',
       ],
-      options: [SERVER_CONFIG],
+      options: [
+        {
+          name: 'wait',
+          doc: 'Wait for up to a minute, or for as long as a new node downloads its data, and show the progress.',
+        },
+        SERVER_CONFIG,
+      ],
       run: showReadiness,
     },
     {

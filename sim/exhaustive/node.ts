@@ -235,6 +235,7 @@ function nodeText(replica: ReplicaState, records: ReadonlyMap<string, Record>): 
   const vectors = [seen, gcWatermark, ahead, digest.sums].map(sortedEntries);
   return JSON.stringify([
     [origin, seq, digest.horizonDay, peerDay, boot, generation, chains],
+    plain(replica.loaded),
     vectors,
     pulls,
     rows,

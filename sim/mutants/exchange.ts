@@ -44,6 +44,21 @@ export const EXCHANGE: readonly Mutant[] = [
     build: onDeltaSent(completedEarly),
   },
   {
+    name: 'a checkpoint is ahead of its transfer',
+    what: 'a transfer that resumes skips one write of each origin',
+    catchers: ['vector'],
+    seeds: 4,
+    workload: 'kv',
+    options: { pageRecords: 1, delayUs: 150_000, emptiesPerHour: 60, crashesPerHour: 120 },
+    build: onDeltaSent((page) => {
+      const next = asObject(page['next']);
+      const checkpoint = asObject(next?.['checkpoint']);
+      if (checkpoint === undefined) return page;
+      const sent = inflated(checkpoint['sent']!);
+      return { ...page, next: { ...next, checkpoint: { ...checkpoint, sent } } };
+    }),
+  },
+  {
     name: 'a complete page lacks a record',
     what: 'the sender leaves out the last record of a page and sends its vector',
     catchers: ['vector'],

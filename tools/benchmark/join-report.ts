@@ -13,7 +13,7 @@ export function renderJoin(result: JoinResult): string {
   const verdict = failures.length === 0 ? 'No failures.' : `${failures.length} FAILURES${list}`;
   const cpuUs = (ms: number): string => figure((ms * 1000) / records);
   const rows = [
-    [`a new node joins one with ${records} records`, '', ''],
+    [`a new node joins ${options.nodes} with ${records} records`, '', ''],
     ['until it listens', 's', figure(result.listeningMs / 1000)],
     ['until it is ready', 's', figure(result.readyMs / 1000)],
     ['until it is in sync, under load', 's', figure(result.inSyncMs / 1000)],

@@ -64,19 +64,28 @@ export async function runJoin(
   const testbed = await openTestbed(options.directory);
   const first = await createNode(testbed, 'first');
   const joiner = await createNode(testbed, 'joiner', { databaseUrl: options.databaseUrl });
+  const others: AkamuProcess[] = [];
+  for (let at = 2; at <= options.nodes; at++) others.push(await createNode(testbed, `node${at}`));
+  const nodes = [first, ...others, joiner];
   // All traffic between the nodes goes through links, which count its bytes.
-  const toFirst = await Link.open(first.adminUrl);
-  const toJoiner = await Link.open(joiner.adminUrl);
-  first.setGossip({ advertise_url: toFirst.url });
-  joiner.setGossip({ advertise_url: toJoiner.url, peers: [toFirst.url] });
+  const links: Link[] = [];
+  for (const node of nodes) {
+    const link = await Link.open(node.adminUrl);
+    node.setGossip({ advertise_url: link.url, peers: links.map(({ url }) => url) });
+    links.push(link);
+  }
   try {
     await prepare(testbed, first, options, print);
-    joiner.copyCa(first.caDirectory);
-    const countBytes = (): number => toFirst.bytes + toJoiner.bytes;
+    for (const node of nodes.slice(1)) node.copyCa(first.caDirectory);
+    for (const node of others) {
+      await node.startListening();
+      await node.untilReady(options.maxSeconds * 1000);
+    }
+    const countBytes = (): number => links.reduce((sum, { bytes }) => sum + bytes, 0);
     return await measureJoin(testbed, first, joiner, countBytes, options, print);
   } finally {
-    for (const node of [first, joiner]) await node.kill('SIGTERM');
-    for (const link of [toFirst, toJoiner]) link.close();
+    for (const node of nodes) await node.kill('SIGTERM');
+    for (const link of links) link.close();
     testbed.close();
   }
 }
@@ -121,6 +130,7 @@ async function measureJoin(
     const cpuBefore = cpuMsOf(first.pid);
     const clientBefore = ownCpuMs();
     const machineBefore = machineCpuMs();
+    const bytesBefore = countBytes();
     let isOver = false;
     const running = runFlows(clients, pool, { isOver: () => isOver });
     const startMs = performance.now();
@@ -130,7 +140,7 @@ async function measureJoin(
     const joinerBytes = residentBytesOf(joiner.pid);
     const times = await untilInSync(joiner, startMs, options.maxSeconds * 1000);
     print(`in sync after ${(times.inSyncMs / 1000).toFixed(1)} s`);
-    const bytes = countBytes();
+    const bytes = countBytes() - bytesBefore;
     const serverCpuMs = cpuMsOf(first.pid) - cpuBefore;
     const joinerCpuMs = cpuMsOf(joiner.pid);
     const clientCpuMs = ownCpuMs() - clientBefore;

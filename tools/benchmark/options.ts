@@ -41,6 +41,8 @@ export interface SimOptions {
 
 export interface JoinOptions {
   readonly command: 'join';
+  /** Nodes that hold the records before the new one joins. */
+  readonly nodes: number;
   readonly records: number;
   /** Clients that keep getting certificates from the first node. */
   readonly clients: number;
@@ -155,6 +157,7 @@ sim: mutants (deliberate bugs) that the simulator catches per CPU-minute
 
 join: a new, empty node meets one that holds much, while clients get certificates
   --records 1000000    records the first node holds
+  --nodes 1            nodes that hold them before the new one joins
   --clients 4          clients on the first node, each with its own account and connection
   --seconds 5          length of the load measured before, without a join
   --database sqlite    of the new node; postgres and mariadb need AKAMU_TEST_POSTGRES_URL or
@@ -246,7 +249,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   issuance: [...common, 'seconds', 'flows', 'rounds', 'warmup-seconds'],
   growth: [...common, 'from', 'to', 'max-seconds'],
   sim: ['seeds', 'rounds', 'json'],
-  join: ['records', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
+  join: ['records', 'nodes', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
   crl: ['entries', 'rounds', 'before', 'dir', 'json'],
   repair: ['records', 'lost', 'nodes', 'dir', 'json'],
   gossip: ['quick', 'dir', 'json'],
@@ -356,6 +359,7 @@ function simOptions(values: Values): SimOptions {
 function joinOptions(values: Values): JoinOptions {
   return {
     command: 'join',
+    nodes: parseInteger('nodes', values.nodes ?? '1', 1, 8),
     records: parseInteger('records', values.records ?? '1000000', 1_000, 100_000_000),
     clients: parseInteger('clients', values.clients ?? '4', 1, 256),
     seconds: parseInteger('seconds', values.seconds ?? '5', 1, 600),

@@ -65,7 +65,8 @@ export async function join(values: OptionValues, context: Context): Promise<void
   }
   context.stderr(
     `next: delete the invitation, and run: ${program} serve${file.option}\n` +
-      `or, as root: ${program} service install${file.option}\n`,
+      `or, as root: ${program} service install${file.option}\n` +
+      `to watch it download the data: ${program} ready --wait${file.option}\n`,
   );
 }
 

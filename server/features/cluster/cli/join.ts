@@ -80,7 +80,11 @@ export async function joinCluster(
       `${setting} comes from ${describeSource(source)}: provide it on this host too\n`,
     );
   }
-  context.stderr(`next: ${thisMachine().program} serve${file.option}\n`);
+  const { program } = thisMachine();
+  context.stderr(
+    `next: ${program} serve${file.option}\n` +
+      `to watch it download the data: ${program} ready --wait${file.option}\n`,
+  );
   if (read.config.gossip?.discovery) return;
   context.stderr(
     `then: add "${advertisedUrl(read.config, hostname())}" to [gossip] peers on the other nodes, and run ` +

@@ -1,0 +1,117 @@
+// A new node's download: picks the one peer that it fetches from, and reports its progress.
+// Invariant: other peers are held back only while the source keeps making progress.
+// Never here: whether a transfer may resume (core/crdt/checkpoint.ts).
+
+import { type ReplicaState, reconciler, stall } from '../crdt/replica.ts';
+import { countWrites, EMPTY_VECTOR } from '../crdt/version-vector.ts';
+import { LIMITS } from '../lib/limits.ts';
+import { formatOffset } from '../lib/time.ts';
+import type { Instant } from './contract.ts';
+import type { Effects } from './effects.ts';
+import type { Membership } from './membership.ts';
+import type { Rounds } from './rounds.ts';
+
+/** How every progress report begins. */
+export const DOWNLOADING = "downloading the cluster's data";
+const LOG_INTERVAL_MS = 10_000;
+/** A shorter measurement says too little about the rate. */
+const MIN_MEASURED_MS = 2_000;
+/** A peer replaces the source if it has sent this many times as much. Close rivals would alternate. */
+const LEAD = 2;
+
+/** How many writes a transfer had passed at some time. */
+interface Sample {
+  readonly writes: number;
+  readonly monoMs: number;
+}
+
+export class Download {
+  readonly #membership: Membership;
+  readonly #rounds: Rounds;
+  #source: { readonly peer: string; readonly first: Sample; readonly last: Sample } | undefined;
+  /** The writes that each peer's transfer had passed at its last response. */
+  readonly #writes = new Map<string, number>();
+  #logMonoMs = 0;
+
+  constructor(membership: Membership, rounds: Rounds) {
+    this.#membership = membership;
+    this.#rounds = rounds;
+  }
+
+  /** When the source counts as stalled. */
+  get nextMonoMs(): number {
+    return (this.#source?.last.monoMs ?? Number.POSITIVE_INFINITY) + LIMITS.downloadStallMs;
+  }
+
+  /** The progress in words; undefined while there is no source. */
+  get progress(): string | undefined {
+    if (this.#source === undefined) return undefined;
+    const { peer, first, last } = this.#source;
+    const vector = this.#rounds.seenBy(peer);
+    if (vector === undefined) return DOWNLOADING;
+    const total = Math.max(countWrites(vector), last.writes + 1);
+    const done = `${DOWNLOADING}: ${Math.floor((100 * last.writes) / total)}%`;
+    if (!this.#rounds.isAnswering(peer)) return `${done}, waiting for the peer`;
+    const measuredMs = last.monoMs - first.monoMs;
+    if (measuredMs < MIN_MEASURED_MS) return done;
+    const leftMs = (measuredMs * (total - last.writes)) / (last.writes - first.writes);
+    return `${done}, about ${formatOffset(Math.max(leftMs, 1000))} left`;
+  }
+
+  /** Notes a response from an established peer. */
+  received({ replica, now: { monoMs } }: Instant, peer: string, out: Effects): void {
+    if (replica.isEstablished) return;
+    const last = { writes: writesFrom(replica, peer), monoMs };
+    const gained = last.writes - (this.#writes.get(peer) ?? 0);
+    this.#writes.set(peer, last.writes);
+    if (this.#source?.peer === peer) {
+      // A source that has started over has no advantage over the others.
+      if (gained < 0) this.#release();
+      if (gained > 0) this.#source = { ...this.#source, last };
+    } else if (this.#source === undefined ? gained > 0 : this.#isPreferred(replica, peer)) {
+      this.#source = { peer, first: last, last };
+      out.mark('a new node chose its source');
+      // If our own network was down, an earlier source is back as well.
+      this.#rounds.retryUnreachable();
+    }
+    if (this.#source?.peer !== peer) return;
+    this.#rounds.restrict(this.#rounds.peers.filter((each) => this.#isPreferred(replica, each)));
+    if (monoMs < this.#logMonoMs) return;
+    this.#logMonoMs = monoMs + LOG_INTERVAL_MS;
+    out.log('info', this.progress!, { peer: this.#membership.urlOf(peer) });
+  }
+
+  /** Ends the download if it is complete, and gives up a source that has stalled. */
+  check({ replica, now }: Instant, out: Effects): void {
+    if (this.#source === undefined) return;
+    if (!replica.isEstablished) {
+      if (now.monoMs < this.nextMonoMs) return;
+      out.mark('a download stalled');
+      out.log('warn', 'download stalled; trying all peers', { peer: this.#source.peer });
+    }
+    this.#release();
+  }
+
+  /** The state in which to merge a peer's delta: the source never waits for another's key scan. */
+  prioritize(replica: ReplicaState, peer: string): ReplicaState {
+    if (!this.#isPreferred(replica, peer)) return replica;
+    const scanning = reconciler(replica) ?? peer;
+    return scanning === peer ? replica : stall(replica, scanning);
+  }
+
+  /** True for the source, and for an earlier one that would replace it if it came back. */
+  #isPreferred(replica: ReplicaState, peer: string): boolean {
+    const source = this.#source;
+    if (source === undefined) return false;
+    return peer === source.peer || writesFrom(replica, peer) > LEAD * source.last.writes;
+  }
+
+  #release(): void {
+    this.#source = undefined;
+    this.#rounds.restrict(undefined);
+  }
+}
+
+function writesFrom({ pulls }: ReplicaState, peer: string): number {
+  return countWrites(pulls.get(peer)?.cursor?.bulk ?? EMPTY_VECTOR);
+}
