@@ -17,7 +17,8 @@ export function revisionOf(state: ReplicaState): number {
 /** A checkpoint after `sent`; undefined while we hold records beyond our vector. */
 export function takeCheckpoint(state: ReplicaState, sent: VersionVector): Checkpoint | undefined {
   if (state.ahead.size > 0) return undefined;
-  return { origin: state.origin, revision: revisionOf(state), sent };
+  const total = countWrites(vectorOf(state));
+  return { origin: state.origin, revision: revisionOf(state), sent, total };
 }
 
 /** Where a transfer continues: at its cursor, at its checkpoint, or at the start (null). */

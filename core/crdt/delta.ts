@@ -19,7 +19,7 @@ import {
   vectorToJson,
 } from './version-vector.ts';
 
-/** Where a delta ended. Only the sender interprets it; the receiver sends it back unchanged. */
+/** Where a delta ended. The receiver sends it back unchanged. */
 export interface Cursor {
   /** The sender's process. After a restart, only the checkpoint is valid. */
   readonly boot: string;
@@ -39,6 +39,8 @@ export interface Checkpoint {
   readonly revision: number;
   /** The cursor's `bulk` at that time. */
   readonly sent: VersionVector;
+  /** How many writes the sender had seen, for progress reports. */
+  readonly total: number;
 }
 
 /** A position in key scan order. Null is the start, or the end if used as an upper bound. */
@@ -300,9 +302,14 @@ function readCursor(json: unknown, { decode }: VectorDecoder): Cursor | null {
 }
 
 function readCheckpoint(json: unknown, decode: VectorDecoder['decode']): Checkpoint {
-  const { origin, revision, sent } = readMembers(json, ['origin', 'revision', 'sent']);
-  if (typeof revision !== 'number') throw new Malformed();
-  return { origin: readOrigin(origin), revision, sent: must(decode(sent)) };
+  const { origin, revision, sent, total } = readMembers(json, [
+    'origin',
+    'revision',
+    'sent',
+    'total',
+  ]);
+  if (typeof revision !== 'number' || typeof total !== 'number') throw new Malformed();
+  return { origin: readOrigin(origin), revision, sent: must(decode(sent)), total };
 }
 
 /** The inverse of `cursorToJson`; undefined for anything but a cursor. */

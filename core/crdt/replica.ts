@@ -82,7 +82,7 @@ export interface ReplicaState extends DigestState {
   readonly boot: string;
   readonly pruning: Pruning;
   /** The state in which this process found its database, if checkpoints may rely on it. */
-  readonly loaded?: Omit<Checkpoint, 'sent'>;
+  readonly loaded?: Pick<Checkpoint, 'origin' | 'revision'>;
   /** The expiry clock: a time that our clock has been past for a while, Unix ms; 0 if unknown. */
   readonly clockMs: number;
   /** Incremented when a record may have arrived below a cursor, which invalidates all cursors. */

@@ -22,6 +22,8 @@ const LEAD = 2;
 /** How many writes a transfer had passed at some time. */
 interface Sample {
   readonly writes: number;
+  /** How many the peer had; 0 if unknown. */
+  readonly total: number;
   readonly monoMs: number;
 }
 
@@ -47,9 +49,8 @@ export class Download {
   get progress(): string | undefined {
     if (this.#source === undefined) return undefined;
     const { peer, first, last } = this.#source;
-    const vector = this.#rounds.seenBy(peer);
-    if (vector === undefined) return DOWNLOADING;
-    const total = Math.max(countWrites(vector), last.writes + 1);
+    if (last.total === 0) return DOWNLOADING;
+    const total = Math.max(last.total, last.writes + 1);
     const done = `${DOWNLOADING}: ${Math.floor((100 * last.writes) / total)}%`;
     if (!this.#rounds.isAnswering(peer)) return `${done}, waiting for the peer`;
     const measuredMs = last.monoMs - first.monoMs;
@@ -61,7 +62,9 @@ export class Download {
   /** Notes a response from an established peer. */
   received({ replica, now: { monoMs } }: Instant, peer: string, out: Effects): void {
     if (replica.isEstablished) return;
-    const last = { writes: writesFrom(replica, peer), monoMs };
+    const { checkpoint } = replica.pulls.get(peer)?.cursor ?? {};
+    const total = checkpoint?.total ?? countWrites(this.#rounds.seenBy(peer) ?? EMPTY_VECTOR);
+    const last = { writes: writesFrom(replica, peer), total, monoMs };
     const gained = last.writes - (this.#writes.get(peer) ?? 0);
     this.#writes.set(peer, last.writes);
     if (this.#source?.peer === peer) {

@@ -27,7 +27,14 @@ import type { Now } from '../lib/time.ts';
 import type { Store, Sync, SyncResult } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { type Merger, mergeDelta } from './merge.ts';
-import { CHECKPOINT_PROTOCOL, FEATURES, protocolOfRequest, readClock, readProtocol, withProtocol } from './protocol.ts';
+import {
+  CHECKPOINT_PROTOCOL,
+  FEATURES,
+  protocolOfRequest,
+  readClock,
+  readProtocol,
+  withProtocol,
+} from './protocol.ts';
 import { withoutInvalid } from './set-aside.ts';
 import { IN_FULL, type VectorCodecs, wantsInFull } from './vector-codec.ts';
 import { viewOf } from './view.ts';

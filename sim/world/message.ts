@@ -105,7 +105,7 @@ function copyOf<T>(value: T): T {
   if (Array.isArray(value)) return value.map(copyOf) as T;
   if (value?.constructor !== Object || Object.hasOwn(value, '__proto__'))
     return JSON.parse(JSON.stringify(value ?? null));
-  const copy = {} as T;
+  const copy = {} as typeof value;
   for (const name in value) if (value[name] !== undefined) copy[name] = copyOf(value[name]);
   return copy;
 }
