@@ -48,8 +48,16 @@ export const EXCHANGE: readonly Mutant[] = [
     what: 'a transfer that resumes skips one write of each origin',
     catchers: ['vector'],
     seeds: 4,
-    workload: 'kv',
-    options: { pageRecords: 1, delayUs: 150_000, emptiesPerHour: 60, crashesPerHour: 120 },
+    options: {
+      nodes: 2,
+      clients: 0,
+      safetySecs: 40,
+      archive: 100,
+      pageRecords: 1,
+      delayUs: 150_000,
+      crashesPerHour: 300,
+      faultSecs: 1,
+    },
     build: onDeltaSent((page) => {
       const next = asObject(page['next']);
       const checkpoint = asObject(next?.['checkpoint']);
