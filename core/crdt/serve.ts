@@ -30,7 +30,14 @@ import {
 import type { Schema } from './schema.ts';
 import { currentSketch } from './scrub.ts';
 import { fold } from './sketch.ts';
-import { covers, coversAll, EMPTY_VECTOR, entriesAhead, joinVectors, type VersionVector } from './version-vector.ts';
+import {
+  covers,
+  coversAll,
+  EMPTY_VECTOR,
+  entriesAhead,
+  joinVectors,
+  type VersionVector,
+} from './version-vector.ts';
 import type { Range, View } from './view.ts';
 
 export interface DeltaLimits {
