@@ -130,6 +130,14 @@ groups:
         annotations:
           summary: 'The issuance log is stalled on {{ $labels.instance }}'
           description: 'The issuance log page in the web console shows why, and which nodes are missing.'
+      - alert: AkamuPruningStalled
+        expr: 'akamu_pruning_pending == 1'
+        for: 24h
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Expired certificates are not being pruned on {{ $labels.instance }}'
+          description: 'To see why, run: akamu cert prune --dry-run'
       - alert: AkamuClocksDiffer
         expr: 'abs(akamu_gossip_peer_clock_skew_seconds) > 10'
         for: 10m

@@ -2,12 +2,14 @@
 // effects.
 
 import { stoppedLog } from '../core/features/issuance-log/status.ts';
+import { retentionStatus } from '../core/features/retention/status.ts';
 import type { Input } from '../core/modules.ts';
 import { labelOf } from '../core/runtime/labels.ts';
 import type { Metrics } from '../io/metrics.ts';
 import type { Watch } from './driver.ts';
 import { countAcmeEffect } from './features/acme/metrics.ts';
 import { clusterMeter, countPeerInput, showSecretRotations } from './features/cluster/metrics.ts';
+import { measurePruning } from './features/retention/metrics.ts';
 import { storeMeter } from './node/meter.ts';
 import type { ServerEngine } from './serve-engine.ts';
 
@@ -62,6 +64,7 @@ export function exposition(metrics: Metrics, engine: ServerEngine): () => string
       }
     }
     measureCluster(gauges, node?.settingsDrift, membership?.channel.stats());
+    if (node !== undefined) measurePruning(metrics, retentionStatus(node.context));
     showSecretRotations(metrics, engine.secret.current);
     if (store !== undefined) measureStore(store.stats());
     return metrics.render();

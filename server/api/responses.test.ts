@@ -221,6 +221,21 @@ test('errors have a code, including those that no route produces', () => {
   });
 });
 
+test('responses about pruning match their schemas', () => {
+  return withMembers(async (start) => {
+    const settings = '[server]\ncertificate_retention_days = 30';
+    const node = await start('a', { gossip: {}, settings });
+    await node.ready();
+    const api = await administratorOf(node);
+    await api.ok('POST', '/admin/retention/prune', { before: '2020-01-01' });
+    for (const before of ['2999-01-01', 'May', '']) {
+      await api.fails('invalid_request', 'POST', '/admin/retention/prune', { before });
+    }
+    await start('b', { gossip: { peers: [node.url] } });
+    await poll(api, '/admin/retention', ({ waitsFor }) => waitsFor?.nodes[0] === 'b');
+  });
+});
+
 test('responses that need the whole server match their schemas', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'akamu-responses-'));
   const file = join(directory, 'akamu.toml');

@@ -18,6 +18,8 @@ export interface Answers {
   /** The CA keys are not encrypted if this is absent or empty. */
   readonly keyPasswordFile?: string;
   readonly forbidKeyReplication?: boolean;
+  /** Certificates are kept forever if this is absent. */
+  readonly retentionDays?: number | undefined;
   /** In CIDR notation. */
   readonly networks: readonly string[];
   /** The wildcard address: `0.0.0.0` or `::`. */
@@ -47,7 +49,7 @@ export function defaultPort(host: string, isCluster: boolean): number {
 }
 
 export function starterConfig(answers: Answers): string {
-  const { host, port, caName, organization, networks, nodeAddress } = answers;
+  const { host, port, caName, organization, networks, nodeAddress, retentionDays } = answers;
   const isTrial = isLoopbackHost(host);
   const name = host.includes(':') ? `[${host}]` : host;
   const address = isTrial ? (nodeAddress ?? '127.0.0.1') : answers.everywhere;
@@ -77,6 +79,9 @@ validation_networks = [${networks.map(toml).join(', ')}]
 ${isTrial ? trialPort() : ''}
 # Require an EAB key to register. Create keys with: akamu eab create
 #external_account_required = true
+
+# Permanently delete certificates this long after they expire.
+${retentionDays ? '' : '#'}certificate_retention_days = ${retentionDays ?? 90}
 
 # Never send a new CA key to other nodes. You then copy it to each one yourself.
 ${answers.forbidKeyReplication ? '' : '#'}forbid_key_replication = true

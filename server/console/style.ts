@@ -152,6 +152,7 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 }
 .stale::before { content: "Updating failed, so this page may be out of date. Retrying…"; display: block; }
 .detail { display: block; color: var(--soft); }
+.notice.advice { background: var(--warn-soft); color: var(--warn); }
 .notice .detail { color: var(--ink); }
 .total { margin: 0 0 .5rem; color: var(--soft); }
 .total b { color: var(--ink); font-weight: 600; }

@@ -6,6 +6,7 @@ import { loadSchema } from '../config/schema.ts';
 // Tests compile against declaration files, which do not follow the features' lazy imports.
 import type {} from '../features/acme/settings/server.ts';
 import type {} from '../features/audit/settings.ts';
+import type {} from '../features/retention/settings.ts';
 import { FEATURES } from '../features.ts';
 
 export const SCHEMA = await loadSchema(FEATURES);

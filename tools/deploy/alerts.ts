@@ -153,6 +153,14 @@ export const ALERTS: readonly Alert[] = [
     fix: 'The issuance log page in the web console shows why, and which nodes are missing.',
   },
   {
+    alert: 'AkamuPruningStalled',
+    expr: 'akamu_pruning_pending == 1',
+    for: '24h',
+    severity: 'warning',
+    summary: 'Expired certificates are not being pruned on {{ $labels.instance }}',
+    fix: 'To see why, run: akamu cert prune --dry-run',
+  },
+  {
     alert: 'AkamuClocksDiffer',
     expr: 'abs(akamu_gossip_peer_clock_skew_seconds) > 10',
     for: '10m',

@@ -1,6 +1,7 @@
 // `akamu serve` as a child process, with its configuration and all its files in one directory.
 // Never here: imports from the product. Tests reach it as operators and clients do.
 
+import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -34,6 +35,9 @@ export interface AkamuOptions {
   /** The certificate that clients must trust at `baseUrl`. Default: the CA's root. */
   readonly trustFile?: string;
   readonly caKeyType?: string;
+  readonly validityDays?: number;
+  /** Arguments for Node.js, at every start. */
+  readonly nodeArguments?: readonly string[];
   /** A directory of CA files to copy. */
   readonly caFrom?: string | undefined;
   /** Requires external account binding. Maps key identifiers to HMAC keys in base64url. */
@@ -129,6 +133,12 @@ export class AkamuProcess extends ServerProcess {
     return this;
   }
 
+  /** Changes settings of `[server]` for the next start or reload. */
+  setServer(settings: Section): this {
+    this.#configure({ server: { ...this.#options.server, ...settings } });
+    return this;
+  }
+
   /** From the next start on, the node talks directly to the others among these. */
   setPeers(nodes: readonly AkamuProcess[]): this {
     const peers = nodes.filter((node) => node !== this).map(({ adminUrl }) => adminUrl);
@@ -140,7 +150,7 @@ export class AkamuProcess extends ServerProcess {
     this.#configure({ program: undefined });
   }
 
-  override launch(nodeArguments: readonly string[] = []): void {
+  override launch(nodeArguments: readonly string[] = this.#options.nodeArguments ?? []): void {
     const { program = ENTRY_POINT } = this.#options;
     super.launch([...nodeArguments, ...profilingFlags(basename(this.directory)), program]);
   }
@@ -148,6 +158,15 @@ export class AkamuProcess extends ServerProcess {
   /** Starts the server and waits until it listens. A cluster node gets ready only after a sync. */
   startListening(): Promise<number> {
     return this.start(`${this.adminUrl}/healthz`);
+  }
+
+  /** Runs an `akamu` command for this server, and returns all its output, even if it fails. */
+  command(...args: readonly string[]): Promise<string> {
+    const { program = ENTRY_POINT, nodeArguments = [] } = this.#options;
+    const all = [...nodeArguments, program, ...args, '--config', this.configFile];
+    return new Promise((resolve) => {
+      execFile(process.execPath, all, (_, out, err) => resolve(out + err));
+    });
   }
 
   /** How many nonces it has rejected since its start, or 0 if it is not running. */
@@ -186,6 +205,7 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
         key_file: join(akamu.caDirectory, 'key.pem'),
         cert_file: akamu.issuerFile,
         key_type: options.caKeyType ?? 'ec:P-256',
+        validity_days: options.validityDays,
         ocsp_url: options.ocspUrl,
       },
     ],

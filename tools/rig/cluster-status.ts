@@ -23,8 +23,11 @@ export async function statusOf({ adminUrl }: Node): Promise<Status | undefined> 
 }
 
 /** Returns the milliseconds until all nodes know each other and have the same digest. */
-export function untilEqual(nodes: readonly Node[]): Promise<number> {
-  return untilSameDigest(nodes, ({ members }) => members.length === nodes.length - 1);
+export function untilEqual(
+  nodes: readonly Node[],
+  clusterSize: number = nodes.length,
+): Promise<number> {
+  return untilSameDigest(nodes, ({ members }) => members.length === clusterSize - 1);
 }
 
 /** Returns the milliseconds until all nodes have the same digest and report no lag. */

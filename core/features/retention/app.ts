@@ -13,5 +13,6 @@ export interface RetentionApp extends ClusterApp {
     WithLog['options'] & { readonly policy: { readonly retentionMs?: number } };
 }
 
-export type Context = RuntimeContext<RetentionApp>;
+/** Any node with this policy, whatever inputs and effects its other features add. */
+export type Context = RuntimeContext<WithLog & Pick<RetentionApp, 'options'>>;
 export type Transaction = RuntimeTransaction<RetentionApp>;

@@ -54,6 +54,9 @@ export function buildPolicy(
     }),
     ...(server.termsOfServiceUrl !== undefined && { termsOfServiceUrl: server.termsOfServiceUrl }),
     ...(server.websiteUrl !== undefined && { websiteUrl: server.websiteUrl }),
+    ...(server.certificateRetentionDays !== undefined && {
+      retentionMs: server.certificateRetentionDays * DAY_MS,
+    }),
     ...(rules && { rules }),
     ...mailPolicy(config),
     ...(log && { log }),

@@ -17,8 +17,8 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     summary: 'Create a config file.',
     details: [
       'Asks whether this is the first node of a cluster, and for the hostname and port, the',
-      'CA name, name constraints, the private networks to validate in, and whether to encrypt the CA',
-      'keys. Then writes a config file.',
+      'CA name, name constraints, the private networks to validate in, whether to encrypt the CA',
+      'keys, and how long to keep expired certificates. Then writes a config file.',
       'Options answer these questions in advance. Without a terminal or any such option, it behaves',
       'like --full. An existing file is only overwritten with --force.',
     ],
@@ -52,6 +52,11 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         doc: 'Encrypt the CA keys with the password in FILE, which is created if it is missing.',
       },
       { name: 'forbid-key-replication', doc: 'Never send a new CA key to other nodes.' },
+      {
+        name: 'retention',
+        value: 'DAYS',
+        doc: 'Delete certificates DAYS after they expire. Default: keep them forever.',
+      },
       addressOption("this host's first address"),
       { name: 'yes', short: 'y', doc: 'Accept the defaults without prompting.' },
       {

@@ -27,7 +27,9 @@ export async function checkConfig(values: OptionValues, context: Context): Promi
   const named = fileFaults(loaded, Date.now());
   if (named.errors.length > 0) return refuse(named.errors, context, asJson);
   const { config, file } = loaded;
-  const warnings = [...collectWarnings(loaded), ...named.warnings];
+  const { suggestRetention } = await import('../retention/suggestion.ts');
+  const suggestions = await suggestRetention(loaded);
+  const warnings = [...collectWarnings(loaded), ...named.warnings, ...suggestions];
   if (asJson) {
     const known = { ok: true, file: file ?? null, config: effectiveConfig(config) };
     printJson(context, {

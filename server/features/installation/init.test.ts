@@ -58,10 +58,12 @@ test('an invalid answer repeats the question with the reason', async () => {
     ...networks,
     'yes',
     'none',
+    ...['yes', '29', '365'],
   ]);
   assert.is(code, 0, err);
-  assert.is(asked.length, 22);
-  assert.is(err.match(/^fix: /gm)?.length, 15);
+  assert.is(asked.length, 25);
+  assert.is(written().server.certificateRetentionDays, 365);
+  assert.is(err.match(/^fix: /gm)?.length, 17);
   assert.match(err, "clients would reject the CA's own certificate for ca.corp.test");
   assert.equal(written().ca[0]!.nameConstraints, ['corp.test', '10.0.0.0/8']);
   const { baseUrl, ca, server } = written();
@@ -91,9 +93,10 @@ test('--yes accepts the defaults, with or without a terminal', async () => {
   assert.equal([code, asked], [0, []]);
   const first = readFileSync('akamu.toml', 'utf8');
   assert.ok(written().ca[0]!.commonName.endsWith(' CA'));
+  assert.is(written().server.certificateRetentionDays, undefined);
   assert.is((await runCommand(['init', '--yes', '--force'])).code, 0);
   assert.is(readFileSync('akamu.toml', 'utf8'), first);
-  assert.is((await initWith(['', '', '', '', '', ''], '--force', '--port', '8443')).code, 0);
+  assert.is((await initWith(['', '', '', '', '', '', ''], '--force', '--port', '8443')).code, 0);
   assert.is(readFileSync('akamu.toml', 'utf8'), first, 'but for the port, Enter does the same');
 });
 
@@ -104,7 +107,7 @@ test('--full writes every setting and asks nothing', async () => {
 });
 
 test('a trial for localhost proposes loopback', async () => {
-  assert.is((await initWith(['', 'localhost', '', '', '', ''])).code, 0);
+  assert.is((await initWith(['', 'localhost', '', '', '', '', ''])).code, 0);
   assert.equal(written().server.validationNetworks, ['127.0.0.0/8', '::1']);
   assert.is(written().listenAddr, '127.0.0.1:8443');
 });
@@ -112,8 +115,8 @@ test('a trial for localhost proposes loopback', async () => {
 test('an existing CA keeps its name, and init does not ask for another', async () => {
   mkdirSync('data/ca', { recursive: true });
   writeFileSync('data/ca/cert.pem', HOUSE_CA);
-  const { err, asked } = await initWith(['', 'ca.test', '', '']);
-  assert.is(asked.length, 4);
+  const { err, asked } = await initWith(['', 'ca.test', '', '', '']);
+  assert.is(asked.length, 5);
   assert.match(err, 'This directory already contains a CA: "House CA"');
   assert.equal([written().ca[0]!.commonName, written().ca[0]!.organization], ['House CA', 'House']);
 });
@@ -128,6 +131,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
     'none',
     '',
     'yes',
+    '',
     '0.0.0.0',
     '10.1.2.3',
   ]);
@@ -176,7 +180,7 @@ test('an invalid option is reported, and nothing is written', async () => {
 });
 
 test('the prompt offers port 443, which leaves ports out of the URLs', async () => {
-  assert.is((await initWith(['', 'ca.test', '', '', '', '', ''])).code, 0);
+  assert.is((await initWith(['', 'ca.test', '', '', '', '', '', ''])).code, 0);
   const { baseUrl, ca, listenAddr, caListenAddr } = written();
   assert.equal([baseUrl, ca[0]!.crlUrl], ['https://ca.test', 'http://ca.test/ca/default/crl']);
   assert.match(`${listenAddr} ${caListenAddr}`, /:443 .*:80$/);

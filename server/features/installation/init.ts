@@ -34,6 +34,7 @@ import {
   type Question,
   requireAnswer,
 } from '../cluster/cli/questions.ts';
+import { RETENTION_QUESTION } from '../retention/question.ts';
 import { isCredential, makeDirectory } from './systemd/system.ts';
 
 type CaName = Pick<Answers, 'caName' | 'organization'>;
@@ -49,6 +50,7 @@ const ANSWERS = [
   'networks',
   'key-password-file',
   'forbid-key-replication',
+  'retention',
   'address',
 ];
 
@@ -95,8 +97,10 @@ async function interview(
   context: Context,
 ): Promise<Answers> {
   const machine = thisMachine();
+  let hasPrompted = false;
   const answer = async <T>(question: Question<T>, option: string): Promise<T> => {
     if (prompt === undefined || values.has(option)) return requireAnswer(question, option, values);
+    hasPrompted = true;
     return answerTo(question, prompt, context);
   };
   if (prompt) context.stderr('Press Enter to accept the default in brackets.\n');
@@ -126,6 +130,10 @@ async function interview(
   const forbidKeyReplication =
     values.has('forbid-key-replication') ||
     (offersBan && (await answer(KEY_REPLICATION_QUESTION, 'forbid-key-replication')));
+  // A command line that answers every other question must not stop for this one.
+  const retentionDays = hasPrompted
+    ? await answer(RETENTION_QUESTION, 'retention')
+    : requireAnswer(RETENTION_QUESTION, 'retention', values);
   const organization = existing?.organization ?? organizationDomain(host);
   const everywhere = machine.addresses.some((each) => each.includes(':')) ? '::' : '0.0.0.0';
   const answers = {
@@ -137,6 +145,7 @@ async function interview(
     networks,
     keyPasswordFile,
     forbidKeyReplication,
+    retentionDays,
     everywhere,
   };
   if (!isCluster) return answers;

@@ -8,7 +8,6 @@ import {
   caWarningDays,
   type Reading,
 } from '../../../core/features/notifications/due.ts';
-import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { formatDate, truncateList } from '../../../io/printable.ts';
 import type { DiskSpace } from '../../host/disk.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -86,12 +85,6 @@ export function revokedCas(authorities: Authorities, nowMs: number): readonly Al
     lines: ['No certificates are issued.', 'To fix: run akamu ca renew --new-key'],
     reading: { kind: 'fault', isPresent: activeIssuer(ca, nowMs).revocation !== undefined },
   }));
-}
-
-/** Empty in single-node mode. */
-export async function fetchNodeNames(node: OperatorSide): Promise<NodeNames> {
-  const answer = node.cluster && (await node.command({ kind: 'status' }));
-  return answer?.ok ? answer.value.names : {};
 }
 
 /** `upMs` stands in for the downtime of a member that this process has never reached. */

@@ -8,13 +8,13 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { JobContext, Task } from '../../node/jobs.ts';
+import { fetchNodeNames } from '../cluster/node-names.ts';
 import { LogAlerts } from '../issuance-log/alerts.ts';
 import {
   type Alert,
   expiringCas,
   expiringCertificates,
   type Finding,
-  fetchNodeNames,
   fullDisk,
   memberAlerts,
   revokedCas,

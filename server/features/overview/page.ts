@@ -15,13 +15,15 @@ import type { CaList } from '../ca/api/authorities.ts';
 import { caExpiries } from '../ca/pages.ts';
 import { clusterSummary } from '../cluster/console/page.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
+import { retentionNotice } from '../retention/notice.ts';
+import type { Retention } from '../retention/schemas.ts';
 
 export const OVERVIEW_PAGES: readonly ConsolePage[] = [
   {
     path: '/',
     title: 'Overview',
     section: 'Home',
-    routes: ['/admin/stats', '/admin/gossip/status', '/admin/ca'],
+    routes: ['/admin/stats', '/admin/gossip/status', '/admin/ca', '/admin/retention'],
     allowsDisabled: true,
     render: overview,
   },
@@ -34,12 +36,14 @@ function overview(
   { nowMs }: Viewer,
   status: ClusterStatus | null | undefined,
   cas: CaList | undefined,
+  retention: Retention | undefined,
 ): Html {
   const { countedMs } = statistics;
   const slow = nowMs - countedMs > 60_000 ? ' Large databases are counted less often.' : '';
   return html`${heading('Overview')}
 <div id="live" data-live="${REFRESH_SECS}">
 ${clusterSummary(status)}
+${retention && retentionNotice(retention)}
 ${tiles(statistics)}
 <div class="columns">${expiryPlot(statistics)}${issuancePlot(statistics)}</div>
 <div class="columns"><section>

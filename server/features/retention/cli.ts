@@ -1,0 +1,93 @@
+// `akamu cert prune`: shows what a retention deletes, and confirms it.
+// Invariant: it confirms the cutoff that it showed, however long the prompt was open.
+
+import { formatDate, printableData } from '../../../io/printable.ts';
+import { AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+  UsageError,
+} from '../../cli/command.ts';
+import { formatDetails, formatTimestamp } from '../../cli/search-results.ts';
+import { confirm, findServer, report, show } from '../../cli/server-command.ts';
+import { pluralize } from '../../console/format.ts';
+import { DAYS_HINT, parseDays } from './limits.ts';
+import type { Preview, Retention } from './schemas.ts';
+import { waitingText } from './waiting.ts';
+
+type Plan = Retention & { readonly preview: Preview };
+
+const QUESTION = 'Permanently delete them on every node, and keep pruning? Type yes to confirm: ';
+
+export async function pruneCertificates(values: OptionValues, context: Context): Promise<ExitCode> {
+  const days = retentionOption(values);
+  const server = await findServer(values, context);
+  const plan = {
+    ...(await callRoute(server, 'GET /admin/retention', {}, 'days')),
+    preview: await callRoute(server, 'GET /admin/retention/preview', { days }, 'count'),
+  };
+  if (values.has('dry-run')) {
+    show(values, context, plan, planText);
+    return EXIT.ok;
+  }
+  await requireAllowed(server, 'POST', '/admin/retention/prune');
+  if (plan.days === null) {
+    throw new AdminFailure(`certificates are kept forever; ${howToEnable(plan.preview)}`);
+  }
+  if (plan.waitsFor !== null && plan.waitsFor.reason !== 'confirmation') {
+    throw new AdminFailure(`pruning is ${waitingText(printableData(plan.waitsFor))}`);
+  }
+  context.stderr(formatDetails(previewRows(plan.preview)));
+  if (!(await confirm(values, context, QUESTION, 'nothing was deleted'))) return EXIT.failure;
+  const before = new Date(plan.preview.beforeMs).toISOString();
+  const response = await callRoute(server, 'POST /admin/retention/prune', { before }, 'changed');
+  report(values, context, response, () => {
+    return 'pruning in the background; see what is left with: akamu cert prune --dry-run';
+  });
+  return EXIT.ok;
+}
+
+function retentionOption(values: OptionValues): number | undefined {
+  const text = textOption(values, 'retention');
+  if (text === undefined) return undefined;
+  if (!values.has('dry-run')) {
+    throw new UsageError('--retention needs --dry-run; to prune, set certificate_retention_days');
+  }
+  const days = parseDays(text);
+  if (days === undefined) throw new UsageError(`--retention must be ${DAYS_HINT}`);
+  return days;
+}
+
+function planText(plan: Plan): string {
+  const { days, beforeMs, preview } = plan;
+  return formatDetails([
+    ['retention', days === null ? 'forever' : `${days} days after expiry`],
+    ['pruning', stateText(plan)],
+    ['cutoff', beforeMs === null ? null : `${formatTimestamp(beforeMs)} UTC`],
+    ...previewRows(preview),
+    ['to enable', days === preview.days ? null : howToEnable(preview)],
+  ]);
+}
+
+function stateText({ days, waitsFor, isPruning }: Retention): string {
+  if (waitsFor !== null) return waitingText(waitsFor);
+  if (isPruning) return 'in progress';
+  return days === null ? 'off' : 'automatic';
+}
+
+function previewRows({ count, isCapped, beforeMs }: Preview): Parameters<typeof formatDetails>[0] {
+  const certificates = `${isCapped ? 'over ' : ''}${pluralize(count, 'certificate')}`;
+  // The cutoff keeps moving, so the archive takes everything that has expired.
+  const archive = `akamu cert export FILE --expires-before ${formatDate(Date.now())}`;
+  return [
+    ['would delete', `${certificates} that expired before ${formatTimestamp(beforeMs)} UTC`],
+    ['to archive', count === 0 ? null : archive],
+  ];
+}
+
+function howToEnable({ days }: Preview): string {
+  return `set [server] certificate_retention_days = ${days} on every node`;
+}

@@ -1,0 +1,78 @@
+// Admin routes to watch, preview and confirm pruning. Invariant: the core decides what may be deleted.
+
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { route } from '../../api/route.ts';
+import { found, parseTimeParameter } from '../../api/search.ts';
+import { fetchNodeNames } from '../cluster/node-names.ts';
+import { RETENTION_DAYS, SUGGESTED_DAYS } from './limits.ts';
+import { countPrunable, isWorthPruning } from './queries.ts';
+import { CONFIRMED, PREVIEW, RETENTION } from './schemas.ts';
+
+declare module '../../api/route.ts' {
+  interface RouteLists {
+    retention: typeof RETENTION_ROUTES;
+  }
+}
+
+export const RETENTION_ROUTES = [
+  route({
+    method: 'GET',
+    path: '/admin/retention',
+    minRole: 'auditor',
+    description: 'Get the retention, how far pruning has come, and why it is waiting.',
+    returns: RETENTION,
+    run: async ({ node, server }) => {
+      const status = await node.command({ kind: 'retention-status' });
+      if (!status?.ok) return status;
+      const { retentionMs, beforeMs, isPruning, waitsFor } = status.value;
+      const names = waitsFor === null ? {} : await fetchNodeNames(node);
+      const describe = async () => ({
+        days: retentionMs && retentionMs / DAY_MS,
+        beforeMs,
+        isPruning,
+        waitsFor: waitsFor && { ...waitsFor, nodes: waitsFor.nodes.map((id) => names[id] ?? id) },
+        isSuggested: retentionMs === null && (await isWorthPruning(server.reader, Date.now())),
+      });
+      return found(describe());
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/retention/preview',
+    minRole: 'auditor',
+    description: 'Count the certificates that a retention would delete now.',
+    returns: PREVIEW,
+    query: {
+      days: {
+        type: 'integer',
+        optional: true,
+        ...RETENTION_DAYS,
+        example: SUGGESTED_DAYS,
+        doc: `The retention (default: the setting, or ${SUGGESTED_DAYS}).`,
+      },
+    },
+    run: async ({ query, server }) => {
+      const days = query.days ?? server.config().server.certificateRetentionDays ?? SUGGESTED_DAYS;
+      const beforeMs = Math.max(0, Date.now() - days * DAY_MS);
+      const counting = countPrunable(server.reader, beforeMs);
+      return found(counting.then((total) => ({ days, beforeMs, ...total })));
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/retention/prune',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: 'Permanently delete certificates that are past their retention, on every node.',
+    returns: CONFIRMED,
+    body: {
+      before: {
+        type: 'text',
+        example: '2026-01-31',
+        doc: 'Delete the unrevoked certificates that expired before this UTC date or time.',
+      },
+    },
+    run: async ({ node, body }) =>
+      node.command({ kind: 'prune', beforeMs: parseTimeParameter('before', body.before)! }),
+  }),
+];

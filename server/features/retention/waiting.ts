@@ -1,0 +1,21 @@
+// Explains why pruning is waiting, for the CLI and the console.
+
+import type { RetentionStatus } from '../../../core/features/retention/status.ts';
+
+type WaitsFor = NonNullable<RetentionStatus['waitsFor']>;
+
+/** Each completes "waiting for". */
+const CONDITIONS: { readonly [reason in WaitsFor['reason']]: string } = {
+  upgrade: 'all nodes to be upgraded',
+  setting: 'the same certificate_retention_days on all nodes',
+  majority: 'a majority of the nodes to be reachable',
+  log: 'the issuance log, which is stalled',
+  clock: 'a wrong clock to be corrected',
+  confirmation: 'an administrator to run: akamu cert prune',
+};
+
+export const WAIT_REASONS = Object.keys(CONDITIONS) as readonly WaitsFor['reason'][];
+
+export function waitingText({ reason, nodes }: WaitsFor): string {
+  return `waiting for ${CONDITIONS[reason]}${nodes.length > 0 ? `; check ${nodes.join(', ')}` : ''}`;
+}
