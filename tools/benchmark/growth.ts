@@ -1,145 +1,151 @@
-// The growth benchmark: does a server that has issued many certificates need more memory, or more
-// time for the next one, than it did at first?
-// Invariant: one server process, never restarted; names are distinct; readings of memory are taken
-// at rest, readings of cost under the same load.
+// The growth benchmark: plays years of a site with 24-hour certificates, and shows whether database
+// size, memory, join time and the overview's latency level off.
+// Invariant: one server process issues every certificate over ACME and prunes by itself. Only its
+// clocks are manipulated: they skip ahead after each week's certificates.
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { planAkamu } from '../load/akamu.ts';
-import { CsrPool } from '../load/csr-pool.ts';
-import { openClients, runFlows } from '../load/load.ts';
-import { planPebble } from '../load/pebble.ts';
-import type { Target } from '../load/target.ts';
+import { rmSync } from 'node:fs';
+import { DAY_MS } from '../../core/lib/time.ts';
+import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
+import { createNode } from '../load/akamu.ts';
+import { requestFor } from '../load/csr-pool.ts';
+import { openClients } from '../load/load.ts';
 import type { AcmeClient } from '../rig/acme-client.ts';
+import type { AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
+import { untilEqual } from '../rig/cluster-status.ts';
+import { getText } from '../rig/connection.ts';
 import { cpuMsOf, residentBytesOf } from '../rig/process-usage.ts';
+import { ShiftedClock } from '../rig/shifted-clock.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { GrowthOptions } from './options.ts';
-import { figure, mebibytes, median } from './report.ts';
+import { figure, mebibytes, median, table } from './report.ts';
 
-export interface Stretch {
-  /** Certificates issued when it ended. */
-  readonly issued: number;
-  readonly certificates: number;
-  readonly elapsedMs: number;
-  readonly serverCpuMs: number;
-  /** Under load, when it ended. */
-  readonly residentBytes: number;
+interface Site {
+  readonly testbed: Testbed;
+  readonly clock: ShiftedClock;
+  readonly node: AkamuProcess;
+  readonly settings: Partial<AkamuOptions>;
 }
+
+type Reading = Awaited<ReturnType<typeof measure>> & {
+  readonly year: number;
+  readonly issued: number;
+};
 
 export interface GrowthResult {
   readonly options: GrowthOptions;
-  readonly server: { readonly name: string; readonly version: string };
-  readonly isInMemory: boolean;
-  readonly residentBytesAtFirst: number;
-  readonly residentBytesAtLast: number;
-  readonly stretches: readonly Stretch[];
-  readonly badNonces: number;
-  readonly failures: readonly string[];
+  readonly readings: readonly Reading[];
 }
 
-interface Growing {
-  readonly options: GrowthOptions;
-  readonly target: Target;
-  readonly clients: readonly AcmeClient[];
-  readonly pool: CsrPool;
-  readonly print: (line: string) => void;
-  readonly endMs: number;
-  readonly stretches: Stretch[];
-  readonly failures: string[];
-  issued: number;
-  badNonces: number;
-}
+/** Clients renew after two thirds of a certificate's lifetime. */
+const RENEWALS_PER_WEEK = 10.5;
+const WEEKS_PER_YEAR = 52;
+const OVERVIEW_SAMPLES = 15;
 
-const STRETCH_FLOWS = 500;
-const PROGRESS_MS = 5_000;
-const SETTLE_MS = 5_000;
-const SAMPLES = 30;
-const SAMPLE_INTERVAL_MS = 100;
-const MAX_FAILURES = 20;
-
-/** Issues `from`, takes a reading, issues up to `to`, takes another. */
 export async function runGrowth(
   options: GrowthOptions,
   print: (line: string) => void,
 ): Promise<GrowthResult> {
+  const { hosts, years, retentionDays } = options;
   const testbed = await openTestbed(options.directory);
-  const plan = planOf(testbed, options);
-  const target = await plan.start();
-  const load = { name: 'growth', workers: options.workers, accounts: options.workers };
-  const known = testbed.responder.keyAuthorizations;
+  const clock = new ShiftedClock(testbed.directory);
+  const settings = {
+    nodeArguments: clock.nodeArguments,
+    validityDays: 1,
+    gossip: { interval_secs: 1 },
+    server: retentionDays === undefined ? {} : { certificate_retention_days: retentionDays },
+  };
+  const node = await createNode(testbed, 'site', settings);
+  const readings: Reading[] = [];
   let clients: readonly AcmeClient[] = [];
   try {
-    clients = await openClients(load, target.directoryUrl, known);
-    const endMs = performance.now() + options.maxSeconds * 1000;
-    const parts = { options, target, clients, pool: new CsrPool('g'), print, endMs };
-    const growing = { ...parts, stretches: [], failures: [], issued: 0, badNonces: 0 };
-    await growTo(growing, options.from);
-    const residentBytesAtFirst = await restingBytes(growing);
-    await growTo(growing, options.to);
-    const residentBytesAtLast = await restingBytes(growing);
-    const { stretches, badNonces, failures } = growing;
-    const server = { name: target.name, version: target.version };
-    const readings = { residentBytesAtFirst, residentBytesAtLast, stretches, badNonces };
-    return { options, server, isInMemory: testbed.isInMemory, ...readings, failures };
+    await node.start();
+    const load = { name: 'growth', workers: hosts, accounts: hosts };
+    clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations);
+    for (let week = 1, renewals = 0; week <= years * WEEKS_PER_YEAR; week++) {
+      await clock.skip(7 * DAY_MS);
+      await node.untilReady();
+      for (; renewals < week * RENEWALS_PER_WEEK; renewals++) {
+        await Promise.all(
+          clients.map((each, host) => each.issue(requestFor(`h${host}.bench.test`))),
+        );
+      }
+      if (week % (WEEKS_PER_YEAR / 2) !== 0) continue;
+      for (const client of clients) client.close();
+      const [year, issued] = [week / WEEKS_PER_YEAR, renewals * hosts];
+      readings.push({ year, issued, ...(await measure({ testbed, clock, node, settings })) });
+      print(`year ${year}: ${issued} issued, ${readings.at(-1)!.stored} stored`);
+    }
+    return { options, readings };
   } finally {
     for (const client of clients) client.close();
-    await target.process.kill('SIGTERM');
+    await node.kill();
     testbed.close();
   }
 }
 
-function planOf(
-  testbed: Testbed,
-  { peerOnly, isTls }: GrowthOptions,
-): ReturnType<typeof planAkamu> {
-  if (peerOnly) return planPebble(testbed, { rounds: 1, isValidating: true });
-  return planAkamu(testbed, { rounds: 1, isTls });
+export function renderGrowth({ options, readings }: GrowthResult): string {
+  const rows = readings.map((each) => [
+    ...[each.year, each.issued, each.stored].map(String),
+    ...[each.dataBytes, each.auditBytes, each.residentBytes].map(mebibytes),
+    ...[each.joinMs / 1000, each.joinCpuMs / 1000, each.overviewMs].map(figure),
+  ]);
+  const titles = ['data', 'audit', 'RSS', 'join', 'join CPU', 'overview'];
+  const units = ['', '', '', 'MiB', 'MiB', 'MiB', 's', 's', 'ms'];
+  return `${table([['year', 'issued', 'stored', ...titles], units, ...rows])}
+
+${options.hosts} hosts; certificate_retention_days = ${options.retentionDays ?? 'unset'}.
+data: the SQLite file, including free pages, less the audit log.
+audit: a ring, which stops growing at about 300,000 entries.
+join: from starting an empty node until its digest matches; CPU of both nodes.
+overview: the median of ${OVERVIEW_SAMPLES} requests for freshly counted statistics.
+`;
 }
 
-async function growTo(growing: Growing, goal: number): Promise<void> {
-  const { options, target, clients, pool, print } = growing;
-  let lastLoggedMs = performance.now();
-  while (growing.issued < goal && growing.failures.length < MAX_FAILURES) {
-    if (performance.now() > growing.endMs) {
-      growing.failures.push(`stopped at ${growing.issued} after ${options.maxSeconds} s`);
-      return;
-    }
-    const flows = Math.min(STRETCH_FLOWS, goal - growing.issued);
-    pool.fill(flows);
-    const cpuBefore = cpuMsOf(target.process.pid);
-    const run = await runFlows(clients, pool, { flows });
-    const serverCpuMs = cpuMsOf(target.process.pid) - cpuBefore;
-    const certificates = run.latenciesMs.length;
-    growing.issued += certificates;
-    growing.badNonces += run.badNonces;
-    growing.failures.push(...run.failures);
-    const { issued } = growing;
-    const residentBytes = residentBytesOf(target.process.pid);
-    const { elapsedMs } = run;
-    growing.stretches.push({ issued, certificates, elapsedMs, serverCpuMs, residentBytes });
-    if (performance.now() - lastLoggedMs > PROGRESS_MS) {
-      lastLoggedMs = performance.now();
-      print(progressLine(growing));
-    }
+async function measure(site: Site) {
+  const overviewMs = await measureOverview(site);
+  const residentBytes = residentBytesOf(site.node.pid);
+  return { overviewMs, residentBytes, ...measureDatabase(site), ...(await measureJoin(site)) };
+}
+
+async function measureOverview({ clock, node }: Site): Promise<number> {
+  const samples: number[] = [];
+  while (samples.length < OVERVIEW_SAMPLES) {
+    // The cached statistics expire.
+    await clock.skip(15 * 60_000);
+    const [sinceMs, startMs] = [clock.nowMs, performance.now()];
+    await node.until('count its statistics', async () => {
+      return (
+        JSON.parse((await getText(`${node.adminUrl}/admin/stats`)) ?? '{}').countedMs >= sinceMs
+      );
+    });
+    samples.push(performance.now() - startMs);
   }
+  return median(samples);
 }
 
-function progressLine({ issued, stretches }: Growing): string {
-  const { certificates, elapsedMs, serverCpuMs, residentBytes } = stretches[stretches.length - 1]!;
-  const rate = figure(certificates / (elapsedMs / 1000));
-  const cpu = figure(serverCpuMs / certificates);
-  const resident = mebibytes(residentBytes);
-  return `${issued} issued: ${rate} certs/s, ${cpu} CPU ms each, RSS ${resident} MiB`;
+function measureDatabase({ node }: Site) {
+  const database = connectSqlite(node.databaseFile);
+  const read = (sql: string): number => Number(database.prepare(sql).get());
+  const stored = read("SELECT count(*) FROM records WHERE kind = 'certificate'");
+  const auditBytes = read("SELECT sum(length(fields)) FROM records WHERE kind LIKE 'audit%'");
+  const dataBytes = read('PRAGMA page_count') * read('PRAGMA page_size') - auditBytes;
+  database.close();
+  return { stored, auditBytes, dataBytes };
 }
 
-/** The median of 30 readings over 3 s, after 5 s without load. */
-async function restingBytes({ target, issued, print }: Growing): Promise<number> {
-  await sleep(SETTLE_MS);
-  const readings: number[] = [];
-  for (let i = 0; i < SAMPLES; i++) {
-    readings.push(residentBytesOf(target.process.pid));
-    await sleep(SAMPLE_INTERVAL_MS);
+/** The new node is removed afterwards, since pruning needs a majority of the members. */
+async function measureJoin({ testbed, clock, node, settings }: Site) {
+  const name = `joiner-${clock.nowMs}`;
+  const shared = { ...settings, caFrom: node.caDirectory, baseUrl: node.baseUrl };
+  const joiner = await createNode(testbed, name, shared);
+  joiner.setPeers([node]).setGossip({ node_name: name });
+  const earlierCpuMs = cpuMsOf(node.pid);
+  try {
+    const joinMs = (await joiner.start()) + (await untilEqual([node, joiner]));
+    return { joinMs, joinCpuMs: cpuMsOf(joiner.pid) + cpuMsOf(node.pid) - earlierCpuMs };
+  } finally {
+    await joiner.kill();
+    rmSync(joiner.directory, { recursive: true });
+    await node.command('node', 'remove', name, '--force');
   }
-  const resident = median(readings);
-  print(`${issued} issued, at rest: RSS ${mebibytes(resident)} MiB`);
-  return resident;
 }

@@ -6,8 +6,7 @@ import { renderCluster, summarizeCluster } from './cluster-report.ts';
 import { renderCrl, runCrl } from './crl.ts';
 import { runGossip } from './gossip.ts';
 import { renderGossip } from './gossip-report.ts';
-import { runGrowth } from './growth.ts';
-import { renderGrowth } from './growth-report.ts';
+import { renderGrowth, runGrowth } from './growth.ts';
 import { runIssuance } from './issuance.ts';
 import { failuresOf, renderIssuance, summarize } from './issuance-report.ts';
 import { runJoin } from './join.ts';
@@ -99,7 +98,7 @@ async function run(options: Options): Promise<number> {
   }
   const result = await runGrowth(options, print);
   process.stdout.write(options.asJson ? toJson(result) : renderGrowth(result));
-  return result.failures.length === 0 ? 0 : EXIT_FAILURE;
+  return 0;
 }
 
 function toJson(value: unknown): string {

@@ -17,8 +17,7 @@ const refused: readonly string[][] = [
   ['issuance', '--flows', '9', '--seconds', '9'],
   ['issuance', '--peer', 'boulder'],
   ['issuance', '--peer-only'],
-  ['growth', '--peer', 'pebble'],
-  ['growth', '--to', '1500'],
+  ['growth', '--retention', '7'],
   ['sim', '--clients', '5'],
   ['sim', '--seeds', '0'],
 ];
@@ -62,12 +61,6 @@ test('a flow count replaces the duration', () => {
   assert.ok(options.command === 'issuance');
   assert.equal(options.budget, { flows: 200 });
   assert.equal(options.clients, [7]);
-});
-
-test('growth goes from 1,000 to 100,000 certificates unless told otherwise', () => {
-  const options = parseOptions(['growth', '--plain-http']);
-  assert.ok(options.command === 'growth');
-  assert.equal([options.from, options.to, options.isTls], [1000, 100_000, false]);
 });
 
 test('the new-node benchmark defaults to a million records and four clients', () => {

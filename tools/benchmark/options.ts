@@ -22,12 +22,10 @@ export interface IssuanceOptions {
 
 export interface GrowthOptions {
   readonly command: 'growth';
-  readonly from: number;
-  readonly to: number;
-  readonly workers: number;
-  readonly maxSeconds: number;
-  readonly peerOnly: boolean;
-  readonly isTls: boolean;
+  readonly years: number;
+  readonly hosts: number;
+  /** Undefined keeps certificates forever. */
+  readonly retentionDays: number | undefined;
   readonly asJson: boolean;
   readonly directory: string | undefined;
 }
@@ -143,12 +141,10 @@ issuance: full ACME flows with real http-01 against a server process with a data
   --peer pebble        the same load on Pebble in the same run, alternating, and the ratios
   --peer-only          with --peer: leave our own server out
 
-growth: memory and cost of one server process from 1,000 certificates to many
-  --from 1000          certificates at the first reading
-  --to 100000          certificates at the last reading
-  --clients 10         clients, each with its own account and connection
-  --max-seconds 1800   give up after so long
-  --peer pebble --peer-only   grow Pebble instead
+growth: database size, memory, join time and the overview's latency over years of operation
+  --years 3            years to play
+  --hosts 10           hosts that renew a 24-hour certificate every 16 hours
+  --retention 365      days to keep expired certificates, or "forever"
 
 sim: mutants (deliberate bugs) that the simulator catches per CPU-minute
   --seeds 10           seeds to try per mutant, unless the mutant declares more
@@ -204,12 +200,12 @@ renewals: how searches and recalls scale with the certificates that share one na
   --database sqlite    or postgres or mariadb, with the same variables as for join
   --json               the result as JSON on standard output
 
-issuance and growth:
+issuance:
   --plain-http         our own server without TLS
   --dir DIRECTORY      where the temporary directory with the databases goes
   --json               the result as JSON on standard output
 
-join, gossip, cluster and log: --dir and --json as well; plain HTTP throughout
+growth, join, gossip, cluster and log: --dir and --json as well; plain HTTP throughout
 
 Exit code: 0 everything issued, 1 any failure, 2 usage. A peer that hangs is restarted and measured
 again, and reported, but is no failure.
@@ -228,6 +224,8 @@ const flags = {
   'peer-only': { type: 'boolean' },
   from: { type: 'string' },
   to: { type: 'string' },
+  years: { type: 'string' },
+  retention: { type: 'string' },
   seeds: { type: 'string' },
   'max-seconds': { type: 'string' },
   'plain-http': { type: 'boolean' },
@@ -244,10 +242,20 @@ const flags = {
   help: { type: 'boolean', short: 'h' },
 } as const;
 
-const common = ['clients', 'peer', 'peer-only', 'plain-http', 'dir', 'json'];
 const allowed: Readonly<Record<string, readonly string[]>> = {
-  issuance: [...common, 'seconds', 'flows', 'rounds', 'warmup-seconds'],
-  growth: [...common, 'from', 'to', 'max-seconds'],
+  issuance: [
+    'clients',
+    'peer',
+    'peer-only',
+    'plain-http',
+    'dir',
+    'json',
+    'seconds',
+    'flows',
+    'rounds',
+    'warmup-seconds',
+  ],
+  growth: ['years', 'hosts', 'retention', 'dir', 'json'],
   sim: ['seeds', 'rounds', 'json'],
   join: ['records', 'nodes', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
   crl: ['entries', 'rounds', 'before', 'dir', 'json'],
@@ -328,22 +336,21 @@ function issuanceOptions(values: Values): IssuanceOptions {
     rounds: parseInteger('rounds', values.rounds ?? '3', 1, 100),
     warmupSeconds: parseInteger('warmup-seconds', values['warmup-seconds'] ?? '10', 0, 60),
     withPeer: values.peer !== undefined,
-    ...shared(values),
+    peerOnly: values['peer-only'] ?? false,
+    isTls: !values['plain-http'],
+    ...outputOptions(values),
   };
 }
 
 function growthOptions(values: Values): GrowthOptions {
-  const from = parseInteger('from', values.from ?? '1000', 100, 1_000_000);
-  if (values.peer !== undefined && !values['peer-only']) {
-    throw new UsageError('growth measures one server: add --peer-only');
-  }
+  const { years = '3', hosts = '10', retention = '365' } = values;
   return {
     command: 'growth',
-    from,
-    to: parseInteger('to', values.to ?? '100000', from * 2, 10_000_000),
-    workers: parseInteger('clients', values.clients ?? '10', 1, 256),
-    maxSeconds: parseInteger('max-seconds', values['max-seconds'] ?? '1800', 10, 86_400),
-    ...shared(values),
+    years: parseInteger('years', years, 1, 9),
+    hosts: parseInteger('hosts', hosts, 1, 256),
+    retentionDays:
+      retention === 'forever' ? undefined : parseInteger('retention', retention, 30, 3650),
+    ...outputOptions(values),
   };
 }
 
@@ -436,16 +443,6 @@ function databaseUrl(kind: string): string | undefined {
 
 function outputOptions(values: Values): Pick<JoinOptions, 'asJson' | 'directory'> {
   return { asJson: values.json ?? false, directory: values.dir };
-}
-
-function shared(
-  values: Values,
-): Pick<IssuanceOptions, 'peerOnly' | 'isTls' | 'asJson' | 'directory'> {
-  return {
-    peerOnly: values['peer-only'] ?? false,
-    isTls: !values['plain-http'],
-    ...outputOptions(values),
-  };
 }
 
 function checkPeer(values: Values): void {
