@@ -20,6 +20,11 @@ export class Link {
   requested = 0;
   answered = 0;
   respondedMonoMs = -Infinity;
+  /** When it last became unreachable. */
+  goneMonoMs = -Infinity;
+  /** The last step that found it silent for `recentlyGoneMs`, and the last that found it unsteady. */
+  longGoneAt = 0;
+  unsteadyAt = 0;
   /** The responses since a call last failed or had to be reversed; infinite if none has. */
   streak = Infinity;
   /** Since its last response: a sync has failed, then the peer has called, then another has failed. */
@@ -36,7 +41,8 @@ export class Link {
     return this.streak >= 2;
   }
 
-  fail(): void {
+  fail(monoMs: number): void {
+    if (this.reachableSince < Infinity) this.goneMonoMs = monoMs;
     this.reachableSince = Infinity;
     this.streak = 0;
     if (this.direction === 'both') this.direction = 'failed';
@@ -56,25 +62,27 @@ export class Syncs {
   /** Call this first in each step. */
   see(step: Observed<'step'>): void {
     this.now++;
-    this.#receive(step);
     for (const link of this.links) {
       const isLong = step.now.monoMs - link.respondedMonoMs >= LIMITS.recentlyGoneMs;
-      if (link.direction === 'one-way' && isLong) link.reachableSince = Infinity;
+      if (isLong) link.longGoneAt = this.now;
+      if (isLong && link.direction === 'one-way') link.reachableSince = Infinity;
     }
+    this.#receive(step);
+    for (const link of this.links) if (!link.isSteady) link.unsteadyAt = this.now;
     for (const effect of step.effects) {
       if (effect.kind === 'members') {
         const members = effect.members.filter(({ node }) => !effect.farewells.includes(node));
         this.links = members.map(({ node }) => this.to(node) ?? new Link(node, this.now));
       }
       if (effect.kind === 'log' && effect.message === REJECTED)
-        this.to(effect.fields['peer'])?.fail();
+        this.to(effect.fields['peer'])?.fail(step.now.monoMs);
       const called = effect.kind === 'send-sync' && this.to(effect.peer);
       if (called) called.requested = this.now;
     }
   }
 
   #receive({ input, effects, now }: Observed<'step'>): void {
-    if (input.kind === 'unreachable') this.to(input.peer)?.fail();
+    if (input.kind === 'unreachable') this.to(input.peer)?.fail(now.monoMs);
     const missed =
       'why' in input && 'peer' in input && input.why !== 'yours' && this.to(input.peer);
     if (missed) missed.streak = 0;
@@ -88,7 +96,8 @@ export class Syncs {
     if (input.kind === 'sync-request') return;
     link.streak = input.isReversed ? 0 : link.streak + 1;
     if (effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE)) {
-      if (!effects.some((one) => one.kind === 'send-sync' && one.peer === link.peer)) link.fail();
+      if (!effects.some((one) => one.kind === 'send-sync' && one.peer === link.peer))
+        link.fail(now.monoMs);
       return;
     }
     link.direction = 'both';

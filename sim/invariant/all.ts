@@ -16,6 +16,7 @@ import { merges } from './merges.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
 import { succession } from './rebuilt-nodes.ts';
 import { resurrection } from './resurrection.ts';
+import { reverseSyncs } from './reverse-syncs.ts';
 import { selfRepair } from './self-repair.ts';
 import { storms } from './storms.ts';
 import { timestamps } from './timestamps.ts';
@@ -47,4 +48,5 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   succession,
   announcements,
   hungDisk,
+  reverseSyncs,
 ];

@@ -15,6 +15,7 @@ import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Effect } from '../../core/modules.ts';
+import { ReverseSync } from '../../core/runtime/host/reverse-sync.ts';
 import { vectorOfDisk } from '../check/explanation.ts';
 import {
   asObject,
@@ -29,7 +30,9 @@ import {
   onInput,
   onStep,
   type ProcessContext,
+  patch,
   type Step,
+  UNCHANGED,
 } from '../check/mutant.ts';
 import { HOUR, MS } from '../lib/clock.ts';
 import type { DiskView } from '../world/observation.ts';
@@ -211,6 +214,15 @@ export const EXCHANGE: readonly Mutant[] = [
         return record.kind === 'account' ? { ...record, fields } : record;
       });
     }),
+  },
+  {
+    name: 'a failed link invites no reverse sync',
+    what: 'a node that cannot call a peer answers its syncs without an invitation',
+    catchers: ['reverse-syncs'],
+    seeds: 4,
+    options: { nodes: 3, partitionsPerHour: 240, exchangeTimeoutMs: 3000 },
+    build: UNCHANGED,
+    patches: [patch(ReverseSync, 'withInvitation', () => (_, page) => page)],
   },
 ];
 

@@ -5,7 +5,6 @@
 import { keyText, type Record } from '../../../../core/crdt/record.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { nodeTag } from '../../../../core/lib/id.ts';
-import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
 import { includes } from '../../../check/content.ts';
 import { CONTRACT } from '../../../check/contract.ts';
@@ -88,14 +87,14 @@ function session(answer: Answer, sessions: Sessions, world: WorldView): Finding 
 
 /** The node cannot know what a member has, so this fails even if no member has the record. */
 function absence(
-  { node, server, arrived, monoMs }: Answer,
+  { node, server, arrived }: Answer,
   { key }: Reading,
   world: WorldView,
 ): Finding | undefined {
   const waitsForGone = key.id !== '' && world.nodes[node]!.release === undefined;
   const skipped = server.syncs.links.find((link) => {
     if (link.answered >= arrived.step || link.memberSince >= arrived.step) return false;
-    const isJustGone = waitsForGone && monoMs - link.respondedMonoMs < LIMITS.recentlyGoneMs;
+    const isJustGone = waitsForGone && link.longGoneAt < arrived.step;
     const isGone = link.reachableSince > arrived.step && !isJustGone;
     return !world.excused('unreachable-member', isGone) && !isDisplaced(link.peer, world);
   });

@@ -3,7 +3,6 @@
 // Misses: requests that get no response (liveness.ts); other errors (the reference model).
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
-import { orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { DURABILITIES } from '../../../../core/gossip/contract.ts';
 import { nodeTag } from '../../../../core/lib/id.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
@@ -11,6 +10,7 @@ import type { Input } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { recordsIn } from '../../../check/deltas.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
+import { Syncs } from '../../../check/syncs.ts';
 import { schemaOf } from '../../../release/modules.ts';
 import type { Allowance } from '../../../world/allowances.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -31,10 +31,9 @@ const SIGNING = new Set(['crl', 'crl.pem', 'star-certificate', 'issue-manually']
 interface Open {
   readonly input: Extract<Input, { kind: 'request' | 'command' }>;
   readonly sinceMs: number;
-  /** The peers to which a call was failing at some time since. */
-  readonly silent: Set<string>;
-  /** A call failed while it was waiting. */
-  sawFailure?: boolean;
+  readonly sinceStep: number;
+  /** Since it arrived, a peer has been unreachable, or has sent a delta that had to wait. */
+  isPeerOut?: boolean;
   isForwarded?: boolean;
   isLost?: boolean;
   isUnconfirmed?: boolean;
@@ -44,11 +43,9 @@ interface Open {
 interface AtNode {
   readonly model: NodeModelStore;
   readonly open: Map<number, Open>;
-  /** The members whose last call has failed, and since when they have been unreachable. */
-  readonly failing: Map<string, number>;
-  /** The members that it syncs with only on their calls, so that it cannot forward to them. */
-  readonly reversed: Set<string>;
-  peers: readonly string[];
+  readonly syncs: Syncs;
+  /** The peers whose last delta a key scan may hold up. */
+  readonly delayed: Set<string>;
   signerFailedMs: number;
   /** The peer of its latest key scan, which holds up the deletable records of the others. */
   scanning?: string;
@@ -61,15 +58,8 @@ export function reasonsFor503(): Checker {
   const start = ({ node, disk }: Observed<'start'>, world: WorldView): AtNode => {
     const { policy, release } = world.nodes[node]!;
     const model = new NodeModelStore(disk, origins, policy, release && schemaOf(release));
-    return {
-      model,
-      open: new Map(),
-      failing: new Map(),
-      reversed: new Set(),
-      peers: [],
-      signerFailedMs: -Infinity,
-      parked: 0,
-    };
+    const peers = { syncs: new Syncs(), delayed: new Set<string>() };
+    return { model, open: new Map(), ...peers, signerFailedMs: -Infinity, parked: 0 };
   };
   return { name: 'reasons-for-503', assumesHonestPeers: true, ...perProcess(start, judge) };
 }
@@ -79,7 +69,8 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   follow(at, step, world);
   for (const effect of effects) {
     if (effect.kind === 'persist') at.model.apply(effect.records, effect.forget);
-    if (effect.kind === 'members') at.peers = effect.members.map((member) => member.node);
+    if (effect.kind === 'send-sync' && (effect.ask as JsonObject)['listing'])
+      at.scanning = effect.peer;
     const relayed =
       effect.kind === 'call' && effect.method === 'relay' && at.open.get(effect.request);
     if (relayed) relayed.isForwarded = true;
@@ -105,37 +96,35 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   return undefined;
 }
 
-function follow(at: AtNode, { input, now }: Observed<'step'>, { schema }: WorldView): void {
+function follow(at: AtNode, step: Observed<'step'>, { schema, options }: WorldView): void {
+  const { input, now } = step;
   const { kind } = input;
-  if (kind === 'request' || kind === 'command') {
-    const silent = new Set(at.peers.filter((peer) => at.failing.has(peer)));
-    at.open.set(input.request, { input, sinceMs: now.monoMs, silent });
-  }
+  at.syncs.see(step);
+  if (kind === 'request' || kind === 'command')
+    at.open.set(input.request, { input, sinceMs: now.monoMs, sinceStep: at.syncs.now });
   if (kind === 'abandon') at.open.delete(input.request);
   if (kind === 'configure') at.model.policy = input.policy;
   if (kind === 'unsigned' || kind === 'crl-unsigned' || (kind === 'issued' && !input.result.ok))
     at.signerFailedMs = now.monoMs;
   if (kind === 'sync-response') {
-    at.failing.delete(input.from);
-    at.reversed[input.isReversed ? 'add' : 'delete'](input.from);
     const { listing, base } = input.page as JsonObject;
-    if (listing) at.scanning = input.from;
     const isFullSync = Array.isArray(base) && base.length === 0;
-    const isOther = at.scanning !== undefined && at.scanning !== input.from;
+    const isOther = !isFullSync && (at.scanning ?? input.from) !== input.from;
     const mayWait =
       listing || (isOther && recordsIn(input).some((row) => schema.isDeletable(row.kind)));
-    if (mayWait && !isFullSync) for (const { silent } of at.open.values()) silent.add(input.from);
+    at.delayed[mayWait ? 'add' : 'delete'](input.from);
   }
-  const from = kind === 'request' ? input.via?.from : 'from' in input && input.from;
-  if (from && at.failing.has(from)) at.failing.set(from, Infinity);
-  if (kind !== 'unreachable' && !(kind === 'call-ended' && 'why' in input && input.why !== 'yours'))
-    return;
-  const failedMs = kind === 'unreachable' ? now.monoMs : Infinity;
-  at.failing.set(input.peer, Math.min(at.failing.get(input.peer) ?? Infinity, failedMs));
   for (const [request, open] of at.open) {
-    open.silent.add(input.peer);
-    open.sawFailure = true;
-    open.isLost ||= 'request' in input && input.request === request && input.why === 'lost';
+    open.isLost ||=
+      'why' in input && 'request' in input && input.request === request && input.why === 'lost';
+    // A client must learn that its account is lost, so that it can register again.
+    const fromMs =
+      routeOf(open) === 'new-order' ? open.sinceMs - options.recentlyGoneMs : -Infinity;
+    open.isPeerOut ||=
+      kind === 'unreachable' ||
+      at.syncs.links.some(({ peer, direction, goneMonoMs }) => {
+        return direction === 'both' ? at.delayed.has(peer) : goneMonoMs >= fromMs;
+      });
   }
 }
 
@@ -156,24 +145,16 @@ function findReason(
   const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
   if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
   if (open.input.kind === 'request' && route === 'star-certificate') {
-    const [id] = metadataOf(open.input.web).ids;
-    const renewals = [...world.nodes[node]!.disk.records()].filter(
-      (row) => row.kind === 'order' && orderSpec(row).renewalOf === id,
-    );
+    const renewals = at.model.renewalsOf(metadataOf(open.input.web).ids[0]!);
     if (renewals.some(({ fields }) => fields['status'] !== 'valid')) return 'renewal-pending';
   }
   const isSignerOut =
     at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || waitedMs >= finalizeWaitMs;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
-  // A client must learn that its account is lost, so that it can register again.
-  const fromMs = route === 'new-order' ? open.sinceMs - world.options.recentlyGoneMs : -Infinity;
-  const isPeerOut =
-    open.sawFailure ||
-    standsInForCreator(at, open, world.nodes[node]!.id) ||
-    [...open.silent].some((peer) => (at.failing.get(peer) ?? Infinity) >= fromMs) ||
-    waitedMs >= barrierMs;
+  const isPeerOut = open.isPeerOut || waitedMs >= barrierMs;
   if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
+  if (needsCreator(at, open, now.wallMs)) return 'peer-may-know';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
 }
 
@@ -185,15 +166,19 @@ function dependsOnPeers({ model }: AtNode, { input }: Open, wallMs: number): boo
   return validOutcomes(metadata, model, wallMs).some((outcome) => !/^(2|429)/.test(outcome));
 }
 
-/** A peer forwards a request for a third node's object only if it cannot reach that node. */
-function standsInForCreator({ reversed, model }: AtNode, { input }: Open, id: string): boolean {
+/** Whether only the object's creator could confirm an error, and this node could not call it. */
+function needsCreator(
+  { syncs, model }: AtNode,
+  { input, sinceStep }: Open,
+  wallMs: number,
+): boolean {
   if (input.kind !== 'request') return false;
-  const { route, ids } = metadataOf(input.web);
-  if (!STATEFUL.has(route) && route !== 'star-certificate') return false;
-  const isCreator = (node: string): boolean => ids[0]!.startsWith(nodeTag(node));
-  if (input.via !== undefined) return !isCreator(id);
-  const isHeld = model.get('order', ids[0]!) ?? model.get('authorization', ids[0]!);
-  return (!isHeld || route === 'finalize') && [...reversed].some(isCreator);
+  const metadata = metadataOf(input.web);
+  // A certificate's URL names the creator of its order.
+  const id = input.web.target.split('?n=')[1] ?? metadata.ids[0];
+  const creator = syncs.links.find(({ peer }) => id?.startsWith(nodeTag(peer)));
+  if (creator === undefined || creator.unsteadyAt < sinceStep) return false;
+  return validOutcomes(metadata, model, wallMs).some((one) => /404|orderNotReady/.test(one));
 }
 
 /** Whether the request needs a CA key that is revoked, or that has not reached this node. */
@@ -211,8 +196,10 @@ function lacksCaKey({ model }: AtNode, open: Open): boolean {
   const isSigning = route === 'finalize' || route === 'star-certificate';
   const record = model.get(isSigning ? 'order' : 'certificate', id);
   if (record === undefined) return false;
-  const ca = cas.find((each) => each.id === (registerMember(record, 'made', 'ca') ?? 'default'));
-  return ca === undefined || (isSigning && ca.isRevoked === true);
+  return [record, ...model.renewalsOf(id)].some((one) => {
+    const ca = cas.find((each) => each.id === (registerMember(one, 'made', 'ca') ?? 'default'));
+    return ca === undefined || (isSigning && ca.isRevoked === true);
+  });
 }
 
 function routeOf({ input }: Open): string {

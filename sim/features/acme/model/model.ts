@@ -8,7 +8,12 @@ import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import { AUTHORIZATION, CERTIFICATE, EAB } from '../../../../core/features/acme/records/kinds.ts';
+import {
+  AUTHORIZATION,
+  CERTIFICATE,
+  EAB,
+  ORDER,
+} from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
   authorizationSpec,
@@ -99,12 +104,15 @@ const RULES: { readonly [route: string]: Rule } = {
     const holder = order && model.get('account', orderSpec(order).account);
     const isGone = holder !== undefined && accountStatusOf(model, holder) !== 'valid';
     const right = subscription(metadata, order, isGone, nowMs);
-    // A name may have been forbidden since; the existing certificate may still be served.
-    const isClosed = order !== undefined && isClosedNow(model, order);
     if (!right.includes('200')) return right;
     // An earlier renewal may have failed while the granting key was missing.
     const ended = orderSpec(order!).grantedBy === undefined ? [] : ['403 unauthorized'];
-    return [...right, ...ended, ...(isClosed ? ['403 rejectedIdentifier'] : [])];
+    // An order can arrive before its certificate.
+    const isIncomplete = [order!, ...model.renewalsOf(order!.id)].some((one) => {
+      const serial = ORDER.read(one, 'certificate')?.serial;
+      return serial !== undefined && created(model, 'certificate', serial) === undefined;
+    });
+    return [...right, ...ended, ...(isIncomplete ? ['404 malformed'] : [])];
   },
   finalize: (metadata, model, nowMs) => {
     return owned(metadata, model, 'order', (order) => finalization(metadata, model, order, nowMs));
@@ -145,7 +153,7 @@ function registration(
   { thumbprint, spkiHash = '', payload, inner }: RequestMetadata,
   model: ModelStore,
 ): readonly StatusText[] {
-  const known = model.accountsOf(thumbprint!).map((id) => model.get('account', id)!);
+  const known = model.accountsOf(thumbprint!);
   // In a partition, one account can change to a key while another registers with it.
   const holders = known.filter((account) => accountKey(account).thumbprint === thumbprint);
   if (holders.length > 0) {
@@ -253,8 +261,13 @@ function isPeriod(notAfter: Json | undefined, nowMs: number): boolean {
 
 /** The certificate that a renewal identifier names. */
 function renewed(model: ModelStore, id: string): Record | undefined {
-  const record = model.get('certificate', serialOfRenewal(id) ?? '');
-  return readField(CERTIFICATE, record, 'made') === undefined ? undefined : record;
+  return created(model, 'certificate', serialOfRenewal(id));
+}
+
+/** The note that a certificate was replaced can arrive before the certificate. */
+function created(model: ModelStore, kind: string, id = ''): Record | undefined {
+  const record = model.get(kind, id);
+  return record?.fields['made'] === undefined ? undefined : record;
 }
 
 /** A resource that only its account may see. */
@@ -264,17 +277,11 @@ function owned(
   kind: 'order' | 'authorization' | 'certificate',
   then: (record: Record) => readonly StatusText[],
 ): readonly StatusText[] {
-  const record = model.get(kind, ids[0]!);
+  const record = created(model, kind, ids[0]);
   if (record === undefined) return ['404 malformed'];
-  const { account: owner } = SPECS[kind](record);
+  const owner = registerMember(record, 'made', 'account');
   return owner === account ? then(record) : ['403 unauthorized'];
 }
-
-const SPECS = {
-  order: orderSpec,
-  authorization: authorizationSpec,
-  certificate: certificateSpec,
-} as const;
 
 /** §7.4: only a ready order accepts a CSR, and only one. */
 function finalization(
@@ -310,7 +317,7 @@ export function isCertifiable(inner: Inner | undefined, order: Record, model: Mo
   const { names, key } = inner ?? {};
   if (names === undefined || key === undefined) return false;
   const { thumbprint } = key;
-  const holders = model.accountsOf(thumbprint).map((id) => model.get('account', id)!);
+  const holders = model.accountsOf(thumbprint);
   const wanted = orderSpec(order).identifiers.map(identifierKey);
   const isAccountKey = holders.some((holder) => accountKey(holder).thumbprint === thumbprint);
   if (!isWantedKey(order, key.keyType)) return false;
@@ -376,8 +383,7 @@ function revocation(
 
 function certificateOf(model: ModelStore, text: string): Record | undefined {
   const der = fromBase64Url(text);
-  const serial = der && readSerial(der);
-  const record = serial === undefined ? undefined : model.get('certificate', serial);
+  const record = created(model, 'certificate', der && readSerial(der));
   return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;
 }
 
@@ -392,11 +398,9 @@ function keyChange(
   const { oldKey } = JSON.parse(text) as { readonly oldKey: Json };
   if (!sameJson(oldKey, accountKey(model.get('account', account!)!).jwk)) return ['400 malformed'];
   const known = model.accountsOf(thumbprint);
-  const isHeld = known.some(
-    (id) => accountKey(model.get('account', id)!).thumbprint === thumbprint,
-  );
+  const isHeld = known.some((one) => accountKey(one).thumbprint === thumbprint);
   // An account may return to one of its own earlier keys.
-  return [isHeld || known.some((id) => id !== account) ? '409 malformed' : '200'];
+  return [isHeld || known.some(({ id }) => id !== account) ? '409 malformed' : '200'];
 }
 
 /** Whether an account has proven control of this name. A grant is no proof. */

@@ -19,8 +19,8 @@ test('a node that first sees an account with a later key knows which key created
   first.apply([account('a', 'one', 1)], []);
   assert.equal(second.accountsOf('one'), [], 'it does not have the account');
   second.apply([account('a', 'two', 2)], []);
-  assert.equal(second.accountsOf('one'), ['a']);
-  assert.equal(second.accountsOf('two'), ['a']);
+  assert.equal(second.accountsOf('one'), [account('a', 'two', 2)]);
+  assert.equal(second.accountsOf('two'), [account('a', 'two', 2)]);
 });
 
 test('a later key does not affect accounts on nodes that have not received it', () => {

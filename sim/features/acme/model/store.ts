@@ -3,7 +3,7 @@
 // checked against the state before it.
 // Invariant: a function of the node's disk and effects.
 
-import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { keyText, type Record, type RecordKey } from '../../../../core/crdt/record.ts';
 import type { Schema } from '../../../../core/crdt/schema.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
@@ -28,10 +28,8 @@ export class NodeModelStore implements ModelStore {
   /** The records that the last persist replaced, kept until `settle`. */
   #before = new Map<string, Record | undefined>();
   #looksBack = false;
-  readonly #accounts = new Map<string, Set<string>>();
-  readonly #bound = new Map<string, Set<string>>();
-  readonly #valid = new Map<string, Set<string>>();
-  readonly #replacing = new Map<string, Set<string>>();
+  /** Record IDs by search term. */
+  readonly #index = new Map<string, Set<string>>();
 
   /** `origins` is shared by the stores of all nodes. `olderSchema` is for an earlier release. */
   constructor(disk: DiskView, origins: Origins, policy: Policy = POLICY, olderSchema?: Schema) {
@@ -47,37 +45,33 @@ export class NodeModelStore implements ModelStore {
     return this.#rows.get(key);
   }
 
-  accountsOf(thumbprint: string): readonly string[] {
-    const ids = new Set(this.#accounts.get(thumbprint));
-    const origin = this.#origins.get(thumbprint);
-    if (origin !== undefined) ids.add(origin);
-    return [...ids].filter((id) => this.get('account', id) !== undefined);
+  accountsOf(thumbprint: string): readonly Record[] {
+    this.#add(`key ${thumbprint}`, this.#origins.get(thumbprint));
+    return this.#find('account', `key ${thumbprint}`);
   }
 
-  accountsBoundTo(kid: string): readonly string[] {
-    return [...(this.#bound.get(kid) ?? [])].filter((id) => this.get('account', id) !== undefined);
+  accountsBoundTo(kid: string): readonly Record[] {
+    return this.#find('account', `eab ${kid}`);
   }
 
   authorizationsOf(account: string): readonly Record[] {
-    const ids = [...(this.#valid.get(account) ?? [])];
-    return ids.flatMap((id) => this.get('authorization', id) ?? []);
+    return this.#find('authorization', `account ${account}`);
   }
 
   ordersReplacing(serial: string): readonly Record[] {
-    return [...(this.#replacing.get(serial) ?? [])].flatMap((id) => this.get('order', id) ?? []);
+    return this.#find('order', `replaces ${serial}`);
+  }
+
+  renewalsOf(order: string): readonly Record[] {
+    return this.#find('order', `renews ${order}`);
   }
 
   /** Applies one persist effect. */
   apply(records: readonly Record[], forget: readonly RecordKey[]): void {
-    this.#before = new Map();
-    for (const record of records) {
-      this.#before.set(keyText(record), this.#rows.get(keyText(record)));
-      this.#put(record);
-    }
-    for (const key of forget) {
-      this.#before.set(keyText(key), this.#rows.get(keyText(key)));
-      this.#rows.delete(keyText(key));
-    }
+    const keys = [...records, ...forget].map(keyText);
+    this.#before = new Map(keys.map((key) => [key, this.#rows.get(key)]));
+    for (const record of records) this.#put(record);
+    for (const key of forget) this.#rows.delete(keyText(key));
   }
 
   /** Discards the state from before the last persist. */
@@ -105,33 +99,27 @@ export class NodeModelStore implements ModelStore {
   #put(stored: Record): void {
     const record = this.#readable(stored);
     this.#rows.set(keyText(record), record);
-    if (record.kind === 'account') this.#putKey(record);
+    const { kind, id, fields } = record;
     // The account may have held this key only in a version that this node never received.
-    if (record.kind === 'key') {
-      add(this.#accounts, record.id, KEY.read(record, 'account'));
-    }
-    if (record.kind === 'order') {
+    if (kind === 'key') this.#add(`key ${id}`, KEY.read(record, 'account'));
+    if (kind === 'authorization') this.#add(`account ${authorizationSpec(record).account}`, id);
+    if (kind === 'order') {
       const { replaced, renewalOf } = orderSpec(record);
-      if (replaced !== undefined && renewalOf === undefined)
-        add(this.#replacing, replaced, record.id);
+      this.#add(renewalOf === undefined ? `replaces ${replaced}` : `renews ${renewalOf}`, id);
     }
-    if (record.kind !== 'authorization') return;
-    const { account } = authorizationSpec(record);
-    if (storedStatus(record, 'status') === 'valid') add(this.#valid, account, record.id);
+    if (kind !== 'account') return;
+    const { thumbprint } = accountKey(record);
+    this.#add(`key ${thumbprint}`, id);
+    this.#add(`eab ${registerMember(record, 'eab', 'kid')}`, id);
+    if ((fields['key'] as { version: number }).version === 1) this.#origins.set(thumbprint, id);
   }
 
-  #putKey(account: Record): void {
-    const { thumbprint } = accountKey(account);
-    add(this.#accounts, thumbprint, account.id);
-    const { version } = account.fields['key'] as { readonly version: number };
-    const kid = registerMember(account, 'eab', 'kid');
-    if (typeof kid === 'string') add(this.#bound, kid, account.id);
-    if (version === 1) this.#origins.set(thumbprint, account.id);
+  #add(term: string, id: string | undefined): void {
+    if (id !== undefined)
+      this.#index.set(term, (this.#index.get(term) ?? new Set<string>()).add(id));
   }
-}
 
-function add(index: Map<string, Set<string>>, key: string, id: string): void {
-  const ids = index.get(key);
-  if (ids === undefined) index.set(key, new Set([id]));
-  else ids.add(id);
+  #find(kind: string, term: string): readonly Record[] {
+    return [...(this.#index.get(term) ?? [])].flatMap((id) => this.get(kind, id) ?? []);
+  }
 }

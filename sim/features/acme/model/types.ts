@@ -9,13 +9,14 @@ export interface ModelStore {
   readonly policy: Policy;
   get(kind: string, id: string): Record | undefined;
   /** Accounts that have or had a key, by its thumbprint. */
-  accountsOf(thumbprint: string): readonly string[];
+  accountsOf(thumbprint: string): readonly Record[];
   /** Accounts registered with an EAB key. */
-  accountsBoundTo(kid: string): readonly string[];
-  /** Valid authorizations of an account. */
+  accountsBoundTo(kid: string): readonly Record[];
   authorizationsOf(account: string): readonly Record[];
   /** Orders that claim to replace the certificate with this serial number. */
   ordersReplacing(serial: string): readonly Record[];
+  /** The renewals of a STAR order. */
+  renewalsOf(order: string): readonly Record[];
 }
 
 /** A status, or a problem type with its status: `200`, `401 unauthorized`. */
