@@ -5,7 +5,7 @@
 // themselves are in sim/mutants and in the folders of the features.
 
 import type { Draft, Record } from '../../core/crdt/record.ts';
-import type { Json } from '../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
@@ -221,8 +221,7 @@ export function editRecords(page: Members, edit: (record: Record) => Record | un
 
 /** The members of `value`, when it is an object. */
 export function asObject(value: Json | undefined): Members | undefined {
-  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-  return isObject ? (value as Members) : undefined;
+  return isJsonObject(value) ? (value as Members) : undefined;
 }
 
 /** True once in every `count` calls. */

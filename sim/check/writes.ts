@@ -3,7 +3,7 @@
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { DiskView } from '../world/observation.ts';
-import type { Input } from '../world/types.ts';
+import type { Effect, Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 import { type Finding, type Hooks, type Observed, perProcess } from './checker.ts';
 
@@ -28,7 +28,9 @@ export interface Reply {
 
 export interface WriteJudge {
   /** Sees each step before its writes. */
-  step?(step: Observed<'step'>, held: Held): Finding | undefined;
+  step?(step: Observed<'step'>, held: Held): Finding | void;
+  /** Sees each effect, in order with the writes. */
+  effect?(effect: Effect, held: Held): Finding | undefined;
   /** `held` still returns the versions that the write replaces. */
   write?(write: Write, held: Held, step: Observed<'step'>): Finding | undefined;
   reply?(reply: Reply, step: Observed<'step'>): Finding | undefined;
@@ -39,27 +41,20 @@ const MERGED = 'records merged from a peer';
 /** `start` creates the judge of one process. */
 export function perWrite(start: (node: number, world: WorldView) => WriteJudge): Hooks {
   return perProcess(
-    ({ node, disk }, world) => {
-      return {
-        judge: start(node, world),
-        open: new Map<number, Reply['input']>(),
-        ...overlayOn(disk),
-      };
-    },
+    ({ node, disk }, world) => ({ judge: start(node, world), open: new Map(), ...overlayOn(disk) }),
     ({ judge, open, written, held }, step) => {
-      let finding = judge.step?.(step, held);
+      let finding = judge.step?.(step, held) ?? undefined;
       const { input, effects } = step;
       if (judge.reply && (input.kind === 'request' || input.kind === 'command'))
         open.set(input.request, input);
       let before = held;
       for (let at = 0; at < effects.length; at++) {
         const effect = effects[at]!;
+        finding ??= judge.effect?.(effect, held);
         if (effect.kind === 'respond' && open.has(effect.request)) {
           const { request, response } = effect;
-          finding ??= judge.reply!(
-            { input: open.get(request)!, response, before, after: held },
-            step,
-          );
+          const reply: Reply = { input: open.get(request), response, before, after: held };
+          finding ??= judge.reply!(reply, step);
           open.delete(request);
           before = held;
         }

@@ -41,16 +41,10 @@ function begin(
   }
   const peers = world.nodes.filter(({ index }) => index !== node);
   had.delete(node);
-  if (
-    disk.metadata.has(ESTABLISHED) ||
-    !peers.some(({ index }) => mayCall(node, index, world.options))
-  )
-    return;
+  const hasPeers = peers.some(({ index }) => mayCall(node, index, world.options));
+  if (disk.metadata.has(ESTABLISHED) || !hasPeers) return;
   const up = peers.filter(({ isUp }) => isUp);
-  had.set(
-    node,
-    new Map(up.map((peer) => [world.ledger.volume(peer.index), vectorOfDisk(peer.disk)])),
-  );
+  had.set(node, new Map(up.map((one) => [world.ledger.volume(one.index), vectorOfDisk(one.disk)])));
 }
 
 function judge(

@@ -13,7 +13,7 @@ import { recordsIn } from '../check/deltas.ts';
 import { recordFinding, recordText } from '../check/explanation.ts';
 import { asSeenBy } from '../world/release.ts';
 import type { Effect, Input } from '../world/types.ts';
-import type { WorldView } from '../world/world.ts';
+import type { NodeView, WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nobody takes over work before its lease has lapsed';
 const BEGUN = 'only who holds the lease begins the work';
@@ -51,7 +51,8 @@ interface Claims {
 
 export function leaseChecker(use: LeaseUse): Checker {
   const claims: Claims = { written: new Map(), received: new Set(), smallestGapMs: Infinity };
-  const start = (seen: Observed<'start'>, world: WorldView) => knownAtStart(use, seen, world);
+  const start = ({ node }: Observed<'start'>, { nodes }: WorldView) =>
+    knownAtStart(use, nodes[node]!);
   return {
     name: 'leases',
     ...perProcess(start, (known, step, world) => {
@@ -76,13 +77,8 @@ export function leaseChecker(use: LeaseUse): Checker {
 }
 
 /** A process sees the leases on its disk when it starts. */
-function knownAtStart(
-  use: LeaseUse,
-  { node, disk }: Observed<'start'>,
-  { nodes }: WorldView,
-): Map<string, Known> {
-  const { release } = nodes[node]!;
-  const sinceMonoMs = nodes[node]!.now().monoMs;
+function knownAtStart(use: LeaseUse, view: NodeView): Map<string, Known> {
+  const [{ disk, release }, sinceMonoMs] = [view, view.now().monoMs];
   const known = new Map<string, Known>();
   for (const record of disk.records()) {
     const lease = leaseOn(use, asSeenBy(release, record));

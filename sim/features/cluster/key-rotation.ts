@@ -21,14 +21,8 @@ export function keyRotation(): Checker {
         const error = errorIn(descriptor, stored, state.keys);
         state.keys = stored;
         if (error === undefined) return undefined;
-        const key = { kind: 'node', id: descriptor.node };
-        return recordFinding(
-          world,
-          INVARIANT,
-          node,
-          key,
-          `announces key ${descriptor.kem} ${error}`,
-        );
+        const what = `announces key ${descriptor.kem} ${error}`;
+        return recordFinding(world, INVARIANT, node, { kind: 'node', id: descriptor.node }, what);
       },
     ),
   };

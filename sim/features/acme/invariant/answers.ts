@@ -6,19 +6,16 @@
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember } from '../../../../core/crdt/fields.ts';
-import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { accountKey } from '../../../../core/features/acme/records/records.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import type { Command, EffectOf } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
-import { schemaOf } from '../../../release/modules.ts';
 import { isExempt } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
-import type { CaCommand } from '../commands.ts';
-import { idOf, isAct } from '../commands.ts';
+import { type CaCommand, idOf, isAct } from '../commands.ts';
 import { wrongBody, wrongForm } from '../model/body.ts';
 import { wrongCommandAnswer } from '../model/command.ts';
 import { validOutcomes } from '../model/model.ts';
@@ -35,10 +32,8 @@ interface AtNode {
   /** Open requests whose key was their account's when it changed. A signature is checked once. */
   readonly authenticated: WeakSet<WebRequest>;
   /** Commands that have not been answered yet. */
-  readonly commands: Map<number, Judged>;
+  readonly commands: Map<number, Command>;
 }
-
-type Judged = CaCommand | TaskCommand;
 
 /** The responses that nodes have produced for each request, forwarded or not. */
 type ResponseHistory = WeakMap<WebRequest, readonly WebResponse[]>;
@@ -53,7 +48,7 @@ export function answers(): Checker {
     ...perProcess(
       ({ node, disk }, world): AtNode => {
         const { policy, release } = world.nodes[node]!;
-        const model = new NodeModelStore(disk, origins, policy, release && schemaOf(release));
+        const model = new NodeModelStore(disk, origins, policy, release);
         return { model, open: new Map(), authenticated: new WeakSet(), commands: new Map() };
       },
       (node, step, world) => follow(node, responses, step, world),
@@ -76,9 +71,7 @@ function follow(
   if (input.kind === 'request') open.set(input.request, input.web);
   if (input.kind === 'abandon') open.delete(input.request);
   if (input.kind === 'configure') model.policy = input.policy;
-  if (input.kind === 'command' && isJudged(input.command)) {
-    commands.set(input.request, input.command);
-  }
+  if (input.kind === 'command') commands.set(input.request, input.command);
   let finding: Finding | undefined;
   for (const effect of effects) {
     if (effect.kind === 'persist') persist(at, effect);
@@ -92,18 +85,10 @@ function follow(
     const isNew = isRequest && input.request === effect.request;
     const command = commands.get(effect.request);
     commands.delete(effect.request);
-    if (command !== undefined) {
-      const { policy } = world.nodes[node]!;
-      const wrong = wrongEffect(command, effect.response, model, isNew, policy);
+    const error = command && wrongResult(command, effect.response, model, isNew);
+    if (error) {
       const id = isAct(command.kind) ? idOf(command as CaCommand) : '';
-      if (wrong)
-        finding ??= recordFinding(
-          world,
-          INVARIANT,
-          node,
-          id,
-          `runs ${command.kind} ${id}: ${wrong}`,
-        );
+      finding ??= recordFinding(world, INVARIANT, node, id, `runs ${command.kind} ${id}: ${error}`);
     }
     if (web !== undefined && effect.response.handedBack === undefined) {
       world.judged();
@@ -170,20 +155,9 @@ function taken(
   });
 }
 
-function isJudged(command: Command): command is Judged {
-  return isAct(command.kind) || isTask(command.kind);
-}
-
-function wrongEffect(
-  command: Judged,
-  answer: WebResponse,
-  model: NodeModelStore,
-  isNew: boolean,
-  { eabKeys }: Policy,
-): string | undefined {
+function wrongResult(command: Command, answer: WebResponse, model: NodeModelStore, isNew: boolean) {
   if (isTask(command.kind)) return wrongTaskAnswer(command as TaskCommand, answer, model);
-  const isConfigured = command.kind === 'revoke-eab' && eabKeys.has(command.kid);
-  return wrongCommandAnswer(command as CaCommand, answer, model, isNew, isConfigured);
+  return isAct(command.kind) && wrongCommandAnswer(command as CaCommand, answer, model, isNew);
 }
 
 function wrongWith(

@@ -2,7 +2,7 @@
 // Misses: clock-dependent statuses (answers.ts).
 
 import { ORDER } from '../../../../core/features/acme/records/kinds.ts';
-import type { JsonObject } from '../../../../core/lib/json.ts';
+import type { Json, JsonObject } from '../../../../core/lib/json.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { regressedField } from '../../../check/content.ts';
@@ -33,21 +33,10 @@ function responseAhead(response: WebResponse, seen: Seen): Ahead | undefined {
   if (response.status >= 300) return undefined;
   const { route } = response;
   const body = bodyOf(response);
-  switch (route) {
-    case 'new-account':
-    case 'account':
-      return behind(seen, 'account', idOf(headerOf(response, 'Location')), body['status']);
-    case 'new-order':
-    case 'order':
-    case 'finalize':
-      return orderAhead(idOf(body['finalize']), body, seen);
-    case 'new-authz':
-      return behind(seen, 'authorization', idOf(headerOf(response, 'Location')), undefined);
-    case 'challenge':
-      return behind(seen, 'authorization', idOf(body['url']), undefined);
-    default:
-      return undefined;
-  }
+  const id = idOf(route === 'challenge' ? body['url'] : headerOf(response, 'Location'));
+  if (route.endsWith('account')) return behind(seen, 'account', id, body['status']);
+  if (route === 'new-authz' || route === 'challenge') return behind(seen, 'authorization', id);
+  return 'finalize' in body ? orderAhead(idOf(body['finalize']), body, seen) : undefined;
 }
 
 function orderAhead(id: string, body: JsonObject, seen: Seen): Ahead | undefined {
@@ -67,12 +56,7 @@ function orderAhead(id: string, body: JsonObject, seen: Seen): Ahead | undefined
 }
 
 /** Reports an object that the disk lacks, or holds with a lower status than the one shown. */
-function behind(
-  { disk, world }: Seen,
-  kind: string,
-  id: string,
-  status: unknown,
-): Ahead | undefined {
+function behind({ disk, world }: Seen, kind: string, id: string, status?: Json): Ahead | undefined {
   const record = disk.get(kind, id);
   if (record === undefined) return { id, what: `${kind} ${id}` };
   if (typeof status !== 'string') return undefined;

@@ -3,12 +3,12 @@
 // Detects: grants for other names or other accounts; new authorizations, finalizations and STAR
 // renewals after a revocation.
 
-import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
-import { type Checker, perProcess } from '../../../check/checker.ts';
+import type { Checker } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
-import { storedBy } from '../../../check/writes.ts';
+import { type Held, perWrite } from '../../../check/writes.ts';
 import { GRANTS } from '../grants.ts';
 import { grantCovers } from '../model/names.ts';
 
@@ -24,49 +24,30 @@ interface Written {
 
 export function grants(): Checker {
   const written: Written = { bindings: new Set(), grantedBy: new Map() };
-  return {
-    name: 'grants',
-    assumesHonestPeers: true,
-    ...perProcess(
-      ({ disk }) => {
-        const keys = [...GRANTS.keys()].flatMap((kid) => disk.get('eab', kid) ?? []);
-        return new Set(keys.filter(isRevoked).map(({ id }) => id));
-      },
-      (revoked, step, world) => {
-        const { node, effects } = step;
-        if (world.options.grants === 0) return undefined;
-        const found = (id: string, what: string) => recordFinding(world, INVARIANT, node, id, what);
-        const records = storedBy(step);
-        for (const record of records) {
-          const fault = note(written, record, revoked);
-          if (fault) return found(record.id, `writes ${recordText(record)}: ${fault}`);
-        }
-        for (const effect of effects) {
-          if (effect.kind !== 'issue') continue;
-          const { order } = effect.request;
-          const kid = written.grantedBy.get(order);
-          if (kid !== undefined) world.judged();
-          if (kid !== undefined && revoked.has(kid)) {
-            return found(order, `signs for order ${order}, but ${kid} is revoked`);
-          }
-        }
-        // Last, because a step may sign before it stores the revocation.
-        for (const key of records.filter(({ kind }) => kind === 'eab')) {
-          if (isRevoked(key)) revoked.add(key.id);
-          else revoked.delete(key.id);
-        }
-        return undefined;
-      },
-    ),
-  };
+  const hooks = perWrite((node, world) => ({
+    write: ({ records }, held) => {
+      for (const record of world.options.grants === 0 ? [] : records) {
+        const error = note(written, record, held);
+        if (error === undefined) continue;
+        const what = `writes ${recordText(record)}: ${error}`;
+        return recordFinding(world, INVARIANT, node, record, what);
+      }
+      return undefined;
+    },
+    effect: (effect, held) => {
+      const order = effect.kind === 'issue' ? effect.request.order : '';
+      const kid = written.grantedBy.get(order);
+      if (kid === undefined) return undefined;
+      world.judged();
+      const what = `signs for order ${order}, but ${kid} is revoked`;
+      return isRevoked(kid, held) ? recordFinding(world, INVARIANT, node, order, what) : undefined;
+    },
+  }));
+  return { name: 'grants', assumesHonestPeers: true, ...hooks };
 }
 
 /** Remembers a record. Returns why it should not exist, if it is a new granted authorization. */
-function note(
-  { bindings, grantedBy }: Written,
-  record: Record,
-  revoked: ReadonlySet<string>,
-): string | undefined {
+function note({ bindings, grantedBy }: Written, record: Record, held: Held): string | undefined {
   const { kind, id } = record;
   if (kind === 'account') bindings.add(`${id} ${String(registerMember(record, 'eab', 'kid'))}`);
   if (kind === 'order') {
@@ -80,12 +61,12 @@ function note(
   if (kid === undefined) return undefined;
   grantedBy.set(id, kid);
   if (!bindings.has(`${account} ${kid}`)) return `its account did not register with ${kid}`;
-  if (revoked.has(kid)) return `${kid} is revoked`;
+  if (isRevoked(kid, held)) return `${kid} is revoked`;
   const name = { ...identifier, value: (wildcard ? '*.' : '') + identifier.value };
   const isCovered = !subdomains && GRANTS.get(kid)?.some((grant) => grantCovers(grant, name));
   return isCovered ? undefined : `${kid} does not grant ${name.value}`;
 }
 
-function isRevoked(key: Record): boolean {
-  return storedStatus(key, 'status') === 'revoked';
+function isRevoked(kid: string, held: Held): boolean {
+  return held({ kind: 'eab', id: kid })?.fields['status'] === 'revoked';
 }

@@ -38,14 +38,14 @@ interface Issued {
 }
 
 /** Cluster-wide nonce state. */
-interface Nonces {
+class Nonces {
   /** How many requests have carried each nonce so far, in whatever order they are decided. */
-  readonly used: Map<string, number>;
-  readonly accepted: Set<string>;
+  readonly used = new Map<string, number>();
+  readonly accepted = new Set<string>();
   /** Nonces accepted on forwarded requests, after the forwarding node had spent them. */
-  readonly taken: Set<string>;
+  readonly taken = new Set<string>();
   /** The node that issued each nonce, across its restarts. */
-  readonly issuers: Map<string, number>;
+  readonly issuers = new Map<string, number>();
 }
 
 /** Per-process nonce state. */
@@ -67,12 +67,7 @@ interface Open {
 }
 
 export function nonceSingleUse(): Checker {
-  const nonces: Nonces = {
-    used: new Map(),
-    accepted: new Set(),
-    taken: new Set(),
-    issuers: new Map(),
-  };
+  const nonces = new Nonces();
   return {
     name: 'nonce-single-use',
     ...perProcess(

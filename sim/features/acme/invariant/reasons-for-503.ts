@@ -11,7 +11,6 @@ import { type Checker, type Observed, perProcess } from '../../../check/checker.
 import { recordsIn } from '../../../check/deltas.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';
-import { schemaOf } from '../../../release/modules.ts';
 import type { Allowance } from '../../../world/allowances.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
@@ -57,7 +56,7 @@ export function reasonsFor503(): Checker {
   const origins: Origins = new Map();
   const start = ({ node, disk }: Observed<'start'>, world: WorldView): AtNode => {
     const { policy, release } = world.nodes[node]!;
-    const model = new NodeModelStore(disk, origins, policy, release && schemaOf(release));
+    const model = new NodeModelStore(disk, origins, policy, release);
     const peers = { syncs: new Syncs(), delayed: new Set<string>() };
     return { model, open: new Map(), ...peers, signerFailedMs: -Infinity, parked: 0 };
   };

@@ -15,9 +15,11 @@ import {
   issuedMsOf,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
+import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import type { Now } from '../../../../core/lib/time.ts';
-import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
+import type { Checker } from '../../../check/checker.ts';
 import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
+import { type Held, perWrite, type WriteJudge } from '../../../check/writes.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { isClosedNow, mayOrder } from '../model/rules.ts';
@@ -27,77 +29,55 @@ const HOUR_MS = 3_600_000;
 /** The most by which a rate limit may outlast its hour. */
 const SLOT_MS = 300_000;
 const COUNTED = new Set(['order', 'account', 'authorization', 'certificate']);
-const ROUTES = new Set(['new-order', 'new-account', 'new-authz']);
 
 /** Per-process state. */
 interface AtNode {
   policy: Policy;
-  readonly known: Set<string>;
-  /** The account of each order that it has written, durably or not. */
-  readonly accounts: Map<string, string>;
   /** Event times on the node's clock, by rate limit key (account, name, client and so on). */
   readonly moments: Map<string, number[]>;
-  readonly open: Map<number, { readonly account: string | undefined; readonly client: string }>;
 }
 
 export function rules(): Checker {
-  return {
-    name: 'rules',
-    ...perProcess(({ node, disk }, world): AtNode => {
-      const { policy } = world.nodes[node]!;
-      const records = policy.rules === undefined ? [] : [...disk.records()];
-      const known = new Set(records.filter(({ kind }) => COUNTED.has(kind)).map(({ id }) => id));
-      return { policy, known, accounts: new Map(), moments: new Map(), open: new Map() };
-    }, follow),
-  };
+  return { name: 'rules', ...perWrite(judgeOf) };
 }
 
-function follow(
-  at: AtNode,
-  { node, now, input, effects }: Observed<'step'>,
-  world: WorldView,
-): Finding | undefined {
-  if (input.kind === 'configure') at.policy = input.policy;
-  if (at.policy.rules === undefined) return undefined;
-  if (input.kind === 'request') {
-    const { route, account } = metadataOf(input.web);
-    if (ROUTES.has(route)) at.open.set(input.request, { account, client: input.web.client ?? '' });
-  }
-  const { disk } = world.nodes[node]!;
-  const model = { policy: at.policy, get: (kind: string, id: string) => disk.get(kind, id) };
+function judgeOf(node: number, world: WorldView): WriteJudge {
+  const { policy, disk } = world.nodes[node]!;
+  const at: AtNode = { policy, moments: new Map() };
+  const model = (held: Held) => ({ ...at, get: (kind: string, id: string) => held({ kind, id }) });
   const found = (id: string, what: string) => recordFinding(world, INVARIANT, node, id, what);
-  let finding: Finding | undefined;
-  for (const effect of effects) {
-    if (effect.kind === 'persist') {
-      for (const record of effect.records) {
-        if (record.kind === 'order') at.accounts.set(record.id, orderSpec(record).account);
-        if (!COUNTED.has(record.kind) || at.known.has(record.id)) continue;
-        at.known.add(record.id);
+  return {
+    step: ({ input }) => {
+      if (input.kind === 'configure') at.policy = input.policy;
+    },
+    write: ({ records }, held, { now }) => {
+      for (const record of at.policy.rules ? records : []) {
+        if (!COUNTED.has(record.kind) || held(record)?.fields['made']) continue;
         const isJudged = record.dot.origin === originOf(disk) && record.kind !== 'certificate';
         if (isJudged) world.judged();
-        const error = isJudged && errorIn(at, record, now, model);
+        const error = isJudged && errorIn(at, record, now, model(held));
         count(at, record, now);
-        if (error) finding ??= found(record.id, `writes ${recordText(record)}: ${error}`);
+        if (error) return found(record.id, `writes ${recordText(record)}: ${error}`);
       }
-    }
-    if (effect.kind === 'issue') {
-      // The policy at signing time applies, whenever the order was placed.
-      const { order, identifiers } = effect.request;
-      const stored = disk.get('order', order);
-      const account = at.accounts.get(order) ?? (stored ? orderSpec(stored).account : '');
-      const denied = identifiers.find((name) => !mayOrder(model, account, name));
-      finding ??= denied && found(order, `signs for ${denied.value}, which the policy denies`);
-    }
-    if (effect.kind !== 'respond') continue;
-    const request = at.open.get(effect.request);
-    at.open.delete(effect.request);
-    const { response } = effect;
-    if (request === undefined || response.from !== undefined) continue;
-    if (problemOf(response) !== 'rateLimited' || isFull(at, request, now)) continue;
-    const requester = request.account ?? request.client;
-    finding ??= found(requester, `rate-limits ${requester} below the limit`);
-  }
-  return finding;
+      return undefined;
+    },
+    // The policy at signing time applies, whenever the order was placed.
+    effect: (effect, held) => {
+      if (effect.kind !== 'issue' || !at.policy.rules) return undefined;
+      const { order: id, identifiers } = effect.request;
+      const order = held({ kind: 'order', id });
+      const account = order ? orderSpec(order).account : '';
+      const denied = identifiers.find((name) => !mayOrder(model(held), account, name));
+      return denied && found(id, `signs for ${denied.value}, which the policy denies`);
+    },
+    reply: ({ input, response }, { now }) => {
+      if (input.kind !== 'request' || response.from || !at.policy.rules) return undefined;
+      const [{ account }, { client = '' }] = [metadataOf(input.web), input.web];
+      if (problemOf(response) !== 'rateLimited' || isFull(at, { account, client }, now))
+        return undefined;
+      return found(account ?? client, `rate-limits ${account ?? client} below the limit`);
+    },
+  };
 }
 
 /** Why the node should not have created this record, if it should not. */
@@ -168,16 +148,9 @@ function keysOf(record: Record): readonly string[] {
   return renewalOf === undefined ? keysFor(account, identifiers, client) : [];
 }
 
-function keysFor(
-  account: string,
-  names: readonly { readonly value: string }[],
-  client: string | undefined,
-): readonly string[] {
-  return [
-    `account ${account}`,
-    ...names.map(({ value }) => `name ${account} ${value}`),
-    `client ${client}`,
-  ];
+function keysFor(account: string, names: readonly Identifier[], client?: string): string[] {
+  const perName = names.map(({ value }) => `name ${account} ${value}`);
+  return [`account ${account}`, ...perName, `client ${client}`];
 }
 
 /** Whether any limit that applies to this request may have been reached. */

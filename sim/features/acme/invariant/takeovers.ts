@@ -8,9 +8,8 @@
 // after the rescan that follows.
 // The deadline includes the time for pending loads and earlier batches of takeovers.
 
-import { LATTICES } from '../../../../core/crdt/lattice.ts';
+import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { keyText, type Record } from '../../../../core/crdt/record.ts';
-import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { caOf, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { LEASE, leaseOf } from '../../../../core/lease/leases.ts';
@@ -39,18 +38,18 @@ interface Watched {
   batchesLeft: number | undefined;
 }
 
-interface Watcher {
+class Watcher {
   /** Everything that takes up room in the node's watch list. */
-  readonly leases: Set<string>;
-  readonly work: Map<string, Watched>;
-  readonly loads: Set<number>;
+  readonly leases = new Set<string>();
+  readonly work = new Map<string, Watched>();
+  readonly loads = new Set<number>();
   /** The peers that it has heard from, which are all that can rank before it. */
-  readonly peers: Set<string>;
-  policy: Policy;
-  backoffEndMonoMs: number;
-  hasOverflowed: boolean;
+  readonly peers = new Set<string>();
+  runsLog = false;
+  backoffEndMonoMs = -Infinity;
+  hasOverflowed = false;
   /** It has scanned its disk after an overflow, so the contents of its watch list are unknown. */
-  hasRescanned: boolean;
+  hasRescanned = false;
 }
 
 export function takeovers(): Checker {
@@ -58,16 +57,8 @@ export function takeovers(): Checker {
 }
 
 function start({ node, disk }: Observed<'start'>, world: WorldView): Watcher {
-  const watcher: Watcher = {
-    leases: new Set(),
-    work: new Map(),
-    loads: new Set(),
-    peers: new Set(),
-    policy: world.nodes[node]!.policy,
-    backoffEndMonoMs: Number.NEGATIVE_INFINITY,
-    hasOverflowed: false,
-    hasRescanned: false,
-  };
+  const watcher = new Watcher();
+  watcher.runsLog = world.nodes[node]!.policy.log !== undefined;
   for (const record of disk.records()) store(watcher, record, undefined, world);
   return watcher;
 }
@@ -81,7 +72,7 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
   for (const [key, watched] of watcher.work) {
     world.judged();
     const lacksSigner = watched.record.kind === 'order' && now.monoMs < watcher.backoffEndMonoMs;
-    if (lacksSigner || lacksLog(watcher.policy, watched.record, now.wallMs)) {
+    if (lacksSigner || lacksLog(watcher, watched.record, now.wallMs)) {
       const waitedMs = now.monoMs - (watched.sinceMonoMs ?? now.monoMs);
       world.excused('cannot-sign', waitedMs > limitMs(watcher, watched.record, world));
       // The node tries again after every step.
@@ -108,7 +99,7 @@ function follow(
 ): void {
   if ('from' in input && typeof input.from === 'string') watcher.peers.add(input.from);
   if (input.kind === 'loaded') watcher.loads.delete(input.load);
-  if (input.kind === 'configure') watcher.policy = input.policy;
+  if (input.kind === 'configure') watcher.runsLog = input.policy.log !== undefined;
   if (input.kind === 'unsigned' || input.kind === 'crl-unsigned') {
     watcher.backoffEndMonoMs = now.monoMs + SIGNER_BACKOFF_MS;
   }
@@ -146,7 +137,8 @@ function store(
     }
   }
   const before = watcher.work.get(key);
-  if (!isWork || (before !== undefined && hasSameLease(before.record, record))) return;
+  if (!isWork || (before && sameJson(leaseOf(before.record) ?? null, leaseOf(record) ?? null)))
+    return;
   if (isFull || watcher.hasRescanned) {
     watcher.work.delete(key);
   } else {
@@ -183,14 +175,8 @@ function stepMs({ options }: WorldView): number {
 }
 
 /** Until it expires, an order for the issuance log's CA is left to the nodes that run the log. */
-function lacksLog(policy: Policy, record: Record, wallMs: number): boolean {
-  if (policy.log !== undefined || record.kind !== 'order') return false;
+function lacksLog({ runsLog }: Watcher, record: Record, wallMs: number): boolean {
+  if (runsLog || record.kind !== 'order') return false;
   const spec = orderSpec(record);
   return caOf(spec) === LOG_CA && wallMs < spec.expiresMs;
-}
-
-function hasSameLease(a: Record, b: Record): boolean {
-  const [x, y] = [leaseOf(a), leaseOf(b)];
-  if (x === undefined || y === undefined) return x === y;
-  return LATTICES.lease.leq(x, y) && LATTICES.lease.leq(y, x);
 }

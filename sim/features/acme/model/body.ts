@@ -23,10 +23,36 @@ import { serialOfRenewal } from '../serial-number.ts';
 import { accountStatusOf, isCertifiable } from './model.ts';
 import { nameKeys } from './names.ts';
 import { statusOf } from './order.ts';
-import { wrongCurrent, wrongRenewal, wrongRenewalRequest } from './renewal.ts';
+import { wrongCurrent, wrongRenewal } from './renewal.ts';
 import { authorizes } from './rules.ts';
 import { authorizationStatus, challengeStatus, recallOf } from './status.ts';
 import type { ModelStore } from './types.ts';
+
+/** A successful response, with its request and the state of its node. */
+interface Exchange extends RequestMetadata {
+  /** The record that the response is about. */
+  readonly id: string;
+  readonly text: string;
+  readonly body: JsonObject;
+  readonly model: ModelStore;
+  readonly nowMs: number;
+}
+
+const CHECKS: { readonly [route: string]: (exchange: Exchange) => string | undefined } = {
+  'new-account': wrongAccount,
+  account: wrongAccount,
+  'new-order': (exchange) => wrongNewOrder(exchange) ?? wrongOrder(exchange),
+  finalize: (exchange) => wrongFinalization(exchange) ?? wrongOrder(exchange),
+  order: wrongOrder,
+  authz: wrongAuthorization,
+  'new-authz': wrongAuthorization,
+  challenge: wrongChallenge,
+  cert: wrongCertificate,
+  'cert-full': wrongCertificate,
+  'star-certificate': ({ text, id, model, nowMs }) => wrongCurrent(text, id, model, nowMs),
+  orders: wrongList,
+  'renewal-info': wrongWindow,
+};
 
 /** Describes a defect in the form of any response; undefined if there is none. */
 export function wrongForm(web: WebRequest, response: WebResponse): string | undefined {
@@ -49,35 +75,10 @@ export function wrongBody(
   model: ModelStore,
   nowMs: number,
 ): string | undefined {
-  const body = bodyOf(response);
-  switch (metadata.route) {
-    case 'new-account':
-    case 'account':
-      return wrongAccount(body, idOf(headerOf(response, 'Location')), model);
-    case 'new-order':
-      return wrongNewOrder(metadata, body, model) ?? wrongOrder(body, model, nowMs);
-    case 'finalize':
-      return wrongFinalization(metadata, model) ?? wrongOrder(body, model, nowMs);
-    case 'order':
-      return wrongOrder(body, model, nowMs);
-    case 'authz':
-      return wrongAuthorization(body, metadata.ids[0]!, model, nowMs);
-    case 'new-authz':
-      return wrongAuthorization(body, idOf(headerOf(response, 'Location')), model, nowMs);
-    case 'challenge':
-      return wrongChallenge(body, metadata, model);
-    case 'cert':
-    case 'cert-full':
-      return wrongCertificate(response, metadata.ids[0]!, model);
-    case 'star-certificate':
-      return wrongCurrent(String(response.body), metadata.ids[0]!, model, nowMs);
-    case 'orders':
-      return wrongList(body, metadata, model);
-    case 'renewal-info':
-      return wrongWindow(body, metadata, model, nowMs);
-    default:
-      return undefined;
-  }
+  const hasLocation = /^(new-|account)/.test(metadata.route);
+  const id = hasLocation ? idOf(headerOf(response, 'Location')) : metadata.ids[0]!;
+  const text = typeof response.body === 'string' ? response.body : '';
+  return CHECKS[metadata.route]?.({ ...metadata, id, text, body: bodyOf(response), model, nowMs });
 }
 
 /** RFC 7807 §3, RFC 8555 §6.7. */
@@ -89,7 +90,7 @@ function wrongProblem(response: WebResponse): string | undefined {
   return typeof detail === 'string' && detail !== '' ? undefined : 'no detail';
 }
 
-function wrongAccount(body: JsonObject, id: string, model: ModelStore): string | undefined {
+function wrongAccount({ body, id, model }: Exchange): string | undefined {
   const account = model.get('account', id);
   if (account === undefined) return `account ${id} is not there`;
   if (body['status'] !== accountStatusOf(model, account)) return `status ${body['status']}`;
@@ -98,25 +99,21 @@ function wrongAccount(body: JsonObject, id: string, model: ModelStore): string |
 }
 
 /** §7.4: an order lists the requested names, each with an authorization of the same account. */
-function wrongNewOrder(
-  metadata: RequestMetadata,
-  body: JsonObject,
-  model: ModelStore,
-): string | undefined {
-  const requested = metadata.payload!['identifiers'] as unknown as readonly Identifier[];
-  const { notAfter, notBefore, profile } = metadata.payload!;
+function wrongNewOrder({ payload, account, body, model }: Exchange): string | undefined {
+  const requested = payload!['identifiers'] as unknown as readonly Identifier[];
+  const { notAfter, notBefore, profile } = payload!;
   if (body['notBefore'] !== notBefore) return `notBefore ${body['notBefore']}`;
   if (body['profile'] !== profile) return `the profile ${body['profile']}`;
   if (notAfter !== undefined && body['notAfter'] !== notAfter)
     return `notAfter ${body['notAfter']}`;
-  const renewalError = wrongRenewalRequest(metadata.payload!, body);
-  if (renewalError !== undefined) return renewalError;
+  if (!sameJson(body['auto-renewal'] ?? null, payload!['auto-renewal'] ?? null))
+    return 'other auto-renewal terms';
   const wanted = nameKeys(requested);
   const named = (body['identifiers'] as unknown as readonly Identifier[]).map(identifierKey);
   if (wanted.join() !== named.join()) return `names ${named.join()}`;
   const proofs = (body['authorizations'] as readonly string[]).map((url) => {
     const record = model.get('authorization', idOf(url));
-    return record && authorizationSpec(record).account === metadata.account ? record : undefined;
+    return record && authorizationSpec(record).account === account ? record : undefined;
   });
   const isIdle = proofs.some(
     (proof) => !requested.some((name) => proof && authorizes(proof, name)),
@@ -127,13 +124,13 @@ function wrongNewOrder(
 }
 
 /** Checks the accepted CSR, which may have arrived long before this response. */
-function wrongFinalization({ ids, inner }: RequestMetadata, model: ModelStore): string | undefined {
-  const order = model.get('order', ids[0]!);
+function wrongFinalization({ id, inner, model }: Exchange): string | undefined {
+  const order = model.get('order', id);
   const isRight = order !== undefined && isCertifiable(inner, order, model);
   return isRight ? undefined : 'a CSR with other names than the order, or the key of an account';
 }
 
-function wrongOrder(body: JsonObject, model: ModelStore, nowMs: number): string | undefined {
+function wrongOrder({ body, model, nowMs }: Exchange): string | undefined {
   const order = model.get('order', idOf(body['finalize']));
   if (order === undefined) return 'an order that is not there';
   const status = statusOf(model, order, nowMs);
@@ -146,7 +143,7 @@ function wrongOrder(body: JsonObject, model: ModelStore, nowMs: number): string 
   if (body['replaces'] !== orderSpec(order).replaces) return `replaces ${body['replaces']}`;
   if (body['profile'] !== orderSpec(order).profile) return `the profile ${body['profile']}`;
   const { autoRenewal } = orderSpec(order);
-  if (autoRenewal !== undefined) return wrongRenewal(body, order, status);
+  if (autoRenewal !== undefined) return wrongRenewal(body, status);
   const serial = registerMember(order, 'certificate', 'serial');
   const shown = body['certificate'] === undefined ? undefined : idOf(body['certificate']);
   if (shown !== serial) return `certificate ${shown} instead of ${String(serial)}`;
@@ -167,12 +164,7 @@ function wrongTerms(order: Record, model: ModelStore): string | undefined {
   return missingMs === 0 || missingMs === 1000 ? undefined : 'a certificate of other terms';
 }
 
-function wrongAuthorization(
-  body: JsonObject,
-  id: string,
-  model: ModelStore,
-  nowMs: number,
-): string | undefined {
+function wrongAuthorization({ body, id, model, nowMs }: Exchange): string | undefined {
   const record = model.get('authorization', id);
   if (record === undefined) return 'an authorization that is not there';
   const status = authorizationStatus(record, nowMs);
@@ -190,13 +182,9 @@ function wrongAuthorization(
   return odd && `challenge ${odd['type']} as ${odd['status']}`;
 }
 
-function wrongChallenge(
-  body: JsonObject,
-  metadata: RequestMetadata,
-  model: ModelStore,
-): string | undefined {
-  const record = model.get('authorization', metadata.ids[0]!)!;
-  const status = shownStatus(record, metadata.ids[1] as ChallengeType);
+function wrongChallenge({ body, id, ids, model }: Exchange): string | undefined {
+  const record = model.get('authorization', id)!;
+  const status = shownStatus(record, ids[1] as ChallengeType);
   if (body['token'] !== authorizationSpec(record).token) return 'another token';
   return body['status'] === status ? undefined : `${body['status']} instead of ${status}`;
 }
@@ -207,42 +195,26 @@ function shownStatus(record: Record, type: ChallengeType): string {
   return status === 'processing' ? 'pending' : status;
 }
 
-function wrongCertificate(
-  { body }: WebResponse,
-  serial: string,
-  model: ModelStore,
-): string | undefined {
-  const { der } = certificateSpec(model.get('certificate', serial)!);
-  const pem = typeof body === 'string' ? body.replaceAll('\n', '') : '';
+function wrongCertificate({ text, id, model }: Exchange): string | undefined {
+  const { der } = certificateSpec(model.get('certificate', id)!);
+  const pem = text.replaceAll('\n', '');
   return pem.startsWith(`-----BEGIN CERTIFICATE-----${der}-----END`) ? undefined : 'another leaf';
 }
 
 /** §7.1.2.1: only the account's own orders. */
-function wrongList(
-  body: JsonObject,
-  metadata: RequestMetadata,
-  model: ModelStore,
-): string | undefined {
+function wrongList({ body, account, model }: Exchange): string | undefined {
   const ids = (body['orders'] as readonly string[]).map(idOf);
   const odd = ids.find((id) => {
     const order = model.get('order', id);
-    return order === undefined || orderSpec(order).account !== metadata.account;
+    return order === undefined || orderSpec(order).account !== account;
   });
   return odd && `order ${odd}, which is not the account's`;
 }
 
 /** RFC 9773 §4.2: the window is within the validity, or in the past if revoked or recalled. */
-function wrongWindow(
-  body: JsonObject,
-  metadata: RequestMetadata,
-  model: ModelStore,
-  nowMs: number,
-): string | undefined {
-  const { start, end } = body['suggestedWindow'] as {
-    readonly start: string;
-    readonly end: string;
-  };
-  const record = model.get('certificate', serialOfRenewal(metadata.ids[0]!)!)!;
+function wrongWindow({ body, id, model, nowMs }: Exchange): string | undefined {
+  const { start, end } = body['suggestedWindow'] as { start: string; end: string };
+  const record = model.get('certificate', serialOfRenewal(id)!)!;
   const { ca, notBeforeMs, notAfterMs } = certificateSpec(record);
   if (start >= end) return `a window from ${start} to ${end}`;
   const recall = recallOf(record);

@@ -25,17 +25,16 @@ const STATUS = {
 /**
  * Describes a defect in a response; undefined if there is none.
  * `isNew`: the command arrived in this step; one that waited may have been overtaken by others.
- * `isConfigured`: the EAB key to revoke is in the node's configuration.
  */
 export function wrongCommandAnswer(
   command: CaCommand,
   response: WebResponse,
   model: NodeModelStore,
   isNew: boolean,
-  isConfigured: boolean,
 ): string | undefined {
   const { status } = response;
   const body = bodyOf(response);
+  const isConfigured = command.kind === 'revoke-eab' && model.policy.eabKeys.has(command.kid);
   const now = targetRecord(model, command);
   if (status !== 200) {
     if (typeof body['error'] !== 'string' || typeof body['fix'] !== 'string') return 'no fix';

@@ -1,7 +1,6 @@
 // The reference model for STAR (auto-renewal) orders, written from RFC 8739.
 // The rules in model.ts apply.
 
-import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { storedStatus } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
@@ -72,21 +71,11 @@ export function subscription(
   ];
 }
 
-/** Checks the auto-renewal members of an order. */
-export function wrongRenewal(body: JsonObject, order: Record, status: string): string | undefined {
-  const { autoRenewal } = orderSpec(order);
-  const isShown = body['auto-renewal'] !== undefined;
-  if (isShown !== (autoRenewal !== undefined)) return 'auto-renewal that was not ordered, or none';
-  const hasCertificateUrl = body['star-certificate'] !== undefined;
-  return hasCertificateUrl === (isShown && status === 'valid')
-    ? undefined
-    : 'a wrong star-certificate';
-}
-
-/** Checks that a new order echoes the requested auto-renewal terms. */
-export function wrongRenewalRequest(payload: JsonObject, body: JsonObject): string | undefined {
-  const [requested, shown] = [payload['auto-renewal'] ?? null, body['auto-renewal'] ?? null];
-  return sameJson(requested, shown) ? undefined : 'another auto-renewal than was asked for';
+/** Checks the auto-renewal members of a STAR order. */
+export function wrongRenewal(body: JsonObject, status: string): string | undefined {
+  if (body['auto-renewal'] === undefined) return 'no auto-renewal';
+  const hasUrl = body['star-certificate'] !== undefined;
+  return hasUrl === (status === 'valid') ? undefined : 'a wrong star-certificate';
 }
 
 /**

@@ -5,7 +5,6 @@
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { keyText, type Record, type RecordKey } from '../../../../core/crdt/record.ts';
-import type { Schema } from '../../../../core/crdt/schema.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { KEY } from '../../../../core/features/acme/records/kinds.ts';
 import {
@@ -14,6 +13,8 @@ import {
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
 import type { DiskView } from '../../../world/observation.ts';
+import { asSeenBy } from '../../../world/release.ts';
+import type { Release } from '../../../world/types.ts';
 import { POLICY } from '../policy.ts';
 import type { ModelStore } from './types.ts';
 
@@ -23,7 +24,7 @@ export type Origins = Map<string, string>;
 export class NodeModelStore implements ModelStore {
   policy: Policy;
   readonly #origins: Origins;
-  readonly #olderSchema: Schema | undefined;
+  readonly #release: Release | undefined;
   readonly #rows = new Map<string, Record>();
   /** The records that the last persist replaced, kept until `settle`. */
   #before = new Map<string, Record | undefined>();
@@ -31,9 +32,9 @@ export class NodeModelStore implements ModelStore {
   /** Record IDs by search term. */
   readonly #index = new Map<string, Set<string>>();
 
-  /** `origins` is shared by the stores of all nodes. `olderSchema` is for an earlier release. */
-  constructor(disk: DiskView, origins: Origins, policy: Policy = POLICY, olderSchema?: Schema) {
-    this.#olderSchema = olderSchema;
+  /** `origins` is shared by the stores of all nodes. */
+  constructor(disk: DiskView, origins: Origins, policy: Policy = POLICY, release?: Release) {
+    this.#release = release;
     this.policy = policy;
     this.#origins = origins;
     for (const record of disk.records()) this.#put(record);
@@ -87,17 +88,8 @@ export class NodeModelStore implements ModelStore {
     return result;
   }
 
-  /** An earlier release stores the fields that it does not know, but never reads them. */
-  #readable(record: Record): Record {
-    const schema = this.#olderSchema;
-    if (schema?.kind(record.kind) === undefined) return record;
-    const all = Object.entries(record.fields);
-    const known = all.filter(([name]) => schema.isKnownField(record.kind, name));
-    return known.length === all.length ? record : { ...record, fields: Object.fromEntries(known) };
-  }
-
   #put(stored: Record): void {
-    const record = this.#readable(stored);
+    const record = asSeenBy(this.#release, stored);
     this.#rows.set(keyText(record), record);
     const { kind, id, fields } = record;
     // The account may have held this key only in a version that this node never received.

@@ -2,7 +2,6 @@
 // reads match those records.
 // The rules in command.ts apply.
 
-import { storedStatus } from '../../../../core/crdt/fields.ts';
 import { EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { readCaFile } from '../../../../core/features/ca/files.ts';
@@ -36,34 +35,26 @@ export function wrongTaskAnswer(
   // It needs a feature gate too.
   if (hasLocalKey && body['code'] === 'conflict') return undefined;
   if (status !== 200) return `${status} to what makes sense`;
-  const isRight = MATCHES_RECORDS[command.kind]?.(command as never, body, model) ?? true;
-  return isRight ? undefined : 'the answer is not what stands in the records';
+  return matchesRecords(command, body, model) ? undefined : 'the answer differs from the records';
 }
 
-type RecordCheck = (command: never, body: JsonObject, model: NodeModelStore) => boolean;
-
-const MATCHES_RECORDS: { readonly [kind: string]: RecordCheck } = {
-  'note-notices': ({ ids, what, atMs }: TaskOf<'note-notices'>, _, model) => {
+function matchesRecords(command: TaskCommand, body: JsonObject, model: NodeModelStore): boolean {
+  if (command.kind === 'note-notices') {
+    const { ids, what, atMs } = command;
     return ids.every((id) => Number(model.get('notice', id)?.fields[what]) >= atMs);
-  },
-  'own-certificate': ({ certificate }: TaskOf<'own-certificate'>, _, model) => {
-    const record = model.get('certificate', certificate.serial);
-    return record !== undefined && certificateSpec(record).der === certificate.der;
-  },
-  'add-ca-file': ({ pem }: TaskOf<'add-ca-file'>, { file }, model) => {
-    const record = model.get('ca-file', String(file));
-    return record !== undefined && readCaFile(record).pem === pem;
-  },
-  operators: (_, { operators }, model) => {
-    return (operators as readonly JsonObject[]).every(({ id, status }) => {
-      const record = model.get('operator', String(id));
-      // The operator may have been disabled or deleted since the list was loaded.
-      if (record?.fields['deleted'] !== undefined) return true;
-      return (
-        record !== undefined && (status === 'active' || storedStatus(record, 'status') === status)
-      );
-    });
-  },
-};
-
-type TaskOf<K extends TaskCommand['kind']> = Extract<TaskCommand, { readonly kind: K }>;
+  }
+  if (command.kind === 'own-certificate') {
+    const record = model.get('certificate', command.certificate.serial);
+    return record !== undefined && certificateSpec(record).der === command.certificate.der;
+  }
+  if (command.kind === 'add-ca-file') {
+    const record = model.get('ca-file', String(body['file']));
+    return record !== undefined && readCaFile(record).pem === command.pem;
+  }
+  if (command.kind !== 'operators') return true;
+  return (body['operators'] as readonly JsonObject[]).every(({ id, status }) => {
+    const { fields } = model.get('operator', String(id)) ?? {};
+    // The operator may have been disabled or deleted since the list was loaded.
+    return fields && (status === 'active' || 'deleted' in fields || fields['status'] === status);
+  });
+}

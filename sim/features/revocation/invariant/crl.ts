@@ -12,7 +12,6 @@ import { nodeFinding, nodeHistory, recordFinding } from '../../../check/explanat
 import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
-import type { ListOrder } from '../../acme/crypto.ts';
 import { readSerial } from '../../acme/serial-number.ts';
 import { isLongExpired, readCrl } from './crl-entries.ts';
 
@@ -146,29 +145,14 @@ function onResponse(
   const { acknowledged, failures } = at(node);
   // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
   if (waits.acknowledged !== acknowledged) return undefined;
-  const finding = missing(acknowledged, waits.count, listed, node, world);
-  const lacksSigner = failures > waits.failures || waits.recovered?.has(listed.ca) === false;
-  return finding && world.excused('stale-crl', lacksSigner) ? undefined : finding;
-}
-
-/** Reports the first of the leading `count` serials that the CRL omits. */
-function missing(
-  serials: ReadonlySet<string>,
-  count: number,
-  { ca, revoked, thisUpdateMs }: ListOrder,
-  node: number,
-  world: WorldView,
-): Finding | undefined {
-  const listed = new Set(revoked.map(({ serial }) => serial));
-  let left = count;
-  for (const serial of serials) {
-    if (left-- === 0) return undefined;
-    if (listed.has(serial)) continue;
+  const serials = new Set(listed.revoked.map(({ serial }) => serial));
+  const omitted = [...acknowledged].slice(0, waits.count).find((serial) => {
     const stored = world.nodes[node]!.disk.get('certificate', serial);
-    const issuer = (stored && registerMember(stored, 'made', 'ca')) ?? ca;
-    if (issuer !== ca || isLongExpired(stored, thisUpdateMs)) continue;
-    const end = `omits ${serial} from the CRL that it serves, although it was revoked before`;
-    return recordFinding(world, 'a list holds every revocation before it', node, serial, end);
-  }
-  return undefined;
+    const ca = (stored && registerMember(stored, 'made', 'ca')) ?? listed.ca;
+    return !serials.has(serial) && ca === listed.ca && !isLongExpired(stored, listed.thisUpdateMs);
+  });
+  const lacksSigner = failures > waits.failures || waits.recovered?.has(listed.ca) === false;
+  if (omitted === undefined || world.excused('stale-crl', lacksSigner)) return undefined;
+  const what = `omits ${omitted} from the CRL that it serves, although it was revoked before`;
+  return recordFinding(world, 'a list holds every revocation before it', node, omitted, what);
 }
