@@ -186,8 +186,9 @@ export class Faults {
     }
   }
 
-  #crash({ node, boundary, unsynced = false, downUs }: CrashDecision): void {
+  #crash({ node, boundary, unsynced = false, downUs, rollback = false }: CrashDecision): void {
     const machine = this.#world.nodes[node]!;
+    machine.isRolledBack = rollback;
     if (!machine.isUp) return;
     const { boot } = machine;
     machine.armCrash({ boundary, unsynced, downUs });

@@ -24,6 +24,8 @@ import { NOTIFICATIONS } from './features/notifications/feature.ts';
 import { Operator } from './features/operator.ts';
 import { planAccounts, planLogins } from './features/operators/accounts.ts';
 import { OPERATORS } from './features/operators/feature.ts';
+import { RETENTION } from './features/retention/feature.ts';
+import { planRetention } from './features/retention/plan.ts';
 import { REVOCATION } from './features/revocation/feature.ts';
 import { planJobs } from './features/revocation/jobs.ts';
 import { planLookups } from './features/revocation/lookups.ts';
@@ -45,6 +47,7 @@ export const FEATURES: readonly Feature[] = [
   ACME,
   REVOCATION,
   CLUSTER,
+  RETENTION,
   NOTIFICATIONS,
 ];
 
@@ -76,6 +79,7 @@ export const PLANNERS: readonly Planner[] = [
   planInvalid,
   planMistakes,
   planCaChanges,
+  planRetention,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
@@ -121,6 +125,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'tombstones were purged',
   'a full reconciliation ran',
   'an expired order was swept',
+  'certificates were pruned',
   'the nonce window wrapped',
   'a cursor was invalidated',
   'records were settled',

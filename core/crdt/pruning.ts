@@ -7,6 +7,7 @@
 import { field, kind } from './kind.ts';
 import type { Draft, RecordKey } from './record.ts';
 import type { Schema } from './schema.ts';
+import { count } from './shape.ts';
 
 /** `position` is `resets * RESET + seconds`, so that one `max` orders by resets and then by time. */
 export const WATERMARK = kind('watermark', {
@@ -41,8 +42,10 @@ export function positionOf({ resets, beforeMs }: Watermark): number {
   return resets * RESET + Math.floor(beforeMs / 1000);
 }
 
+/** A damaged row counts as no watermark. */
 export function watermarkOf(record: Draft | undefined): Watermark {
-  const position = record ? WATERMARK.read(record, 'position') : 0;
+  const stored = WATERMARK.stored(record, 'position');
+  const position = count(stored) ? stored : 0;
   return { resets: Math.floor(position / RESET), beforeMs: (position % RESET) * 1000 };
 }
 

@@ -415,4 +415,23 @@ test('a deleted record stays deleted when it is updated while the listing is in 
   assertConverges(cluster, 'bcde');
 });
 
+test('a pruned record is ignored, unless its write is new', () => {
+  const cluster = new Cluster(1);
+  const [node] = cluster.nodes as [Node];
+  const certificate = (id: string, seq: number, notAfterMs: number): Record => {
+    const fields = { made: first(AT, { notAfterMs }), status: 'valid' };
+    return { kind: 'certificate', id, fields, dot: { origin: 'a.1', seq } };
+  };
+  const pruning = { resets: 0, beforeMs: 5000, doneMs: 5000 };
+  const state = { ...node.state, seen: new Map([['a.1', 2]]), pruning };
+  const records = [
+    certificate('0a', 1, 1000),
+    certificate('0b', 2, 5000),
+    certificate('0c', 3, 2000),
+  ];
+  const receipt = receive(state, cluster.view(node), HASH, 'a', pageOf({ records }), 0);
+  assert.equal(receipt.put, records.slice(1));
+  assert.is(receipt.state.pruning.doneMs, 2000, 'the new one is due for deletion');
+});
+
 test.run();

@@ -20,6 +20,7 @@ import { issueOrLog } from '../features/issuance-log/ca.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
 import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
+import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
 import { buildCrl } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';
 import { registryOf } from '../release/modules.ts';
@@ -51,14 +52,18 @@ export const APPLICATION: Application = {
       rotation: new Rotation(rotationPorts(running, machine, env)),
     };
   },
-  prepare: ([first], { options: { archive, nodes }, crypto, hash }) => {
-    if (archive > 0) fillArchive(first!.disk, crypto, nodes > 1 ? hash : undefined, archive);
+  prepare: ([first], { options, crypto, hash }) => {
+    const expiries = [...Array<undefined>(options.archive), ...oldExpiries(options)];
+    if (expiries.length > 0)
+      fillArchive(first!.disk, crypto, options.nodes > 1 ? hash : undefined, expiries);
   },
   policyOf,
   inEffect: (policy, machine, options) => {
     const current = hasCaChanges(options) ? withCaKeys(policy, machine) : policy;
     const label = { name: `n${machine.index}`, version: 'simulated' };
-    return supportedPolicy({ ...withFingerprints(current), label }, machine.release);
+    // A node gets the retention as soon as its release has that setting.
+    const complete = withFingerprints({ ...retentionOf(options), ...current });
+    return supportedPolicy({ ...complete, label }, machine.release);
   },
   withSidecar: withVoteFile,
   reloaded: ({ policy, index }, { keepsLog, ...changes }, options) => {

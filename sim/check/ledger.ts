@@ -4,6 +4,7 @@
 // disk is installed. From then on it follows the commits, so it knows what the disk should hold.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
+import { WATERMARK, watermarkOf } from '../../core/crdt/pruning.ts';
 import { type Dot, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.ts';
@@ -25,6 +26,7 @@ export class Ledger implements LedgerView {
   /** By origin, then by sequence number. */
   readonly #byDot = new Map<string, Map<number, Write>>();
   readonly #displacedIds = new Set<string>();
+  #prunedBeforeMs = 0;
 
   constructor(world: WorldView) {
     this.#world = world;
@@ -75,11 +77,22 @@ export class Ledger implements LedgerView {
     return (this.#world.schema.expiresMsOf(record) ?? Infinity) + LIMITS.expiredRetentionMs;
   }
 
+  wasPruned(record: Record): boolean {
+    const { schema } = this.#world;
+    if (this.#prunedBeforeMs === 0) return false;
+    return [{ record }, ...this.writesOf(record)].some(({ record: version }) => {
+      return (
+        schema.prunableMsOf(version) < this.#prunedBeforeMs && includes(schema, version, record)
+      );
+    });
+  }
+
   mayLack(node: number, record: Record, { isOnDisk = false } = {}): boolean {
     const world = this.#world;
     const { disk } = world.nodes[node]!;
     const nowMs = Math.max(trueMs(world.nowUs), this.#clocks.latestMs);
     if (world.excused('swept', this.sweepDueMs(record) <= nowMs)) return true;
+    if (world.excused('pruned', this.wasPruned(record))) return true;
     if (isOnDisk) return false;
     const isPurged = this.tombstonesOf(record).some(({ record: { dot } }) => {
       return watermarkSeq(disk, dot.origin) >= dot.seq;
@@ -106,6 +119,8 @@ export class Ledger implements LedgerView {
 
   #store(volume: Volume, record: Record): RowChange {
     const [key, { origin, seq }] = [keyText(record), record.dot];
+    if (record.kind === WATERMARK.name)
+      this.#prunedBeforeMs = Math.max(this.#prunedBeforeMs, watermarkOf(record).beforeMs);
     const known = this.writeAt(record.dot);
     let write = known;
     if (write === undefined || !isSame(write, record)) {

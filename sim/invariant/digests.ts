@@ -160,6 +160,7 @@ function difference(a: Replica, b: Replica, day: number, world: WorldView): Find
     const other = b.model.terms.get(key);
     if (term.day !== day || (other && sameJson(term.record.fields, other.record.fields))) continue;
     if (world.excused('disk-repair', world.ledger.damagedKeys.has(key))) continue;
+    if (world.excused('pruned', world.ledger.wasPruned(term.record))) continue;
     const [left, right] = [a, b].map(({ node, disk }) => {
       const record = disk.get(term.record.kind, term.record.id);
       return `n${node} has ${record === undefined ? 'no such record' : recordText(record)}`;

@@ -82,10 +82,11 @@ function judge(
   return undefined;
 }
 
-/** Undefined for a malformed or a live deletable record, which may be removed at any time. */
+/** Undefined for a malformed, prunable or live deletable record, which no expiry clock removes. */
 function dueMsOf(record: Record, world: WorldView): number | undefined {
   const { schema, options } = world;
   if (schema.malformed(record.kind, record.id, record.fields) !== undefined) return undefined;
+  if (schema.kind(record.kind)?.prunableMs) return undefined;
   if (schema.isTombstone(record)) return deletedMs(record) + options.tombstoneTtlSecs * 1000;
   return schema.isDeletable(record.kind) ? undefined : world.ledger.sweepDueMs(record);
 }

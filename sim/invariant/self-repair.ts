@@ -1,6 +1,7 @@
 // Checks that a node repairs itself only when a fault has given it a reason. The scrub, the full
 // sync, a new incarnation and the check of each write also hide the effects of bugs.
 
+import { WATERMARK_KEY, watermarkOf } from '../../core/crdt/pruning.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeFinding, timeText } from '../check/explanation.ts';
 
@@ -54,6 +55,11 @@ export function selfRepair(): Checker {
         replacement: replacements.size > 0,
       };
       if (world.excused('disk-repair', hasCause[cause])) return undefined;
+      // After a watermark is withdrawn, a repair restores what only some nodes had pruned.
+      const isReset = world.ledger
+        .writesOf(WATERMARK_KEY)
+        .some(({ record }) => watermarkOf(record).resets > 0);
+      if (world.excused('pruned', cause === 'damage' && isReset)) return undefined;
       const text = `${what} at ${timeText(seen.atUs)}, without any disk ${cause}`;
       pending ??= nodeFinding(world, INVARIANT, node, text);
       return undefined;

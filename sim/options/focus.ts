@@ -19,6 +19,7 @@ const DAY_SECS = 86_400;
 const CLUSTER: Swarm = { nodes: [3, 3, 4, 5] };
 /** For a focus that is costly for other reasons. */
 const LIGHT: Swarm = { safetySecs: [150], clients: [3, 4], gossipIntervalMs: [2000, 5000] };
+const PRUNING: Swarm = { retentionHours: [0, 36, 36, 36] };
 
 const MIXED: Focus = { name: 'mixed faults', swarm: {} };
 
@@ -48,6 +49,7 @@ const GC: Focus = {
 const DAYS: Focus = {
   name: 'days of uptime',
   swarm: {
+    ...PRUNING,
     nodes: [2, 3, 3],
     safetySecs: [4 * DAY_SECS, 10 * DAY_SECS],
     // Nodes would check their CA every second.
@@ -63,6 +65,8 @@ const DAYS: Focus = {
     ownershipTtlSecs: [5400],
     tombstoneTtlSecs: [DAY_SECS, 7 * DAY_SECS],
     logSecs: [0],
+    pruneStepMs: [21_600_000],
+    pruneCheckMs: [1_800_000],
     crashesPerHour: [0, 6],
     absences: [0, 1, 1],
   },
@@ -70,12 +74,19 @@ const DAYS: Focus = {
 
 const RESTORES: Focus = {
   name: 'restores',
-  swarm: { ...CLUSTER, ...LIGHT, restoresPerHour: [50, 100], pageRecords: [1000, 50, 3, 3] },
+  swarm: {
+    ...PRUNING,
+    ...CLUSTER,
+    ...LIGHT,
+    restoresPerHour: [50, 100],
+    pageRecords: [1000, 50, 3, 3],
+  },
 };
 
 const EMPTY_DISKS: Focus = {
   name: 'empty disks',
   swarm: {
+    ...PRUNING,
     ...CLUSTER,
     ...LIGHT,
     emptiesPerHour: [30, 60],
@@ -94,6 +105,7 @@ const CLONES: Focus = {
 const WRONG_CLOCKS: Focus = {
   name: 'wrong clocks',
   swarm: {
+    ...PRUNING,
     ...CLUSTER,
     ...LIGHT,
     clockCheck: [1],
@@ -128,7 +140,7 @@ const POLICY_CHANGES: Focus = {
 /** Operators try to use a gated feature before, during and after the upgrade. */
 const UPGRADES: Focus = {
   name: 'rolling upgrade',
-  swarm: { ...CLUSTER, ...LIGHT, older: [1, 2], upgradeSecs: [45], grants: [1] },
+  swarm: { ...PRUNING, ...CLUSTER, ...LIGHT, older: [1, 2], upgradeSecs: [45], grants: [1] },
 };
 
 /** Nothing excuses an error here, so the checkers are at their strictest. */
@@ -172,6 +184,7 @@ const REORDERING: Focus = {
 const TAKEOVERS: Focus = {
   name: 'lease takeovers',
   swarm: {
+    ...PRUNING,
     ...CLUSTER,
     ...LIGHT,
     flowsPerHour: [480],

@@ -4,6 +4,7 @@ import { SHUTDOWN_LIMITS } from '../../core/shutdown.ts';
 import { ACME_VARIANTS } from '../features/acme/limits.ts';
 import { AUDIT_VARIANTS } from '../features/audit/limits.ts';
 import { LOG_VARIANTS } from '../features/issuance-log/options.ts';
+import { RETENTION_VARIANTS } from '../features/retention/options.ts';
 import { type Limits, RUNTIME_LIMITS, varyLimits } from '../plan/limits.ts';
 
 const SHUTDOWN_VARIANTS = varyLimits(SHUTDOWN_LIMITS, { leftAtOnce: [1] });
@@ -12,6 +13,7 @@ export const FEATURE_LIMITS = [
   ACME_VARIANTS,
   AUDIT_VARIANTS,
   LOG_VARIANTS,
+  RETENTION_VARIANTS,
   SHUTDOWN_VARIANTS,
 ] as const;
 

@@ -28,7 +28,12 @@ test('seeds vary every internal limit, unless buggifyPpm is 0', () => {
     return LIMIT_NAMES.filter((name) => drawn.some((one) => one[name] !== OPTIONS[name].default));
   };
   assert.equal(varied({}), LIMIT_NAMES);
-  assert.equal(varied({ buggifyPpm: 0 }), ['sweepIntervalMs', 'sweepCautionMs']);
+  assert.equal(varied({ buggifyPpm: 0 }), [
+    'sweepIntervalMs',
+    'sweepCautionMs',
+    'pruneStepMs',
+    'pruneCheckMs',
+  ]);
 });
 
 test('a seed that lasts for days gets short TTLs instead if its length is given', () => {

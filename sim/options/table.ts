@@ -1,14 +1,15 @@
 // Every option that a command line or a scenario may set, including those of the features.
 
 import { LOG_OPTIONS } from '../features/issuance-log/options.ts';
+import { RETENTION_OPTIONS } from '../features/retention/options.ts';
 import type { OptionSpec } from '../plan/option-spec.ts';
 import { type OptionName, type Options, RUN_OPTIONS } from '../plan/options.ts';
 import { LIMIT_OPTIONS } from './limits.ts';
 
-export const OPTIONS = { ...RUN_OPTIONS, ...LOG_OPTIONS, ...LIMIT_OPTIONS };
+export const OPTIONS = { ...RUN_OPTIONS, ...LOG_OPTIONS, ...RETENTION_OPTIONS, ...LIMIT_OPTIONS };
 
 declare module '../plan/options.ts' {
-  interface DeclaredOptions extends Readonly<typeof LOG_OPTIONS> {}
+  interface DeclaredOptions extends Readonly<typeof LOG_OPTIONS & typeof RETENTION_OPTIONS> {}
 }
 
 export const OPTION_NAMES: readonly OptionName[] = Object.keys(OPTIONS) as OptionName[];

@@ -21,6 +21,7 @@ const UNSUPPORTED = {
     'liars',
     'logSecs',
     'archive',
+    'retentionHours',
     'jobsPerHour',
     'manualPerHour',
     'invalidPerHour',

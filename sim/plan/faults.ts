@@ -42,7 +42,8 @@ const KINDS: readonly Kind[] = [
     make: (draw, atUs, node, options) => {
       const boundary = draw.below(BOUNDARIES);
       const unsynced = draw.chance(600_000);
-      return { kind: 'crash', atUs, node, boundary, unsynced, downUs: lengthUs(draw, options) };
+      const downUs = lengthUs(draw, options);
+      return { kind: 'crash', atUs, node, boundary, unsynced, downUs, rollback: false };
     },
   },
   {

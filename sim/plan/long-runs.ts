@@ -49,7 +49,15 @@ export const planAbsences: Planner = (draws, options) => {
     const firstBurstSecs = Math.floor(options.activeSecs / BURSTS);
     const atUs = draw.below((firstBurstSecs || Math.ceil(safetySecs * 0.7)) * SECOND);
     if (draw.chance(300_000))
-      return { kind: 'crash', atUs, node, boundary: 0, unsynced: false, downUs: forUs };
+      return {
+        kind: 'crash',
+        atUs,
+        node,
+        boundary: 0,
+        unsynced: false,
+        downUs: forUs,
+        rollback: false,
+      };
     const others = Array.from({ length: nodes }, (_, index) => index).filter((n) => n !== node);
     return {
       kind: 'partition',

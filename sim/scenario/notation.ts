@@ -113,6 +113,7 @@ const POLICY_MEMBERS: ReadonlyMap<string, Notation> = new Map([
   ['otherSecrets', SWITCH],
   ['profileHours', SOME],
   ['renewalRetryAfterSecs', SOME],
+  ['retentionMs', SOME],
   ['validationRetryMs', SOME],
 ]);
 

@@ -143,6 +143,8 @@ export const OPERATIONS: {
     'log-status': { pick: PICK },
     operators: { pick: PICK },
     leave: {},
+    prune: {},
+    'revoke-oldest': {},
     'schedule-recall': { pick: PICK },
     'advance-recalls': { pick: PICK },
     'due-notices': { pick: PICK },

@@ -85,6 +85,7 @@ export const VERBS: Table = {
     boundary: { called: 'boundary', notation: COUNT, default: 0 },
     unsynced: { called: 'unsynced', notation: SWITCH, default: false },
     downUs: DOWN,
+    rollback: { called: 'rollback', notation: SWITCH, default: false },
   },
   destroy: {
     node: ON,

@@ -20,6 +20,7 @@ export const ALLOWANCES = [
   'outvoted-clock',
   'overloaded',
   'peer-may-know',
+  'pruned',
   'purged',
   'renewal-pending',
   'stale-crl',

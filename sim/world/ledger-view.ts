@@ -51,6 +51,8 @@ export interface LedgerView {
   wasDisplaced(id: string): boolean;
   /** When a record's retention ends, Unix ms; infinite if it never expires. */
   sweepDueMs(record: Record): number;
+  /** Whether this version, or a later one, has been below the pruning watermark of some disk. */
+  wasPruned(record: Record): boolean;
   /**
    * Whether a node may lack a write that it would otherwise have to hold. Counts the allowance.
    * A node that swept a record cannot send its last version, so its peers may keep an older one.

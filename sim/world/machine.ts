@@ -93,6 +93,7 @@ export class Machine implements NodeView, Platform {
   boot = 0;
   /** The release of the running process, or of the last one; undefined for the current code. */
   release: Release | undefined;
+  isRolledBack = false;
   /** The running node, for its gauges. */
   node: SimNode | undefined;
   /** Multiplies the duration of commits and reads. */
@@ -167,7 +168,7 @@ export class Machine implements NodeView, Platform {
     this.secret.inUse = this.secret.saved;
     this.peerList = 'all';
     this.startedEmpty = !disk.metadata.has('replica/established');
-    this.release = releaseAt(index, this.#env);
+    this.release = releaseAt(this, this.#env);
     this.policy = this.inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
     this.node = this.#env.build.createNode(this, this.#env);

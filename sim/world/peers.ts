@@ -19,13 +19,13 @@ import type { Content, ContentOf, PeerContent } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
 import { asSentBy, isReadable, knowsCall } from './older-messages.ts';
 import { machineAt } from './peer-urls.ts';
-import { releaseAt } from './release.ts';
 import type { Command, Release, SimApp } from './types.ts';
 
 /** The process that the transport belongs to. */
 export interface Owner extends LocalNode {
   readonly index: number;
   readonly boot: number;
+  readonly release: Release | undefined;
   readonly host: Host<SimApp, Command>;
   readonly connections: Connections;
   readonly startTimer: StartTimer;
@@ -52,7 +52,7 @@ export class Peers {
   constructor(env: Environment, owner: Owner) {
     this.#env = env;
     this.#owner = owner;
-    this.#release = releaseAt(owner.index, env);
+    this.#release = owner.release;
     this.#admission = new Admission(owner);
     this.#calls = new Exchanges(owner.startTimer, Number.POSITIVE_INFINITY);
   }

@@ -30,9 +30,9 @@ export function upgradeUs(index: number, { older, upgradeSecs, safetySecs }: Opt
 
 /** The release of a process that starts now; undefined for the current code. */
 export function releaseAt(
-  index: number,
+  { index, isRolledBack }: { readonly index: number; readonly isRolledBack: boolean },
   { application, options, queue }: Environment,
 ): Release | undefined {
   const isOlder = index < options.older && queue.nowUs < upgradeUs(index, options);
-  return isOlder ? application.releases?.[options.olderRelease - 1] : undefined;
+  return isOlder || isRolledBack ? application.releases?.[options.olderRelease - 1] : undefined;
 }

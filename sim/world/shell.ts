@@ -115,6 +115,7 @@ export class Process {
     this.#peers = new Peers(env, {
       index,
       boot,
+      release: machine.release,
       host: this.host,
       connections: this.#connections,
       startTimer: this.#startTimer,

@@ -102,7 +102,8 @@ export function newOrder(call: Call): Outcome {
     ...(call.web.client !== undefined && { client: call.web.client }),
     ...senderMember(call.web.sender),
     ...(grantedBy !== undefined && { grantedBy }),
-    ...(replaced && { replaces: replaces!, replaced: replaced.id }),
+    ...(replaces !== undefined && { replaces }),
+    ...(replaced && { replaced: replaced.id }),
   };
   tx.create(ORDER, id, { made: first(at, spec), status: 'pending' });
   if (replaced !== undefined) {

@@ -18,6 +18,8 @@ import type { Call } from './request.ts';
 import { answer, type Outcome } from './web/answer.ts';
 import { problem, STALE } from './web/problem.ts';
 
+/** A key identifier of up to 64 bytes, and a serial number of up to 21. */
+const RENEWAL_ID = /^[\w-]{1,86}\.[\w-]{1,28}$/;
 const SECOND_MS = 1000;
 
 /** GET renewal-info/{AKI.serial} (§4.1, §4.2). */
@@ -41,6 +43,7 @@ export function renewalInformation({ tx, policy, ids }: Call): Outcome {
 /**
  * The certificate that a new order replaces (§5). Throws malformed unless it belongs to the account
  * and shares a name with the order, and alreadyReplaced if another order has been finalized.
+ * Undefined if it may have been pruned: a host that was off for months must still be able to renew.
  */
 export function replacedCertificate(
   tx: Transaction,
@@ -48,8 +51,12 @@ export function replacedCertificate(
   account: string,
   identifiers: readonly Identifier[],
   id: string,
-): Draft {
+): Draft | undefined {
   const certificate = findByRenewalId(tx, policy, id);
+  if (certificate === undefined && tx.replica.pruning.beforeMs > 0 && RENEWAL_ID.test(id)) {
+    tx.syncBarrier('a refusal');
+    return undefined;
+  }
   if (certificate === undefined || certificateSpec(certificate).account !== account) {
     throw problem('malformed', '"replaces" does not identify a certificate of this account', STALE);
   }

@@ -6,11 +6,12 @@
 // Invariant: the scan reads one page at a time and pauses while the backlog is full. A saved
 // backlog accounts for every certificate that its vector covers.
 
-import type { Fields } from '../../crdt/record.ts';
+import type { Fields, Record } from '../../crdt/record.ts';
 import { storedVector, vectorOf } from '../../crdt/replica.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { Page } from '../../runtime/module.ts';
-import type { Transaction } from './app.ts';
+import type { Transaction as RuntimeTransaction } from '../../runtime/transaction.ts';
+import type { Transaction, WithLog } from './app.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
@@ -72,6 +73,17 @@ export function scan(tx: Transaction, log: IssuanceLog, cursor: Page): Page | un
   if (!isOfNews) log.walkedMs = cursor.nowMs;
   saveBacklog(tx, log);
   return undefined;
+}
+
+/** The certificates that no scan needs to find: those in the log, or all if there is no log. */
+export function onlyLogged(
+  tx: RuntimeTransaction<WithLog>,
+  certificates: readonly Record[],
+): readonly Record[] {
+  const { log } = tx.policy;
+  if (log === undefined) return certificates;
+  const entries = tx.records(certificates.map(({ id }) => indexKey(log.id, id)));
+  return certificates.filter((_, at) => entries[at] !== undefined);
 }
 
 /** Scans a page of one origin's new writes. Returns the next cursor; undefined at the end. */

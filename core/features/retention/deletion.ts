@@ -4,12 +4,12 @@
 
 import type { Selection } from '../../crdt/columns.ts';
 import { isPruned, isPruning } from '../../crdt/pruning.ts';
-import { keyOf, type Record } from '../../crdt/record.ts';
+import { keyOf } from '../../crdt/record.ts';
 import { prune } from '../../crdt/replica.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Job } from '../../runtime/module.ts';
-import { indexKey } from '../issuance-log/rows.ts';
+import { onlyLogged } from '../issuance-log/scan.ts';
 import type { Context, RetentionApp, Transaction } from './app.ts';
 import { RETENTION_LIMITS } from './limits.ts';
 import { isAheadOfClock } from './status.ts';
@@ -64,11 +64,4 @@ function deletePage(tx: Transaction): boolean {
   if (logged.length > 0) tx.mark('certificates were pruned');
   if (!isAll) tx.mark('pruning waited for the issuance log');
   return isAll;
-}
-
-function onlyLogged(tx: Transaction, certificates: readonly Record[]): readonly Record[] {
-  const { log } = tx.policy;
-  if (log === undefined) return certificates;
-  const entries = tx.records(certificates.map(({ id }) => indexKey(log.id, id)));
-  return certificates.filter((_, at) => entries[at] !== undefined);
 }

@@ -52,6 +52,13 @@ async function failTwice(store: Store): Promise<void> {
   await store.commit(batchOf([failure('new', Date.now())]));
 }
 
+/** Neither a stored certificate nor one from the same batch may leave terms behind. */
+async function pruneTwo(store: Store): Promise<void> {
+  const [stored, late] = [certificate('0e', ['e.example']), certificate('0f', ['f.example'])];
+  await store.commit(batchOf([stored]));
+  await store.commit(batchOf([late], [stored, late]));
+}
+
 /** Revert to the older schema. */
 const BEFORE = ['DROP TABLE search_terms', 'DELETE FROM migrations WHERE version >= 5'];
 
@@ -87,6 +94,7 @@ test('SQLite: a migration backfills the same search terms that writes produce', 
     database.close();
     await store.commit(batchOf(RECORDS));
     await store.commit(batchOf(RECORDS));
+    await pruneTwo(store);
     await store.close();
     const written = look();
     look(BEFORE);
@@ -110,6 +118,7 @@ for (const host of [POSTGRES, MARIADB]) {
         await database.sql('DELETE FROM search_terms');
         await store.commit(batchOf(RECORDS));
         await store.commit(batchOf(RECORDS));
+        await pruneTwo(store);
         await store.close();
         const written = plain(await database.sql(TERMS));
         for (const statement of BEFORE) await database.sql(statement);

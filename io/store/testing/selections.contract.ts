@@ -61,6 +61,20 @@ export const SELECTIONS: Cases = {
     assert.equal(await store.select({ kind: 'order', limit: 9 }), [bare]);
   },
 
+  'a selection by expiry returns the oldest first': async (store) => {
+    const expiries = Object.entries({ a: 30, b: 20, c: 10, d: 20 });
+    await store.commit(
+      batchOf(expiries.map(([id, ms], at) => orderOf(id, at + 1, 'ann', 'valid', ms))),
+    );
+    const page = store.select({
+      kind: 'order',
+      expiresBeforeMs: 99,
+      byExpiry: true,
+      limit: 3,
+    });
+    assert.equal(await idsOf(page), ['c', 'b', 'd']);
+  },
+
   'kinds do not mix, and ids are compared exactly': async (store) => {
     const ids = [...WEIRD_IDS].sort(byBytes);
     const orders = ids.map((id, at) => sampleRecord('order', id, at + 1, { at }));

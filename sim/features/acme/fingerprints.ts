@@ -7,6 +7,7 @@ export function withFingerprints(policy: Policy): Policy {
     'mtc.enabled': String(policy.log !== undefined),
     'server.challenge_types': policy.challengeTypes.map((type) => type.length).join(),
     'server.external_account_required': String(policy.externalAccountRequired),
+    ...(policy.retentionMs && { 'server.certificate_retention_days': String(policy.retentionMs) }),
     policy: String(JSON.stringify(policy.rules ?? null).length),
   };
   return { ...policy, fingerprints };

@@ -5,6 +5,7 @@
 
 import { registerObject } from '../../../core/crdt/fields.ts';
 import type { Last } from '../../../core/crdt/lattice.ts';
+import { WATERMARK, watermarkOf } from '../../../core/crdt/pruning.ts';
 import type { Record } from '../../../core/crdt/record.ts';
 import { readAuditPage } from '../../../core/features/audit/page.ts';
 import { formatTime } from '../../../core/lib/time.ts';
@@ -21,7 +22,7 @@ const INVARIANT = 'an action and its audit line commit together';
  */
 type Change = readonly [event: string, version: string | false, needsNoLine?: boolean];
 
-function changesIn({ kind, fields }: Record): readonly Change[] {
+function changesIn({ kind, id, fields }: Record): readonly Change[] {
   const has = (field: string): string | false => fields[field] !== undefined && field;
   const is = (status: string): string | false => fields['status'] === status && status;
   const replaced = (field: string): string | false => {
@@ -75,6 +76,11 @@ function changesIn({ kind, fields }: Record): readonly Change[] {
       ];
     case 'node':
       return [['gossip: node removed for good', is('removed')]];
+    case WATERMARK.name: {
+      const { resets, beforeMs } = watermarkOf({ kind, id, fields });
+      const what = beforeMs === 0 ? 'date withdrawn' : 'expired certificates';
+      return [[`retention: pruning ${what}`, `${resets} ${beforeMs}`]];
+    }
     case 'ca-file':
       return [['ca: took over what was signed for a CA', has('made')]];
     case 'ca-issuer':

@@ -231,6 +231,8 @@ function replacing(
   const replaces = payload?.['replaces'];
   if (replaces === undefined) return ['201'];
   const record = renewed(model, String(replaces));
+  // It may have been pruned.
+  if (!record && model.get('watermark', 'pruning')) return ['201', '400 malformed'];
   const spec = record && certificateSpec(record);
   const held = new Set(spec?.identifiers.map(identifierKey));
   const isShared = names.some((name) => held.has(identifierKey(name)));

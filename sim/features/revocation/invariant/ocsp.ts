@@ -40,6 +40,9 @@ export function ocsp(): Checker {
         const status = response.status === 404 ? 'unknown' : String(bodyOf(response)['status']);
         const right = STATUSES.slice(stored, Math.max(stored, written.get(serial) ?? 0) + 1);
         if (right.includes(status)) return undefined;
+        const [issued] = world.ledger.writesOf({ kind: 'certificate', id: serial });
+        const mayBePruned = stored === 1 && world.ledger.wasPruned(issued!.record);
+        if (world.excused('pruned', mayBePruned && status === 'unknown')) return undefined;
         const what = `reports ${serial} as ${status}, but it is ${right.join(' or ')}`;
         return recordFinding(world, INVARIANT, node, serial, what);
       },

@@ -1,0 +1,14 @@
+// Retention in the simulator.
+
+import type { Feature } from '../feature.ts';
+import { job } from '../operator.ts';
+import { MUTANTS } from './mutants.ts';
+import { confirmPruning, revokeOldest } from './plan.ts';
+import { pruning } from './pruning.ts';
+import { pruningWatermark } from './watermark.ts';
+
+export const RETENTION: Feature = {
+  checkers: [pruning, pruningWatermark],
+  mutants: MUTANTS,
+  operations: { prune: job(confirmPruning), 'revoke-oldest': job(revokeOldest) },
+};
