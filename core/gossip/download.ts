@@ -27,10 +27,16 @@ interface Sample {
   readonly monoMs: number;
 }
 
+interface Source {
+  readonly peer: string;
+  readonly first: Sample;
+  readonly last: Sample;
+}
+
 export class Download {
   readonly #membership: Membership;
   readonly #rounds: Rounds;
-  #source: { readonly peer: string; readonly first: Sample; readonly last: Sample } | undefined;
+  #source: Source | undefined;
   /** The writes that each peer's transfer had passed at its last response. */
   readonly #writes = new Map<string, number>();
   #logMonoMs = 0;
@@ -47,16 +53,7 @@ export class Download {
 
   /** The progress in words; undefined while there is no source. */
   get progress(): string | undefined {
-    if (this.#source === undefined) return undefined;
-    const { peer, first, last } = this.#source;
-    if (last.total === 0) return DOWNLOADING;
-    const total = Math.max(last.total, last.writes + 1);
-    const done = `${DOWNLOADING}: ${Math.floor((100 * last.writes) / total)}%`;
-    if (!this.#rounds.isAnswering(peer)) return `${done}, waiting for the peer`;
-    const measuredMs = last.monoMs - first.monoMs;
-    if (measuredMs < MIN_MEASURED_MS) return done;
-    const leftMs = (measuredMs * (total - last.writes)) / (last.writes - first.writes);
-    return `${done}, about ${formatOffset(Math.max(leftMs, 1000))} left`;
+    return this.#source && describe(this.#source, this.#rounds.isAnswering(this.#source.peer));
   }
 
   /** Notes a response from an established peer. */
@@ -81,7 +78,7 @@ export class Download {
     this.#rounds.restrict(this.#rounds.peers.filter((each) => this.#isPreferred(replica, each)));
     if (monoMs < this.#logMonoMs) return;
     this.#logMonoMs = monoMs + LOG_INTERVAL_MS;
-    out.log('info', this.progress!, { peer: this.#membership.urlOf(peer) });
+    out.log('info', describe(this.#source, true), { peer: this.#membership.urlOf(peer) });
   }
 
   /** Ends the download if it is complete, and gives up a source that has stalled. */
@@ -117,4 +114,15 @@ export class Download {
 
 function writesFrom({ pulls }: ReplicaState, peer: string): number {
   return countWrites(pulls.get(peer)?.cursor?.bulk ?? EMPTY_VECTOR);
+}
+
+function describe({ first, last }: Source, isAnswering: boolean): string {
+  if (last.total === 0) return DOWNLOADING;
+  const total = Math.max(last.total, last.writes + 1);
+  const done = `${DOWNLOADING}: ${Math.floor((100 * last.writes) / total)}%`;
+  if (!isAnswering) return `${done}, waiting for the peer`;
+  const measuredMs = last.monoMs - first.monoMs;
+  if (measuredMs < MIN_MEASURED_MS) return done;
+  const leftMs = (measuredMs * (total - last.writes)) / (last.writes - first.writes);
+  return `${done}, about ${formatOffset(Math.max(leftMs, 1000))} left`;
 }
