@@ -82,7 +82,7 @@ export async function runJoin(
       await node.untilReady(options.maxSeconds * 1000);
     }
     const countBytes = (): number => links.reduce((sum, { bytes }) => sum + bytes, 0);
-    return await measureJoin(testbed, first, joiner, countBytes, options, print);
+    return await measureJoin(testbed, [first, ...others], joiner, countBytes, options, print);
   } finally {
     for (const node of nodes) await node.kill('SIGTERM');
     for (const link of links) link.close();
@@ -110,7 +110,7 @@ async function prepare(
 
 async function measureJoin(
   testbed: Testbed,
-  first: AkamuProcess,
+  [first, ...others]: readonly [AkamuProcess, ...AkamuProcess[]],
   joiner: AkamuProcess,
   countBytes: () => number,
   options: JoinOptions,
@@ -147,7 +147,7 @@ async function measureJoin(
     const othersCpuMs = machineCpuMs() - machineBefore - serverCpuMs - joinerCpuMs - clientCpuMs;
     isOver = true;
     const during = await running;
-    const equalMs = await untilEqual([first, joiner]);
+    const equalMs = await untilEqual([first, ...others, joiner]);
     return {
       options,
       isInMemory: testbed.isInMemory,
