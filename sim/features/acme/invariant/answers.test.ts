@@ -29,6 +29,17 @@ const CERTIFICATE = record(
   'n0.1',
   4,
 );
+const STAR = record(
+  'order/star',
+  {
+    status: 'valid',
+    made: first({ ...SPEC, autoRenewal: { endMs: SPEC.expiresMs } }),
+    certificate: first({ serial: 'bb' }),
+  },
+  'n0.1',
+  5,
+);
+const NOTE = record('certificate/bb', { replaced: first({ order: 'o' }) }, 'n0.1', 6);
 const DER = 'eyJzZXJpYWwiOiJhYSJ9';
 const NONCE = [
   ['Replay-Nonce', 'next'],
@@ -49,7 +60,7 @@ interface RequestOptions {
 /** The checker's verdict on one response from a node that holds the records above. */
 function verdict(options: RequestOptions, answer: WebResponse): string | undefined {
   const history = new History(answers());
-  history.commit(0, [ACCOUNT, GONE, ORDER, CERTIFICATE]);
+  history.commit(0, [ACCOUNT, GONE, ORDER, CERTIFICATE, STAR, NOTE]);
   history.start(0);
   const web: WebRequest = { method: 'POST', target: '/x', contentType: '', body: '' };
   const { route, id = '', by = 'a', key = 't', payload, defect } = options;
@@ -199,6 +210,12 @@ test('giving an operator a reason other than the stored one is caught', () => {
     verdictOn(responseWith('revoked', true, { reason: 1 }), before) ?? '',
     /was not asked for/,
   );
+});
+
+test('a certificate is missing while only its order or a note about it has arrived', () => {
+  const missing = refusal('cert', 404, 'malformed');
+  assert.is(verdict({ route: 'star-certificate', id: 'star' }, missing), undefined);
+  assert.is(verdict({ route: 'cert', id: 'bb' }, missing), undefined);
 });
 
 test.run();

@@ -173,6 +173,7 @@ for (const [events, mayDeny] of Object.entries({
   'sync back-off request': true,
   'delta failure request': false,
   'old-delta failure request': true,
+  'old-delta failure sync request delta': true,
   'delta restart request': false,
   'delta rebuild request': true,
   'delta clone request': true,
