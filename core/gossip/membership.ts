@@ -431,12 +431,14 @@ export class Membership {
 
   /** The other members that were thought to be at the URL where `found` has answered. */
   #expectedAt(url: string, found: NodeDescriptor): readonly string[] {
+    // Discovery also adds advertised names, which may never resolve.
+    const silent = this.unidentified.filter((each) => this.#configured.includes(each));
     const expected = [...this.#members.values()].filter(({ node, url: advertised }) => {
       const known = this.#rebuilds.answeredAt(node) ?? this.#contacts.urlOf(node);
       if (known !== undefined) return known === url;
       // We may list the host under another name than it advertises, unless the member is at a
       // configured URL that has not answered yet.
-      const isAlias = advertised === found.url && this.unidentified.every((each) => each === url);
+      const isAlias = advertised === found.url && silent.every((each) => each === url);
       return advertised === url || isAlias;
     });
     return expected.map(({ node }) => node).filter((node) => node !== found.node);

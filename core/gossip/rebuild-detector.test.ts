@@ -50,13 +50,15 @@ test('a member is displaced by a response at its URL, not by a claim, and moving
 
 test('a member that is listed under a different name than it advertises is displaced too', () => {
   const [old, next] = ['old', 'next'].map((node) => ({ ...descriptorOf(node), url: 'http://n' }));
-  const displaced = (peers: readonly string[]): string | undefined => {
-    const membership = new Membership({ self: descriptorOf('self'), peers, intervalMs: 1000 }, 7);
+  const displaced = (peers: readonly string[], discovery = false): string | undefined => {
+    const self = descriptorOf('self');
+    const membership = new Membership({ self, peers, discovery, intervalMs: 1000 }, 7);
     for (const each of [old!, next!]) membership.observe(nodeRecord(each));
     membership.met('http://alias', next!);
     return membership.successorOf('old');
   };
   assert.is(displaced(['http://alias']), 'next');
+  assert.is(displaced(['http://alias'], true), 'next', 'its advertised name need not resolve');
   assert.is(displaced(['http://alias', 'http://down']), undefined, 'it may be at the other URL');
 });
 
