@@ -30,12 +30,8 @@ export function regressedField(
 }
 
 /** Whether `held` is this version of the record, or a later one. */
-export function includes(
-  schema: Schema,
-  held: Record | undefined,
-  { kind, fields }: Record,
-): boolean {
-  return held !== undefined && regressedField(schema, kind, fields, held.fields) === undefined;
+export function includes(schema: Schema, held: Record | undefined, version: Record): boolean {
+  return held !== undefined && !regressedField(schema, version.kind, version.fields, held.fields);
 }
 
 /** Like `regressedField`, but it also compares tombstones, which keep only two fields. */

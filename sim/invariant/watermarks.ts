@@ -49,7 +49,7 @@ export function watermarks(): Checker {
         const lowered = raise(reachedOn(node, world), disk, metadata.keys());
         if (lowered) return nodeFinding(world, INVARIANT, node, `lowers ${lowered}`);
       }
-      return untracked(seen, disk, world);
+      return untracked(seen, world);
     },
   };
 }
@@ -81,11 +81,8 @@ function raise(reached: Reached, disk: DiskView, names: Iterable<string>): strin
   return lowered;
 }
 
-function untracked(
-  { node, changes }: Observed<'durable'>,
-  disk: DiskView,
-  world: WorldView,
-): Finding | undefined {
+function untracked({ node, changes }: Observed<'durable'>, world: WorldView): Finding | undefined {
+  const { disk } = world.nodes[node]!;
   const origins = new Set<string>();
   for (const { records, metadata } of changes) {
     for (const { dot } of records) origins.add(dot.origin);

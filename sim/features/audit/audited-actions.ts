@@ -10,8 +10,8 @@ import type { Record } from '../../../core/crdt/record.ts';
 import { readAuditPage } from '../../../core/features/audit/page.ts';
 import { formatTime } from '../../../core/lib/time.ts';
 import type { EffectOf } from '../../../core/modules.ts';
-import type { Checker } from '../../check/checker.ts';
-import { explainRecord } from '../../check/explanation.ts';
+import { type Checker, on } from '../../check/checker.ts';
+import { recordFinding } from '../../check/explanation.ts';
 import { isExempt } from '../../world/release.ts';
 
 const INVARIANT = 'an action and its audit line commit together';
@@ -29,20 +29,14 @@ function changesIn({ kind, id, fields }: Record): readonly Change[] {
     const register = fields[field] as Last | undefined;
     return register !== undefined && register.version > 1 && register.at;
   };
+  const [made, revocation] = [registerObject(fields['made']), registerObject(fields['revocation'])];
   switch (kind) {
     case 'certificate':
       return [
-        [
-          `ca: certificate issued${registerObject(fields['made'])['operator'] ? ' manually' : ''}`,
-          has('made'),
-        ],
+        [`ca: certificate issued${made['operator'] ? ' manually' : ''}`, has('made')],
         ['ca: certificate revoked', is('revoked')],
         // After a revocation for key compromise by an earlier release, any node adds the field.
-        [
-          'ca: certificate revoked',
-          has('compromise'),
-          registerObject(fields['revocation'])['reason'] === 1,
-        ],
+        ['ca: certificate revoked', has('compromise'), revocation['reason'] === 1],
         ['ca: certificates recalled', has('recall')],
       ];
     case 'account':
@@ -68,12 +62,7 @@ function changesIn({ kind, id, fields }: Record): readonly Change[] {
         ['acme: external account key revoked', is('revoked')],
       ];
     case 'authorization':
-      return [
-        [
-          'acme: names authorized by a grant',
-          'grantedBy' in registerObject(fields['made']) && 'made',
-        ],
-      ];
+      return [['acme: names authorized by a grant', 'grantedBy' in made && 'made']];
     case 'node':
       return [['gossip: node removed for good', is('removed')]];
     case WATERMARK.name: {
@@ -101,17 +90,10 @@ export function auditedActions(): Checker {
       return needsNoLine ? [] : [event];
     });
   };
-  return {
-    name: 'audited-actions',
-    watches: ['start', 'step'],
-    assumesHonestPeers: true,
-    observe: (observation, world) => {
-      // A run may begin with records on a disk.
-      if (observation.kind === 'start' && observation.boot === 1) {
-        for (const record of observation.disk.records()) newIn(record);
-      }
-      if (observation.kind !== 'step') return undefined;
-      const { node, now, effects } = observation;
+  const hooks = on({
+    // A run may begin with records on a disk.
+    start: ({ boot, disk }) => void (boot === 1 && [...disk.records()].forEach(newIn)),
+    step: ({ node, now, effects }, world) => {
       for (const effect of effects) {
         if (effect.kind !== 'persist') continue;
         for (const record of effect.records) {
@@ -121,21 +103,18 @@ export function auditedActions(): Checker {
           if (event === undefined) continue;
           if (world.excused('earlier-release', isExempt(world.nodes[node]!, 'audited-actions')))
             continue;
-          const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
-          return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, record, end) };
+          const what = `commits a change to ${record.kind} ${record.id} without "${event}"`;
+          return recordFinding(world, INVARIANT, node, record, what);
         }
       }
       return undefined;
     },
-  };
+  });
+  return { name: 'audited-actions', assumesHonestPeers: true, ...hooks };
 }
 
 /** Whether a commit holds a line for this event and second, in a chain or in the backlog. */
-function hasLine(
-  { records, local = [] }: EffectOf<'persist'>,
-  event: string,
-  atMs: number,
-): boolean {
+function hasLine({ records, local = [] }: EffectOf<'persist'>, event: string, atMs: number) {
   const lines = [
     ...records.flatMap((record) => (record.kind === 'audit' ? readAuditPage(record).lines : [])),
     ...local.flatMap(({ kind, fields }) => (kind === 'audit.backlog' ? fields['lines'] : [])),
