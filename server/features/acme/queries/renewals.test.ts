@@ -121,8 +121,15 @@ onEachDatabase('renewals', {
     assert.ok(counted.count < 130, `${counted.count} rows`);
   },
 
+  'a comma in a name does not make it two names': async ({ reader, write }) => {
+    const lists = [['a,2', 'b,1'], ['a,1'], ['b,1']];
+    await write(...recordsOf(lists.map((names, at) => ({ names, from: -1 - at, to: 9 }))));
+    assert.equal(await serialsOf(reader, { notRenewed: true, limit: 9 }), [0, 1]);
+    assert.is((await countAll(reader, NOW)).weeks[0]!.notRenewed, 2);
+  },
+
   'a damaged row does not stop the statistics': async ({ reader, write, exec }) => {
-    await write(...recordsOf(hourly(2)));
+    await write(...recordsOf(hourly(2, { names: ['a', 'b'] })));
     await exec(`UPDATE records SET fields = '{"made' WHERE id = '000001'`);
     assert.is((await countAll(reader, NOW)).valid, 2);
   },

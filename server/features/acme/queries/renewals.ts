@@ -122,22 +122,32 @@ export async function queryHits(
   return rows.map(([term, atMs, id]) => ({ term: `${term}`, atMs: Number(atMs), id: `${id}` }));
 }
 
-/** Each `notBeforeMs` is NULL for a damaged row. PostgreSQL finds text faster than it parses JSON. */
+/**
+ * `notBeforeMs` and `identifiers` are NULL for a damaged row. `head` is the first name in the JSON array
+ * `rest`, and `tail` is the array without it.
+ */
 const DIALECTS = {
   sqlite: {
-    position: 'instr',
     integer: 'INTEGER',
     notBeforeMs: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.notBeforeMs') END`,
+    identifiers: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.identifiers') END`,
+    head: `json_extract(rest, '$[0].value')`,
+    tail: `json_remove(rest, '$[0]')`,
   },
   postgres: {
-    position: 'strpos',
     integer: 'BIGINT',
+    // Finding text is faster than parsing JSON.
     notBeforeMs: `substring(split_part(fields, '"notBeforeMs":', 2) from '^[0-9]+')`,
+    identifiers: `akamu_json(fields) #> '{made,value,identifiers}'`,
+    head: `(rest #>> '{0,value}') COLLATE "C"`,
+    tail: 'rest - 0',
   },
   mariadb: {
-    position: 'instr',
     integer: 'SIGNED',
     notBeforeMs: `JSON_VALUE(fields, '$.made.value.notBeforeMs')`,
+    identifiers: `JSON_QUERY(fields, '$.made.value.identifiers')`,
+    head: `JSON_VALUE(rest, '$[0].value')`,
+    tail: `JSON_REMOVE(rest, '$[0]')`,
   },
 };
 
@@ -147,23 +157,23 @@ const DIALECTS = {
  * ends with two more parameters, for the range of expiry times.
  */
 export function notRenewedAt({ dialect }: Reader, nowMs: number): Sql {
-  const { position, integer, notBeforeMs } = DIALECTS[dialect];
-  const comma = `${position}(names, ',')`;
-  const firstName = `CASE WHEN ${comma} > 0 THEN substr(names, 1, ${comma} - 1) ELSE names END`;
+  const { integer, notBeforeMs, identifiers, head, tail } = DIALECTS[dialect];
   // MariaDB sorts unbounded text on disk.
   const bounded = (text: string): string => `substr(${text}, 1, ${MAX_TERM_LENGTH})`;
-  // Each step of the recursion drops one name from the list, so every name comes first in one row.
-  const sql = `WITH RECURSIVE live (id, at_ms, began_ms, account, names) AS (
+  // Column `name` joins the names with commas, but a name can contain one too. If there is a comma, the
+  // recursion takes the names from the record's fields, one in each step.
+  const sql = `WITH RECURSIVE live (id, at_ms, began_ms, account, name, rest) AS (
       SELECT id, CAST(expires_ms AS ${integer}), CAST(${notBeforeMs} AS ${integer}),
-          ${bounded('owner')}, lower(name)
+          ${bounded('owner')}, CASE WHEN name NOT LIKE '%,%' THEN name END,
+          CASE WHEN name LIKE '%,%' THEN ${identifiers} END
         FROM records WHERE kind = 'certificate' AND expires_ms > ?
           AND state <> 'revoked' AND owner <> '${SERVER}' AND name <> ''
-      UNION ALL SELECT id, at_ms, began_ms, account, substr(names, ${comma} + 1)
-        FROM live WHERE ${comma} > 0)
+      UNION ALL SELECT id, at_ms, began_ms, account, ${head}, ${tail}
+        FROM live WHERE ${head} IS NOT NULL)
     SELECT DISTINCT at_ms, id, CASE WHEN 3 * (at_ms - ?) <= at_ms - began_ms THEN 1 ELSE 0 END AS is_due
     FROM (SELECT at_ms, id, began_ms,
-      rank() OVER (PARTITION BY ${bounded(firstName)}, account ORDER BY began_ms DESC) AS place
-      FROM live) ranked
+      rank() OVER (PARTITION BY ${bounded('lower(name)')}, account ORDER BY began_ms DESC) AS place
+      FROM live WHERE name IS NOT NULL) ranked
     WHERE place = 1 AND at_ms >= ? AND at_ms < ?`;
   return { sql, values: [nowMs, nowMs] };
 }
