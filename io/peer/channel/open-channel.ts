@@ -52,7 +52,7 @@ import type { Incoming, MessageKind } from './sealed-messages.ts';
 import { SealingThread } from './sealing-thread.ts';
 
 /**
- * Fast-channel content up to this size is packed inline; larger content is compressed in the worker
+ * Fast-channel content up to this size is packed inline, and larger content in the worker
  * thread. Even a busy node writes less than this between two syncs.
  */
 const INLINE_BYTES = 65_536;

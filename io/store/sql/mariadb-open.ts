@@ -18,6 +18,7 @@ import {
   tlsOptions,
   unsuitableServer,
 } from './remedies.ts';
+import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration, RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
 import {
   CONNECT_MS,
@@ -95,6 +96,7 @@ export async function prepareMariadb(
   const work = async (): Promise<void> => {
     await lock(connection, server, options.busyMs ?? DEFAULT_BUSY_MS);
     await migrateMariadb(connection, server, options);
+    await connection.query(RESTORE_REVOKED_TERMS.mariadb);
   };
   try {
     await withTimeout(MIGRATION_MS, late, cut, work());

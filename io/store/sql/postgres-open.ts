@@ -14,6 +14,7 @@ import {
   tlsOptions,
   unsuitableServer,
 } from './remedies.ts';
+import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration, RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
 import {
   CONNECT_MS,
@@ -85,6 +86,7 @@ export async function preparePostgres(
   const work = async (): Promise<void> => {
     await lockPostgres(client, server, options.busyMs ?? DEFAULT_BUSY_MS);
     await migratePostgres(client, server, options);
+    await client.query(RESTORE_REVOKED_TERMS.postgres);
   };
   try {
     await withTimeout(MIGRATION_MS, late, cut, work());

@@ -6,6 +6,7 @@ import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } fr
 import { dirname, isAbsolute } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
+import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
 import { chooseDriver, type SqliteConnection, type SqliteDriver } from './sqlite-driver.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
@@ -60,6 +61,7 @@ export function openDatabase(file: string, options: SqliteOptions = {}): OpenDat
     identify(database, path);
     configure(database, options);
     migrate(database, path);
+    database.exec(RESTORE_REVOKED_TERMS.sqlite);
     version = String(database.prepare('SELECT sqlite_version()').get()?.[0]);
   } catch (error) {
     database?.close();
