@@ -9,24 +9,32 @@ import { nodeFinding } from '../check/explanation.ts';
 const INVARIANT = 'a node that cannot call a peer invites reverse syncs';
 
 export function reverseSyncs(): Checker {
-  /** By node and peer: the syncs that have failed since the peer last responded. */
-  const failures: Map<string | undefined, number>[] = [];
+  /** By node and peer: the syncs in flight, and the failures since the peer last responded. */
+  const links: { [peer: string]: { pending: number; failures: number } }[] = [];
+  const link = (node: number, peer = '') =>
+    ((links[node] ??= {})[peer] ??= { pending: 0, failures: 0 });
   const hooks = on({
-    start: ({ node }) => void (failures[node] = new Map()),
+    start: ({ node }) => void (links[node] = {}),
     step: ({ node, input }) => {
-      if (input.kind !== 'unreachable') return;
-      failures[node]!.set(input.peer, (failures[node]!.get(input.peer) ?? 0) + 1);
+      if (input.kind === 'sync-response') link(node, input.from).pending--;
+      // Syncs overlap after a clock jump, and only the latest counts.
+      if (input.kind === 'unreachable' && --link(node, input.peer).pending === 0)
+        link(node, input.peer).failures++;
     },
-    visible: ({ node, effect }) => void (effect.kind === 'members' && failures[node]!.clear()),
+    visible: ({ node, effect }) => {
+      if (effect.kind === 'send-sync') link(node, effect.peer).pending++;
+      if (effect.kind === 'members')
+        for (const one of Object.values(links[node]!)) one.failures = 0;
+    },
     delivered: ({ message: { to, senderId, content } }) => {
-      if (content.kind === 'page') failures[to]?.delete(senderId);
+      if (content.kind === 'page') link(to, senderId).failures = 0;
     },
     sent: ({ message: { from, to, content } }, world) => {
       // Only a sync response between two current releases names a protocol.
       if (content.kind !== 'page' || !isJsonObject(content.page) || !content.page['protocol'])
         return;
       // A single failure may be that of a sync from before the last response.
-      if ((failures[from]!.get(world.nodes[to]!.id) ?? 0) < 2) return;
+      if (link(from, world.nodes[to]!.id).failures < 2) return;
       world.judged();
       if (content.page['reverse'] === true) return;
       return nodeFinding(world, INVARIANT, from, `cannot call n${to}, but sends it no invitation`);
