@@ -42,8 +42,8 @@ function overview(
   const slow = nowMs - countedMs > 60_000 ? ' Large databases are counted less often.' : '';
   return html`${heading('Overview')}
 <div id="live" data-live="${REFRESH_SECS}">
-${clusterSummary(status)}
 ${retention && retentionNotice(retention)}
+${clusterSummary(status)}
 ${tiles(statistics)}
 <div class="columns">${expiryPlot(statistics)}${issuancePlot(statistics)}</div>
 <div class="columns"><section>

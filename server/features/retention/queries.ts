@@ -16,7 +16,7 @@ export async function countPrunable(reader: Reader, beforeMs: number): Promise<T
   return { count: Math.min(count, MAX_COUNTED), isCapped: count > MAX_COUNTED };
 }
 
-/** Whether the suggested retention would delete more certificates than there are unexpired ones. */
+/** Whether the suggested retention would delete more certificates than there are valid ones. */
 export async function isWorthPruning(
   reader: Reader,
   nowMs: number,
