@@ -51,7 +51,8 @@ export async function runGrowth(
   const settings = {
     nodeArguments: clock.nodeArguments,
     validityDays: 1,
-    gossip: { interval_secs: 1 },
+    // The lease must outlast the small skips in `hasPruned`.
+    gossip: { interval_secs: 1, ownership_ttl_secs: 3600 },
     server: retentionDays === undefined ? {} : { certificate_retention_days: retentionDays },
   };
   const node = await createNode(testbed, 'site', settings);
@@ -69,6 +70,7 @@ export async function runGrowth(
           clients.map((each, host) => each.issue(requestFor(`h${host}.bench.test`))),
         );
       }
+      await node.until('prune', () => hasPruned(node, clock));
       if (week % (WEEKS_PER_YEAR / 2) !== 0) continue;
       for (const client of clients) client.close();
       const [year, issued] = [week / WEEKS_PER_YEAR, renewals * hosts];
@@ -99,6 +101,14 @@ audit: a ring, which stops growing at about 300,000 entries.
 join: from starting an empty node until its digest matches; CPU of both nodes.
 overview: the median of ${OVERVIEW_SAMPLES} requests for freshly counted statistics.
 `;
+}
+
+async function hasPruned({ adminUrl }: AkamuProcess, clock: ShiftedClock): Promise<boolean> {
+  // The pruning job runs every few seconds, and first has to renew its lease.
+  await clock.skip(2000);
+  const text = await getText(`${adminUrl}/admin/retention`);
+  const { days, beforeMs, isPruning } = JSON.parse(text ?? '{}');
+  return days === null || (!isPruning && beforeMs > clock.nowMs - (days + 1) * DAY_MS);
 }
 
 async function measure(site: Site) {

@@ -143,7 +143,7 @@ issuance: full ACME flows with real http-01 against a server process with a data
 
 growth: database size, memory, join time and the overview's latency over years of operation
   --years 3            years to play
-  --hosts 10           hosts that renew a 24-hour certificate every 16 hours
+  --hosts 4            hosts that renew a 24-hour certificate every 16 hours
   --retention 365      days to keep expired certificates, or "forever"
 
 sim: mutants (deliberate bugs) that the simulator catches per CPU-minute
@@ -343,7 +343,7 @@ function issuanceOptions(values: Values): IssuanceOptions {
 }
 
 function growthOptions(values: Values): GrowthOptions {
-  const { years = '3', hosts = '10', retention = '365' } = values;
+  const { years = '3', hosts = '4', retention = '365' } = values;
   return {
     command: 'growth',
     years: parseInteger('years', years, 1, 9),
