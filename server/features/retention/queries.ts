@@ -8,7 +8,7 @@ import type { Total } from '../acme/queries/certificate-total.ts';
 import { SUGGESTED_DAYS } from './limits.ts';
 
 const MAX_COUNTED = 1_000_000;
-/** About 20 MB of history is never worth mentioning, and about 200 MB always is. */
+/** About 25 MB of history is never worth mentioning, and about 250 MB always is. */
 const NOTABLE = { min: 10_000, max: 100_000 };
 
 export async function countPrunable(reader: Reader, beforeMs: number): Promise<Total> {

@@ -8,7 +8,7 @@ const FOREVER = 'forever';
 export const RETENTION_QUESTION: Question<number | undefined> = {
   text:
     'For how many days should certificates be kept after they expire? Each takes\n' +
-    `about 2 kB on every node. With short-lived certificates, try ${SUGGESTED_DAYS}.`,
+    `about 2.6 kB on every node. With short-lived certificates, try ${SUGGESTED_DAYS}.`,
   proposal: FOREVER,
   read: (answer) => {
     const value = parseDays(answer);
