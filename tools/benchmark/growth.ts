@@ -96,7 +96,7 @@ export function renderGrowth({ options, readings }: GrowthResult): string {
   return `${table([['year', 'issued', 'stored', ...titles], units, ...rows])}
 
 ${options.hosts} hosts; certificate_retention_days = ${options.retentionDays ?? 'unset'}.
-data: the SQLite file, including free pages, less the audit log.
+data: the SQLite file, including free pages, less the audit log's text.
 audit: a ring, which stops growing at about 300,000 entries.
 join: from starting an empty node until its digest matches; CPU of both nodes.
 overview: the median of ${OVERVIEW_SAMPLES} requests for freshly counted statistics.
