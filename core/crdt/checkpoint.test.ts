@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { cursorFromJson, cursorToJson } from './delta.ts';
 import { first } from './lattice.ts';
 import { syncRequest } from './receive.ts';
 import { serve } from './serve.ts';
@@ -83,6 +84,17 @@ test('a malformed stored cursor is ignored', () => {
   receiver.metadata.set('cursor/n0', '{"boot":');
   cluster.restart(receiver, false);
   assert.is(remaining(), 'abcde');
+});
+
+test('a checkpoint with an impossible number is rejected', () => {
+  const cursor = syncRequest(midTransfer().receiver.state, 'n0').cursor!;
+  assert.ok(cursorFromJson(cursorToJson(cursor))?.checkpoint);
+  for (const name of ['revision', 'total']) {
+    for (const value of [-1, 0.5, Number.POSITIVE_INFINITY, '1']) {
+      const checkpoint = { ...cursor.checkpoint!, [name]: value };
+      assert.is(cursorFromJson(cursorToJson({ ...cursor, checkpoint })), undefined);
+    }
+  }
 });
 
 test.run();

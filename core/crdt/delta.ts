@@ -308,8 +308,13 @@ function readCheckpoint(json: unknown, decode: VectorDecoder['decode']): Checkpo
     'sent',
     'total',
   ]);
-  if (typeof revision !== 'number' || typeof total !== 'number') throw new Malformed();
+  if (!isTotal(revision) || !isTotal(total)) throw new Malformed();
   return { origin: readOrigin(origin), revision, sent: must(decode(sent)), total };
+}
+
+/** A sum of sequence numbers, which need not be a safe integer. */
+function isTotal(json: unknown): json is number {
+  return Number.isInteger(json) && (json as number) >= 0;
 }
 
 /** The inverse of `cursorToJson`; undefined for anything but a cursor. */
