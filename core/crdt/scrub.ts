@@ -29,7 +29,7 @@ export function beginScrub(state: ReplicaState, withSketch = false): ReplicaStat
   return { ...state, hasDigest: isCounted, scrub: progress };
 }
 
-/** The sketch, unless a watermark has moved since it was begun. */
+/** The sketch, unless the expiry watermark has moved since it was begun. */
 export function currentSketch(
   state: ReplicaState,
   sketch: Sketch | null = state.sketch,

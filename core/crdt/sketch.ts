@@ -15,7 +15,7 @@ import { id as isId } from './shape.ts';
 export type Cells = readonly bigint[];
 
 export interface Sketch {
-  /** The digest whose watermarks decide which records are covered. */
+  /** The digest whose expiry watermark decides which records are covered. */
   readonly scope: Digest;
   readonly cells: Cells;
 }

@@ -93,6 +93,13 @@ export function countWrites(vector: VersionVector): number {
   return count;
 }
 
+/** How many writes `vector` covers and `other` does not. */
+export function countWritesAhead(vector: VersionVector, other: VersionVector): number {
+  let writes = 0;
+  for (const [origin, seq] of entriesAhead(vector, other)) writes += seq - (other.get(origin) ?? 0);
+  return writes;
+}
+
 export function sameVector(a: VersionVector, b: VersionVector): boolean {
   return coversAll(a, b) && coversAll(b, a);
 }

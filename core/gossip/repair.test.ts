@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { decodeDelta, decodeRequest, encodeDelta, encodeRequest } from '../crdt/delta.ts';
 import { syncRequest } from '../crdt/receive.ts';
-import { emptyReplica } from '../crdt/replica.ts';
+import { emptyReplica, pullEverything } from '../crdt/replica.ts';
 import { serve } from '../crdt/serve.ts';
 import type { View } from '../crdt/view.ts';
 import type { JsonObject } from '../lib/json.ts';
@@ -81,6 +81,15 @@ test('a row comes back although constant writes keep the vectors apart', () => {
   }
   assertRepaired(cluster);
   assert.is(resent(cluster), 1);
+});
+
+test('a key scan with a node that is no longer a member does not block a repair', () => {
+  const cluster = filled(['a', 'b']);
+  lose(cluster, 'b', 700);
+  const { context } = cluster.rig('b').node;
+  Object.assign(context, { replica: pullEverything(context.replica, 'removed') });
+  cluster.run(8);
+  assertRepaired(cluster);
 });
 
 test('damage beyond the widest sketch is repaired by a full sync', () => {

@@ -18,11 +18,12 @@ import {
   pullEverything,
   type ReplicaState,
   reconciler,
+  stall,
   vectorOf,
 } from '../crdt/replica.ts';
 import { beginScrub, currentSketch, prepareSketch } from '../crdt/scrub.ts';
 import { differingKeys } from '../crdt/sketch.ts';
-import { entriesAhead, type VersionVector } from '../crdt/version-vector.ts';
+import { countWritesAhead } from '../crdt/version-vector.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Instant } from './contract.ts';
 import { Divergences } from './divergences.ts';
@@ -79,7 +80,8 @@ export class Repairs {
     if (replica.pulls.has(peer) || reconciler(replica) !== undefined) return undefined;
     if (stage.kind === 'fetch') return { ...stage, keys: stage.keys.slice(0, maxKeys) };
     const seen = this.#rounds.seenBy(peer);
-    const isClose = seen !== undefined && lag(seen, vectorOf(replica)) <= LIMITS.sketchLagWrites;
+    const isClose =
+      seen !== undefined && countWritesAhead(vectorOf(replica), seen) <= LIMITS.sketchLagWrites;
     return isClose && hasComparableDigest(replica) && currentSketch(replica)
       ? stage
       : { kind: 'prepare' };
@@ -115,6 +117,9 @@ export class Repairs {
     if (stage.kind === 'full-sync' || !this.#hasSketches(peer))
       return result === 'complete' ? this.#startFullSync(state, peer, out) : state;
     this.#neededMonoMs = monoMs;
+    // The repair waits for any key scan, and one with a removed or quarantined peer never ends.
+    const scanning = reconciler(state) ?? peer;
+    if (scanning !== peer && !this.#rounds.isAnswering(scanning)) state = stall(state, scanning);
     return prepareSketch(state);
   }
 
@@ -133,7 +138,7 @@ export class Repairs {
     this.#stages.set(peer, { kind: 'compare', width: Math.min(FIRST_WIDTH, LIMITS.sketchWidth) });
   }
 
-  /** Takes in the answer to our request. Any other is ignored. */
+  /** Moves to the next stage, if the delta answers the request of the current one. */
   #advance(state: ReplicaState, peer: string, { repair }: Delta, out: Effects): void {
     const [stage, ours] = [this.#stages.get(peer), currentSketch(state)];
     if (stage?.kind === 'fetch' && repair?.kind === 'fetched')
@@ -157,7 +162,7 @@ export class Repairs {
     else this.#stages.set(peer, { kind: 'fetch', keys });
   }
 
-  /** It may have to wait for a key scan with another peer, and is then tried again. */
+  /** While a key scan with another peer blocks it, the stage stays and the next delta retries. */
   #startFullSync(state: ReplicaState, peer: string, out: Effects): ReplicaState {
     const pulling = fullSyncWith(state, peer) ? state : pullEverything(state, peer);
     if (!fullSyncWith(pulling, peer)) return pulling;
@@ -172,11 +177,4 @@ export class Repairs {
     const keepMs = LIMITS.sketchKeepMs + LIMITS.liveTurns * this.#rounds.rotationMs;
     return monoMs < this.#neededMonoMs + keepMs ? state : { ...state, sketch: null };
   }
-}
-
-/** How many of our writes a peer lacks. */
-function lag(theirs: VersionVector, ours: VersionVector): number {
-  let writes = 0;
-  for (const [origin, seq] of entriesAhead(ours, theirs)) writes += seq - (theirs.get(origin) ?? 0);
-  return writes;
 }
