@@ -1,13 +1,24 @@
 // The initial sync: tracks which peers this process has fully synced with, and decides when the
 // node may serve. A node with a new database waits for an established peer, or it would reject
-// accounts that exist. If all the nodes that answer are new, they start together.
+// accounts that exist. If all the nodes that answer are new, they start together, unless they
+// hold a part of an existing cluster's data.
 // Invariant: a node that has served before waits for a bounded time, whichever peers are up.
 
+import type { ReplicaState } from '../crdt/replica.ts';
 import type { Schema } from '../crdt/schema.ts';
+import { countWritesAhead } from '../crdt/version-vector.ts';
 import type { Membership } from './membership.ts';
 
 /** How many intervals a node waits for a peer that may know more. */
 const TIMEOUT_INTERVALS = 2;
+/** Nodes greet each other with their own records, so a few writes beyond the vector prove nothing. */
+const GREETING_WRITES = 20;
+
+/** Whether a new node holds an unfinished download: its own, or a copy of another new node's. */
+export function hasPartialData({ isEstablished, ahead, seen }: ReplicaState): boolean {
+  return !isEstablished && countWritesAhead(ahead, seen) > GREETING_WRITES;
+}
+
 export class Bootstrap {
   readonly #timeoutMs: number;
   readonly #schema: Schema;
@@ -48,7 +59,8 @@ export class Bootstrap {
   }
 
   /** The reason to report while the node is not ready. */
-  get waitsFor(): string {
+  waitsFor(isPartial: boolean): string {
+    if (isPartial) return 'waiting for a peer with the rest of the data';
     if (this.#met.size > 0) return 'waiting for the first sync with the remaining peers';
     return this.#wasEstablished
       ? 'waiting for a peer after restart'
@@ -72,6 +84,11 @@ export class Bootstrap {
     return true;
   }
 
+  /** Whether a sync with this peer was complete, and yet left the node waiting. */
+  hasExhausted(peer: string): boolean {
+    return !this.#knowsEnough && this.#met.has(peer);
+  }
+
   /** Notes a failed handshake, which may be the last thing that a new cluster waits for. */
   missed(monoMs: number): void {
     if (!this.#knowsEnough && this.#met.size > 0) this.#nextMonoMs = monoMs;
@@ -90,7 +107,10 @@ export class Bootstrap {
     for (const peer of this.#met) if (!peers.includes(peer)) this.#met.delete(peer);
   }
 
-  /** Whether this node may serve; once true, it stays true. `isEstablished`: it served before. */
+  /**
+   * Whether this node may serve; once true, it stays true. `isEstablished`: it served before.
+   * `isPartial`: it holds an unfinished download, so the cluster is not new and no timeout applies.
+   */
   knowsEnough(
     isEstablished: boolean,
     membership: Pick<
@@ -98,6 +118,7 @@ export class Bootstrap {
       'peers' | 'unidentified' | 'unanswered' | 'isPassive' | 'isLoaded'
     >,
     monoMs: number,
+    isPartial = false,
   ): boolean {
     const startMonoMs = (this.#startMonoMs ??= monoMs);
     const wasEstablished = (this.#wasEstablished ??= isEstablished);
@@ -114,8 +135,8 @@ export class Bootstrap {
     const hasAll = unidentified === excused && peers.every((peer) => this.#met.has(peer));
     const hasMetPeer = wasEstablished && this.#met.size > 0;
     const sinceMonoMs = wasEstablished ? startMonoMs : this.#firstMonoMs;
-    const isOver = sinceMonoMs !== undefined && monoMs - sinceMonoMs >= this.#timeoutMs;
-    this.#knowsEnough = hasNoPeers || hasAll || hasMetPeer || isOver;
+    const hasTimedOut = sinceMonoMs !== undefined && monoMs - sinceMonoMs >= this.#timeoutMs;
+    this.#knowsEnough = hasNoPeers || hasAll || hasMetPeer || (hasTimedOut && !isPartial);
     return this.#knowsEnough;
   }
 }

@@ -127,6 +127,28 @@ test('another new node does not make it ready in mid-download', () => {
   join.finish(ONCE);
 });
 
+test('new nodes do not serve a part of the data, however long the others are away', () => {
+  const join = new Join();
+  const { cluster } = join;
+  const assertWaiting = (): void => {
+    cluster.run(35);
+    const { sent } = join;
+    cluster.run(5);
+    assert.ok(join.sent - sent <= 7 * PAGE.records, 'one delta per round');
+    for (const node of 'cd')
+      assert.is(cluster.rig(node).node.unready, 'waiting for a peer with the rest of the data');
+  };
+  cluster.split(['c', 'd']);
+  cluster.peers.set('d', ['a', 'c'].map(urlOf));
+  cluster.add('d', urlOf('d'));
+  assertWaiting();
+  for (const node of 'cd') join.restart(node);
+  assertWaiting();
+  cluster.heal();
+  join.finish(join.sent + ONCE);
+  join.until(() => cluster.rig('d').node.ready);
+});
+
 test('a long download leaves no orphans to adopt', () => {
   const join = new Join();
   join.cluster.split(['c']);

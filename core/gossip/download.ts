@@ -16,7 +16,7 @@ export const DOWNLOADING = "downloading the cluster's data";
 const LOG_INTERVAL_MS = 10_000;
 /** A shorter measurement says too little about the rate. */
 const MIN_MEASURED_MS = 2_000;
-/** A peer replaces the source if it has sent this many times as much. Close rivals would alternate. */
+/** A peer replaces the source once it has sent this many times as much. The margin avoids flapping. */
 const LEAD = 2;
 
 /** How many writes a transfer had passed at some time. */

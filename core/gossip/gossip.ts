@@ -24,7 +24,7 @@ import type { DeltaLimits } from '../crdt/serve.ts';
 import { assert, unreachable } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { Acknowledgements } from './acknowledgements.ts';
-import { Bootstrap } from './bootstrap.ts';
+import { Bootstrap, hasPartialData } from './bootstrap.ts';
 import type {
   Durability,
   GossipEffect,
@@ -160,8 +160,15 @@ export class Gossip {
   awaited({ replica, now }: Instant): string | undefined {
     const progress = this.#download.progress;
     if (progress !== undefined) return progress;
-    const isOver = this.#bootstrap.knowsEnough(replica.isEstablished, this.#membership, now.monoMs);
-    return isOver ? undefined : this.#bootstrap.waitsFor;
+    const isPartial = hasPartialData(replica);
+    return this.#bootstrap.knowsEnough(
+      replica.isEstablished,
+      this.#membership,
+      now.monoMs,
+      isPartial,
+    )
+      ? undefined
+      : this.#bootstrap.waitsFor(isPartial);
   }
 
   /** A time (Unix ms) that has passed on every clock in the cluster; undefined if none is known. */
@@ -443,12 +450,22 @@ export class Gossip {
     if (isResponse && gain?.isEstablished && !this.#bootstrap.isOver)
       this.#download.received(node, peer, out);
     this.#download.check(node, out);
-    this.#peers.synced(synced, monoMs, out);
+    this.#peers.synced(this.#throttled(node, synced), monoMs, out);
     this.#acks.noteContact(peer, isResponse, result.stored, out);
     if (gain === undefined) return;
     this.#bootstrap.noteReceived(gain.kinds);
     if (gain.isComplete && isResponse && this.#bootstrap.met(peer, gain.isEstablished, monoMs))
       this.#firstContacts.add(peer);
+  }
+
+  /** No vector covers an unfinished download, so new nodes would resend all of it in every round. */
+  #throttled({ replica }: Instant, synced: Synced): Synced {
+    const { peer, result } = synced;
+    const isRepeat =
+      result.gain?.isEstablished === false &&
+      this.#bootstrap.hasExhausted(peer) &&
+      hasPartialData(replica);
+    return isRepeat ? { ...synced, result: { ...result, followUp: 'rest' } } : synced;
   }
 
   /** Operators take this log line to mean that the node is ready, so it waits until that is true. */
