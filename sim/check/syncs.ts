@@ -20,8 +20,9 @@ export class Link {
   requested = 0;
   answered = 0;
   respondedMonoMs = -Infinity;
-  /** When it last became unreachable. */
+  /** Its first failure since it was heard from, or may have rejoined. */
   goneMonoMs = -Infinity;
+  mayBeBack = true;
   /** The last step that found it silent for `recentlyGoneMs`, and the last that found it unsteady. */
   longGoneAt = 0;
   unsteadyAt = 0;
@@ -42,7 +43,8 @@ export class Link {
   }
 
   fail(monoMs: number): void {
-    if (this.reachableSince < Infinity) this.goneMonoMs = monoMs;
+    if (this.mayBeBack) this.goneMonoMs = monoMs;
+    this.mayBeBack = false;
     this.reachableSince = Infinity;
     this.streak = 0;
     if (this.direction === 'both') this.direction = 'failed';
@@ -73,6 +75,7 @@ export class Syncs {
       if (effect.kind === 'members') {
         const members = effect.members.filter(({ node }) => !effect.farewells.includes(node));
         this.links = members.map(({ node }) => this.to(node) ?? new Link(node, this.now));
+        for (const link of this.links) link.mayBeBack = true;
       }
       if (effect.kind === 'log' && effect.message === REJECTED)
         this.to(effect.fields['peer'])?.fail(step.now.monoMs);
@@ -93,6 +96,7 @@ export class Syncs {
     if (input.kind !== 'sync-request' && input.kind !== 'sync-response') return;
     if (link === undefined) return;
     link.reachableSince = Math.min(link.reachableSince, this.now);
+    link.mayBeBack = true;
     if (input.kind === 'sync-request') return;
     link.streak = input.isReversed ? 0 : link.streak + 1;
     if (effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE)) {
