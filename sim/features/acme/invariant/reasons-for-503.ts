@@ -12,7 +12,8 @@ import { recordsIn } from '../../../check/deltas.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';
 import type { Allowance } from '../../../world/allowances.ts';
-import type { WorldView } from '../../../world/world.ts';
+import { isExempt } from '../../../world/release.ts';
+import type { NodeView, WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
 import { validOutcomes } from '../model/model.ts';
 import { NodeModelStore, type Origins } from '../model/store.ts';
@@ -153,7 +154,7 @@ function findReason(
   if (lacksCaKey(at, open)) return 'cannot-sign';
   const isPeerOut = open.isPeerOut || waitedMs >= barrierMs;
   if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
-  if (needsCreator(at, open, now.wallMs)) return 'peer-may-know';
+  if (needsCreator(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
 }
 
@@ -170,6 +171,7 @@ function needsCreator(
   { syncs, model }: AtNode,
   { input, sinceStep }: Open,
   wallMs: number,
+  node: NodeView,
 ): boolean {
   if (input.kind !== 'request') return false;
   const metadata = metadataOf(input.web);
@@ -177,6 +179,7 @@ function needsCreator(
   const id = input.web.target.split('?n=')[1] ?? metadata.ids[0];
   const creator = syncs.links.find(({ peer }) => id?.startsWith(nodeTag(peer)));
   if (creator === undefined || creator.unsteadyAt < sinceStep) return false;
+  if (isExempt(node, 'answers')) return true;
   return validOutcomes(metadata, model, wallMs).some((one) => /404|orderNotReady/.test(one));
 }
 
