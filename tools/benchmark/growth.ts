@@ -3,7 +3,7 @@
 // Invariant: one server process issues every certificate over ACME and prunes by itself. Only its
 // clocks are manipulated: they skip ahead after each week's certificates.
 
-import { rmSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { createNode } from '../load/akamu.ts';
@@ -96,7 +96,7 @@ export function renderGrowth({ options, readings }: GrowthResult): string {
   return `${table([['year', 'issued', 'stored', ...titles], units, ...rows])}
 
 ${options.hosts} hosts; certificate_retention_days = ${options.retentionDays ?? 'unset'}.
-data: the SQLite file, including free pages, less the audit log's text.
+data: a compacted copy of the SQLite file, without the audit log.
 audit: a ring, which stops growing at about 300,000 entries.
 join: from starting an empty node until its digest matches; CPU of both nodes.
 overview: the median of ${OVERVIEW_SAMPLES} requests for freshly counted statistics.
@@ -133,14 +133,22 @@ async function measureOverview({ clock, node }: Site): Promise<number> {
   return median(samples);
 }
 
+/** Works on a compacted copy, from which it deletes the audit log to find that log's share. */
 function measureDatabase({ node }: Site) {
+  const file = `${node.databaseFile}.copy`;
   const database = connectSqlite(node.databaseFile);
-  const read = (sql: string): number => Number(database.prepare(sql).get());
-  const stored = read("SELECT count(*) FROM records WHERE kind = 'certificate'");
-  const auditBytes = read("SELECT sum(length(fields)) FROM records WHERE kind LIKE 'audit%'");
-  const dataBytes = read('PRAGMA page_count') * read('PRAGMA page_size') - auditBytes;
+  database.exec(`VACUUM INTO '${file.replaceAll("'", "''")}'`);
   database.close();
-  return { stored, auditBytes, dataBytes };
+  const totalBytes = statSync(file).size;
+  const copy = connectSqlite(file);
+  const stored = Number(
+    copy.prepare("SELECT count(*) FROM records WHERE kind = 'certificate'").get(),
+  );
+  copy.exec("DELETE FROM records WHERE kind LIKE 'audit%'; VACUUM");
+  copy.close();
+  const dataBytes = statSync(file).size;
+  rmSync(file);
+  return { stored, dataBytes, auditBytes: totalBytes - dataBytes };
 }
 
 /** The new node is removed afterwards, since pruning needs a majority of the members. */

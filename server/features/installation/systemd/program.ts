@@ -28,7 +28,7 @@ export type Program = Pick<System, 'node' | 'package'>;
 
 export const MAIN = 'dist/server/main.js';
 const SHIPPED = [
-  ...['package.json', 'akamu.example.toml', 'README.md', 'LICENSE', 'deploy', 'docs'],
+  ...['package.json', 'akamu.example.toml', 'README.md', 'LICENSE', 'deploy', 'docs', 'scenarios'],
   ...['dist/core', 'dist/io', 'dist/server', 'dist/sim'],
 ];
 const NOT_SHIPPED =
