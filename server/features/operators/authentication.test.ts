@@ -115,6 +115,7 @@ const NEED_CREDENTIALS = [
   'POST /admin/certs/create',
   'POST /admin/gossip/register',
   'POST /admin/gossip/secret',
+  'POST /admin/retention/prune',
 ];
 
 test('before the first operator, local programs cannot grant access, or change a CA', async () => {
