@@ -152,35 +152,24 @@ function findReason(
     at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || waitedMs >= finalizeWaitMs;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
-  const isPeerOut = open.isPeerOut || waitedMs >= barrierMs;
-  if (isPeerOut && dependsOnPeers(at, open, now.wallMs)) return 'peer-may-know';
-  if (needsCreator(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
+  open.isPeerOut ||= waitedMs >= barrierMs;
+  if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
 }
 
-/** Whether a record that only a peer has could change the answer. */
-function dependsOnPeers({ model }: AtNode, { input }: Open, wallMs: number): boolean {
-  if (input.kind === 'command') return input.command.kind !== 'issue-manually';
+/** Whether a peer that this node could not ask may have a record that changes the answer. */
+function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node: NodeView) {
+  const { input, isPeerOut, sinceStep } = open;
+  if (input.kind === 'command') return isPeerOut && input.command.kind !== 'issue-manually';
   const metadata = metadataOf(input.web);
-  if (STATEFUL.has(metadata.route)) return true;
-  return validOutcomes(metadata, model, wallMs).some((outcome) => !/^(2|429)/.test(outcome));
-}
-
-/** Whether only the object's creator could confirm an error, and this node could not call it. */
-function needsCreator(
-  { syncs, model }: AtNode,
-  { input, sinceStep }: Open,
-  wallMs: number,
-  node: NodeView,
-): boolean {
-  if (input.kind !== 'request') return false;
-  const metadata = metadataOf(input.web);
-  // A certificate's URL names the creator of its order.
+  if (isPeerOut && STATEFUL.has(metadata.route)) return true;
+  const errors = validOutcomes(metadata, model, wallMs).filter((one) => !/^(2|429)/.test(one));
+  if (isPeerOut && errors.length > 0) return true;
+  // Only an object's creator can confirm some errors. A certificate's URL names that of its order.
   const id = input.web.target.split('?n=')[1] ?? metadata.ids[0];
   const creator = syncs.links.find(({ peer }) => id?.startsWith(nodeTag(peer)));
   if (creator === undefined || creator.unsteadyAt < sinceStep) return false;
-  if (isExempt(node, 'answers')) return true;
-  return validOutcomes(metadata, model, wallMs).some((one) => /404|orderNotReady/.test(one));
+  return isExempt(node, 'answers') || errors.some((one) => /404|orderNotReady/.test(one));
 }
 
 /** Whether the request needs a CA key that is revoked, or that has not reached this node. */
