@@ -19,6 +19,7 @@ export class Link {
   /** When the last sync request was sent, and the last one that was answered in full. */
   requested = 0;
   answered = 0;
+  responded = 0;
   respondedMonoMs = -Infinity;
   /** Its first failure since it was heard from, or may have rejoined. */
   goneMonoMs = -Infinity;
@@ -98,7 +99,9 @@ export class Syncs {
     link.reachableSince = Math.min(link.reachableSince, this.now);
     link.mayBeBack = true;
     if (input.kind === 'sync-request') return;
-    link.streak = input.isReversed ? 0 : link.streak + 1;
+    // Syncs overlap after a long pause, and their responses can wait for the disk together.
+    link.streak = input.isReversed ? 0 : link.streak + Number(link.requested >= link.responded);
+    link.responded = this.now;
     if (effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE)) {
       if (!effects.some((one) => one.kind === 'send-sync' && one.peer === link.peer))
         link.fail(now.monoMs);

@@ -8,6 +8,7 @@ import { reasonsFor503 } from './reasons-for-503.ts';
 const TICK = { kind: 'tick' } as const;
 const DELTA = { kind: 'sync-response', from: 'n0', page: {} } as const;
 const NO_BASE: Effect = { kind: 'mark', name: 'a vector had to be said in full again' };
+const SYNC = { kind: 'send-sync', peer: 'n0', ask: {} } as Effect;
 const MEMBERS = [{ node: 'n0', url: '', kem: '', certificate: '', madeMs: 0 }];
 
 /** Requests an object that node 0 created, and that node 1 lacks. */
@@ -36,6 +37,7 @@ const EVENTS: { readonly [name: string]: (history: History) => void } = {
   directory: (history) => request(history, 'directory'),
   forwarded: (history) => request(history, 'order', { from: 'n2', isSpent: false }),
   delta: (history) => history.step(1, DELTA),
+  sync: (history) => history.step(1, TICK, [SYNC]),
   reversed: (history) => history.step(1, { ...DELTA, isReversed: true }),
   'key-scan': (history) => history.step(1, { ...DELTA, page: { listing: {} } }),
   'back-off': (history) => history.step(1, DELTA, [NO_BASE]),
@@ -47,7 +49,8 @@ for (const [events, hasReason] of Object.entries({
   forwarded: false,
   'failure order': true,
   'failure directory': false,
-  'failure delta delta order': false,
+  'failure sync delta sync delta order': false,
+  'failure sync sync delta delta order': true,
   'order back-off': true,
   'reversed cert': true,
   'reversed order delta': true,
