@@ -60,6 +60,7 @@ export async function runGrowth(
   let clients: readonly AcmeClient[] = [];
   try {
     await node.start();
+    if (retentionDays !== undefined) await node.until('start pruning', () => confirmPruning(node));
     const load = { name: 'growth', workers: hosts, accounts: hosts };
     clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations);
     for (let week = 1, renewals = 0; week <= years * WEEKS_PER_YEAR; week++) {
@@ -101,6 +102,10 @@ audit: a ring, which stops growing at about 300,000 entries.
 join: from starting an empty node until its digest matches; CPU of both nodes.
 overview: the median of ${OVERVIEW_SAMPLES} requests for freshly counted statistics.
 `;
+}
+
+async function confirmPruning(node: AkamuProcess): Promise<boolean> {
+  return (await node.command('cert', 'prune', '--yes')).includes('pruning in the background');
 }
 
 async function hasPruned({ adminUrl }: AkamuProcess, clock: ShiftedClock): Promise<boolean> {

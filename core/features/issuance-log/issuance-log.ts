@@ -44,6 +44,8 @@ export class IssuanceLog {
   renewedSize = 0;
   /** There may be entries to write, or votes to recover. */
   hasPendingWork = true;
+  /** Until then, this node proposes batches even if another holds the writer lease. */
+  overdueUntilMonoMs = 0;
   /** The cursor of the scan for unlogged certificates; undefined if no scan is running. */
   scannedTo: string | undefined;
   /** The ranges of new writes to scan instead of all certificates. */

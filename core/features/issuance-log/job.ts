@@ -135,7 +135,8 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
     isVoter && isSure
       ? (asking?.wish ?? composeBatch(tx, log, node, cluster?.membership))
       : undefined;
-  const mayWrite = batch !== undefined && (cluster === undefined || holdsSlot(tx, log));
+  const isWriter = batch !== undefined && (cluster === undefined || holdsSlot(tx, log));
+  const mayWrite = batch !== undefined && (isWriter || tx.now.monoMs < log.overdueUntilMonoMs);
   if (mayWrite || (isVoter && !isSure && !isUnrecoverable(log.durable!))) {
     const effects = advance(
       tx,
@@ -143,7 +144,7 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
       mayWrite ? { kind: 'write', epoch: log.epoch, batch } : { kind: 'recall' },
     );
     if (cluster !== undefined) pollVoters(tx, cluster, log, effects);
-    if (cluster !== undefined && mayWrite) renewSlot(tx, log);
+    if (cluster !== undefined && isWriter) renewSlot(tx, log);
     // Schedule a retry in case the responses are lost.
     if (log.size === votes.place) log.writeMonoMs = tx.now.monoMs + LOG_LIMITS.logRetryMs;
   } else {

@@ -11,10 +11,11 @@ import { storedVector, vectorOf } from '../../crdt/replica.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { Page } from '../../runtime/module.ts';
 import type { Transaction as RuntimeTransaction } from '../../runtime/transaction.ts';
-import type { Transaction, WithLog } from './app.ts';
+import type { Context, Transaction, WithLog } from './app.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
+import { logOf } from './replica.ts';
 import { indexKey, knownKey } from './rows.ts';
 
 /** The saved backlog. */
@@ -84,6 +85,16 @@ export function onlyLogged(
   if (log === undefined) return certificates;
   const entries = tx.records(certificates.map(({ id }) => indexKey(log.id, id)));
   return certificates.filter((_, at) => entries[at] !== undefined);
+}
+
+/** Lets this node write briefly without the writer lease, whose holder lacks these certificates. */
+export function logOverdue(node: Context, certificates: readonly Record[]): void {
+  const log = logOf(node)?.log;
+  if (log === undefined) return;
+  // The first attempt is usually outvoted.
+  log.overdueUntilMonoMs = node.now.monoMs + 3 * LOG_LIMITS.logRetryMs;
+  log.writeMonoMs = node.now.monoMs;
+  for (const { id } of certificates) log.lacks(id, node.now.monoMs);
 }
 
 /** Scans a page of one origin's new writes. Returns the next cursor; undefined at the end. */

@@ -4,18 +4,24 @@
 
 import type { Selection } from '../../crdt/columns.ts';
 import { isPruned, isPruning } from '../../crdt/pruning.ts';
-import { keyOf } from '../../crdt/record.ts';
+import { keyOf, type Record } from '../../crdt/record.ts';
 import { prune } from '../../crdt/replica.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Job } from '../../runtime/module.ts';
-import { onlyLogged } from '../issuance-log/scan.ts';
+import { logOverdue, onlyLogged } from '../issuance-log/scan.ts';
 import type { Context, RetentionApp, Transaction } from './app.ts';
 import { RETENTION_LIMITS } from './limits.ts';
 import { isAheadOfClock } from './status.ts';
 
-/** When the next page may start: never, while one is running. */
-const turnOf = slot((_: Context) => ({ monoMs: 0 }));
+interface Turn {
+  /** When the next page may start: never, while one is running. */
+  monoMs: number;
+  /** When this deletion stops waiting for the issuance log's writer. */
+  overdueMonoMs?: number;
+}
+
+const turnOf = slot((_: Context): Turn => ({ monoMs: 0 }));
 
 export const DELETE: Job<RetentionApp> = {
   timer: {
@@ -55,13 +61,23 @@ function deletePage(tx: Transaction): boolean {
   const current = tx.records(rows.map(keyOf)).filter((row) => row !== undefined);
   const due = current.filter((row) => isPruned(replica, row));
   const logged = onlyLogged(tx, due);
-  const isAll = logged.length === due.length;
+  const unlogged = due.filter((row) => !logged.includes(row));
+  const isAll = unlogged.length === 0;
   const endMs = rows.length < limit ? Infinity : replica.schema.prunableMsOf(rows.at(-1)!);
   // A certificate that has arrived since the load is not among the rows.
   const isComplete = isAll && pruning === replica.pruning;
   const doneMs = isComplete ? Math.min(endMs, pruning.beforeMs) : replica.pruning.doneMs;
   tx.update = prune(replica, tx.node.gossip?.hash, logged, doneMs);
   if (logged.length > 0) tx.mark('certificates were pruned');
-  if (!isAll) tx.mark('pruning waited for the issuance log');
+  if (!isAll) waitForLog(tx, unlogged);
+  else if (rows.length < limit) delete turnOf(tx.node).overdueMonoMs;
   return isAll;
+}
+
+/** The writer never logs a certificate that it had pruned before the log was started. */
+function waitForLog(tx: Transaction, unlogged: readonly Record[]): void {
+  const turn = turnOf(tx.node);
+  turn.overdueMonoMs ??= tx.now.monoMs + RETENTION_LIMITS.pruneLogWaitMs;
+  if (tx.now.monoMs >= turn.overdueMonoMs) logOverdue(tx.node, unlogged);
+  tx.mark('pruning waited for the issuance log');
 }

@@ -9,6 +9,8 @@ export const RETENTION_LIMITS = {
   pruneCheckMs: 5000,
   /** Certificates deleted in one commit. */
   prunePage: 200,
+  /** How long a deletion waits for the issuance log's writer before this node writes by itself. */
+  pruneLogWaitMs: 600_000,
   /** Downtime leaves the watermark behind. Beyond this, the status asks for a confirmation. */
   pruneLagMs: 7 * DAY_MS,
   /** A watermark that is more recent than this was set by a wrong clock. Retentions are longer. */

@@ -6,7 +6,7 @@ import { done } from '../../runtime/result.ts';
 import type { RetentionApp } from './app.ts';
 import { DELETE } from './deletion.ts';
 import { retentionStatus } from './status.ts';
-import { ADVANCE, confirm, noteMove } from './watermark.ts';
+import { ADVANCE, confirm, noteMove, noteRetention } from './watermark.ts';
 
 export const retention = defineModule<RetentionApp>()({
   kinds: [WATERMARK],
@@ -27,5 +27,6 @@ export const retention = defineModule<RetentionApp>()({
     'advance-watermark': ADVANCE,
     'delete-pruned': DELETE,
   },
+  configured: noteRetention,
   committed: noteMove,
 });

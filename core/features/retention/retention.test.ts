@@ -1,13 +1,18 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromHex, toBase64Url } from '../../lib/bytes.ts';
-import { DAY_MS } from '../../lib/time.ts';
+import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client, path, serialIn } from '../../testing/client.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { accepted } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
+import { LOG } from '../issuance-log/testing/logged.ts';
+import { RETENTION_SETTING } from './app.ts';
 import { retentionStatus } from './status.ts';
 
 const retentionMs = 30 * DAY_MS;
 const YEAR_MS = 365 * DAY_MS;
+const SHARED = { retentionMs, fingerprints: { [RETENTION_SETTING]: '30' } };
 
 function issued(rig = new Rig({ policy: { retentionMs, orderExpiryMs: YEAR_MS } })) {
   pass(rig, 0);
@@ -18,6 +23,15 @@ function issued(rig = new Rig({ policy: { retentionMs, orderExpiryMs: YEAR_MS } 
 /** Lets time pass, and then the jobs finish. */
 function pass(rig: Rig, ms: number): void {
   for (const step of [ms, 5000, 5000]) rig.advance(step);
+}
+
+function passAll(cluster: Cluster, ms: number): void {
+  for (const rig of cluster.rigs.values()) rig.advance(ms);
+  cluster.run(15);
+}
+
+function configure(rig: Rig, changes: Partial<Rig['policy']>): void {
+  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...changes } });
 }
 
 function jump(rig: Rig, ms: number): void {
@@ -54,6 +68,80 @@ test('a new retention deletes nothing until an operator confirms', () => {
   assert.is(serials(rig).length, 1);
   assert.is(confirm(rig), 200);
   assert.equal(serials(rig), []);
+});
+
+test('time spent under a longer retention is not made up without a confirmation', () => {
+  const { rig } = issued();
+  configure(rig, { retentionMs: 10 * YEAR_MS });
+  pass(rig, YEAR_MS);
+  configure(rig, { retentionMs });
+  pass(rig, DAY_MS);
+  assert.is(serials(rig).length, 1);
+  assert.is(retentionStatus(rig.node.context).waitsFor?.reason, 'confirmation');
+});
+
+test("time spent under a peer's longer retention is not made up either", () => {
+  const cluster = new Cluster(['a', 'b'], { policy: SHARED });
+  const { rig } = issued(cluster.rig('a'));
+  passAll(cluster, 0);
+  const longer = { retentionMs: 10 * YEAR_MS, fingerprints: { [RETENTION_SETTING]: '3650' } };
+  configure(cluster.rig('b'), longer);
+  for (const ms of [0, YEAR_MS]) passAll(cluster, ms);
+  configure(cluster.rig('b'), SHARED);
+  for (const ms of [0, 200_000]) passAll(cluster, ms);
+  assert.is(serials(rig).length, 1);
+});
+
+test('a node that starts alone with a retention prunes nothing in the cluster that finds it', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const { rig } = issued(cluster.rig('a'));
+  passAll(cluster, YEAR_MS);
+  cluster.peers.set('c', []);
+  cluster.restart('c', { policy: SHARED });
+  jump(cluster.rig('c'), rig.now.wallMs - cluster.rig('c').now.wallMs);
+  passAll(cluster, 0);
+  cluster.stop('b');
+  cluster.peers.delete('c');
+  const { database, metadata } = cluster.rig('c');
+  cluster.restart('c', { database, metadata, policy: SHARED });
+  jump(cluster.rig('c'), rig.now.wallMs - cluster.rig('c').now.wallMs);
+  passAll(cluster, 0);
+  assert.equal([serials(rig).length, serials(cluster.rig('c')).length], [1, 1]);
+});
+
+test('a node logs and prunes what the busy writer of a newer log has already pruned', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], { policy: SHARED });
+  const { rig, client, url } = issued(cluster.rig('a'));
+  passAll(cluster, 0);
+  cluster.split(['a', 'b'], ['c']);
+  passAll(cluster, YEAR_MS);
+  assert.is(confirm(rig, rig.now.wallMs - 2 * retentionMs), 200);
+  passAll(cluster, 0);
+  assert.equal([serials(rig), serials(cluster.rig('c'))], [[], [serialIn(url)]]);
+  for (const each of cluster.rigs.values()) configure(each, { log: LOG });
+  cluster.heal();
+  for (let turn = 0; turn < 24; turn++) {
+    client.certificate([`${turn}.example.com`]);
+    cluster.run(3);
+    for (const each of cluster.rigs.values()) each.advance(30_000);
+  }
+  assert.not(retentionStatus(cluster.rig('c').node.context).isPruning);
+  assert.ok(rig.record('log.place', `${LOG.id}/${serialIn(url)}`));
+});
+
+test('a STAR order renews after its first certificate was pruned', () => {
+  const autoRenewal = { minLifetimeMs: DAY_MS, maxDurationMs: YEAR_MS };
+  const rig = new Rig({ policy: { retentionMs, autoRenewal } });
+  pass(rig, 0);
+  const client = Client.registered(rig);
+  const series = { 'end-date': formatTime(rig.now.wallMs + 300 * DAY_MS), lifetime: 50 * 86_400 };
+  const order = accepted(client.order(['a.example.com'], { 'auto-renewal': series }), 201).body;
+  client.prove(order);
+  const url = path(client.finalize(order).body['star-certificate']);
+  pass(rig, 81 * DAY_MS);
+  assert.equal(serials(rig), []);
+  assert.is(client.post(url, undefined).status, 200);
+  assert.is(serials(rig).length, 1);
 });
 
 test('a clock that jumps ahead prunes nothing', () => {

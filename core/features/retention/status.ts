@@ -60,7 +60,7 @@ function missingMajority({ gossip, now }: Context): Obstacle | undefined {
   return 2 * nodes.length > peers.length ? { reason: 'majority', nodes } : undefined;
 }
 
-function withOtherRetention({ gossip, policy }: Context): readonly string[] {
+export function withOtherRetention({ gossip, policy }: Context): readonly string[] {
   if (gossip === undefined) return [];
   const { peers, announcements, unknownUrls } = gossip.membership;
   const ours = policy.fingerprints?.[RETENTION_SETTING];

@@ -17,7 +17,7 @@ import { type Context, RETENTION_SETTING, type RetentionApp, type Transaction } 
 import { prunableBetween } from './deletion.ts';
 import { audit } from './events.ts';
 import { RETENTION_LIMITS } from './limits.ts';
-import { isAheadOfClock, obstacleOf } from './status.ts';
+import { isAheadOfClock, obstacleOf, withOtherRetention } from './status.ts';
 
 const SEE_NODES = 'check the nodes with: akamu cluster status';
 const REFUSALS = {
@@ -28,8 +28,12 @@ const REFUSALS = {
   clock: refusal('conflict', 'a clock is wrong', 'check the time on each node, and retry'),
 };
 
-/** When this process last saw the watermark move, and when it checks next. */
-const timesOf = slot(({ now }: Context) => ({ movedMonoMs: now.monoMs, checkMonoMs: now.monoMs }));
+const paceOf = slot(({ now, policy }: Context) => ({
+  /** The watermark may advance by the time since it last moved, or a retention last differed. */
+  sinceMonoMs: now.monoMs,
+  checkMonoMs: now.monoMs,
+  retentionMs: policy.retentionMs,
+}));
 /** When a task asked for its sync barrier. */
 const barrierOf = slot((_: Memory): { monoMs?: number } => ({}));
 
@@ -41,7 +45,8 @@ export const ADVANCE: Job<RetentionApp> = {
       // A lease that one check claims must still be held at the next.
       const ttlMs = node.options.gossip?.ownershipTtlMs ?? OWNERSHIP_TTL_MS;
       const delayMs = Math.min(RETENTION_LIMITS.pruneCheckMs, Math.ceil(ttlMs / 2));
-      timesOf(node).checkMonoMs = node.now.monoMs + delayMs;
+      paceOf(node).checkMonoMs = node.now.monoMs + delayMs;
+      if (withOtherRetention(node).length > 0) paceOf(node).sinceMonoMs = node.now.monoMs;
       return node.unready === undefined;
     },
   },
@@ -50,7 +55,13 @@ export const ADVANCE: Job<RetentionApp> = {
 
 export function noteMove(node: Context, { records }: Commit): void {
   if (records.some(({ kind }) => kind === WATERMARK.name))
-    timesOf(node).movedMonoMs = node.now.monoMs;
+    paceOf(node).sinceMonoMs = node.now.monoMs;
+}
+
+export function noteRetention(node: Context): void {
+  const pace = paceOf(node);
+  if (pace.retentionMs !== node.policy.retentionMs) pace.sinceMonoMs = node.now.monoMs;
+  pace.retentionMs = node.policy.retentionMs;
 }
 
 /** An operator confirms that the certificates that expired before this time may be deleted. */
@@ -77,7 +88,7 @@ export function confirm(tx: Transaction, input: { readonly beforeMs: number }, b
 
 function nextMonoMs(node: Context): number {
   const isIdle = node.policy.retentionMs === undefined && !isAheadOfClock(node);
-  return isIdle ? Number.POSITIVE_INFINITY : timesOf(node).checkMonoMs;
+  return isIdle ? Number.POSITIVE_INFINITY : paceOf(node).checkMonoMs;
 }
 
 /** Advances the watermark without a confirmation, if a step is due. */
@@ -85,15 +96,21 @@ function step(tx: Transaction): void {
   const { retentionMs = Infinity } = tx.policy;
   const { beforeMs } = tx.replica.pruning;
   const isFirst = beforeMs === 0;
-  const pacedMs = isFirst ? Infinity : beforeMs + tx.now.monoMs - timesOf(tx.node).movedMonoMs;
+  const pacedMs = isFirst ? Infinity : beforeMs + tx.now.monoMs - paceOf(tx.node).sinceMonoMs;
   const wantedMs = Math.min(pacedMs, Math.min(tx.startedMs, tx.now.wallMs) - retentionMs);
   const dueMs = beforeMs + RETENTION_LIMITS.pruneStepMs;
   if (wantedMs < dueMs || obstacleOf(tx.node) !== undefined) return;
   // The first watermark has none before it to measure from, so it must delete nothing.
-  if (isFirst && tx.select(prunableBetween(0, tx.startedMs - retentionMs, 1)).length > 0) return;
+  if (isFirst && mayDelete(tx, tx.startedMs - retentionMs)) return;
   if (acquire(tx, JOBS_LEASE) !== 'held') return;
   const allowedMs = Math.min(wantedMs, (majorityClocks(tx)?.atLeastMs ?? 0) - retentionMs);
   if (allowedMs >= dueMs) advance(tx, allowedMs);
+}
+
+/** A cluster node without peers cannot tell: it may be a rebuilt one that its cluster has yet to find. */
+function mayDelete(tx: Transaction, beforeMs: number): boolean {
+  if (tx.node.gossip?.membership.peers.length === 0) return true;
+  return tx.select(prunableBetween(0, beforeMs, 1)).length > 0;
 }
 
 /**
