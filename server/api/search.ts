@@ -1,6 +1,7 @@
 // Shared by all admin searches: pagination, date parameters, and the responses for missing items
 // and database errors. Invariant: an empty parameter, as HTML forms send, counts as absent.
 
+import { parseTime } from '../../core/lib/time.ts';
 import { done, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { StoreError } from '../../io/store/store.ts';
 import { MAX_ITEMS, PAGE_ITEMS, type Position, parseCursor } from './find.ts';
@@ -47,7 +48,8 @@ export function parseTimeParameter(name: string, text: string | undefined): numb
   if (text === undefined) return undefined;
   const isTime = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?Z)?$/.test(text);
   const ms = isTime ? Date.parse(text) : Number.NaN;
-  if (ms >= 0) return ms;
+  // Date.parse turns February 30 into a day in March.
+  if (ms >= 0 && parseTime(`${text.slice(0, 10)}T00:00:00Z`) !== undefined) return ms;
   throw new BadRequest(
     `"${name}" is not a valid date`,
     'use UTC, as in 2027-01-31 or 2027-01-31T12:00Z',

@@ -78,7 +78,7 @@ function queryString(parameters: ReadonlyMap<string, unknown>): string {
 }
 
 /** Calls the admin API and returns its JSON response. Rejects with an AdminFailure. */
-async function requestAdmin(
+export async function requestAdmin(
   server: AdminServer,
   method: Method,
   path: string,

@@ -125,6 +125,7 @@ async function play(testbed: Testbed, clock: ShiftedClock, nodes: Nodes): Promis
   });
   assert.equal(await stored(first, recent), [12, 12]);
   assert.match(await first.command('audit', 'list', '--text', 'pruning'), 'local operator');
+  assert.match(await first.command('cert', 'export', `${archive}.2`), 'UTC were pruned');
 
   // From here on, pruning needs no confirmation.
   await skipDays(2, running);

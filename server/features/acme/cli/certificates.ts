@@ -57,10 +57,14 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   const within = textOption(values, 'within');
   const days = within === undefined || /^\d{1,5}$/.test(within) ? Number(within) : undefined;
   if (days === undefined) throw new UsageError('--within must be a number of days');
-  const expiry = ['expires-after', 'expires-before'].map((name) => timeOption(values, name));
-  if (within !== undefined && expiry.some((ms) => ms !== undefined)) {
+  const [afterMs, beforeMs] = ['expires-after', 'expires-before'].map((name) =>
+    timeOption(values, name),
+  );
+  if (within !== undefined && (afterMs ?? beforeMs) !== undefined) {
     throw new UsageError('--within cannot be used with --expires-after or --expires-before');
   }
+  if ((afterMs ?? 0) > (beforeMs ?? Infinity))
+    throw new UsageError('--expires-after must not be later than --expires-before');
   const serialText = textOption(values, 'serial');
   const serial = serialText === undefined ? undefined : beginningOf(serialText);
   if (serialText !== undefined && serial === undefined)

@@ -16,7 +16,8 @@ test('an archive has the PEM and the revocation, and is selected by expiry', () 
     const member = await start('a');
     await member.ready();
     const [config, file] = [join(directory, 'akamu.toml'), join(directory, 'all.jsonl.gz')];
-    writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+    const ca = `[[ca]]\nkey_file = ${JSON.stringify(join(directory, 'ca', 'key.pem'))}`;
+    writeFileSync(config, `${ca}\n[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
     const akamu = (...args: string[]) => runCommand([...args, '--config', config]);
     const client = new AcmeClient();
     await client.register(member);
@@ -32,8 +33,21 @@ test('an archive has the PEM and the revocation, and is selected by expiry', () 
     assert.match(before.err, 'wrote 0 certificates to');
 
     assert.match((await akamu('cert', 'export', file)).err, 'already exists');
-    const wrong = await akamu('cert', 'export', file, '--expires-before', 'May');
-    assert.match(wrong.err, '--expires-before must be a UTC date');
+    for (const date of ['May', '2027-02-30']) {
+      const wrong = await akamu('cert', 'export', file, '--expires-before', date);
+      assert.match(wrong.err, '--expires-before must be a UTC date');
+    }
+    const swapped = ['--expires-after', '2027-02-01', '--expires-before', '2027-01-01'];
+    assert.match((await akamu('cert', 'export', file, ...swapped)).err, 'must not be later');
+
+    assert.not.match(before.err, 'warning');
+    const token = join(directory, 'token');
+    await akamu('operator', 'create', 'admin', '--role', 'administrator');
+    const limited = await akamu('operator', 'create', 'limited', '--ca', 'default');
+    assert.is(limited.code, 0, limited.err);
+    writeFileSync(token, limited.out, { mode: 0o600 });
+    const partial = await akamu('cert', 'export', `${file}.3`, '--token-file', token);
+    assert.match(partial.err, 'warning: you can export only from these CAs: default');
   }));
 
 test('an interrupted export never looks like a complete one', () =>

@@ -2,11 +2,22 @@
 
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printable } from '../../../../io/printable.ts';
-import { AdminFailure, callAdmin } from '../../../cli/admin-client.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  callAdmin,
+  callRoute,
+  requestAdmin,
+} from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { writeNewFile } from '../../../cli/new-file.ts';
 import { withProgress } from '../../../cli/progress.ts';
-import { fetchFound, fetchPages } from '../../../cli/search-results.ts';
+import {
+  fetchFound,
+  fetchPages,
+  formatTimestamp,
+  timeOption,
+} from '../../../cli/search-results.ts';
 import { findServer } from '../../../cli/server-command.ts';
 import { queryOf } from './certificates.ts';
 
@@ -38,4 +49,16 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
     return writeNewFile(file, chunks());
   });
   context.stderr(`wrote ${pluralize(count, 'certificate')} to ${printable(file)}\n`);
+  const gap = await describeGap(server, timeOption(values, 'expires-after') ?? 0);
+  if (gap !== undefined) context.stderr(`warning: ${gap}\n`);
+}
+
+/** Why an archive that starts at this expiry may be incomplete. */
+async function describeGap(server: AdminServer, fromMs: number): Promise<string | undefined> {
+  const caller = await requestAdmin(server, 'GET', '/admin/session');
+  const { cas } = caller as { readonly cas: readonly string[] | null };
+  if (cas !== null) return `you can export only from these CAs: ${printable(cas.join(', '))}`;
+  const { beforeMs } = await callRoute(server, 'GET /admin/retention', {}, 'days');
+  if (beforeMs === null || beforeMs <= fromMs) return undefined;
+  return `certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
 }
