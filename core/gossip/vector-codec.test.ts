@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sameVector, type VersionVector, vectorToJson } from '../crdt/version-vector.ts';
 import type { Json } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { Effect } from '../modules.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
@@ -34,6 +35,17 @@ function acquainted(vector: VersionVector): { a: VectorCodec; b: VectorCodec } {
   a.decoder(sha256).decode(sent(b.encoder(sha256).encode(vector)));
   return { a, b };
 }
+
+test('a message that evicts its own base can be decoded, and decoded again', () => {
+  const vector = vectorOfSize(10);
+  const { a, b } = acquainted(vector);
+  const diff = sent(a.encoder(sha256).encode(vector));
+  for (const decoding of ['first', 'second']) {
+    const { decode } = b.decoder(sha256);
+    for (let at = 0; at < LIMITS.baseVectors; at++) decode(vectorToJson(vectorOfSize(11 + at)));
+    assert.equal(decode(diff), vector, decoding);
+  }
+});
 
 test('an unknown or malformed vector reference is rejected', () => {
   const { b } = acquainted(vectorOfSize(10));

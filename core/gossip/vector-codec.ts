@@ -83,6 +83,8 @@ export class VectorCodec {
   readonly #known = new Map<string, Known>();
   readonly #find: (name: string) => VersionVector | undefined;
   readonly #extraNames: readonly string[];
+  /** The base of each diff. After a load, a message is decoded again, and may have evicted it. */
+  readonly #bases = new WeakMap<object, VersionVector>();
   #losses = 0;
 
   /**
@@ -106,11 +108,13 @@ export class VectorCodec {
 
   decoder(sha256: Sha256): Listener {
     const named = new Set<string>();
+    // The first vectors of a message may evict the bases of its last ones.
+    const cached = new Map(this.#known);
     const listener = {
       isLost: false,
       named,
       decode: (json: unknown): VersionVector | undefined => {
-        const decoded = this.#decode(json, sha256, named);
+        const decoded = this.#decode(json, sha256, named, cached);
         if (decoded === 'lost') listener.isLost = true;
         return decoded === 'lost' ? undefined : decoded;
       },
@@ -159,7 +163,12 @@ export class VectorCodec {
     return best;
   }
 
-  #decode(json: unknown, sha256: Sha256, named: Set<string>): VersionVector | undefined | 'lost' {
+  #decode(
+    json: unknown,
+    sha256: Sha256,
+    named: Set<string>,
+    cached: ReadonlyMap<string, Known>,
+  ): VersionVector | undefined | 'lost' {
     if (Array.isArray(json)) {
       const vector = vectorFromJson(json);
       if (vector === undefined || vector.size <= LIMITS.wholeVectorEntries) return vector;
@@ -169,8 +178,12 @@ export class VectorCodec {
     }
     const reading = readRelative(json);
     if (reading === undefined) return undefined;
-    const base = this.#share(reading.same);
+    const base =
+      this.#share(reading.same) ??
+      cached.get(reading.same)?.vector ??
+      this.#bases.get(json as object);
     if (base === undefined) return 'lost';
+    this.#bases.set(json as object, base);
     named.add(reading.same);
     const vector = applyDiffCached(base, reading.but);
     if (vector.size > MAX_ORIGINS) return undefined;
