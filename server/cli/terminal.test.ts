@@ -47,7 +47,7 @@ function typed(program: string, first: string, text: string): string {
 
 const init = (file: string): string => `"${process.execPath}" "${MAIN}" init -c ${file}`;
 const REST = 'read rest; echo "the shell has: $rest"';
-const ANSWERS = 'no\rca.corp.example\r443\rHouse Ä CB\x7fA\rnone\rnone\rnone\rakamu serve\r';
+const ANSWERS = 'no\rca.corp.example\r443\rHouse Ä CB\x7fA\rnone\rnone\rnone\r30\rakamu serve\r';
 
 if (HAS_PYTHON) {
   test('each prompt consumes one pasted line, and leaves the rest for the shell', () => {
