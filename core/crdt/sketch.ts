@@ -106,7 +106,7 @@ function identify(record: Record, hash: KeyedHash): bigint {
 
 function readKey(identity: bigint): RecordKey | undefined {
   const bytes = fromHex((identity >> 64n).toString(16));
-  const [, kind, id] = /^(.*?)\/(.*)$/.exec((bytes && fromUtf8(bytes)) ?? '') ?? [];
+  const [, kind, id] = /^([^/]*)\/(.*)$/.exec((bytes && fromUtf8(bytes)) ?? '') ?? [];
   return isKindName(kind) && isId(id) ? { kind, id } : undefined;
 }
 
