@@ -111,7 +111,9 @@ function clusterOf({ options, workload }: Plan): readonly string[] {
 /** The options that shape a run most. `--verbose` prints them all. */
 function settingsOf({ options }: Plan): readonly string[] {
   const isChanged = (name: OptionName): boolean => options[name] !== optionSpec(name).default;
-  const limits = LIMIT_NAMES.filter(isChanged).map((name) => `${flagOf(name)} ${options[name]}`);
+  // A limit with swarm values is changed in every run, which is not worth a mention.
+  const varied = LIMIT_NAMES.filter((name) => isChanged(name) && !optionSpec(name).swarm);
+  const limits = varied.map((name) => `${flagOf(name)} ${options[name]}`);
   const tombstoneTtl = roughDuration(options.tombstoneTtlSecs * SECOND);
   return [
     `gossip every ${roughDuration(options.gossipIntervalMs * MS)}`,

@@ -66,9 +66,10 @@ test('a flow count replaces the duration', () => {
 test('the new-node benchmark defaults to a million records and four clients', () => {
   assert.throws(() => parseOptions(['join', '--database', 'oracle']), isUsageError);
   assert.throws(() => parseOptions(['join', '--database', 'toString']), isUsageError);
-  assert.throws(() => parseOptions(['join', '--nodes', '3']), isUsageError);
+  assert.throws(() => parseOptions(['join', '--nodes', '9']), isUsageError);
   assert.equal(parseOptions(['join']), {
     command: 'join',
+    nodes: 1,
     records: 1_000_000,
     clients: 4,
     seconds: 5,

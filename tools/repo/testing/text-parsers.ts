@@ -65,6 +65,7 @@ import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
 import { parseTrustAnchorId } from '../../../server/features/issuance-log/settings.ts';
 import { readToken } from '../../../server/features/operators/token.ts';
+import { parseDays } from '../../../server/features/retention/limits.ts';
 import { clientAddress } from '../../../server/http/client-address.ts';
 import { parseProxyHeader } from '../../../server/http/proxy-header.ts';
 import { ROUTES } from '../../../server/routes.ts';
@@ -207,6 +208,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('trust anchor ID', readTrustAnchorId, '«1»«.2»'),
   text('configured trust anchor ID', parseTrustAnchorId, '«3»2473«.1»'),
   text('logged order name', parseOrderName, 'order:«a:»«b»'),
+  text('retention', parseDays, '«9»0'),
   text('checkpoint', readCheckpoint, `«a»\n«1»\n${HASH}\n«b\n»`),
   text('signed note', readNote, '«a\n»\n«— b AAAAAAAA\n»— c AAAA«AAAA»\n'),
   text('tile path', readTilePath, 'tile/0/«x001/»001'),
