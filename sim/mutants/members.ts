@@ -4,6 +4,7 @@
 
 import { Rotation } from '../../core/features/cluster/key-rotator.ts';
 import { Bootstrap } from '../../core/gossip/bootstrap.ts';
+import { Download } from '../../core/gossip/download.ts';
 import { Membership } from '../../core/gossip/membership.ts';
 import {
   type Mutant,
@@ -107,6 +108,7 @@ export const MEMBERS: readonly Mutant[] = [
 function servesEarly(): readonly Patch[] {
   const notified = new WeakSet<Bootstrap>();
   return [
+    patch(Download, 'received', () => () => {}),
     patch(Bootstrap, 'noteReceived', (real) => {
       return function (this: Bootstrap, kinds) {
         notified.add(this);

@@ -50,7 +50,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'pruning leaves the rows on the disk',
     what: 'a single node drops the deletions from its commits',
-    catchers: ['pruning'],
+    catchers: ['answers', 'liveness: pruning'],
     seeds: 2,
     options: { ...PRUNING, nodes: 1 },
     build: onEffect(() => (effect) => [

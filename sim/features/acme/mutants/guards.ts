@@ -4,6 +4,7 @@
 import { DeltaMerge } from '../../../../core/crdt/delta-merge.ts';
 import type { Draft } from '../../../../core/crdt/record.ts';
 import { signedOf } from '../../../../core/features/acme/routes.ts';
+import { Repairs } from '../../../../core/gossip/repair.ts';
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
@@ -192,7 +193,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'nodes that have drifted apart stay so',
-    what: 'digests that differ at equal vectors are no reason to compare everything',
+    what: 'neither different digests nor missing rows start a repair',
     catchers: ['liveness: convergence', 'convergence', 'durability'],
     seeds: 10,
     options: { damagesPerHour: 600, faultSecs: 1 },
@@ -202,13 +203,15 @@ export const GUARDS: readonly Mutant[] = [
       const digest = { ...asObject(complete['digest']), sum: null };
       return { ...page, complete: { ...complete, digest } };
     }),
+    patches: [patch(Repairs, 'lost', () => () => {})],
   },
   {
     name: 'a row that a peer has lost counts as deleted',
     what: 'no manifest is stored, and a listing proves deletions whatever the floor of its sender',
     catchers: ['deletions'],
     seeds: 10,
-    options: { damagesPerHour: 900, operatorsPerHour: 3600, faultSecs: 1 },
+    // Only a full sync has a key scan, so the sketches must be too small.
+    options: { damagesPerHour: 900, operatorsPerHour: 3600, faultSecs: 1, sketchWidth: 1 },
     build: onEffect(() => (effect) => {
       if (effect.kind !== 'persist') return [effect];
       const metadata = [...effect.metadata].filter(([name]) => !name.startsWith('manifest/'));
