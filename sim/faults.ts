@@ -4,6 +4,7 @@
 
 import type { Timer } from './lib/queue.ts';
 import type { PermanentFault } from './outage.ts';
+import { isJoiner } from './plan/members.ts';
 import type {
   CrashDecision,
   Decision,
@@ -61,6 +62,8 @@ export class Faults {
     this.#ends.clear();
     this.#world.network.heal();
     this.#world.liars.silence();
+    // A clone has advertised its own URL for its source, so a node that joined must list its peers.
+    const hasClone = this.#world.nodes.some(({ id, ownId }) => id !== ownId);
     for (const machine of this.#world.nodes) {
       machine.slowdown = 1;
       machine.diskFails = false;
@@ -72,7 +75,8 @@ export class Faults {
       else machine.clockTurned();
       if (!this.#world.isRetired(machine.index)) machine.mayRun = true;
       this.#endClone(machine);
-      if (machine.peerList === 'one') machine.reload(machine.policy);
+      const needsPeers = hasClone && isJoiner(machine.index, this.#world.options);
+      if (machine.peerList === 'one' || needsPeers) machine.reload(machine.policy);
       this.#world.application.heal(machine, this.#world.options);
       if (!machine.isUp) this.#world.startLater(machine.index, 0);
     }
