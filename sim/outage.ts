@@ -79,7 +79,8 @@ export class Outage {
       if (world.excused('outvoted-clock', isOutvoted)) continue;
       if (!node.isReady || node.distrustsClock) {
         const isNew = node.startedEmpty === true && !this.#ready.has(node);
-        const hasSource = peers.some(({ index }) => mayCall(node.index, index, world.options));
+        const sources = peers.filter(({ isReady, startedEmpty }) => isReady || !startedEmpty);
+        const hasSource = sources.some(({ index }) => mayCall(node.index, index, world.options));
         if (world.excused('nothing-to-copy', isNew && !hasSource)) continue;
         yield { who: 'nodes', reason: `n${node.index} is not ready` };
       } else if (!world.excused('no-second-disk', isStrict(world) && peers.length === 0)) {
