@@ -1,6 +1,6 @@
 // Deletes this node's certificates below the pruning watermark, oldest first, a page per commit.
 // Invariant: a certificate stays until this node's issuance log has it, and nothing is deleted while
-// the watermark is ahead of this node's clock.
+// the watermark is ahead of this node's clock or of its own retention.
 
 import type { Selection } from '../../crdt/columns.ts';
 import { isPruned, isPruning } from '../../crdt/pruning.ts';
@@ -51,7 +51,7 @@ function nextMonoMs(node: Context): number {
   return Math.max(turnOf(node).monoMs, node.now.monoMs);
 }
 
-/** Returns false if some certificates have to wait for the issuance log. */
+/** Returns false if some certificates have to stay for now. */
 function deletePage(tx: Transaction): boolean {
   const { replica } = tx;
   const { pruning } = tx.snapshot;
@@ -60,6 +60,7 @@ function deletePage(tx: Transaction): boolean {
   // A row is as old as its load: since then the certificate may have been revoked.
   const current = tx.records(rows.map(keyOf)).filter((row) => row !== undefined);
   const due = current.filter((row) => isPruned(replica, row));
+  if (due.length > 0 && exceedsRetention(tx)) return false;
   const logged = onlyLogged(tx, due);
   const unlogged = due.filter((row) => !logged.includes(row));
   const isAll = unlogged.length === 0;
@@ -72,6 +73,12 @@ function deletePage(tx: Transaction): boolean {
   if (!isAll) waitForLog(tx, unlogged);
   else if (rows.length < limit) delete turnOf(tx.node).overdueMonoMs;
   return isAll;
+}
+
+/** The watermark may come from a node that set it, with a shorter retention, before it joined. */
+function exceedsRetention({ replica, policy, now }: Transaction): boolean {
+  const allowedMs = now.wallMs - (policy.retentionMs ?? Infinity);
+  return replica.pruning.beforeMs > allowedMs + RETENTION_LIMITS.pruneMarginMs;
 }
 
 /** The writer never logs a certificate that it had pruned before the log was started. */

@@ -109,6 +109,24 @@ test('a node that starts alone with a retention prunes nothing in the cluster th
   assert.equal([serials(rig).length, serials(cluster.rig('c')).length], [1, 1]);
 });
 
+test('a node keeps what its own retention covers, whatever watermark a new member brings', () => {
+  for (const policy of [{}, { retentionMs: 10 * YEAR_MS }]) {
+    const cluster = new Cluster(['a', 'b'], { policy });
+    const { rig } = issued(cluster.rig('a'));
+    passAll(cluster, YEAR_MS);
+    const single = new Rig({ policy: SHARED });
+    pass(single, rig.now.wallMs - single.now.wallMs);
+    cluster.restart('c', { database: single.database, metadata: single.metadata, policy: SHARED });
+    jump(cluster.rig('c'), rig.now.wallMs - cluster.rig('c').now.wallMs);
+    cluster.run(60);
+    assert.is(
+      retentionStatus(rig.node.context).beforeMs,
+      retentionStatus(single.node.context).beforeMs,
+    );
+    assert.is(serials(rig).length, 1);
+  }
+});
+
 test('a node logs and prunes what the busy writer of a newer log has already pruned', () => {
   const cluster = new Cluster(['a', 'b', 'c'], { policy: SHARED });
   const { rig, client, url } = issued(cluster.rig('a'));
