@@ -19,7 +19,7 @@ import { type CaCommand, idOf, isAct } from '../commands.ts';
 import { wrongBody, wrongForm } from '../model/body.ts';
 import { wrongCommandAnswer } from '../model/command.ts';
 import { validOutcomes } from '../model/model.ts';
-import { NodeModelStore, type Origins } from '../model/store.ts';
+import { modelStores, type NodeModelStore } from '../model/store.ts';
 import { wrongTaskAnswer } from '../model/task.ts';
 import { isTask, type TaskCommand } from '../server-tasks.ts';
 
@@ -39,16 +39,15 @@ interface AtNode {
 type ResponseHistory = WeakMap<WebRequest, readonly WebResponse[]>;
 
 export function answers(): Checker {
-  const origins: Origins = new Map();
+  const createStore = modelStores();
   const responses: ResponseHistory = new WeakMap();
   return {
     name: 'answers',
     // Nodes act on records from Byzantine peers, which the model does not account for.
     assumesHonestPeers: true,
     ...perProcess(
-      ({ node, disk }, world): AtNode => {
-        const { policy, release } = world.nodes[node]!;
-        const model = new NodeModelStore(disk, origins, policy, release);
+      (seen, world): AtNode => {
+        const model = createStore(seen, world);
         return { model, open: new Map(), authenticated: new WeakSet(), commands: new Map() };
       },
       (node, step, world) => follow(node, responses, step, world),

@@ -16,7 +16,7 @@ import { isExempt } from '../../../world/release.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
 import { validOutcomes } from '../model/model.ts';
-import { NodeModelStore, type Origins } from '../model/store.ts';
+import { modelStores, type NodeModelStore } from '../model/store.ts';
 import { serialOfRenewal } from '../serial-number.ts';
 
 /** How long a node avoids a signer that has failed. */
@@ -54,10 +54,9 @@ interface AtNode {
 }
 
 export function reasonsFor503(): Checker {
-  const origins: Origins = new Map();
-  const start = ({ node, disk }: Observed<'start'>, world: WorldView): AtNode => {
-    const { policy, release } = world.nodes[node]!;
-    const model = new NodeModelStore(disk, origins, policy, release);
+  const createStore = modelStores();
+  const start = (seen: Observed<'start'>, world: WorldView): AtNode => {
+    const model = createStore(seen, world);
     const peers = { syncs: new Syncs(), delayed: new Set<string>() };
     return { model, open: new Map(), ...peers, signerFailedMs: -Infinity, parked: 0 };
   };

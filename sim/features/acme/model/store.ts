@@ -12,18 +12,33 @@ import {
   authorizationSpec,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
+import type { Observed } from '../../../check/checker.ts';
 import type { DiskView } from '../../../world/observation.ts';
 import { asSeenBy } from '../../../world/release.ts';
 import type { Release } from '../../../world/types.ts';
+import type { WorldView } from '../../../world/world.ts';
 import { POLICY } from '../policy.ts';
 import type { ModelStore } from './types.ts';
 
-/** By key thumbprint, the account that the key created. Its id is the same on every node. */
-export type Origins = Map<string, string>;
+/** What the stores of all nodes share. */
+export interface Shared {
+  /** By key thumbprint, the account that the key created. Its id is the same on every node. */
+  readonly origins: Map<string, string>;
+  readonly damagedKeys: ReadonlySet<string>;
+}
+
+/** Returns a function that creates the store of each process in one run. */
+export function modelStores() {
+  const origins = new Map<string, string>();
+  return ({ node, disk }: Observed<'start'>, { nodes, ledger }: WorldView): NodeModelStore => {
+    const { policy, release } = nodes[node]!;
+    return new NodeModelStore(disk, { origins, damagedKeys: ledger.damagedKeys }, policy, release);
+  };
+}
 
 export class NodeModelStore implements ModelStore {
   policy: Policy;
-  readonly #origins: Origins;
+  readonly #shared: Shared;
   readonly #release: Release | undefined;
   readonly #rows = new Map<string, Record>();
   /** The records that the last persist replaced, kept until `settle`. */
@@ -32,11 +47,10 @@ export class NodeModelStore implements ModelStore {
   /** Record IDs by search term. */
   readonly #index = new Map<string, Set<string>>();
 
-  /** `origins` is shared by the stores of all nodes. */
-  constructor(disk: DiskView, origins: Origins, policy: Policy = POLICY, release?: Release) {
+  constructor(disk: DiskView, shared: Shared, policy: Policy = POLICY, release?: Release) {
     this.#release = release;
     this.policy = policy;
-    this.#origins = origins;
+    this.#shared = shared;
     for (const record of disk.records()) this.#put(record);
   }
 
@@ -47,8 +61,12 @@ export class NodeModelStore implements ModelStore {
   }
 
   accountsOf(thumbprint: string): readonly Record[] {
-    this.#add(`key ${thumbprint}`, this.#origins.get(thumbprint));
-    return this.#find('account', `key ${thumbprint}`);
+    const origin = this.#shared.origins.get(thumbprint);
+    this.#add(`key ${thumbprint}`, origin);
+    // After a key change, only this row leads from the new key to its account.
+    const isLost =
+      this.#shared.damagedKeys.has(`key/${thumbprint}`) && !this.get('key', thumbprint);
+    return this.#find('account', `key ${thumbprint}`).filter(({ id }) => !isLost || id === origin);
   }
 
   accountsBoundTo(kid: string): readonly Record[] {
@@ -103,7 +121,8 @@ export class NodeModelStore implements ModelStore {
     const { thumbprint } = accountKey(record);
     this.#add(`key ${thumbprint}`, id);
     this.#add(`eab ${registerMember(record, 'eab', 'kid')}`, id);
-    if ((fields['key'] as { version: number }).version === 1) this.#origins.set(thumbprint, id);
+    if ((fields['key'] as { version: number }).version === 1)
+      this.#shared.origins.set(thumbprint, id);
   }
 
   #add(term: string, id: string | undefined): void {
