@@ -10,6 +10,7 @@ import { type Context, slot } from '../../runtime/context.ts';
 import { forPage } from '../../runtime/jobs.ts';
 import type { Commit, Job } from '../../runtime/module.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
+import { AUDIT_LIMITS } from './limits.ts';
 import {
   AUDIT,
   type AuditPage,
@@ -27,8 +28,11 @@ const REPLACED = 'audit.replaced';
 
 type Replaced = { readonly chain: string; readonly page: AuditPage };
 
-/** `isWaiting`: a page that was set aside needs a record that has not arrived yet. */
-const jobState = slot((_: Context) => ({ isDue: false, isWaiting: false }));
+/** `deadlines`: until when each page that was set aside waits for a record that has not arrived. */
+const jobState = slot((_: Context) => ({
+  dueMonoMs: Infinity,
+  deadlines: new Map<string, number>(),
+}));
 
 /** The local records for the pages that a commit replaces without evidently continuing them. */
 export function setAsideReplaced(node: Context, { records, previous }: Commit): readonly Draft[] {
@@ -37,7 +41,7 @@ export function setAsideReplaced(node: Context, { records, previous }: Commit): 
   return written.flatMap((record) => {
     const before = previous(record);
     const isNewPage = before === undefined || !record.id.startsWith(headId(''));
-    if (isNewPage && jobState(node).isWaiting) jobState(node).isDue = true;
+    if (isNewPage && jobState(node).deadlines.size > 0) jobState(node).dueMonoMs = node.now.monoMs;
     if (before === undefined || !schema.kind(AUDIT.name) || schema.invalid(before)) return [];
     const [page, next] = [readAuditPage(before), readAuditPage(record)];
     const [, chain = ''] = record.id.split('/');
@@ -52,24 +56,34 @@ export function setAsideReplaced(node: Context, { records, previous }: Commit): 
 export const KEEP_FORKS: Job = {
   on: ['ready', 'sweep'],
   timer: {
-    nextMonoMs: (node) => (jobState(node).isDue ? node.now.monoMs : Infinity),
+    nextMonoMs: (node) => jobState(node).dueMonoMs,
     takeDue: (node) => {
-      const { isDue } = jobState(node);
-      if (isDue) Object.assign(jobState(node), { isDue: false, isWaiting: false });
+      const isDue = jobState(node).dueMonoMs <= node.now.monoMs;
+      if (isDue) jobState(node).dueMonoMs = Infinity;
       return isDue;
     },
   },
-  run: (tx, page) => {
-    const visit = ([row]: readonly Draft[]): void => {
-      if (row && keepLostLines(tx, row.fields as Replaced)) tx.forget(keyOf(row));
-      else if (row) jobState(tx.node).isWaiting = true;
-    };
-    return forPage(tx, page, { kind: REPLACED }, visit, 1);
-  },
+  run: (tx, page) => forPage(tx, page, { kind: REPLACED }, ([row]) => row && resolve(tx, row), 1),
 };
 
+/** The missing record may have been lost with its node's disk, so the wait for it is limited. */
+function resolve(tx: Transaction, row: Draft): void {
+  const [state, replaced] = [jobState(tx.node), row.fields as Replaced];
+  const deadline = state.deadlines.get(row.id) ?? tx.now.monoMs + AUDIT_LIMITS.auditPageWaitMs;
+  if (!keepLostLines(tx, replaced)) {
+    if (tx.now.monoMs < deadline) {
+      state.deadlines.set(row.id, deadline);
+      state.dueMonoMs = Math.min(state.dueMonoMs, deadline);
+      return;
+    }
+    storeFork(tx, replaced.chain, replaced.page, 0);
+  }
+  tx.forget(keyOf(row));
+  state.deadlines.delete(row.id);
+}
+
 function setAside(node: Context, fields: Replaced): Draft {
-  jobState(node).isDue = true;
+  jobState(node).dueMonoMs = node.now.monoMs;
   const id = lineHash(node.options.primitives, fields.chain, fields.page.end);
   return { kind: REPLACED, id, fields };
 }
@@ -106,7 +120,7 @@ function storeFork(tx: Transaction, chain: string, page: AuditPage, start: numbe
   if (stored && countCommonLines(fork, readAuditPage(stored)) === lines.length) return;
   tx.put(AUDIT, headId(name), { page: last(AUDIT.stored(stored, 'page'), tx.timestamp(), fork) });
   tx.mark('a forked audit page was kept');
-  tx.log('warn', 'audit', 'audit log forked after a restore or a clone; both branches are kept', {
+  tx.log('warn', 'audit', 'audit log forked after a restore, a clone or a lost page', {
     chain: name,
     lines: lines.length,
   });

@@ -11,4 +11,6 @@ export const AUDIT_LIMITS = {
   auditLineLength: 4_000,
   /** Lines of one chain that wait for the node to become ready. More are appended at once. */
   auditBacklogLines: 200,
+  /** How long a node waits for a full page before it keeps the lines that it knows as a fork. */
+  auditPageWaitMs: 300_000,
 } as const;

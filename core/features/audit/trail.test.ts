@@ -12,6 +12,7 @@ import { AUDIT_LIMITS } from './limits.ts';
 import {
   type AuditPage,
   computeEndHash,
+  EMPTY_PAGE,
   forkName,
   headId,
   lineHash,
@@ -187,25 +188,35 @@ test('pages stay large while a member reads only the short ring', () => {
   assert.is(pagesFilled(), 3);
 });
 
-test('a displaced page becomes a fork as soon as the winning branch arrives', () => {
+const LOST = { ...EMPTY_PAGE, end: lineHash(PRIMITIVES, '', '"lost"'), lines: ['"lost"'] };
+const FORK = headId(forkName('a-clients', LOST.end));
+
+/** A partition in which b has set aside a page of a's chain, and lacks a's version of it. */
+function clusterWithDisplacedPage(): Cluster {
   const cluster = new Cluster(['a', 'b']);
   cluster.split(['a'], ['b']);
   submit(cluster.rig('a'), { chain: 'clients', lines: ['"won"'] });
-  const page = {
-    page: 0,
-    first: 1,
-    before: '',
-    end: lineHash(PRIMITIVES, '', '"lost"'),
-    lines: ['"lost"'],
-  };
   const { database, metadata } = cluster.rig('b');
-  const row = { kind: 'audit.replaced', id: 'x', fields: { chain: 'a-clients', page } };
+  const row = { kind: 'audit.replaced', id: 'x', fields: { chain: 'a-clients', page: LOST } };
   database.set('audit.replaced/x', { ...row, dot: { origin: '', seq: 0 } });
   cluster.restart('b', { database, metadata });
   cluster.run(3);
+  return cluster;
+}
+
+test('a displaced page becomes a fork as soon as the winning branch arrives', () => {
+  const cluster = clusterWithDisplacedPage();
   cluster.heal();
   cluster.run(10);
-  assert.equal(pageAt(cluster.rig('a'), headId(forkName('a-clients', page.end))), page);
+  assert.equal(pageAt(cluster.rig('a'), FORK), LOST);
+});
+
+test('a displaced page becomes a fork if its replacement never arrives', () => {
+  const cluster = clusterWithDisplacedPage();
+  cluster.run(AUDIT_LIMITS.auditPageWaitMs / 1000 - 10);
+  assert.not.ok(cluster.rig('b').database.has(`audit/${FORK}`));
+  cluster.run(20);
+  assert.equal(pageAt(cluster.rig('b'), FORK), LOST);
 });
 
 test.run();
