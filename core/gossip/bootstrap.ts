@@ -129,9 +129,9 @@ export class Bootstrap {
     // A passive node calls no peers, so it would wait forever.
     const peers = membership.isPassive ? [] : membership.peers;
     const hasNoPeers = peers.length + unidentified === 0;
-    // After a first sync, a URL that was tried and has never answered does not hold up a new
-    // cluster. A known member does, because it may have data.
-    const excused = this.#met.size > 0 ? membership.unanswered.length : 0;
+    // Once a peer has been found, a URL without a member does not hold up a new cluster. A known
+    // member does, because it may have data.
+    const excused = this.#met.size > 0 || isPartial ? membership.unanswered.length : 0;
     const hasAll = unidentified === excused && peers.every((peer) => this.#met.has(peer));
     const hasMetPeer = wasEstablished && this.#met.size > 0;
     const sinceMonoMs = wasEstablished ? startMonoMs : this.#firstMonoMs;

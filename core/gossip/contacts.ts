@@ -35,8 +35,8 @@ export class Contacts {
     return this.#urlsWhere(({ node }) => node === undefined);
   }
 
-  get unanswered(): readonly string[] {
-    return this.#urlsWhere(({ failures }) => failures > 0);
+  unanswered(removed: ReadonlySet<string>): readonly string[] {
+    return this.#urlsWhere(({ failures, formerly = '' }) => failures > 0 || removed.has(formerly));
   }
 
   #urlsWhere(isWanted: (contact: Contact) => boolean): readonly string[] {

@@ -149,6 +149,27 @@ test('new nodes do not serve a part of the data, however long the others are awa
   join.until(() => cluster.rig('d').node.ready);
 });
 
+test('new nodes serve what they have once the lost nodes are removed', () => {
+  const { cluster } = new Join();
+  cluster.split(['c', 'd']);
+  cluster.peers.set('d', [urlOf('c')]);
+  cluster.add('d', urlOf('d'));
+  cluster.run(35);
+  assert.not.ok(cluster.rig('c').node.ready);
+  for (const node of 'ab') cluster.rig('c').administer({ kind: 'remove', node });
+  cluster.run(35);
+  for (const node of 'cd') assert.is(cluster.rig(node).node.unready, undefined);
+});
+
+test('a node whose only peers are removed in mid-download serves what it has', () => {
+  const { cluster } = new Join();
+  cluster.split(['c']);
+  cluster.run(35);
+  for (const node of 'ab') cluster.rig('c').administer({ kind: 'remove', node });
+  cluster.run(35);
+  assert.is(cluster.rig('c').node.unready, undefined);
+});
+
 test('a long download leaves no orphans to adopt', () => {
   const join = new Join();
   join.cluster.split(['c']);
