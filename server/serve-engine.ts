@@ -205,7 +205,9 @@ export class ServerEngine implements Engine {
   async leave(): Promise<readonly string[]> {
     this.announceStop();
     const forwarded = this.#handover.begin();
-    const result = await this.#supervisor.usable?.driver.command({ kind: 'leave' });
+    const driver = this.#supervisor.usable?.driver;
+    driver?.stopPolling();
+    const result = await driver?.command({ kind: 'leave' });
     await forwarded;
     return result?.ok ? (result.value.lacking ?? []) : [];
   }

@@ -107,6 +107,10 @@ export class RuntimeDriver<A extends App, Command extends { readonly kind: strin
     return new Promise((resolve) => this.host.command(command, resolve, by, sender));
   }
 
+  stopPolling(): void {
+    this.host.stopPolling();
+  }
+
   submit(input: Input<A, Command>): void {
     this.host.submit(input);
   }

@@ -112,8 +112,6 @@ export class Host<A extends App, Command extends { readonly kind: string }> {
 
   /** Runs an admin command. `by` names the operator, for the log. */
   command(command: Command, answered: Answered<Result>, by?: string, sender?: Sender): void {
-    // A peer would wait in vain for the response to a sync that a stopping node has fetched.
-    if (command.kind === 'leave') this.#poller.stop();
     const request = this.open(answered);
     this.submit({
       kind: 'command',
@@ -137,6 +135,11 @@ export class Host<A extends App, Command extends { readonly kind: string }> {
         if (typeof outcome === 'string') ended(outcome);
         else ended({ answer: this.#reverse.withInvitation(from, outcome.answer) });
       });
+  }
+
+  /** Call this when a shutdown begins, or a peer may wait in vain for a reverse sync's response. */
+  stopPolling(): void {
+    this.#poller.stop();
   }
 
   /** Accepts no more inputs, and ends all open requests without a response. */
