@@ -17,8 +17,6 @@ export function reverseSyncs(): Checker {
     start: ({ node }) => void (links[node] = {}),
     step: ({ node, input }) => {
       if (input.kind === 'sync-response') link(node, input.from).pending--;
-      // A clone responds under its source's ID, so the delivery below can miss this link.
-      if (input.kind === 'sync-response' && !input.isReversed) link(node, input.from).failures = 0;
       // Syncs overlap after a clock jump, and only the latest counts.
       if (input.kind === 'unreachable' && --link(node, input.peer).pending === 0)
         link(node, input.peer).failures++;

@@ -76,9 +76,8 @@ export class Peers {
       return;
     }
     const ours = call.kind === 'send-handshake' ? this.#admission.hello(call.url) : undefined;
-    // A rebuilt node cannot open what is sealed to its old identity, so that call times out.
-    const isSealedToOther =
-      this.#env.options.rebuilds === 1 && 'peer' in call && call.peer !== this.#env.idOf(to);
+    // A rebuilt node or a clone cannot open what is sealed to its old identity, so that call times out.
+    const isSealedToOther = 'peer' in call && call.peer !== this.#env.idOf(to);
     this.#calls.open(
       isShort ? SHORT_TIMEOUT_MS : this.#env.options.exchangeTimeoutMs,
       (exchange) => {
