@@ -51,6 +51,7 @@ import { reinstate, replace } from './replacement.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
 import {
   answerRequest,
+  pruneSessions,
   REJECTED,
   receivePush,
   receiveResponse,
@@ -394,8 +395,7 @@ export class Gossip {
     if (news.length > 0) {
       this.#rounds.keep(membership.peers);
       this.#bootstrap.keep(membership.peers);
-      this.#sessions.codecs.keep(membership.members);
-      this.#sessions.repairs.prune();
+      pruneSessions(this.#sessions);
       this.#peers.prune();
       this.#acks.prune();
     }

@@ -183,9 +183,12 @@ export class Membership {
 
   /** Where a member may answer: where it last did, where it advertises, and where others found it. */
   urlsOf(node: string): readonly string[] {
+    const descriptor = this.#members.get(node);
+    return descriptor === undefined ? [] : this.#likelyUrls(descriptor);
+  }
+
+  #likelyUrls({ node, url: advertised }: NodeDescriptor): readonly string[] {
     const { aliases } = this.announcements;
-    const advertised = this.#members.get(node)?.url;
-    if (advertised === undefined) return [];
     return [...new Set([aliases.of(node) ?? advertised, advertised, ...aliases.reported(node)])];
   }
 
@@ -319,14 +322,7 @@ export class Membership {
    * null if that node has called, since the URL that it advertises may not work from here.
    */
   notifyRemoved(descriptor: NodeDescriptor, url: string | null): void {
-    const { aliases } = this.announcements;
-    const { node, url: advertised } = descriptor;
-    const guesses = [
-      aliases.of(node) ?? advertised,
-      advertised,
-      ...aliases.reported(node),
-      ...this.unidentified,
-    ];
+    const guesses = [...this.#likelyUrls(descriptor), ...this.unidentified];
     if (this.removalNotices.add(descriptor, url === null ? [...new Set(guesses)] : [url]))
       this.#isChanged = true;
   }

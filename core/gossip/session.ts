@@ -61,6 +61,15 @@ const RESEND: Answered = { ...LOST, reply: IN_FULL };
 /** A wider sketch may not fit the fast channel. */
 const MAX_BRIEF_WIDTH = 256;
 
+/** Forgets the nodes that are no longer members. */
+export function pruneSessions(sessions: Sessions): void {
+  const { members } = sessions.membership;
+  sessions.codecs.keep(members);
+  sessions.repairs.prune();
+  for (const known of [sessions.lastRequestWasFullSync, sessions.clocks])
+    for (const peer of known.keys()) if (!members.has(peer)) known.delete(peer);
+}
+
 /** Sends a request, and pushes what the peer seems to lack, so a write arrives in one message. */
 export function startSync(store: Store, out: Effects, sessions: Sessions, sync: Sync): void {
   const { peer, url, seen, reason } = sync;
