@@ -33,8 +33,10 @@ export function reverseSyncs(): Checker {
       // Only a sync response between two current releases names a protocol.
       if (content.kind !== 'page' || !isJsonObject(content.page) || !content.page['protocol'])
         return;
+      const caller = world.nodes[to]!;
+      if (!caller.isUp || caller.boot !== content.boot) return;
       // A single failure may be that of a sync from before the last response.
-      if (link(from, world.nodes[to]!.id).failures < 2) return;
+      if (link(from, caller.id).failures < 2) return;
       world.judged();
       if (content.page['reverse'] === true) return;
       return nodeFinding(world, INVARIANT, from, `cannot call n${to}, but sends it no invitation`);
