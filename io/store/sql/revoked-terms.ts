@@ -1,6 +1,7 @@
 // Restores missing `revoked` search terms whenever a database is opened. CRLs find their entries by these
-// terms, and the scrub checks only records, so a lost term would otherwise hide a revocation for good.
-// While the database is open, a term commits together with its record.
+// terms, and the scrub checks only records, so a lost term would otherwise hide a revocation permanently.
+// While the database is open, a term commits together with its record. While it is closed, any program
+// may change it, so no earlier check can be trusted.
 
 import { MIGRATION_MS } from './session.ts';
 import type { Dialect } from './views.ts';

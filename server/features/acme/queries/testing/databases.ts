@@ -105,6 +105,8 @@ export async function createSqlite(): Promise<Location> {
     sql: async (text) => {
       const database = connectSqlite(file, 30_000);
       try {
+        // A bulk insert is slow unless the indexes fit in the cache: up to 256 MiB.
+        database.exec('PRAGMA cache_size = -262144');
         database.exec(text);
       } finally {
         database.close();
