@@ -1,7 +1,7 @@
 // The client for the admin API of a running server, by default the one in this host's config.
 // Invariant: each call is a single bounded request, and every failure names the fix.
 
-import { request } from 'node:http';
+import { type IncomingHttpHeaders, request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
 import { isJsonObject, ownValue, parseJson } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../../io/address.ts';
@@ -17,6 +17,8 @@ type Headers = Readonly<Record<string, string>>;
 
 const TIMEOUT_MS = 15_000;
 const MAX_BYTES = 16 * 1024 * 1024;
+const DOWN = ['ECONNREFUSED', 'ENOENT'];
+const TRANSIENT = [...DOWN, 'ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAGAIN', 'EAI_AGAIN'];
 const UNKNOWN =
   'the server does not support this command; it may be an older akamu or another program';
 
@@ -25,16 +27,19 @@ export class AdminFailure extends OperatorError {
   override readonly name = 'AdminFailure';
   /** True if nothing is listening, which means that the server is not running. */
   readonly isDown: boolean;
+  /** True if the connection failed in a way that a restart or a busy server explains. */
+  readonly isTransient: boolean;
   /** The body and status of the server's error response. */
   readonly answer: unknown;
   readonly status: number | undefined;
 
   constructor(
     message: string,
-    how: { readonly isDown?: boolean; readonly answer?: unknown; readonly status?: number } = {},
+    how: { readonly code?: string; readonly answer?: unknown; readonly status?: number } = {},
   ) {
     super(message);
-    this.isDown = how.isDown ?? false;
+    this.isDown = DOWN.includes(how.code ?? '');
+    this.isTransient = TRANSIENT.includes(how.code ?? '');
     this.answer = how.answer;
     this.status = how.status;
   }
@@ -115,7 +120,11 @@ export function callAdmin(
   path: string,
   body = '',
   more: Headers = {},
-): Promise<{ readonly status: number; readonly text: string }> {
+): Promise<{
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+}> {
   const { url, root } = server.remote ?? {};
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => {
@@ -147,11 +156,12 @@ export function callAdmin(
       message.on('end', () => {
         clearTimeout(timer);
         const text = Buffer.concat(chunks).toString('utf8');
-        resolve({ status: message.statusCode ?? 0, text });
+        resolve({ status: message.statusCode ?? 0, headers: message.headers, text });
       });
     });
     const timer = setTimeout(() => {
-      outgoing.destroy(new Error(`timed out after ${TIMEOUT_MS / 1000} s`));
+      const error = new Error(`timed out after ${TIMEOUT_MS / 1000} s`);
+      outgoing.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
     }, TIMEOUT_MS);
     outgoing.on('error', fail);
     outgoing.end(body);
@@ -182,7 +192,7 @@ function explainUnreachable(url: URL, { code = '', message }: NodeJS.ErrnoExcept
   const fix = 'pass the root CA certificate with --root-file FILE (download it from /ca/root)';
   const known = `the server's certificate is not trusted; ${fix}`;
   const reason = isUnknown ? known : (ownValue(REMOTE_ERRORS, code) ?? message);
-  return new AdminFailure(`${url.origin}: ${reason}`, { isDown: code === 'ECONNREFUSED' });
+  return new AdminFailure(`${url.origin}: ${reason}`, { code });
 }
 
 const REMOTE_ERRORS: { readonly [code: string]: string } = {
@@ -205,16 +215,16 @@ function target(listenAddr: string): { socketPath: string } | { host: string; po
 function explain(listenAddr: string, error: NodeJS.ErrnoException): AdminFailure {
   const { code = '', message } = error;
   const setting = `[admin] listen_addr = "${listenAddr}"`;
-  if (code === 'ECONNREFUSED' || code === 'ENOENT') {
+  if (DOWN.includes(code)) {
     const fix =
       'start it with akamu serve, or pass its config file with --config FILE (a changed ' +
       'address takes effect only after a restart)';
-    return new AdminFailure(`no server is listening on ${setting}; ${fix}`, { isDown: true });
+    return new AdminFailure(`no server is listening on ${setting}; ${fix}`, { code });
   }
   const reason = code.startsWith('HPE_')
     ? 'the response is not plain HTTP'
     : ownValue(LOCAL_ERRORS, code);
-  return new AdminFailure(`${setting}: ${reason ?? message}`);
+  return new AdminFailure(`${setting}: ${reason ?? message}`, { code });
 }
 
 const LOCAL_ERRORS: { readonly [code: string]: string } = {

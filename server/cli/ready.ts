@@ -2,7 +2,6 @@
 // Invariant: exit code 0 only when the server itself reports that it is ready.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DOWNLOADING } from '../../core/gossip/download.ts';
 import { printable } from '../../io/printable.ts';
 import { AdminFailure, type AdminServer, callAdmin } from './admin-client.ts';
 import type { Context, OptionValues } from './command.ts';
@@ -11,38 +10,53 @@ import { findServer } from './server-command.ts';
 
 const POLL_MS = 500;
 /** How long `--wait` waits for a server that is not downloading. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 /** A line that wraps cannot be erased. */
 const MAX_COLUMNS = 79;
 
+interface Readiness {
+  readonly state: 'ready' | 'downloading' | 'unready';
+  readonly text: string;
+}
+
 export async function showReadiness(values: OptionValues, context: Context): Promise<void> {
   const server = await findServer(values, context);
-  const output = await (values.has('wait')
-    ? withStatusLine(context, (draw) => waitUntilReady(server, draw))
-    : requireReady(server));
-  context.print(`${output}\n`);
+  const { state, text } = await (values.has('wait')
+    ? withStatusLine(context, (draw) => pollReadiness(server, draw))
+    : fetchReadiness(server));
+  if (state !== 'ready') throw new AdminFailure(text);
+  context.print(`${text}\n`);
 }
 
-async function requireReady(server: AdminServer): Promise<string> {
-  const { status, text } = await callAdmin(server, 'GET', '/readyz');
-  const output = text
-    .trim()
-    .split('\n')
-    .map((line) => printable(line))
-    .join('\n  ');
-  if (status !== 200) throw new AdminFailure(output);
-  return output;
-}
-
-async function waitUntilReady(server: AdminServer, draw: (line: string) => void): Promise<string> {
+export async function pollReadiness(
+  server: AdminServer,
+  draw: (line: string) => void,
+  timeoutMs: number = TIMEOUT_MS,
+): Promise<Readiness> {
   for (let sinceMs = performance.now(); ; await sleep(POLL_MS)) {
-    try {
-      return await requireReady(server);
-    } catch (error) {
-      if (!(error instanceof AdminFailure)) throw error;
-      if (error.message.includes(DOWNLOADING)) sinceMs = performance.now();
-      if (performance.now() - sinceMs >= PATIENCE_MS) throw error;
-      draw(error.message.split('\n')[0]!.slice(0, MAX_COLUMNS));
-    }
+    const readiness = await fetchReadiness(server);
+    if (readiness.state === 'downloading') sinceMs = performance.now();
+    else if (readiness.state === 'ready' || performance.now() - sinceMs >= timeoutMs)
+      return readiness;
+    draw(readiness.text.split('\n')[0]!.slice(0, MAX_COLUMNS));
+  }
+}
+
+/** Rejects on an error that waiting cannot fix. */
+async function fetchReadiness(server: AdminServer): Promise<Readiness> {
+  try {
+    const { status, headers, text: body } = await callAdmin(server, 'GET', '/readyz');
+    const text = body
+      .trim()
+      .split('\n')
+      .map((line) => printable(line))
+      .join('\n  ');
+    if (status === 200) return { state: 'ready', text };
+    if (status < 500)
+      throw new AdminFailure(`HTTP status ${status}; check [admin] listen_addr\n  ${text}`);
+    return { state: headers['akamu-downloading'] === 'true' ? 'downloading' : 'unready', text };
+  } catch (error) {
+    if (!(error instanceof AdminFailure && error.isTransient)) throw error;
+    return { state: 'unready', text: error.message };
   }
 }

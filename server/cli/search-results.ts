@@ -101,7 +101,7 @@ export function timeOption(values: OptionValues, name: string): number | undefin
   }
 }
 
-function limitOption(values: OptionValues): number {
+export function limitOption(values: OptionValues): number {
   const text = textOption(values, 'limit') ?? String(LIMIT);
   const limit = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (limit >= 1 && limit <= MAX_LIMIT) return limit;

@@ -28,6 +28,8 @@ export interface Answers {
   readonly nodeAddress?: string;
 }
 
+export const SUGGESTED_RETENTION_DAYS = 90;
+
 export const HTTPS_PORT = 443;
 const HTTP_PORT = 80;
 /** Unprivileged ports. */
@@ -81,7 +83,7 @@ ${isTrial ? trialPort() : ''}
 #external_account_required = true
 
 # Permanently delete certificates this long after they expire.
-${retentionDays ? '' : '#'}certificate_retention_days = ${retentionDays ?? 90}
+${retentionDays ? '' : '#'}certificate_retention_days = ${retentionDays ?? SUGGESTED_RETENTION_DAYS}
 
 # Never send a new CA key to other nodes. You then copy it to each one yourself.
 ${answers.forbidKeyReplication ? '' : '#'}forbid_key_replication = true

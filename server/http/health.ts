@@ -1,6 +1,7 @@
 // The health checks, which every listener serves, and other plain-text pages.
 
 import type { RequestListener } from 'node:http';
+import { DOWNLOADING } from '../../core/gossip/download.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Engine } from '../node/engine.ts';
 import { send } from './server.ts';
@@ -9,15 +10,18 @@ export interface Page {
   readonly status: number;
   readonly type: string;
   readonly body: string;
+  readonly headers?: WebResponse['headers'];
 }
 
 const TEXT = 'text/plain; charset=utf-8';
 export const NOT_FOUND: WebResponse = response({ status: 404, type: TEXT, body: 'not found\n' });
-const REFUSED = response({ status: 405, type: TEXT, body: 'use GET\n' });
-export const USE_GET: WebResponse = {
-  ...REFUSED,
-  headers: [...REFUSED.headers, ['Allow', 'GET, HEAD']],
-};
+export const USE_GET: WebResponse = response({
+  status: 405,
+  type: TEXT,
+  body: 'use GET\n',
+  headers: [['Allow', 'GET, HEAD']],
+});
+
 /** Serves the health checks, and passes other requests to `next`. */
 export function withHealth(engine: Engine, next: RequestListener): RequestListener {
   const pages = healthPages(engine, () => undefined);
@@ -32,7 +36,7 @@ export function healthPages(
   engine: Engine,
   reason: () => string | undefined,
 ): ReadonlyMap<string, () => Page> {
-  return new Map([
+  return new Map<string, () => Page>([
     ['/healthz', () => ({ status: 200, type: TEXT, body: 'alive\n' })],
     [
       '/readyz',
@@ -41,7 +45,14 @@ export function healthPages(
         if (unreadyReason === undefined) return { status: 200, type: TEXT, body: 'ready\n' };
         const more = reason();
         const body = `not ready: ${unreadyReason}${more === undefined ? '' : `\n${more}`}\n`;
-        return { status: 503, type: TEXT, body };
+        // `akamu ready --wait` has no deadline during a download.
+        const isDownloading = unreadyReason.startsWith(DOWNLOADING);
+        return {
+          status: 503,
+          type: TEXT,
+          body,
+          headers: [['Akamu-Downloading', `${isDownloading}`]],
+        };
       },
     ],
   ]);
@@ -55,11 +66,8 @@ export function renderPage(
   return method === 'GET' || method === 'HEAD' ? response(page()) : USE_GET;
 }
 
-function response({ status, type, body }: Page): WebResponse {
-  const headers = [
-    ['Content-Type', type],
-    ['Cache-Control', 'no-store'],
-  ] as const;
+function response({ status, type, body, headers: more = [] }: Page): WebResponse {
+  const headers = [['Content-Type', type], ['Cache-Control', 'no-store'], ...more] as const;
   return { status, headers, body, route: 'admin' };
 }
 

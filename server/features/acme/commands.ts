@@ -13,7 +13,7 @@ export const CERTIFICATE_FILTERS: readonly Option[] = [
   ...routeOptions(CERTIFICATE_QUERY, ['notRenewed', 'ca', 'issuedAfter', 'issuedBefore']),
 ];
 
-const LIST_FILTERS: readonly Option[] = [
+export const LIST_FILTERS: readonly Option[] = [
   ...CERTIFICATE_FILTERS,
   ...routeOptions(CERTIFICATE_QUERY, ['endsAfter', 'endsBefore', 'state', 'address', 'userAgent']),
 ];
@@ -51,17 +51,6 @@ export const ACME_COMMANDS: readonly Command[] = [
     argument: { name: 'SERIAL', doc: 'Serial number in hex, or a unique prefix of it.' },
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./cli/certificates.ts')).showCertificate),
-  },
-  {
-    words: ['cert', 'export'],
-    summary: 'Write certificates to an archive file.',
-    details: [
-      'Writes every matching certificate as a line of JSON, earliest expiry first, with its PEM,',
-      'its account and any revocation. There is no limit on their number.',
-    ],
-    argument: { name: 'FILE', doc: 'File to create. It is compressed if its name ends in .gz.' },
-    options: [...LIST_FILTERS, ...SERVER_OPTIONS],
-    run: lazy(async () => (await import('./cli/export.ts')).exportToFile),
   },
   {
     words: ['cert', 'sign'],

@@ -255,7 +255,10 @@ test('log watch lists the latest missing certificates, and counts the rest', () 
   const missing = new MissingCertificates();
   assert.is(missing.report(), '');
   for (let index = 0; index < 1000; index++) missing.add(index, '0a1b');
-  assert.match(missing.report(), /^(entry 99\d: .*\n){10}and 990 before these; .*\n$/);
+  assert.match(
+    missing.report(),
+    /^(entry 99\d: .*\n){10}this node also lacks 990 earlier certificates\n.*\n$/,
+  );
 });
 
 test.run();

@@ -3,8 +3,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { done } from '../../../core/runtime/result.ts';
-import type { OperatorSide } from '../../node/engine.ts';
 import { certificateOf, NOW, onEachDatabase } from '../acme/queries/testing/databases.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { expiringCas, expiringCertificates, memberAlerts } from './alerts.ts';
@@ -24,7 +22,7 @@ onEachDatabase('expiring certificates', {
   },
 }).run();
 
-test('a member is down since it last answered a call, or else since this node started', async () => {
+test('a member is down since it last answered a call, or else since this node started', () => {
   const member = (node: string, reachable: boolean | null, lastCallMs: number | null): object => {
     return { node, url: `http://${node}`, reachable, lastCallMs };
   };
@@ -35,11 +33,8 @@ test('a member is down since it last answered a call, or else since this node st
     member('gone', false, 400_000),
     member('unseen', null, null),
   ];
-  const node = {
-    cluster: { descriptor: { node: 'own' } },
-    command: async () => done({ members, names: { gone: 'node3' } }),
-  } as unknown as OperatorSide;
-  const alerts = await memberAlerts(node, 7000);
+  const status = { members, names: { gone: 'node3' } } as never;
+  const alerts = memberAlerts(status, 'own', 7000);
   assert.is(alerts[2]!.title, 'Node node3 is unreachable');
   assert.equal(
     alerts.map(({ id, reading }) => [id, reading]),

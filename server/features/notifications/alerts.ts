@@ -3,6 +3,7 @@
 // Invariant: names that clients chose appear on their own lines, never in a title.
 
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import type { clusterStatus } from '../../../core/features/cluster/commands.ts';
 import {
   CERTIFICATES,
   caWarningDays,
@@ -10,7 +11,6 @@ import {
 } from '../../../core/features/notifications/due.ts';
 import { formatDate, truncateList } from '../../../io/printable.ts';
 import type { DiskSpace } from '../../host/disk.ts';
-import type { OperatorSide } from '../../node/engine.ts';
 import type { CertificateItem } from '../acme/queries/certificates.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { rootAdvice } from '../ca/warnings.ts';
@@ -88,15 +88,15 @@ export function revokedCas(authorities: Authorities, nowMs: number): readonly Al
 }
 
 /** `upMs` stands in for the downtime of a member that this process has never reached. */
-export async function memberAlerts(node: OperatorSide, upMs: number): Promise<readonly Alert[]> {
-  const answer = node.cluster && (await node.command({ kind: 'status' }));
-  if (!answer?.ok) return [];
-  const others = answer.value.members.filter(
-    ({ node: id }) => id !== node.cluster?.descriptor.node,
-  );
+export function memberAlerts(
+  { members, names }: Pick<ReturnType<typeof clusterStatus>['value'], 'members' | 'names'>,
+  ownId: string | undefined,
+  upMs: number,
+): readonly Alert[] {
+  const others = members.filter(({ node }) => node !== ownId);
   return others.map(({ node: id, url, reachable, lastCallMs }) => ({
     id: `member/${id}`,
-    title: `Node ${answer.value.names[id]} is unreachable`,
+    title: `Node ${names[id]} is unreachable`,
     // By the time this is read, the name may belong to a replacement, so the command has the ID.
     lines: [
       `Its URL is ${url}`,

@@ -88,8 +88,10 @@ class NotificationService {
     const nowMs = this.#nowMs();
     const { authorities } = this.#options;
     const cas = [...expiringCas(authorities, nowMs), ...revokedCas(authorities, nowMs)];
-    const members = await memberAlerts(node, nowMs - this.#sinceMs);
-    const log = await this.#logAlerts.forCluster(node, await fetchNodeNames(node), nowMs);
+    const answer = node.cluster && (await node.command({ kind: 'status' }));
+    const status = answer?.ok ? answer.value : { members: [], names: {} };
+    const members = memberAlerts(status, node.cluster?.descriptor.node, nowMs - this.#sinceMs);
+    const log = await this.#logAlerts.forCluster(node, status.names, nowMs);
     await this.#deliver(node, [...cas, ...members, ...log], true);
   }
 

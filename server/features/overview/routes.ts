@@ -3,6 +3,7 @@
 import { route } from '../../api/route.ts';
 import { found } from '../../api/search.ts';
 import { STATISTICS } from '../acme/api/schemas/statistics.ts';
+import { countAll } from '../acme/queries/statistics.ts';
 
 declare module '../../api/route.ts' {
   interface RouteLists {
@@ -17,6 +18,6 @@ export const OVERVIEW_ROUTES = [
     minRole: 'auditor',
     description: 'Get counts of upcoming expiries, issued certificates and failures.',
     returns: STATISTICS,
-    run: async ({ server }) => found(server.statistics.get()),
+    run: async ({ server }) => found(server.statistics.get(countAll)),
   }),
 ];

@@ -4,8 +4,8 @@
 import { TERMS } from '../../../core/features/acme/records/search-terms.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
+import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
 import type { Total } from '../acme/queries/certificate-total.ts';
-import { SUGGESTED_DAYS } from './limits.ts';
 
 const MAX_COUNTED = 1_000_000;
 /** About 25 MB of history is never worth mentioning, and about 250 MB always is. */
@@ -23,7 +23,8 @@ export async function isWorthPruning(
   notable: typeof NOTABLE = NOTABLE,
 ): Promise<boolean> {
   const hasMoreThan = async (count: number): Promise<boolean> =>
-    (await countByExpiry(reader, '<', nowMs - SUGGESTED_DAYS * DAY_MS, count + 1)) > count;
+    (await countByExpiry(reader, '<', nowMs - SUGGESTED_RETENTION_DAYS * DAY_MS, count + 1)) >
+    count;
   if (!(await hasMoreThan(notable.min))) return false;
   const live = await countByExpiry(reader, '>', nowMs, notable.max);
   return live <= notable.min || hasMoreThan(live);

@@ -1,14 +1,15 @@
 // The question about retention that `akamu init` asks.
 
+import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
 import type { Question } from '../cluster/cli/questions.ts';
-import { DAYS_HINT, parseDays, SUGGESTED_DAYS } from './limits.ts';
+import { DAYS_HINT, parseDays } from './limits.ts';
 
 const FOREVER = 'forever';
 
 export const RETENTION_QUESTION: Question<number | undefined> = {
   text:
     'For how many days should certificates be kept after they expire? Each takes\n' +
-    `about 2.6 kB on every node. With short-lived certificates, try ${SUGGESTED_DAYS}.`,
+    `about 2.6 kB on every node. With short-lived certificates, try ${SUGGESTED_RETENTION_DAYS}.`,
   proposal: FOREVER,
   read: (answer) => {
     const value = parseDays(answer);

@@ -3,8 +3,9 @@
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { route } from '../../api/route.ts';
 import { found, parseTimeParameter } from '../../api/search.ts';
+import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
 import { fetchNodeNames } from '../cluster/node-names.ts';
-import { RETENTION_DAYS, SUGGESTED_DAYS } from './limits.ts';
+import { RETENTION_DAYS } from './limits.ts';
 import { countPrunable, isWorthPruning } from './queries.ts';
 import { CONFIRMED, PREVIEW, RETENTION } from './schemas.ts';
 
@@ -13,6 +14,9 @@ declare module '../../api/route.ts' {
     retention: typeof RETENTION_ROUTES;
   }
 }
+
+/** History piles up over months, while the overview refreshes every few seconds. */
+const RECOUNT_MS = 600_000;
 
 export const RETENTION_ROUTES = [
   route({
@@ -31,7 +35,8 @@ export const RETENTION_ROUTES = [
         beforeMs,
         isPruning,
         waitsFor: waitsFor && { ...waitsFor, nodes: waitsFor.nodes.map((id) => names[id] ?? id) },
-        isSuggested: retentionMs === null && (await isWorthPruning(server.reader, Date.now())),
+        isSuggested:
+          retentionMs === null && (await server.statistics.get(isWorthPruning, RECOUNT_MS)),
       });
       return found(describe());
     },
@@ -47,12 +52,13 @@ export const RETENTION_ROUTES = [
         type: 'integer',
         optional: true,
         ...RETENTION_DAYS,
-        example: SUGGESTED_DAYS,
-        doc: `The retention (default: the setting, or ${SUGGESTED_DAYS}).`,
+        example: SUGGESTED_RETENTION_DAYS,
+        doc: `The retention (default: the setting, or ${SUGGESTED_RETENTION_DAYS}).`,
       },
     },
     run: async ({ query, server }) => {
-      const days = query.days ?? server.config().server.certificateRetentionDays ?? SUGGESTED_DAYS;
+      const days =
+        query.days ?? server.config().server.certificateRetentionDays ?? SUGGESTED_RETENTION_DAYS;
       const beforeMs = Math.max(0, Date.now() - days * DAY_MS);
       const counting = countPrunable(server.reader, beforeMs);
       return found(counting.then((total) => ({ days, beforeMs, ...total })));

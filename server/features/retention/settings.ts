@@ -2,7 +2,8 @@
 
 import type { Settings } from '../../config/config.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
-import { RETENTION_DAYS, SUGGESTED_DAYS } from './limits.ts';
+import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
+import { RETENTION_DAYS } from './limits.ts';
 
 const SERVER = {
   certificate_retention_days: {
@@ -12,7 +13,7 @@ const SERVER = {
     unit: 'days',
     ...RETENTION_DAYS,
     optional: true,
-    example: SUGGESTED_DAYS,
+    example: SUGGESTED_RETENTION_DAYS,
     doc: 'Delete certificates this long after they expire. If unset, they are kept forever.',
     breaks: 'Deleting cannot be undone. Preview it with: akamu cert prune --dry-run',
   },

@@ -22,7 +22,7 @@ import {
 import type { Reader } from '../../../io/store/reader.ts';
 import { groupBy, hasTerm, loadRecords, oneOf } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
-import { namesOf } from '../acme/queries/certificates.ts';
+import { namesOf, REVOKED } from '../acme/queries/certificates.ts';
 import { resolveTerms } from '../acme/queries/patterns.ts';
 import { queryHits } from '../acme/queries/renewals.ts';
 import type { RECALLS } from './schemas.ts';
@@ -49,7 +49,6 @@ const SAMPLES = 10;
 const CACHED_FROM = 10;
 const BEYOND = `${TERMS.recall.slice(0, -1)};`;
 
-const REVOKED = hasTerm(`'${TERMS.revoked}'`);
 const REPLACED = hasTerm(`'${TERMS.replaced}'`);
 
 /** All recalls, the newest first. */

@@ -7,9 +7,10 @@ import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { readRouteOptions } from '../../../cli/route-options.ts';
 import {
+  fetchFound,
   formatDetails,
   formatTimestamp,
-  search,
+  limitOption,
   showFound,
   table,
   timeOption,
@@ -18,14 +19,18 @@ import { findServer, show } from '../../../cli/server-command.ts';
 import { serialDigits } from '../../ca/cli/serial.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
+import { warnAboutFilters } from './filters.ts';
 import { listedSerial, serialFrom } from './serial.ts';
 
 const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 export const PREVIEW = 20;
 
 export async function listCertificates(values: OptionValues, context: Context): Promise<void> {
-  const found = await search(values, context, 'GET /admin/certs', queryOf(values));
+  const [query, limit] = [queryOf(values), limitOption(values)];
+  const server = await findServer(values, context);
+  const found = await fetchFound(server, 'GET /admin/certs', query, limit);
   showFound(values, context, found, TITLES, rowOf);
+  if (found.items.length === 0) await warnAboutFilters(server, query, context);
 }
 
 export async function showCertificate(values: OptionValues, context: Context): Promise<void> {

@@ -235,7 +235,8 @@ function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] 
   return found;
 }
 
-const REVOKED = hasTerm(`'${TERMS.revoked}'`);
+/** The condition that the certificate of `search_terms t` is revoked. */
+export const REVOKED = hasTerm(`'${TERMS.revoked}'`);
 
 /** Replaces each hit with one for every name of its certificate. */
 async function expandToNames(reader: Reader, hits: readonly Hit[]): Promise<readonly Hit[]> {

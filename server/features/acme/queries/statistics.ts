@@ -35,13 +35,19 @@ const TIMEOUT_MS = 300;
 /** Counting may take at most 1/SHARE of the time. */
 const SHARE = 50;
 
-/** Caches the statistics. It has its own reader, because counting can take seconds. */
+type Count<T> = (reader: Reader, nowMs: number) => Promise<T>;
+
+interface CacheEntry<T> {
+  latest?: T;
+  counting?: Promise<T> | undefined;
+  dueMs: number;
+}
+
+/** Caches the result of each counting function. It has its own reader, because counting can take seconds. */
 export class StatisticsService {
   readonly #reader: Reader;
   readonly #nowMs: () => number;
-  #latest: Statistics | undefined;
-  #counting: Promise<Statistics> | undefined;
-  #dueMs = 0;
+  readonly #cache = new WeakMap<Count<unknown>, CacheEntry<unknown>>();
 
   constructor(reader: Reader, nowMs: () => number = Date.now) {
     this.#reader = reader;
@@ -49,9 +55,11 @@ export class StatisticsService {
   }
 
   /** On a large database, returns the cached figures while new ones are being computed. */
-  async get(): Promise<Statistics> {
-    if (this.#nowMs() >= this.#dueMs) this.#counting ??= this.#count();
-    const [latest, counting] = [this.#latest, this.#counting];
+  async get<T>(count: Count<T>, minAgeMs: number = MIN_AGE_MS): Promise<T> {
+    const entry = (this.#cache.get(count) ?? { dueMs: 0 }) as CacheEntry<T>;
+    this.#cache.set(count, entry);
+    if (this.#nowMs() >= entry.dueMs) entry.counting ??= this.#refresh(entry, count, minAgeMs);
+    const { latest, counting } = entry;
     if (latest === undefined || counting === undefined) return latest ?? (await counting!);
     const timeout = sleep(TIMEOUT_MS, latest, { ref: false });
     return Promise.race([counting.catch(() => latest), timeout]);
@@ -61,15 +69,15 @@ export class StatisticsService {
     return this.#reader.close();
   }
 
-  async #count(): Promise<Statistics> {
+  async #refresh<T>(entry: CacheEntry<T>, count: Count<T>, minAgeMs: number): Promise<T> {
     const beganMs = this.#nowMs();
     try {
-      this.#latest = await countAll(this.#reader, beganMs);
+      entry.latest = await count(this.#reader, beganMs);
       const doneMs = this.#nowMs();
-      this.#dueMs = doneMs + Math.max(MIN_AGE_MS, SHARE * (doneMs - beganMs));
-      return this.#latest;
+      entry.dueMs = doneMs + Math.max(minAgeMs, SHARE * (doneMs - beganMs));
+      return entry.latest;
     } finally {
-      this.#counting = undefined;
+      entry.counting = undefined;
     }
   }
 }

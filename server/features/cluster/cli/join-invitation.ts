@@ -16,7 +16,7 @@ import { thisMachine } from '../../../host/machine.ts';
 import { type Invitation, openBundle, readBundle } from '../setup/invitation-file.ts';
 import { missingFiles, newConfig, writeFiles } from '../setup/new-node.ts';
 import { routeTo } from '../setup/route.ts';
-import { joinCluster } from './join.ts';
+import { downloadHint, joinCluster } from './join.ts';
 import { addressQuestion, requireAnswer } from './questions.ts';
 
 /** A URL, or an attempt at one such as `node1:8081`. */
@@ -65,9 +65,9 @@ export async function join(values: OptionValues, context: Context): Promise<void
   }
   context.stderr(
     `next: delete the invitation, and run: ${program} serve${file.option}\n` +
-      `or, as root: ${program} service install${file.option}\n` +
-      `to watch it download the data: ${program} ready --wait${file.option}\n`,
+      `or, as root: ${program} service install${file.option}\n`,
   );
+  context.stderr(downloadHint(program, file));
 }
 
 async function passphraseOf(values: OptionValues, { prompt }: Context): Promise<string> {

@@ -81,15 +81,16 @@ export async function joinCluster(
     );
   }
   const { program } = thisMachine();
-  context.stderr(
-    `next: ${program} serve${file.option}\n` +
-      `to watch it download the data: ${program} ready --wait${file.option}\n`,
-  );
+  context.stderr(`next: ${program} serve${file.option}\n${downloadHint(program, file)}`);
   if (read.config.gossip?.discovery) return;
   context.stderr(
     `then: add "${advertisedUrl(read.config, hostname())}" to [gossip] peers on the other nodes, and run ` +
       'akamu reload there\n',
   );
+}
+
+export function downloadHint(program: string, file: ConfigFile): string {
+  return `to watch it download the data: ${program} ready --wait${file.option}\n`;
 }
 
 /** The secret with which the nodes of a cluster authenticate each other. */

@@ -1,12 +1,10 @@
 // `akamu node …` against a running member of a cluster, and against one that is down.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DOWNLOADING } from '../../../../core/gossip/download.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
@@ -60,17 +58,6 @@ test('akamu ready prints each detail on a line of its own', async () => {
   } finally {
     await member.close();
   }
-});
-
-test('akamu ready --wait polls until the node is ready', async () => {
-  const port = await freeStablePort();
-  const answers = ['not ready: starting', `not ready: ${DOWNLOADING}: 40%`, 'ready'];
-  const server = createServer((_, response) => {
-    response.writeHead(answers.length > 1 ? 503 : 200).end(answers.shift());
-  }).listen(port, '127.0.0.1');
-  const run = await akamu({ name: 'a', port }, 'ready', '--wait');
-  server.close();
-  assert.equal(run, { code: 0, out: 'ready\n', err: '' });
 });
 
 test('a command for a server that is down says how to start it', async () => {

@@ -9,6 +9,7 @@ import { readEntry } from '../../../../core/features/issuance-log/entry.ts';
 import { FORMAT } from '../../../../core/features/issuance-log/format.ts';
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
 import { errorCode } from '../../../../core/lib/errors.ts';
+import { pluralize } from '../../../../core/lib/time.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readAltNames } from '../../../../io/pki/x509/extension-reader.ts';
@@ -72,7 +73,9 @@ export class MissingCertificates {
   }
 
   report(): string {
-    const rest = `and ${this.#earlier} before these; look for pruned certificates in your archives\n`;
+    const rest =
+      `this node also lacks ${pluralize(this.#earlier, 'earlier certificate')}\n` +
+      'look for pruned certificates in your archives\n';
     return this.#latest.join('') + (this.#earlier > 0 ? rest : '');
   }
 }

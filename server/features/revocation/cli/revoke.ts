@@ -22,6 +22,7 @@ import {
 import { fetchFound } from '../../../cli/search-results.ts';
 import { alreadySuffix, confirm, findServer, report, show } from '../../../cli/server-command.ts';
 import { PREVIEW, preview, queryOf } from '../../acme/cli/certificates.ts';
+import { warnAboutFilters } from '../../acme/cli/filters.ts';
 import { serialFrom } from '../../acme/cli/serial.ts';
 import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
@@ -92,6 +93,7 @@ export async function revokeCertificates(
   const { items, next } = await fetchFound(server, 'GET /admin/certs', wanted, MAX_REVOKED);
   if (next !== null)
     throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
+  if (items.length === 0) await warnAboutFilters(server, query, context);
   return (await revokeFound(server, values, context, items, reason)) ? EXIT.ok : EXIT.failure;
 }
 

@@ -1,43 +1,38 @@
 // `akamu cert export`: streams certificates to a file, one line of JSON each.
 
-import { pluralize } from '../../../../core/lib/time.ts';
-import { printable } from '../../../../io/printable.ts';
+import { pluralize } from '../../../core/lib/time.ts';
+import { printable } from '../../../io/printable.ts';
 import {
   AdminFailure,
   type AdminServer,
   callAdmin,
   callRoute,
   requestAdmin,
-} from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { writeNewFile } from '../../../cli/new-file.ts';
-import { withProgress } from '../../../cli/progress.ts';
-import {
-  fetchFound,
-  fetchPages,
-  formatTimestamp,
-  timeOption,
-} from '../../../cli/search-results.ts';
-import { findServer } from '../../../cli/server-command.ts';
-import { queryOf } from './certificates.ts';
-
-const SEARCH = 'GET /admin/certs';
+} from '../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
+import { writeNewFile } from '../../cli/new-file.ts';
+import { withProgress } from '../../cli/progress.ts';
+import { fetchPages, formatTimestamp, timeOption } from '../../cli/search-results.ts';
+import { findServer } from '../../cli/server-command.ts';
+import { queryOf } from '../acme/cli/certificates.ts';
+import { checkFilters, fetchFirst } from '../acme/cli/filters.ts';
 
 export async function exportToFile(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;
   const query = { ...queryOf(values), pem: true, soonest: true };
   const server = await findServer(values, context);
-  const [last] = (await fetchFound(server, SEARCH, { ...query, soonest: false }, 1)).items;
   if ((await callAdmin(server, 'GET', '/readyz')).status !== 200) {
     throw new AdminFailure(
-      'this node is not ready, so it may lack certificates; see why with: akamu status',
+      'this node is not ready, so it may lack certificates\nsee why with: akamu status',
     );
   }
+  await checkFilters(server, query);
+  const last = await fetchFirst(server, { ...query, pem: false, soonest: false });
   let count = 0;
   await withProgress(context, 'exporting', (report) => {
     async function* chunks(): AsyncGenerator<string> {
       let firstMs: number | undefined;
-      for await (const { items } of fetchPages(server, SEARCH, query)) {
+      for await (const { items } of fetchPages(server, 'GET /admin/certs', query)) {
         if (items[0] === undefined) continue;
         // Counting first could take minutes, so progress is measured in expiry dates.
         firstMs ??= items[0].notAfterMs;

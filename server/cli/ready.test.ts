@@ -1,0 +1,59 @@
+// `akamu ready --wait` against a server that gives a series of responses.
+
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { DOWNLOADING } from '../../core/gossip/download.ts';
+import { withHealth } from '../http/health.ts';
+import type { Engine } from '../node/engine.ts';
+import type { AdminServer } from './admin-client.ts';
+import { pollReadiness } from './ready.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
+
+const health = (unreadyReason?: string) => withHealth({ unreadyReason } as Engine, () => {});
+
+/** The server is ready once it has given these responses. */
+async function withServer<T>(
+  responses: RequestListener[],
+  run: (address: string) => Promise<T>,
+): Promise<T> {
+  const server = createServer((...exchange) => (responses.shift() ?? health())(...exchange));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return run(`127.0.0.1:${(server.address() as AddressInfo).port}`).finally(() => server.close());
+}
+
+function wait(address: string): Promise<CommandRun> {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-ready-'));
+  const file = join(directory, 'akamu.toml');
+  writeFileSync(file, `[admin]\nlisten_addr = "${address}"\n`);
+  return runCommand(['ready', '--wait', '--config', file]).finally(() =>
+    rmSync(directory, { recursive: true }),
+  );
+}
+
+test('a permanent error is not retried', async () => {
+  const missing = await withServer([(_, reply) => reply.writeHead(404).end()], wait);
+  assert.match(missing.err, 'HTTP status 404; check [admin] listen_addr');
+  const foreign = await withServer([({ socket }) => socket.end('220 mail\r\n')], wait);
+  assert.match(foreign.err, 'the response is not plain HTTP');
+  assert.equal([missing.code, foreign.code], [1, 1]);
+});
+
+test('it waits through a restart', async () => {
+  const run = await withServer([({ socket }) => socket.destroy(), health('starting')], wait);
+  assert.equal(run, { code: 0, out: 'ready\n', err: '' });
+});
+
+test("only the node's own download extends the deadline", async () => {
+  const poll = async (listenAddr: string) =>
+    (await pollReadiness({ admin: { listenAddr } } as AdminServer, () => {}, 0)).state;
+  assert.is(await withServer([health(`${DOWNLOADING}: 40%`)], poll), 'ready');
+  assert.is(await withServer([health(`waiting\npeer: ${DOWNLOADING}`)], poll), 'unready');
+});
+
+test.run();

@@ -1,0 +1,63 @@
+// Finds likely mistakes in certificate filters, which would otherwise look like an empty result.
+// Invariant: a CA that was removed from the config can still be searched.
+
+import { quote } from '../../../../io/printable.ts';
+import type { Api } from '../../../api/route.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { type Context, UsageError } from '../../../cli/command.ts';
+import { routeOptions } from '../../../cli/route-options.ts';
+import { fetchPages } from '../../../cli/search-results.ts';
+import { CERTIFICATE_QUERY } from '../api/parameters.ts';
+import type { CertificateItem } from '../queries/certificates.ts';
+
+type Query = Api['GET /admin/certs']['input'];
+
+const TEXT_FILTERS = ['name', 'serial', 'account', 'key', 'address', 'userAgent', 'ca'] as const;
+const REVERSED = '--issued-after is later than --issued-before';
+const LIST_CAS = 'list the CAs with: akamu ca show';
+
+/** Rejects a filter that matches no certificate of any period, unless it names a configured CA. */
+export async function checkFilters(server: AdminServer, query: Query): Promise<void> {
+  if (isReversed(query)) throw new UsageError(REVERSED);
+  for (const key of TEXT_FILTERS) {
+    const value = query[key];
+    if (value === undefined || (key === 'ca' && (await isConfigured(server, value)))) continue;
+    if (await fetchFirst(server, { [key]: value })) continue;
+    const { name } = routeOptions(CERTIFICATE_QUERY, [key])[0]!;
+    const fix = key === 'ca' ? LIST_CAS : 'check for typos, or search with: akamu cert list';
+    throw new AdminFailure(`no certificate matches --${name} ${quote(value)}\n${fix}`);
+  }
+}
+
+/** Explains an empty result without failing, because scripts rely on the exit code. */
+export async function warnAboutFilters(
+  server: AdminServer,
+  query: Query,
+  { stderr }: Context,
+): Promise<void> {
+  if (isReversed(query)) stderr(`warning: ${REVERSED}\n`);
+  const ca = query.ca?.split('.', 1)[0];
+  // An older server may be unable to list its CAs.
+  if (ca === undefined || (await isConfigured(server, ca).catch(() => true))) return;
+  stderr(`warning: unknown CA ${quote(ca)}; ${LIST_CAS}\n`);
+}
+
+/** Requests full pages, because the server applies some filters only after it has read a page. */
+export async function fetchFirst(
+  server: AdminServer,
+  query: Query,
+): Promise<CertificateItem | undefined> {
+  for await (const { items } of fetchPages(server, 'GET /admin/certs', query)) {
+    if (items.length > 0) return items[0];
+  }
+  return undefined;
+}
+
+async function isConfigured(server: AdminServer, ca: string): Promise<boolean> {
+  const { items } = await callRoute(server, 'GET /admin/ca', {}, 'items');
+  return items.some(({ id }) => id === ca);
+}
+
+function isReversed({ issuedAfter = '', issuedBefore = '' }: Query): boolean {
+  return Date.parse(issuedAfter) > Date.parse(issuedBefore);
+}

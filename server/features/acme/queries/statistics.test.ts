@@ -1,0 +1,17 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { StatisticsService } from './statistics.ts';
+
+test('each count is cached for its own time, even if its result is falsy', async () => {
+  let [nowMs, fast, slow] = [0, 0, 0];
+  const cache = new StatisticsService({} as Reader, () => nowMs);
+  const [countFast, countSlow] = [async () => fast++, async () => slow++];
+  const results: string[] = [];
+  for (nowMs of [0, 1_000, 5_000, 60_000]) {
+    results.push(`${await cache.get(countFast)} ${await cache.get(countSlow, 60_000)}`);
+  }
+  assert.equal(results, ['0 0', '0 0', '1 0', '2 1']);
+});
+
+test.run();

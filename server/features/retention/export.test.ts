@@ -1,0 +1,129 @@
+// `akamu cert export` and `akamu cert prune` against a running server.
+
+import { X509Certificate } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { writeNewFile } from '../../cli/new-file.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { withMembers } from '../../testing/members.ts';
+
+function commandsFor({ port }: { readonly port: number }, directory: string) {
+  const config = join(directory, 'akamu.toml');
+  const ca = `[[ca]]\nkey_file = ${JSON.stringify(join(directory, 'ca', 'key.pem'))}`;
+  writeFileSync(config, `${ca}\n[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
+  return (...args: string[]) => runCommand([...args, '--config', config]);
+}
+
+test('a mistyped filter fails an export, but an empty period or a removed CA does not', () =>
+  withMembers(async (start, _, directory) => {
+    const member = await start('a');
+    await member.ready();
+    const client = new AcmeClient();
+    await client.register(member);
+    await client.certificate([member], 'a.example.com');
+    const database = connectSqlite(join(directory, 'a.db'), 30_000);
+    database.exec(`UPDATE records SET fields = json_set(fields, '$.made.value.ca', 'removed')
+      WHERE kind = 'certificate'`);
+    database.close();
+    const akamu = commandsFor(member, directory);
+    const file = join(directory, 'archive.jsonl');
+    const reversed = '--issued-after 2027-02-01 --issued-before 2027-01-01';
+    const typos = ['ca', 'name', 'account', 'key', 'user-agent'].map((name) => `--${name} typo`);
+    for (const filter of [...typos, '--ca default.typo', '--serial abcdefabcdef', reversed]) {
+      const args = filter.split(' ');
+      const { code, err } = await akamu('cert', 'export', file, ...args);
+      assert.match(err, args[0]!);
+      assert.ok(code !== 0 && !existsSync(file), filter);
+    }
+    const counts = {
+      '--ca removed': 1,
+      '--ca removed --expires-before 2020-01-01': 0,
+      '--ca default': 0,
+    };
+    for (const [filter, count] of Object.entries(counts)) {
+      assert.match(
+        (await akamu('cert', 'export', file, ...filter.split(' '))).err,
+        `wrote ${count} cert`,
+      );
+      rmSync(file);
+    }
+    for (const command of [
+      'cert list --ca typo',
+      'cert revoke --ca typo',
+      `cert list ${reversed}`,
+    ]) {
+      const { code, err } = await akamu(...command.split(' '));
+      assert.is(code, 0);
+      assert.match(err, /warning: (unknown CA "typo"|--issued-after is later)/);
+    }
+    assert.is((await akamu('cert', 'list', '--ca', 'default')).err, 'no results\n');
+    assert.is((await akamu('cert', 'list', '--ca', 'removed')).err, '');
+  }));
+
+test('errors about pruning name the setting within 80 columns', () =>
+  withMembers(async (start, _, directory) => {
+    const member = await start('a');
+    await member.ready();
+    for (const args of [[], ['--retention', '30']]) {
+      const { err } = await commandsFor(member, directory)('cert', 'prune', ...args);
+      assert.match(err, 'certificate_retention_days');
+      assert.not.match(err, /.{81}/);
+    }
+  }));
+
+test('an archive has the PEM and the revocation, and is selected by expiry', () =>
+  withMembers(async (start, _, directory) => {
+    const member = await start('a');
+    await member.ready();
+    const file = join(directory, 'all.jsonl.gz');
+    const akamu = commandsFor(member, directory);
+    const client = new AcmeClient();
+    await client.register(member);
+    const leaf = new X509Certificate((await client.certificate([member], 'a.example.com')).pem);
+    await akamu('revoke', leaf.serialNumber, '--reason', 'superseded');
+
+    const expiry = new Date(leaf.validTo).toISOString();
+    const after = await akamu('cert', 'export', file, '--expires-after', expiry);
+    assert.match(after.err, 'wrote 1 certificate to');
+    const { pem, state, reason } = JSON.parse(gunzipSync(readFileSync(file)).toString());
+    assert.equal([pem, state, reason], [leaf.toString(), 'revoked', 'superseded']);
+    const before = await akamu('cert', 'export', `${file}.2`, '--expires-before', expiry);
+    assert.match(before.err, 'wrote 0 certificates to');
+
+    assert.match((await akamu('cert', 'export', file)).err, 'already exists');
+    for (const date of ['May', '2027-02-30']) {
+      const wrong = await akamu('cert', 'export', file, '--expires-before', date);
+      assert.match(wrong.err, '--expires-before must be a UTC date');
+    }
+    const swapped = ['--expires-after', '2027-02-01', '--expires-before', '2027-01-01'];
+    assert.match((await akamu('cert', 'export', file, ...swapped)).err, 'must not be later');
+
+    assert.not.match(before.err, 'warning');
+    const token = join(directory, 'token');
+    await akamu('operator', 'create', 'admin', '--role', 'administrator');
+    const limited = await akamu('operator', 'create', 'limited', '--ca', 'default');
+    assert.is(limited.code, 0, limited.err);
+    writeFileSync(token, limited.out, { mode: 0o600 });
+    const partial = await akamu('cert', 'export', `${file}.3`, '--token-file', token);
+    assert.match(partial.err, 'warning: you can export only from these CAs: default');
+  }));
+
+test('an interrupted export never looks like a complete one', () =>
+  withMembers(async (_start, _atEnd, directory) => {
+    let meanwhile: readonly string[] = [];
+    async function* chunks(): AsyncGenerator<string> {
+      yield 'first\n';
+      meanwhile = readdirSync(directory);
+      throw new Error('the server stopped');
+    }
+    const error = await writeNewFile(join(directory, 'out'), chunks()).catch(String);
+    assert.is(error, 'Error: the server stopped');
+    assert.equal([meanwhile, readdirSync(directory)], [[`out.${process.pid}.partial`], []]);
+  }));
+
+test.run();
