@@ -19,7 +19,7 @@ export const WATERMARK_KEY: RecordKey = { kind: WATERMARK.name, id: 'pruning' };
 const RESET = 1e12;
 
 export interface Watermark {
-  /** How often it was withdrawn, because a wrong clock had set it. */
+  /** How often it was withdrawn, because it was too recent for some node. */
   readonly resets: number;
   /** Unix ms, in whole seconds; 0 if nothing is pruned. */
   readonly beforeMs: number;
@@ -51,6 +51,11 @@ export function watermarkOf(record: Draft | undefined): Watermark {
 
 export function isPruned({ schema, pruning }: State, record: Draft): boolean {
   return pruning.beforeMs > 0 && schema.prunableMsOf(record) < pruning.beforeMs;
+}
+
+/** Whether records may be missing because of a watermark, even one that was withdrawn. */
+export function hasEverPruned({ pruning }: State): boolean {
+  return positionOf(pruning) > 0;
 }
 
 /** Whether this node may still store pruned records. */

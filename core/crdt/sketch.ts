@@ -62,7 +62,7 @@ export function differingKeys(
   const cells = fold(ours, theirs.length / TABLES).map((cell, index) => cell ^ theirs[index]!);
   const keys = new Map<string, RecordKey>();
   const pending = [...cells.keys()];
-  // Each entry empties a cell for good, unless the peer's sketch is inconsistent.
+  // Each entry empties a cell that then stays empty, unless the peer's sketch is inconsistent.
   for (let found = 0; pending.length > 0 && found < cells.length; ) {
     const cell = cells[pending.pop()!]!;
     if (cell === 0n) continue;

@@ -12,7 +12,7 @@ export const MARKS = {
   'an expired order was swept': 'it must not come back from a peer that still has it',
   'certificates were pruned': 'nodes delete them at different times, and must still agree',
   'pruning waited for the issuance log': 'a deleted certificate could never be logged',
-  'the pruning watermark was withdrawn': 'a wrong clock had put it beyond new certificates',
+  'the pruning watermark was withdrawn': 'it covered certificates that a node must keep',
   'the cluster was asked before pruning': 'one clock or one setting must not decide it',
   'the nonce window wrapped': 'the bit of an old nonce now belongs to a new one',
   'a cursor was invalidated': 'a record may have arrived below it, so the transfer goes back',

@@ -5,6 +5,7 @@
 import { registerMember } from '../../crdt/fields.ts';
 import type { Patch, Value } from '../../crdt/kind.ts';
 import { first, registerValue } from '../../crdt/lattice.ts';
+import { hasEverPruned } from '../../crdt/pruning.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { isDevice } from '../../lib/names/device.ts';
 import { csrNamesError } from '../../lib/names/identifier.ts';
@@ -159,7 +160,7 @@ export function concludeIssuance(
 
 /** Writing to a pruned certificate would leave a record without an expiry, which never goes. */
 function mayBePruned(tx: Transaction, serial: string): boolean {
-  return tx.replica.pruning.beforeMs > 0 && tx.get('certificate', serial) === undefined;
+  return hasEverPruned(tx.replica) && tx.get('certificate', serial) === undefined;
 }
 
 /** Submits an entry to the issuance log. Returns an error, or undefined while the order waits. */

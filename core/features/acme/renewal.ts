@@ -3,6 +3,7 @@
 // Invariant: a certificate records one order as its replacement, the first that was finalized.
 
 import { registerMember } from '../../crdt/fields.ts';
+import { hasEverPruned } from '../../crdt/pruning.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url, toHex } from '../../lib/bytes.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
@@ -53,7 +54,7 @@ export function replacedCertificate(
   id: string,
 ): Draft | undefined {
   const certificate = findByRenewalId(tx, policy, id);
-  if (certificate === undefined && tx.replica.pruning.beforeMs > 0 && RENEWAL_ID.test(id)) {
+  if (certificate === undefined && hasEverPruned(tx.replica) && RENEWAL_ID.test(id)) {
     tx.syncBarrier('a refusal');
     return undefined;
   }

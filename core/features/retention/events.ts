@@ -10,8 +10,8 @@ export const retentionEvent = defineEvents({
   ),
   'pruning-reset': event<{ before: string }>(
     'warn',
-    'retention: pruning date withdrawn',
-    'pruning date withdrawn, because the clock has gone back',
+    'retention: pruning cutoff withdrawn',
+    "pruning cutoff withdrawn: too recent for this node's clock or retention",
   ),
 });
 

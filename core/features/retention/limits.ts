@@ -13,6 +13,6 @@ export const RETENTION_LIMITS = {
   pruneLogWaitMs: 600_000,
   /** Downtime leaves the watermark behind. Beyond this, the status asks for a confirmation. */
   pruneLagMs: 7 * DAY_MS,
-  /** A watermark that is more recent than this was set by a wrong clock. Retentions are longer. */
+  /** How far a watermark may reach into a node's retention, and how close to its clock. */
   pruneMarginMs: DAY_MS,
 };

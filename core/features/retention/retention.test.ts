@@ -13,6 +13,7 @@ import { retentionStatus } from './status.ts';
 const retentionMs = 30 * DAY_MS;
 const YEAR_MS = 365 * DAY_MS;
 const SHARED = { retentionMs, fingerprints: { [RETENTION_SETTING]: '30' } };
+const LONGER = { retentionMs: 10 * YEAR_MS, fingerprints: { [RETENTION_SETTING]: '3650' } };
 
 function issued(rig = new Rig({ policy: { retentionMs, orderExpiryMs: YEAR_MS } })) {
   pass(rig, 0);
@@ -46,6 +47,41 @@ function confirm(rig: Rig, beforeMs = rig.now.wallMs - retentionMs): number {
 
 function serials(rig: Rig): readonly string[] {
   return rig.select({ kind: 'certificate', limit: 10 }).map(({ id }) => id);
+}
+
+function watermark(rig: Rig) {
+  return rig.node.context.replica.pruning;
+}
+
+/** Nodes a and b have pruned a certificate. Node c is cut off, and still has it. */
+function prunedWithoutC() {
+  const cluster = new Cluster(['a', 'b', 'c'], { policy: SHARED });
+  const { rig, client, url } = issued(cluster.rig('a'));
+  passAll(cluster, 0);
+  cluster.split(['a', 'b'], ['c']);
+  passAll(cluster, YEAR_MS);
+  assert.is(confirm(rig, rig.now.wallMs - 2 * retentionMs), 200);
+  passAll(cluster, 0);
+  assert.equal([serials(rig), serials(cluster.rig('c'))], [[], [serialIn(url)]]);
+  return { cluster, rig, client, url };
+}
+
+/** Node c has learned of a watermark that, by its slow clock, is within its retention. */
+function heldBySlowClock() {
+  const { cluster, rig, url } = prunedWithoutC();
+  const slow = cluster.rig('c');
+  jump(slow, -10 * DAY_MS);
+  confirm(rig, rig.now.wallMs - retentionMs - DAY_MS);
+  cluster.heal();
+  cluster.run(120);
+  return { cluster, slow, url };
+}
+
+function assertWithdrawnOnce(cluster: Cluster, url: string): void {
+  for (const rig of cluster.rigs.values()) {
+    assert.equal(watermark(rig), { resets: 1, beforeMs: 0, doneMs: 0 });
+    assert.equal(serials(rig), [serialIn(url)]);
+  }
 }
 
 test('a certificate is pruned when its retention ends, unless it was revoked', () => {
@@ -84,8 +120,7 @@ test("time spent under a peer's longer retention is not made up either", () => {
   const cluster = new Cluster(['a', 'b'], { policy: SHARED });
   const { rig } = issued(cluster.rig('a'));
   passAll(cluster, 0);
-  const longer = { retentionMs: 10 * YEAR_MS, fingerprints: { [RETENTION_SETTING]: '3650' } };
-  configure(cluster.rig('b'), longer);
+  configure(cluster.rig('b'), LONGER);
   for (const ms of [0, YEAR_MS]) passAll(cluster, ms);
   configure(cluster.rig('b'), SHARED);
   for (const ms of [0, 200_000]) passAll(cluster, ms);
@@ -109,33 +144,74 @@ test('a node that starts alone with a retention prunes nothing in the cluster th
   assert.equal([serials(rig).length, serials(cluster.rig('c')).length], [1, 1]);
 });
 
-test('a node keeps what its own retention covers, whatever watermark a new member brings', () => {
-  for (const policy of [{}, { retentionMs: 10 * YEAR_MS }]) {
+test("a new member's watermark is withdrawn if it covers what the others keep", () => {
+  for (const policy of [{}, LONGER]) {
     const cluster = new Cluster(['a', 'b'], { policy });
-    const { rig } = issued(cluster.rig('a'));
+    const { rig, url } = issued(cluster.rig('a'));
     passAll(cluster, YEAR_MS);
     const single = new Rig({ policy: SHARED });
     pass(single, rig.now.wallMs - single.now.wallMs);
     cluster.restart('c', { database: single.database, metadata: single.metadata, policy: SHARED });
     jump(cluster.rig('c'), rig.now.wallMs - cluster.rig('c').now.wallMs);
-    cluster.run(60);
-    assert.is(
-      retentionStatus(rig.node.context).beforeMs,
-      retentionStatus(single.node.context).beforeMs,
-    );
-    assert.is(serials(rig).length, 1);
+    cluster.run(120);
+    assertWithdrawnOnce(cluster, url);
+  }
+});
+
+test('a node whose retention is raised before it has deleted restores the others', () => {
+  const { cluster, url } = prunedWithoutC();
+  configure(cluster.rig('c'), LONGER);
+  cluster.heal();
+  cluster.run(180);
+  assertWithdrawnOnce(cluster, url);
+});
+
+test('a node with a slow clock withdraws nothing, and says why it waits', () => {
+  const { cluster, slow } = heldBySlowClock();
+  assert.equal(retentionStatus(slow.node.context).waitsFor, { reason: 'cutoff', nodes: [] });
+  assert.is(serials(slow).length, 1);
+  jump(slow, 10 * DAY_MS);
+  cluster.run(15);
+  assert.equal([serials(slow), watermark(slow).resets], [[], 0]);
+});
+
+test('a node without a retention names the nodes that it needs for a withdrawal', () => {
+  const { cluster, slow, url } = heldBySlowClock();
+  cluster.split(['a', 'b'], ['c']);
+  jump(slow, 10 * DAY_MS);
+  slow.submit({ kind: 'configure', policy: POLICY });
+  cluster.run(120);
+  assert.equal(retentionStatus(slow.node.context).waitsFor, {
+    reason: 'cutoff',
+    nodes: ['a', 'b'],
+  });
+  cluster.heal();
+  cluster.run(180);
+  assertWithdrawnOnce(cluster, url);
+});
+
+test('raising or removing the retention after a deletion leaves the watermark', () => {
+  for (const policy of [{}, LONGER]) {
+    // A restart sets the clock to its usual start, so begin a year before that.
+    const rig = new Rig();
+    jump(rig, -YEAR_MS);
+    configure(rig, SHARED);
+    issued(rig);
+    pass(rig, YEAR_MS - DAY_MS);
+    assert.equal(serials(rig), []);
+    const before = watermark(rig);
+    configure(rig, LONGER);
+    pass(rig, DAY_MS);
+    const { database, metadata } = rig;
+    const restarted = new Rig({ database, metadata, policy });
+    pass(restarted, DAY_MS);
+    assert.equal(watermark(restarted), before);
+    assert.is(retentionStatus(restarted.node.context).waitsFor, null);
   }
 });
 
 test('a node logs and prunes what the busy writer of a newer log has already pruned', () => {
-  const cluster = new Cluster(['a', 'b', 'c'], { policy: SHARED });
-  const { rig, client, url } = issued(cluster.rig('a'));
-  passAll(cluster, 0);
-  cluster.split(['a', 'b'], ['c']);
-  passAll(cluster, YEAR_MS);
-  assert.is(confirm(rig, rig.now.wallMs - 2 * retentionMs), 200);
-  passAll(cluster, 0);
-  assert.equal([serials(rig), serials(cluster.rig('c'))], [[], [serialIn(url)]]);
+  const { cluster, rig, client, url } = prunedWithoutC();
   for (const each of cluster.rigs.values()) configure(each, { log: LOG });
   cluster.heal();
   for (let turn = 0; turn < 24; turn++) {
@@ -207,6 +283,11 @@ test('replacing or recalling a pruned certificate leaves no record of it', () =>
   rig.administer({ kind: 'recall', recall: 'late', serials: [serial], reason: 4 });
   assert.equal(serials(rig), [serialIn(certificate)]);
   assert.is(client.order(['a.example.com'], { replaces }).status, 201);
+  rig.submit({ kind: 'configure', policy: POLICY });
+  jump(rig, -retentionMs);
+  pass(rig, 0);
+  assert.is(watermark(rig).beforeMs, 0);
+  assert.is(client.order(['b.example.com'], { replaces }).status, 201);
 });
 
 test.run();

@@ -8,7 +8,7 @@ import { type Context, RETENTION_SETTING } from './app.ts';
 import { RETENTION_LIMITS } from './limits.ts';
 
 interface Obstacle {
-  readonly reason: 'upgrade' | 'setting' | 'majority' | 'log' | 'clock';
+  readonly reason: 'upgrade' | 'setting' | 'majority' | 'log' | 'cutoff';
   /** The IDs of the nodes that cause it, or their URLs if they have never answered. */
   readonly nodes: readonly string[];
 }
@@ -31,26 +31,42 @@ export function retentionStatus(node: Context): RetentionStatus {
   const { retentionMs = null } = node.policy;
   const { beforeMs } = node.replica.pruning;
   const status = { retentionMs, beforeMs: beforeMs || null, isPruning: isPruning(node.replica) };
-  if (retentionMs === null) return { ...status, targetMs: null, waitsFor: null };
+  if (retentionMs === null) return { ...status, targetMs: null, waitsFor: disputeOf(node) ?? null };
   const targetMs = node.now.wallMs - retentionMs;
   const isBehind = targetMs - beforeMs > RETENTION_LIMITS.pruneLagMs;
   const waitsFor = obstacleOf(node) ?? missingMajority(node) ?? (isBehind ? CONFIRMATION : null);
   return { ...status, targetMs, waitsFor };
 }
 
-/** Whether the watermark is so recent that this node's clock, or the one that set it, is wrong. */
-export function isAheadOfClock({ replica, now }: Context, nowMs = now.wallMs): boolean {
-  return replica.pruning.beforeMs > Math.max(0, nowMs - RETENTION_LIMITS.pruneMarginMs);
+/**
+ * Whether this node rejects the watermark: it is within the node's retention and the node has
+ * certificates below it, or it is so recent that no retention explains it.
+ */
+export function isTooRecent(
+  { replica, policy, now }: Context,
+  hasDue = isPruning(replica),
+  nowMs = now.wallMs,
+): boolean {
+  const { pruneMarginMs } = RETENTION_LIMITS;
+  const keptMs = hasDue ? (policy.retentionMs ?? Infinity) - pruneMarginMs : 0;
+  return replica.pruning.beforeMs > Math.max(0, nowMs - Math.max(keptMs, pruneMarginMs));
 }
 
 /** What forbids any advance. For a member that is down, its last announcement counts. */
 export function obstacleOf(node: Context): Obstacle | undefined {
+  const dispute = disputeOf(node);
+  if (dispute) return dispute;
   const gate = featureGate(node, 'pruning');
   if (!gate.enabled) return { reason: 'upgrade', nodes: gate.waitsFor };
   const nodes = withOtherRetention(node);
   if (nodes.length > 0) return { reason: 'setting', nodes };
-  if (isAheadOfClock(node)) return { reason: 'clock', nodes };
   return stoppedLog(node) === undefined ? undefined : { reason: 'log', nodes };
+}
+
+/** It lasts only while this node's clock is wrong, or too few nodes answer for a withdrawal. */
+function disputeOf(node: Context): Obstacle | undefined {
+  if (!isTooRecent(node)) return undefined;
+  return { reason: 'cutoff', nodes: missingMajority(node)?.nodes ?? [] };
 }
 
 function missingMajority({ gossip, now }: Context): Obstacle | undefined {

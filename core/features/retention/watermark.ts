@@ -1,5 +1,5 @@
 // Moves the pruning watermark (core/crdt/pruning.ts): by itself no faster than monotonic time, and
-// further when an operator confirms. One that a wrong clock has put in the future is withdrawn.
+// further when an operator confirms. A node withdraws one that is too recent for it.
 // Invariant: it moves only as far as this node's clock allows, and those of a majority of the members
 // that have just answered.
 
@@ -14,10 +14,10 @@ import type { Memory } from '../../runtime/transaction.ts';
 import { LOCAL } from '../acme/commands.ts';
 import { JOBS_LEASE } from '../cluster/jobs-lease.ts';
 import { type Context, RETENTION_SETTING, type RetentionApp, type Transaction } from './app.ts';
-import { prunableBetween } from './deletion.ts';
+import { nextPage, prunableBetween } from './deletion.ts';
 import { audit } from './events.ts';
 import { RETENTION_LIMITS } from './limits.ts';
-import { isAheadOfClock, obstacleOf, withOtherRetention } from './status.ts';
+import { isTooRecent, obstacleOf, withOtherRetention } from './status.ts';
 
 const SEE_NODES = 'check the nodes with: akamu cluster status';
 const REFUSALS = {
@@ -25,6 +25,11 @@ const REFUSALS = {
   setting: refusal('conflict', `${RETENTION_SETTING} differs between nodes`, SEE_NODES),
   majority: refusal('peers_unreachable', 'pruning needs a majority of the nodes', SEE_NODES),
   log: refusal('conflict', 'the issuance log is stalled', "see the console's log page"),
+  cutoff: refusal(
+    'conflict',
+    "the cutoff is too recent for this node's clock or retention",
+    SEE_NODES,
+  ),
   clock: refusal('conflict', 'a clock is wrong', 'check the time on each node, and retry'),
 };
 
@@ -50,7 +55,7 @@ export const ADVANCE: Job<RetentionApp> = {
       return node.unready === undefined;
     },
   },
-  run: (tx) => void (isAheadOfClock(tx.node) ? withdraw(tx) : step(tx)),
+  run: (tx) => void (isTooRecent(tx.node) ? withdraw(tx) : step(tx)),
 };
 
 export function noteMove(node: Context, { records }: Commit): void {
@@ -87,7 +92,7 @@ export function confirm(tx: Transaction, input: { readonly beforeMs: number }, b
 }
 
 function nextMonoMs(node: Context): number {
-  const isIdle = node.policy.retentionMs === undefined && !isAheadOfClock(node);
+  const isIdle = node.policy.retentionMs === undefined && !isTooRecent(node);
   return isIdle ? Number.POSITIVE_INFINITY : paceOf(node).checkMonoMs;
 }
 
@@ -134,9 +139,13 @@ function advance(tx: Transaction, beforeMs: number, by?: string): void {
   audit(tx, { kind: 'pruning-advanced', before: formatTime(beforeMs), by });
 }
 
-/** Needs no lease, because every node would write the same. */
+/**
+ * Needs no lease, because every node would write the same. It goes by the clocks of a majority, as
+ * an advance does, so nodes with the same retention never undo each other's moves.
+ */
 function withdraw(tx: Transaction): void {
-  if (!isAheadOfClock(tx.node, majorityClocks(tx)?.atMostMs ?? Infinity)) return;
+  const clocks = majorityClocks(tx);
+  if (!clocks || !isTooRecent(tx.node, nextPage(tx).due.length > 0, clocks.atMostMs)) return;
   const { resets, beforeMs } = tx.replica.pruning;
   store(tx, { resets: resets + 1, beforeMs: 0 });
   audit(tx, { kind: 'pruning-reset', before: formatTime(beforeMs) });

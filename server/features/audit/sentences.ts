@@ -19,8 +19,8 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
     'ca: certificates recalled': 'recalled certificates',
     'ca: certificates recalled no more': 'ended a recall',
     'retention: pruning expired certificates': 'pruned certificates that expired before {before}',
-    'retention: pruning date withdrawn':
-      'withdrew the pruning date {before}, as the clock went back',
+    'retention: pruning cutoff withdrawn':
+      'withdrew the pruning cutoff {before}, which was too recent',
     'acme: auto-renewal canceled': 'canceled the auto-renewal of order {order}',
   },
   account: {

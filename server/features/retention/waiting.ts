@@ -10,7 +10,7 @@ const CONDITIONS: { readonly [reason in WaitsFor['reason']]: string } = {
   setting: 'the same certificate_retention_days on all nodes',
   majority: 'a majority of the nodes to be reachable',
   log: 'the issuance log, which is stalled',
-  clock: 'a wrong clock to be corrected',
+  cutoff: "a cutoff that this node's clock and retention allow",
   confirmation: 'an administrator to run: akamu cert prune',
 };
 

@@ -67,7 +67,7 @@ function changesIn({ kind, id, fields }: Record): readonly Change[] {
       return [['gossip: node removed for good', is('removed')]];
     case WATERMARK.name: {
       const { resets, beforeMs } = watermarkOf({ kind, id, fields });
-      const what = beforeMs === 0 ? 'date withdrawn' : 'expired certificates';
+      const what = beforeMs === 0 ? 'cutoff withdrawn' : 'expired certificates';
       return [[`retention: pruning ${what}`, `${resets} ${beforeMs}`]];
     }
     case 'ca-file':
