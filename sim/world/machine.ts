@@ -81,6 +81,7 @@ export class Machine implements NodeView, Platform {
   id: string;
   /** The ID that it has unless it is a clone. */
   ownId: string;
+  readonly formerIds = new Set<string>();
   policy: Policy;
   peerList: PeerList = 'all';
   startedEmpty = true;

@@ -15,6 +15,7 @@ export class Rebuilds {
     const fresh = `${ids[0]!.id}r${ids.length}`;
     const id = how === 'emptied' ? fresh : ids.findLast(({ sinceUs }) => sinceUs < ofUs)!.id;
     this.#ids.set(machine.index, [...ids, { id, sinceUs: nowUs }]);
+    machine.formerIds.add(machine.ownId).delete(id);
     machine.ownId = id;
     machine.id = id;
   }

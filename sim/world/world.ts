@@ -23,6 +23,8 @@ export interface NodeView {
   readonly id: string;
   /** The ID that it has unless it is a clone. */
   readonly ownId?: string;
+  /** The IDs that it had before it was rebuilt. */
+  readonly formerIds?: ReadonlySet<string>;
   /** A process is running (it may be paused). */
   readonly isUp: boolean;
   readonly isPaused: boolean;

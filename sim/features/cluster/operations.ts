@@ -36,8 +36,12 @@ export const CLUSTER_OPERATIONS: NonNullable<OperatorActions['operations']> = {
 export function removeLostNodes(operator: Operator): void {
   const { world } = operator;
   retireRemoved(world);
-  for (const { index, id } of world.nodes) {
-    if (isOut(world, index) && !isRemoved(world, id)) remove(operator, 0, index);
+  for (const { index, id, formerIds = [] } of world.nodes) {
+    if (!isOut(world, index)) continue;
+    if (!isRemoved(world, id)) remove(operator, 0, index);
+    // A rebuilt machine may be lost before its peers have met its new node.
+    for (const former of formerIds)
+      if (!isRemoved(world, former)) remove(operator, 0, index, former);
   }
 }
 
@@ -53,16 +57,17 @@ export function isRemoved({ cluster }: WorldView, id: string): boolean {
 }
 
 /** Removes a node, trying the other nodes in turn until one succeeds. */
-function remove(operator: Operator, at: number, removed: number): void {
+function remove(operator: Operator, at: number, removed: number, formerId?: string): void {
   const { world } = operator;
   const others = world.cluster.filter(({ index }) => index !== removed);
   const by = others[at % others.length];
   // The last node cannot be removed: no other node could run the command.
   if (by === undefined) return;
-  const { id, ownId } = world.nodes[removed]!;
+  const machine = world.nodes[removed]!;
+  const id = formerId ?? machine.id;
   // The node is gone, and every disk that recorded it has been lost.
   if (isOut(world, removed) && others.every(({ disk }) => !disk.get('node', id))) return;
-  if (id !== (ownId ?? world.nodeName(removed))) {
+  if (id !== (formerId ?? machine.ownId ?? world.nodeName(removed))) {
     // It runs on a clone of another node's disk, so that node would be removed instead.
     operator.later(() => remove(operator, at, removed));
     return;
@@ -71,7 +76,7 @@ function remove(operator: Operator, at: number, removed: number): void {
     const status = statusIn(reply);
     if (status === 200) {
       if (!world.isRetired(removed)) world.retire(removed);
-    } else operator.later(() => remove(operator, at + 1, removed));
+    } else operator.later(() => remove(operator, at + 1, removed, formerId));
   });
 }
 
