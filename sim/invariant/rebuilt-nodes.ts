@@ -1,7 +1,7 @@
 // Checks that, once faults have ended, the members on every disk are exactly the nodes that run.
 // Detects: a rebuilt node whose old identity stays a member; a running node that stays replaced.
 // Misses: runs without `rebuilds`, in which an emptied node keeps its ID; URLs where no node runs;
-// old identities in runs with `shortNames`, once a machine has left.
+// old identities in runs with `shortNames` or clones, once a machine has left.
 
 import { descriptorFromRecord, NODE } from '../../core/gossip/descriptor.ts';
 import { replacedBy } from '../../core/gossip/replacement.ts';
@@ -21,9 +21,10 @@ export function succession(): Checker {
   };
 }
 
-function faultOf({ index, disk }: NodeView, { cluster, nodes, options }: WorldView) {
-  // For all that its peers know, a member that they never reached is at a listed URL that is silent.
-  const isAmbiguous = options.shortNames === 1 && cluster.length < nodes.length;
+function faultOf({ index, disk }: NodeView, { cluster, nodes, options, ledger }: WorldView) {
+  // For all that its peers know, a member with a second URL is on the machine that is silent.
+  const hasAliases = options.shortNames === 1 || ledger.replacements.has('cloned');
+  const isAmbiguous = hasAliases && cluster.length < nodes.length;
   for (const record of disk.records()) {
     if (record.kind !== 'node' || NODE.read(record, 'status') === 'removed') continue;
     const { id } = record;
@@ -32,9 +33,8 @@ function faultOf({ index, disk }: NodeView, { cluster, nodes, options }: WorldVi
       if (isRunning) return `n${index} counts ${id} as replaced, although it is running`;
       continue;
     }
-    const there = cluster.find(
-      (node) => descriptorFromRecord(record)?.url === `http://n${node.index}`,
-    );
+    const url = descriptorFromRecord(record)?.url;
+    const there = cluster.find((node) => url === `http://n${node.index}`);
     if (isRunning || isAmbiguous || there === undefined) continue;
     return `n${index} counts ${id} as a member, although ${there.id} runs at its URL`;
   }
