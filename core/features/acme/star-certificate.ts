@@ -1,8 +1,8 @@
 // Serves the certificates of STAR orders (RFC 8739 §3.3) and cancels such orders (§3.1.2). A
 // certificate is issued on the first fetch after it is due, so abandoned orders cost nothing. Each
 // renewal is a hidden order of its own: one node holds its lease, the others wait or take over, and
-// all would issue the same certificate. The schedule is in core/features/acme/records/auto-renewal.ts, and
-// star-series.ts finds the current certificate.
+// all that have the same CA key would issue the same certificate. The schedule is in
+// records/auto-renewal.ts, and star-series.ts finds the current certificate.
 // Invariant: once an order is canceled or has expired, no certificate of it is issued or served.
 
 import { registerMember } from '../../crdt/fields.ts';

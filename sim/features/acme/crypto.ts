@@ -184,7 +184,9 @@ function issue(request: IssueRequest, validityMs: number): IssueResult {
   const reading = readPlain(fromBase64Url(request.csr) ?? new Uint8Array(0), 'names');
   if (!reading.ok) return { ok: false, problem: 'badCSR', detail: reading.reason };
   const { spkiHash } = reading.value as CsrInfo;
-  const bytes = digestOf(`${request.order} ${request.csr}`, SALT.serial).slice(0, 16);
+  // Each new key of a CA gives other serial numbers.
+  const [, key = ''] = request.ca.split('.');
+  const bytes = digestOf(`${key}${request.order} ${request.csr}`, SALT.serial).slice(0, 16);
   // Avoid a leading zero byte, which a DER INTEGER would drop.
   bytes[0]! |= 1;
   const serial = toHex(bytes);

@@ -33,6 +33,16 @@ test('issuance that depends on the node is caught', () => {
   assert.equal(history.findings[0]?.nodes, [0, 1]);
 });
 
+test('only a STAR renewal may be issued under two CA keys', () => {
+  const findingsFor = (order: string) => {
+    const history = new History(oneCertificate());
+    history.step(0, { kind: 'tick' }, [issue({ order })]);
+    history.step(1, { kind: 'tick' }, [issue({ order, ca: 'default.k2' })]);
+    return history.findings.length;
+  };
+  assert.equal(['o', 'o.6.0'].map(findingsFor), [1, 0]);
+});
+
 test('two serials shown for one order are caught', () => {
   const history = new History(oneCertificate());
   history.exchangeOf(0, WEB, shown('aa'));

@@ -18,11 +18,9 @@ import { idOf } from '../client/exchange-metadata.ts';
 const INVARIANT = 'one order, one certificate';
 
 export function oneCertificate(): Checker {
-  const [requests, certificates, serials] = [
-    decidedOnce('csr'),
-    decidedOnce('made'),
-    decidedOnce('certificate'),
-  ];
+  const requests = decidedOnce('csr');
+  const certificates = decidedOnce('made');
+  const serials = decidedOnce('certificate');
   const hooks = on({
     step: ({ node, effects }, world) => {
       let finding: Finding | undefined;
@@ -31,7 +29,9 @@ export function oneCertificate(): Checker {
         world.judged();
         // Nodes may prove the same entry against different subtrees of the log.
         const { proof: _, order: id, csr, ...request } = effect.request;
-        finding ??= requests(world, node, { kind: 'order', id }, request, csr);
+        // A STAR renewal, whose ID has dots, uses the latest CA key that its node knows.
+        const inputs = id.includes('.') ? csr + request.ca : csr;
+        finding ??= requests(world, node, { kind: 'order', id }, request, inputs);
       }
       return finding;
     },
@@ -60,9 +60,9 @@ export function oneCertificate(): Checker {
 /** Returns a check that all nodes derive the same value from this field of a record. */
 function decidedOnce(field: string) {
   const firsts = new Map<string, { readonly value: unknown; readonly node: number }>();
-  return (world: WorldView, node: number, key: RecordKey, value: unknown, csr = '') => {
-    const first = firsts.get(key.id + csr) ?? { value, node };
-    firsts.set(key.id + csr, first);
+  return (world: WorldView, node: number, key: RecordKey, value: unknown, inputs = '') => {
+    const first = firsts.get(key.id + inputs) ?? { value, node };
+    firsts.set(key.id + inputs, first);
     if (sameJson(first.value as Json, value as Json) || mayRedo(world, node, key, field))
       return undefined;
     const end = `n${first.node} issued ${JSON.stringify(first.value)}, but n${node} ${JSON.stringify(value)}`;
