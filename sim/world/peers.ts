@@ -174,9 +174,13 @@ export class Peers {
       this.clocks.unreachable(peer);
       return;
     }
-    this.clocks.observe(peer, theirMs, this.#owner.now());
+    this.#observeClock(peer, theirMs);
     this.clocks.blamed(peer, content.hasJumped === true);
     this.clocks.checked(peer, 'outgoing', content.kind === 'page' && this.#isFresh(theirMs));
+  }
+
+  #observeClock(peer: string, theirMs: number): void {
+    this.clocks.observe(peer, theirMs, this.#owner.now(), this.#admission.members.get(peer)?.url);
   }
 
   #clockReport(peer: string): { readonly hasJumped?: true } {
@@ -196,7 +200,7 @@ export class Peers {
       content.kind === 'ask' && this.#admission.rejection(from, 'request') === undefined;
     const isUntimely = isSync && !this.#isFresh(content.issuedMs);
     if (isSync) {
-      this.clocks.observe(from, content.issuedMs, this.#owner.now());
+      this.#observeClock(from, content.issuedMs);
       this.clocks.checked(from, 'incoming', !isUntimely);
     }
     if (isForOther || this.#rejects(from, 'request', content)) {
