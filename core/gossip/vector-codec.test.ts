@@ -47,6 +47,17 @@ test('a message that evicts its own base can be decoded, and decoded again', () 
   }
 });
 
+test('a response can be decoded after requests from the peer have evicted its base', () => {
+  const vector = vectorOfSize(10);
+  const [a, b] = [new VectorCodec(), new VectorCodec()];
+  const request = b.decoder(sha256);
+  request.decode(sent(a.encoder(sha256).encode(vector)));
+  const response = sent(b.encoder(sha256, request.named).encode(vector));
+  for (let at = 0; at < LIMITS.baseVectors; at++)
+    a.decoder(sha256).decode(vectorToJson(vectorOfSize(11 + at)));
+  assert.equal(a.decoder(sha256).decode(response), vector);
+});
+
 test('an unknown or malformed vector reference is rejected', () => {
   const { b } = acquainted(vectorOfSize(10));
   const same = vectorName(vectorOfSize(10), sha256);

@@ -85,6 +85,8 @@ export class VectorCodec {
   readonly #extraNames: readonly string[];
   /** The base of each diff. After a load, a message is decoded again, and may have evicted it. */
   readonly #bases = new WeakMap<object, VersionVector>();
+  /** The bases that our last request offered. The peer's own requests may evict them meanwhile. */
+  #offered = new Map<string, Known>();
   #losses = 0;
 
   /**
@@ -99,10 +101,16 @@ export class VectorCodec {
     this.#find = find;
   }
 
-  /** An encoder for one message. Its bases are `names`, or else all that the peer has cached. */
+  /** An encoder for one message. A response uses the bases in `names`, a request all shared ones. */
   encoder(sha256: Sha256, names?: ReadonlySet<string>): VectorEncoder {
     const isUsable = (name: string, { isShared }: Known): boolean => names?.has(name) ?? isShared;
-    const encode = (vector: VersionVector): Json => this.#encode(vector, sha256, isUsable);
+    const isRequest = names === undefined;
+    if (isRequest) this.#offered = new Map(this.#known);
+    const encode = (vector: VersionVector): Json => {
+      const json = this.#encode(vector, sha256, isUsable);
+      if (isRequest) for (const [name, known] of this.#known) this.#offered.set(name, known);
+      return json;
+    };
     return { encode, knows: [...this.#known.keys(), ...this.#extraNames] };
   }
 
@@ -180,7 +188,7 @@ export class VectorCodec {
     if (reading === undefined) return undefined;
     const base =
       this.#share(reading.same) ??
-      cached.get(reading.same)?.vector ??
+      (cached.get(reading.same) ?? this.#offered.get(reading.same))?.vector ??
       this.#bases.get(json as object);
     if (base === undefined) return 'lost';
     this.#bases.set(json as object, base);

@@ -51,8 +51,6 @@ export const RUNTIME_LIMITS = varyLimits(LIMITS, {
   wholeVectorEntries: [1],
   rebaseEntries: [1, 2],
   diffEntries: [2],
-  // A paginated sync names three vectors, and both peers may be in one. With less room, each request
-  // evicts the bases of the response that its sender is waiting for, and the two never sync.
   baseVectors: [6],
   overlayFromEntries: [2],
   overlayEntries: [1, 3],
