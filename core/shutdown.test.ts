@@ -7,7 +7,7 @@ import { issue } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
 import type { Rig } from './testing/rig.ts';
 
-const policy = { log: { id: 'log', founder: 'a', intervalMs: 1000 } };
+const policy = { log: { id: 'log', founder: 'a', intervalMs: 1000, voteFile: 'a 0\n' } };
 
 function loggedOn(rig: Rig): readonly string[] {
   const entries = entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256)));

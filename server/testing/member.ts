@@ -299,7 +299,7 @@ export class Member {
     const file = new VoteFile(directory, log.id);
     const key: LogKey = {
       sign: ({ size }) => ({ note: `${log.id} ${size}`, signatures: [] }),
-      voteFile: () => file.read(),
+      voteFile: () => file.read() ?? `${log.founder} 0\n`,
       writeVoteFile: (text) => file.write(text),
     };
     this.engine.logSigner.opened = { key };

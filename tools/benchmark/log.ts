@@ -160,7 +160,10 @@ function start(store: Store, replica: ReplicaState, fail: (error: unknown) => vo
     node: 'bench',
     replica,
     nonces: { issuer: nonceIssuerId('bench'), boot: entropy(4), key: entropy(32) },
-    policy: { ...POLICY, log: { id: LOG, founder: 'bench', intervalMs: 1000 } },
+    policy: {
+      ...POLICY,
+      log: { id: LOG, founder: 'bench', intervalMs: 1000, voteFile: 'bench 0' },
+    },
     primitives: PRIMITIVES,
   });
   const never = (): never => {

@@ -193,7 +193,7 @@ test("a single node's log resumes once its latest database and file are restored
   before.advance(1000);
   const { database, metadata, voteFile } = before;
   const start = (from: Pick<Rig, 'database' | 'metadata'>, file: string | undefined): Rig => {
-    const log = { ...LOG, ...(file !== undefined && { voteFile: file }) };
+    const log = { ...LOG, voteFile: file ?? '' };
     const rig = new Rig({ node: 'a', ...from, policy: { log } });
     for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
     return rig;
@@ -205,6 +205,8 @@ test("a single node's log resumes once its latest database and file are restored
     start({ database: older, metadata: olderMetadata }, voteFile),
     start({ database, metadata }, undefined),
     start({ database, metadata }, 'another 7'),
+    // A backup from before the first vote, restored on another machine.
+    start({ database: new Map(), metadata: new Map() }, undefined),
   ];
   for (const rig of wrong) {
     assert.ok(isStanding(rig));

@@ -74,7 +74,7 @@ function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   if (cluster !== undefined) watch(tx.node, tx.stored(slotKey(log)));
   log.begin(node, durable, signed as number);
   resumeBacklog(tx, log, tx.get(known.kind, known.id)?.fields);
-  const isLost = hasLostVotes(durable, log.policy.voteFile);
+  const isLost = hasLostVotes(durable, log.policy.voteFile, founder);
   if (isLost && cluster === undefined) {
     // Write nothing, so that restoring the latest database and vote file resumes the log.
     log.begin(node, { ...durable, votes: markVotesLost(durable.votes) }, log.signed);

@@ -91,7 +91,7 @@ test('messages round-trip, and a ballot always belongs to its sender', () => {
 test('any peer request gets exactly one response, and the node keeps running', () => {
   const rig = new Rig({
     node: 'a',
-    policy: { log: { id: 'log', founder: 'a', intervalMs: 1000 } },
+    policy: { log: { id: 'log', founder: 'a', intervalMs: 1000, voteFile: 'a 0\n' } },
   });
   rig.advance(1000);
   let exchange = 0;

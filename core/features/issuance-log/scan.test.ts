@@ -7,7 +7,7 @@ import { Rig } from '../../testing/rig.ts';
 import { LOG_LIMITS } from './limits.ts';
 import { indexKey } from './rows.ts';
 
-const LOG = { id: 'log', founder: 'a', intervalMs: 60_000 };
+const LOG = { id: 'log', founder: 'a', intervalMs: 60_000, voteFile: 'a 0\n' };
 const policy = { log: LOG };
 
 /** Advances time by a few seconds. */

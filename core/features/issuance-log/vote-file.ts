@@ -31,10 +31,12 @@ function readText(text = ''): {
 export function hasLostVotes(
   { voter, count }: Pick<DurableVotes, 'voter' | 'count'>,
   text: string | undefined,
+  founder: string,
 ): boolean {
   const { owner, written } = readText(text);
-  // A file that was copied from another node with the key says nothing about this one.
-  if (owner !== voter) return count > 0;
+  // A file that was copied from another node with the key says nothing about this one. The
+  // founder's file is created with the key, so without it the founder could begin the log twice.
+  if (owner !== voter) return count > 0 || voter === founder;
   return !(written <= count && count <= written + MAX_AT_ONCE);
 }
 

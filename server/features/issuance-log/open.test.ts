@@ -83,8 +83,8 @@ test('a founder recovers from a crash between its first vote and writing the vot
   bootstrapLog(config(), 'n0', QUIET);
   const log = openNodeLog(config(), new Map(), () => undefined, QUIET)!;
   log.close();
-  assert.not(hasLostVotes({ voter: 'n0', count: 1 }, log.key.voteFile()));
-  assert.ok(hasLostVotes({ voter: 'n0', count: 1 }, undefined));
+  assert.not(hasLostVotes({ voter: 'n0', count: 1 }, log.key.voteFile(), 'n0'));
+  assert.ok(hasLostVotes({ voter: 'n0', count: 1 }, undefined, 'n0'));
 });
 
 test('a log that was renamed by mistake is rejected, and works again once the name is restored', async ({
@@ -103,7 +103,7 @@ test('a log that was renamed by mistake is rejected, and works again once the na
   const other = { ...rest, mtc: { ...mtc, trustAnchorId: '32473.99' } };
   assert.throws(() => open(other), /trust_anchor_id or .* has changed.*restore the previous value/);
   open(config()).close();
-  assert.not(hasLostVotes({ voter: 'n0', count: 7 }, log.key.voteFile()));
+  assert.not(hasLostVotes({ voter: 'n0', count: 7 }, log.key.voteFile(), 'n0'));
 });
 
 test('certificates that clients get are in the log, signed by the CA or proven by the log', async ({

@@ -1,6 +1,7 @@
 // The issuance log's settings on a simulated node.
 
 import type { LogPolicy } from '../../../core/features/issuance-log/contract.ts';
+import { voteFileText } from '../../../core/features/issuance-log/vote-file.ts';
 import type { Sequence } from '../../lib/prng.ts';
 import { isJoiner } from '../../plan/members.ts';
 import type { Options } from '../../plan/options.ts';
@@ -16,7 +17,10 @@ export function logPolicy(index: number, options: Options): LogPolicy | undefine
   const older = nodesWithoutLog(options);
   if (logSecs === 0 || index < older) return undefined;
   const founder = `n${older < nodes && !isJoiner(older, options) ? older : 0}`;
-  return { id: 'log', founder, intervalMs: logSecs * 1000 };
+  const log = { id: 'log', founder, intervalMs: logSecs * 1000 };
+  // The first vote file is created with the log's key.
+  const voteFile = voteFileText({ voter: founder, count: 0 });
+  return founder === `n${index}` ? { ...log, voteFile } : log;
 }
 
 /** Whether a reload leaves the log on. */

@@ -105,16 +105,14 @@ export function canGrow(world: WorldView): boolean {
 }
 
 /** The log size at which a node became the sole voter. No peer knows its votes up to there. */
-function leftBy({ id, disk, sidecar, policy }: NodeView): number {
+function leftBy({ id, disk, sidecar }: NodeView): number {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
-  return soleVoterSince(
-    row ?? { voter: id, count: 0 },
-    withVoteFile(policy, sidecar).log?.voteFile,
-  );
+  return soleVoterSince(row ?? { voter: id, count: 0 }, sidecar);
 }
 
 /** If so, a single node stops writing, so that the newest database can still be restored. */
 function isOlderThanFile({ id, disk, sidecar, policy }: NodeView): boolean {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
-  return hasLostVotes(row ?? { voter: id, count: 0 }, withVoteFile(policy, sidecar).log?.voteFile);
+  const { voteFile, founder } = withVoteFile(policy, sidecar).log!;
+  return hasLostVotes(row ?? { voter: id, count: 0 }, voteFile, founder);
 }

@@ -33,7 +33,7 @@ const PROFILE = {
 export const policy = {
   cas: [ca, LOG_CA],
   profiles: new Map([[MTC_PROFILE, PROFILE]]),
-  log: { id: 'log', founder: 'a', intervalMs: 3_600_000 },
+  log: { id: 'log', founder: 'a', intervalMs: 3_600_000, voteFile: 'a 0\n' },
 } as const;
 
 /** Returns the entry first, then the certificate once it is given a valid inclusion proof. */

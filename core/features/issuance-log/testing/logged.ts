@@ -3,7 +3,7 @@
 import type { Rig } from '../../../testing/rig.ts';
 import { batchesFrom, entriesOfTile } from '../rows.ts';
 
-export const LOG = { id: 'log', founder: 'a', intervalMs: 1000 } as const;
+export const LOG = { id: 'log', founder: 'a', intervalMs: 1000, voteFile: 'a 0\n' } as const;
 
 /** The entries in a node's log, as strings. */
 export function entriesOf(rig: Rig): readonly string[] {
