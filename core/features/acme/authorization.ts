@@ -143,7 +143,11 @@ function findCovers(
   );
   const searches = covers.map(({ key, value }, index) => {
     if (good[index] !== undefined) return undefined;
-    const mayHaveMore = reusable.mayHaveMore(account, key, tx.now.wallMs);
+    // The index returns only the longest-lived one, whose challenge type may have been disabled.
+    const longest = known[index] && tx.get('authorization', known[index]);
+    const mayHaveMore =
+      (longest && usedDisabledType(policy, longest)) ||
+      reusable.mayHaveMore(account, key, tx.now.wallMs);
     return mayHaveMore ? validSelection(tx, account, value) : undefined;
   });
   // One search finds the authorizations both for a host and for the domain of that name.
@@ -321,12 +325,14 @@ function isReusable(
   if (authorization === undefined || authorizationSpec(authorization).grantedBy !== undefined) {
     return false;
   }
-  const method = CHALLENGE_TYPES.find(
-    (type) => type === registerMember(authorization, 'validated', 'type'),
-  );
-  if (method !== undefined && !policy.challengeTypes.includes(method)) return false;
+  if (usedDisabledType(policy, authorization)) return false;
   const fits = name === undefined || nameKey(authorization) === name;
   return fits && authorizationStatus(authorization, untilMs) === 'valid';
+}
+
+function usedDisabledType({ challengeTypes }: Policy, authorization: Draft): boolean {
+  const used = registerMember(authorization, 'validated', 'type');
+  return CHALLENGE_TYPES.some((type) => type === used && !challengeTypes.includes(type));
 }
 
 function deactivate(tx: Transaction, authorization: Draft, payload: JsonObject): void {

@@ -4,7 +4,7 @@ import { first } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import { Client, path } from '../../../testing/client.ts';
 import { accepted } from '../../../testing/expect.ts';
-import { Rig } from '../../../testing/rig.ts';
+import { POLICY, Rig } from '../../../testing/rig.ts';
 import { ReusableAuthorizations } from './reuse.ts';
 
 const HOUR_MS = 3_600_000;
@@ -210,6 +210,16 @@ test('when the validation used last is deactivated, the one before it is reused'
   client.prove(two);
   accepted(client.post(path(two['authorizations'][0]), { status: 'deactivated' }));
   assert.is(client.order(['a.example.com']).body['status'], 'ready');
+});
+
+test('a validation by a disabled challenge type does not hide an earlier one', () => {
+  const rig = new Rig();
+  const client = Client.registered(rig);
+  const [one, two] = [client.order(['a.example.com']).body, client.order(['a.example.com']).body];
+  client.prove(one, 'dns-01');
+  client.prove(two, 'http-01');
+  rig.submit({ kind: 'configure', policy: { ...POLICY, challengeTypes: ['dns-01'] } });
+  assert.equal(client.order(['a.example.com']).body['authorizations'], one['authorizations']);
 });
 
 test.run();
