@@ -41,6 +41,8 @@ const EVENTS: { readonly [name: string]: (history: History) => void } = {
   reversed: (history) => history.step(1, { ...DELTA, isReversed: true }),
   'key-scan': (history) => history.step(1, { ...DELTA, page: { listing: {} } }),
   'back-off': (history) => history.step(1, DELTA, [NO_BASE]),
+  removal: (history) =>
+    history.step(1, TICK, [{ kind: 'members', members: [], removed: [], farewells: [] }]),
   failure: (history) => history.step(1, { kind: 'unreachable', peer: 'n0', reason: '' }),
 };
 
@@ -52,6 +54,8 @@ for (const [events, hasReason] of Object.entries({
   'failure sync delta sync delta order': false,
   'failure sync sync delta delta order': true,
   'order back-off': true,
+  'order removal': true,
+  'removal order': false,
   'reversed cert': true,
   'reversed order delta': true,
   'key-scan order': true,

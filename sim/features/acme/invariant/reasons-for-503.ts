@@ -32,7 +32,7 @@ interface Open {
   readonly input: Extract<Input, { kind: 'request' | 'command' }>;
   readonly sinceMs: number;
   readonly sinceStep: number;
-  /** Since it arrived, a peer has been unreachable, or has sent a delta that had to wait. */
+  /** Since it arrived, a peer was unreachable or removed, or sent a delta that had to wait. */
   isPeerOut?: boolean;
   isForwarded?: boolean;
   isLost?: boolean;
@@ -98,6 +98,7 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
 function follow(at: AtNode, step: Observed<'step'>, { schema, options }: WorldView): void {
   const { input, now } = step;
   const { kind } = input;
+  const { links } = at.syncs;
   at.syncs.see(step);
   if (kind === 'request' || kind === 'command')
     at.open.set(input.request, { input, sinceMs: now.monoMs, sinceStep: at.syncs.now });
@@ -121,6 +122,7 @@ function follow(at: AtNode, step: Observed<'step'>, { schema, options }: WorldVi
       routeOf(open) === 'new-order' ? open.sinceMs - options.recentlyGoneMs : -Infinity;
     open.isPeerOut ||=
       kind === 'unreachable' ||
+      links.some(({ peer }) => !at.syncs.to(peer)) ||
       at.syncs.links.some(({ peer, direction, goneMonoMs }) => {
         return direction === 'both' ? at.delayed.has(peer) : goneMonoMs >= fromMs;
       });
