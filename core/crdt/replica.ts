@@ -228,7 +228,12 @@ export function compareDay(state: ReplicaState): number {
 
 /** Whether the digest is that of any other node with this version vector. */
 export function hasComparableDigest(state: ReplicaState): boolean {
-  return state.hasDigest && state.ahead.size === 0 && !isPruning(state);
+  return hasComparableSketch(state) && !isPruning(state);
+}
+
+/** Pruning can be held up indefinitely, so in a sketch its rows are just more differences. */
+export function hasComparableSketch(state: ReplicaState): boolean {
+  return state.hasDigest && state.ahead.size === 0;
 }
 
 /** Removes pruned records, after which none is left that ended before `doneMs`. */

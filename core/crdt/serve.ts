@@ -23,6 +23,7 @@ import { type Dot, keyText, nodeOf, type Origin, type Record } from './record.ts
 import {
   compareDay,
   hasComparableDigest,
+  hasComparableSketch,
   type ReplicaState,
   storedVector,
   vectorOf,
@@ -115,7 +116,7 @@ function answerRepair(
 ): Pick<Delta, 'records' | 'repair'> | undefined {
   if (repair === undefined || repair.kind === 'prepare') return undefined;
   if (repair.kind === 'compare') {
-    const sketch = hasComparableDigest(state) ? currentSketch(state) : undefined;
+    const sketch = hasComparableSketch(state) ? currentSketch(state) : undefined;
     return (
       sketch && { records, repair: { kind: 'sketch', cells: fold(sketch.cells, repair.width) } }
     );

@@ -14,7 +14,7 @@ import type { Receipt } from '../crdt/receive.ts';
 import type { RecordKey } from '../crdt/record.ts';
 import {
   fullSyncWith,
-  hasComparableDigest,
+  hasComparableSketch,
   pullEverything,
   type ReplicaState,
   reconciler,
@@ -82,7 +82,7 @@ export class Repairs {
     const seen = this.#rounds.seenBy(peer);
     const isClose =
       seen !== undefined && countWritesAhead(vectorOf(replica), seen) <= LIMITS.sketchLagWrites;
-    return isClose && hasComparableDigest(replica) && currentSketch(replica)
+    return isClose && hasComparableSketch(replica) && currentSketch(replica)
       ? stage
       : { kind: 'prepare' };
   }

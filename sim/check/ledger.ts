@@ -4,7 +4,7 @@
 // disk is installed. From then on it follows the commits, so it knows what the disk should hold.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import { WATERMARK, watermarkOf } from '../../core/crdt/pruning.ts';
+import { WATERMARK_KEY, watermarkOf } from '../../core/crdt/pruning.ts';
 import { type Dot, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.ts';
@@ -93,13 +93,14 @@ export class Ledger implements LedgerView {
     const nowMs = Math.max(trueMs(world.nowUs), this.#clocks.latestMs);
     if (world.excused('swept', this.sweepDueMs(record) <= nowMs)) return true;
     if (world.excused('pruned', this.wasPruned(record))) return true;
-    if (isOnDisk) return false;
+    // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
+    const isDamaged = this.damagedKeys.has(keyText(record));
+    // Digests would reveal that, but they are not compared until pruning has finished.
+    if (isOnDisk) return world.excused('disk-repair', isDamaged && isPruning(world));
     const isPurged = this.tombstonesOf(record).some(({ record: { dot } }) => {
       return watermarkSeq(disk, dot.origin) >= dot.seq;
     });
     if (world.excused('purged', isPurged && !disk.get(record.kind, record.id))) return true;
-    // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
-    const isDamaged = this.damagedKeys.has(keyText(record));
     const isLost = this.writesOf(record).some((write) => write.isLost && isSame(write, record));
     return world.excused('lost-disk', isDamaged || isLost);
   }
@@ -119,7 +120,7 @@ export class Ledger implements LedgerView {
 
   #store(volume: Volume, record: Record): RowChange {
     const [key, { origin, seq }] = [keyText(record), record.dot];
-    if (record.kind === WATERMARK.name)
+    if (record.kind === WATERMARK_KEY.kind)
       this.#prunedBeforeMs = Math.max(this.#prunedBeforeMs, watermarkOf(record).beforeMs);
     const known = this.writeAt(record.dot);
     let write = known;
@@ -172,6 +173,13 @@ export class Ledger implements LedgerView {
       for (const seq of writes.keys()) if (seq > lastSeq) writes.delete(seq);
     }
   }
+}
+
+function isPruning({ cluster, schema }: WorldView): boolean {
+  return cluster.some(({ disk }) => {
+    const { beforeMs } = watermarkOf(disk.get(WATERMARK_KEY.kind, WATERMARK_KEY.id));
+    return [...disk.records()].some((record) => schema.prunableMsOf(record) < beforeMs);
+  });
 }
 
 function isSame({ record: a }: Write, b: Record): boolean {

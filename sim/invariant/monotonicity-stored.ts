@@ -3,6 +3,7 @@
 // dropped field, a tombstone replaced by a later one, a record stored and removed in the same commit.
 // Misses: what clients are shown (history.ts).
 
+import type { Record } from '../../core/crdt/record.ts';
 import { type Checker, perRow } from '../check/checker.ts';
 import { missingField } from '../check/content.ts';
 import { recordFinding, recordText } from '../check/explanation.ts';
@@ -13,19 +14,13 @@ export function monotonicityStored(): Checker {
     ...perRow(({ key, before, after }, { node, changes }, world) => {
       if (before === undefined) return undefined;
       world.judged();
-      const found = (what: string) => recordFinding(world, 'nothing goes back', node, key, what);
-      if (after === undefined) {
-        if (
-          !changes.some(({ records, forget }) => records.includes(before) && forget.includes(key))
-        )
-          return undefined;
-        return found(`stores ${recordText(before)} and forgets it in the same commit`);
-      }
-      const field = missingField(world.schema, after, before);
-      if (field === undefined) return undefined;
-      return found(
-        `stores ${recordText(after)}, in which ${field} of ${recordText(before)} went back`,
-      );
+      const found = (stored: Record, what: string) =>
+        recordFinding(world, 'nothing goes back', node, key, `stores ${recordText(stored)}${what}`);
+      const field = after && missingField(world.schema, after, before);
+      if (field) return found(after, `, in which ${field} of ${recordText(before)} went back`);
+      const commit = after ? undefined : changes.find(({ forget }) => forget.includes(key));
+      if (!commit?.records.includes(before)) return undefined;
+      return found(before, ' and forgets it in the same commit');
     }),
   };
 }

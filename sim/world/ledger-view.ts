@@ -56,7 +56,7 @@ export interface LedgerView {
   /**
    * Whether a node may lack a write that it would otherwise have to hold. Counts the allowance.
    * A node that swept a record cannot send its last version, so its peers may keep an older one.
-   * With `isOnDisk`, the caller has found the write on a disk in use, so only a sweep is an excuse.
+   * With `isOnDisk`, the caller has found the write on a disk in use, so it is not lost or purged.
    */
   mayLack(node: number, record: Record, known?: { readonly isOnDisk: boolean }): boolean;
 }

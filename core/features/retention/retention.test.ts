@@ -223,6 +223,22 @@ test('a node logs and prunes what the busy writer of a newer log has already pru
   assert.ok(rig.record('log.place', `${LOG.id}/${serialIn(url)}`));
 });
 
+test('a node recovers a lost row while a stalled log holds up pruning', () => {
+  const { cluster } = prunedWithoutC();
+  configure(cluster.rig('c'), { log: LOG });
+  cluster.heal();
+  cluster.run(120);
+  const { database, metadata, now } = cluster.rig('c');
+  const lost = [...database.keys()].find((key) => key.startsWith('account/'))!;
+  database.delete(lost);
+  cluster.restart('c', { database, metadata, policy: { ...SHARED, log: LOG } });
+  const rig = cluster.rig('c');
+  jump(rig, now.wallMs - rig.now.wallMs);
+  cluster.run(15);
+  assert.is(serials(rig).length, 1);
+  assert.ok(rig.database.has(lost));
+});
+
 test('a STAR order renews after its first certificate was pruned', () => {
   const autoRenewal = { minLifetimeMs: DAY_MS, maxDurationMs: YEAR_MS };
   const rig = new Rig({ policy: { retentionMs, autoRenewal } });
