@@ -1,7 +1,7 @@
 // Checks that a node with a new database finishes its initial sync before it serves: by then it
 // must hold everything that some peer held when both were first up.
 // Detects: serving partway through the first sync. Misses: nodes without configured peers.
-// A peer whose disk is replaced meanwhile counts as empty.
+// A peer that is removed meanwhile, or whose disk is replaced, counts as empty.
 
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
@@ -57,15 +57,16 @@ function judge(
   if (!changes.some(({ metadata }) => metadata.get(ESTABLISHED) === '1')) return undefined;
   had.delete(node);
   const { id, disk } = world.nodes[node]!;
+  const isRemoved = (member = '') => disk.get('node', member)?.fields['status'] === 'removed';
   // A removed node ends its initial sync, but never serves.
-  if (disk.get('node', id)?.fields['status'] === 'removed') return undefined;
+  if (isRemoved(id)) return undefined;
   world.judged();
   const own = vectorOfDisk(disk);
   const isCovered = [...others.values()].some((vector) => {
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
-  const isLost = [...others.keys()].some(({ isReplaced }) => isReplaced);
+  const isLost = [...others.keys()].some((peer) => peer.isReplaced || isRemoved(peer.id));
   if (world.excused('lost-disk', isLost)) return undefined;
   const what = `starts to serve, but its vector is behind the one that each peer had when it started`;
   return nodeFinding(world, INVARIANT, node, what);

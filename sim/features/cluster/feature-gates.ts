@@ -74,7 +74,7 @@ function isGated(record: Record): boolean {
   return members.some((member) => registerMember(record, 'made', member) !== undefined);
 }
 
-/** Two machines with one ID may run different releases. */
-function isCloned(node: NodeView, { nodes }: WorldView): boolean {
-  return nodes.some((other) => other !== node && other.id === node.id);
+/** Another machine that has or had the same ID may have announced a different release. */
+function isCloned({ id }: NodeView, { nodes, ledger }: WorldView): boolean {
+  return ledger.wasDisplaced(id) || nodes.filter((node) => node.id === id).length > 1;
 }
