@@ -80,6 +80,7 @@ function heldBySlowClock() {
 function assertWithdrawnOnce(cluster: Cluster, url: string): void {
   for (const rig of cluster.rigs.values()) {
     assert.equal(watermark(rig), { resets: 1, beforeMs: 0, doneMs: 0 });
+    assert.ok(retentionStatus(rig.node.context).wasWithdrawn);
     assert.equal(serials(rig), [serialIn(url)]);
   }
 }

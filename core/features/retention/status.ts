@@ -20,6 +20,8 @@ export interface RetentionStatus {
   readonly retentionMs: number | null;
   /** The watermark: certificates that expired before it are pruned, unless they were revoked. */
   readonly beforeMs: number | null;
+  /** An earlier watermark was withdrawn, and may have reached further than this one. */
+  readonly wasWithdrawn: boolean;
   /** The current time minus the retention. */
   readonly targetMs: number | null;
   /** This node has not finished deleting. */
@@ -29,8 +31,13 @@ export interface RetentionStatus {
 
 export function retentionStatus(node: Context): RetentionStatus {
   const { retentionMs = null } = node.policy;
-  const { beforeMs } = node.replica.pruning;
-  const status = { retentionMs, beforeMs: beforeMs || null, isPruning: isPruning(node.replica) };
+  const { beforeMs, resets } = node.replica.pruning;
+  const status = {
+    retentionMs,
+    beforeMs: beforeMs || null,
+    wasWithdrawn: resets > 0,
+    isPruning: isPruning(node.replica),
+  };
   if (retentionMs === null) return { ...status, targetMs: null, waitsFor: disputeOf(node) ?? null };
   const targetMs = node.now.wallMs - retentionMs;
   const isBehind = targetMs - beforeMs > RETENTION_LIMITS.pruneLagMs;

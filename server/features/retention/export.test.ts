@@ -1,7 +1,10 @@
 // `akamu cert export` and `akamu cert prune` against a running server.
 
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { test } from 'uvu';
@@ -111,6 +114,29 @@ test('an archive has the PEM and the revocation, and is selected by expiry', () 
     writeFileSync(token, limited.out, { mode: 0o600 });
     const partial = await akamu('cert', 'export', `${file}.3`, '--token-file', token);
     assert.match(partial.err, 'warning: you can export only from these CAs: default');
+  }));
+
+test('an export warns only if pruning may have left a gap, even under a withdrawn cutoff', () =>
+  withMembers(async (_start, atEnd, directory) => {
+    const response = { items: [], next: null, cas: null, days: 30 };
+    const server = createServer((_, reply) => reply.end(JSON.stringify(response)));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    atEnd(async () => void server.close());
+    const akamu = commandsFor(server.address() as AddressInfo, directory);
+    const file = join(directory, 'archive.jsonl');
+    const cutoffMs = Date.parse('2020-01-01');
+    for (const [beforeMs, wasWithdrawn, filter, expected] of [
+      [null, true, [], /warning: .* withdrawn/],
+      [cutoffMs, true, ['--expires-after', '2020-02-01'], /warning: .* withdrawn/],
+      [cutoffMs, false, [], /warning: .* before 2020-01-01/],
+      [cutoffMs, false, ['--expires-after', '2020-01-01'], /^wrote .*\n$/],
+      [cutoffMs, false, ['--within', '7'], /^wrote .*\n$/],
+      [cutoffMs, true, ['--state', 'revoked'], /^wrote .*\n$/],
+    ] as const) {
+      Object.assign(response, { beforeMs, wasWithdrawn });
+      assert.match((await akamu('cert', 'export', file, ...filter)).err, expected);
+      rmSync(file);
+    }
   }));
 
 test('an interrupted export never looks like a complete one', () =>

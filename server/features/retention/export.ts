@@ -2,6 +2,7 @@
 
 import { pluralize } from '../../../core/lib/time.ts';
 import { printable } from '../../../io/printable.ts';
+import { parseTimeParameter } from '../../api/search.ts';
 import {
   AdminFailure,
   type AdminServer,
@@ -12,10 +13,10 @@ import {
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { writeNewFile } from '../../cli/new-file.ts';
 import { withProgress } from '../../cli/progress.ts';
-import { fetchPages, formatTimestamp, timeOption } from '../../cli/search-results.ts';
+import { fetchPages, formatTimestamp } from '../../cli/search-results.ts';
 import { findServer } from '../../cli/server-command.ts';
 import { queryOf } from '../acme/cli/certificates.ts';
-import { checkFilters, fetchFirst } from '../acme/cli/filters.ts';
+import { checkFilters, fetchFirst, type Query } from '../acme/cli/filters.ts';
 
 export async function exportToFile(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;
@@ -44,16 +45,20 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
     return writeNewFile(file, chunks());
   });
   context.stderr(`wrote ${pluralize(count, 'certificate')} to ${printable(file)}\n`);
-  const gap = await describeGap(server, timeOption(values, 'expires-after') ?? 0);
+  const gap = await describeGap(server, query);
   if (gap !== undefined) context.stderr(`warning: ${gap}\n`);
 }
 
-/** Why an archive that starts at this expiry may be incomplete. */
-async function describeGap(server: AdminServer, fromMs: number): Promise<string | undefined> {
+/** Why the archive may be incomplete. */
+async function describeGap(server: AdminServer, query: Query): Promise<string | undefined> {
   const caller = await requestAdmin(server, 'GET', '/admin/session');
   const { cas } = caller as { readonly cas: readonly string[] | null };
   if (cas !== null) return `you can export only from these CAs: ${printable(cas.join(', '))}`;
-  const { beforeMs } = await callRoute(server, 'GET /admin/retention', {}, 'days');
-  if (beforeMs === null || beforeMs <= fromMs) return undefined;
-  return `certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
+  if (query.state === 'revoked') return undefined;
+  const { beforeMs, wasWithdrawn } = await callRoute(server, 'GET /admin/retention', {}, 'days');
+  const fromMs = parseTimeParameter('endsAfter', query.endsAfter) ?? 0;
+  if (beforeMs !== null && beforeMs > fromMs)
+    return `certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
+  if (wasWithdrawn) return 'certificates may have been pruned under a cutoff that was withdrawn';
+  return undefined;
 }

@@ -28,11 +28,12 @@ export const RETENTION_ROUTES = [
     run: async ({ node, server }) => {
       const status = await node.command({ kind: 'retention-status' });
       if (!status?.ok) return status;
-      const { retentionMs, beforeMs, isPruning, waitsFor } = status.value;
+      const { retentionMs, beforeMs, wasWithdrawn, isPruning, waitsFor } = status.value;
       const names = waitsFor === null ? {} : await fetchNodeNames(node);
       const describe = async () => ({
         days: retentionMs && retentionMs / DAY_MS,
         beforeMs,
+        wasWithdrawn,
         isPruning,
         waitsFor: waitsFor && { ...waitsFor, nodes: waitsFor.nodes.map((id) => names[id] ?? id) },
         isSuggested:

@@ -10,7 +10,7 @@ import { fetchPages } from '../../../cli/search-results.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
 
-type Query = Api['GET /admin/certs']['input'];
+export type Query = Api['GET /admin/certs']['input'];
 
 const TEXT_FILTERS = ['name', 'serial', 'account', 'key', 'address', 'userAgent', 'ca'] as const;
 const REVERSED = '--issued-after is later than --issued-before';
