@@ -123,14 +123,15 @@ export class Bootstrap {
     const startMonoMs = (this.#startMonoMs ??= monoMs);
     const wasEstablished = (this.#wasEstablished ??= isEstablished);
     if (this.#knowsEnough) return true;
+    // A passive node calls no peers, so it does not wait for them unless it lacks data.
+    const waitsForMembers = !membership.isPassive || isPartial;
     // Until they are loaded, it can look as if there were no members to wait for.
-    if (!membership.isLoaded && !membership.isPassive) return false;
+    if (!membership.isLoaded && waitsForMembers) return false;
     const unidentified = membership.unidentified.length;
-    // A passive node calls no peers, so it would wait forever.
-    const peers = membership.isPassive ? [] : membership.peers;
+    const peers = waitsForMembers ? membership.peers : [];
     const hasNoPeers = peers.length + unidentified === 0;
-    // Once a peer has been found, a URL without a member does not hold up a new cluster. A known
-    // member does, because it may have data.
+    // Once a peer has been found, a silent URL does not hold up a new cluster. A known member
+    // does, because it may have data.
     const excused = this.#met.size > 0 || isPartial ? membership.unanswered.length : 0;
     const hasAll = unidentified === excused && peers.every((peer) => this.#met.has(peer));
     const hasMetPeer = wasEstablished && this.#met.size > 0;

@@ -35,8 +35,8 @@ export class Contacts {
     return this.#urlsWhere(({ node }) => node === undefined);
   }
 
-  unanswered(removed: ReadonlySet<string>): readonly string[] {
-    return this.#urlsWhere(({ failures, formerly = '' }) => failures > 0 || removed.has(formerly));
+  get unanswered(): readonly string[] {
+    return this.#urlsWhere(({ failures, formerly }) => failures > 0 || formerly !== undefined);
   }
 
   #urlsWhere(isWanted: (contact: Contact) => boolean): readonly string[] {

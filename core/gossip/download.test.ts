@@ -170,6 +170,13 @@ test('a node whose only peers are removed in mid-download serves what it has', (
   assert.is(cluster.rig('c').node.unready, undefined);
 });
 
+test('a node that restarts without peers in mid-download waits for the rest', () => {
+  const join = new Join();
+  join.cluster.peers.set('c', []);
+  join.restart('c');
+  join.finish(2 * ONCE);
+});
+
 test('a long download leaves no orphans to adopt', () => {
   const join = new Join();
   join.cluster.split(['c']);

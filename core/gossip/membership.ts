@@ -150,9 +150,9 @@ export class Membership {
     return [...this.#members.values()].filter(({ node }) => this.successorOf(node) === undefined);
   }
 
-  /** The unidentified URLs that were tried, and had no node or one that has since been removed. */
+  /** The unidentified URLs at which a handshake has failed, or whose node has stopped answering. */
   get unanswered(): readonly string[] {
-    return this.#contacts.unanswered(this.#removed);
+    return this.#contacts.unanswered;
   }
 
   /** The unidentified URLs at which no node of the cluster is known to have been. */

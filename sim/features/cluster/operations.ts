@@ -3,6 +3,7 @@
 import { registerValue } from '../../../core/crdt/lattice.ts';
 import { NODE, readDescriptor } from '../../../core/gossip/descriptor.ts';
 import { readField } from '../../check/read-field.ts';
+import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import { isByzantine } from '../../plan/members.ts';
 import type { Planner } from '../../plan/plan.ts';
@@ -11,6 +12,7 @@ import { type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
 
 const ROTATION = stream('operator.rotation');
+const RECHECK_US = 300 * SECOND;
 
 /** Plans key rotations for the safety phase. */
 export const planRotations: Planner = planActs(
@@ -32,17 +34,22 @@ export const CLUSTER_OPERATIONS: NonNullable<OperatorActions['operations']> = {
 /**
  * Removes Byzantine nodes: while one is a member, a request for a record that only it may hold
  * never gets a final error. Also repeats removals that were lost to a restored disk.
+ * `isStuck`: only new nodes are left, and they may be waiting for data from any former ID.
  */
-export function removeLostNodes(operator: Operator): void {
+export function removeLostNodes(operator: Operator, isStuck = false): void {
   const { world } = operator;
   retireRemoved(world);
   for (const { index, id, formerIds = [] } of world.nodes) {
-    if (!isOut(world, index)) continue;
-    if (!isRemoved(world, id)) remove(operator, 0, index);
+    const isLost = isOut(world, index);
+    if (isLost && !isRemoved(world, id)) remove(operator, 0, index);
     // A rebuilt machine may be lost before its peers have met its new node.
-    for (const former of formerIds)
+    for (const former of isLost || isStuck ? formerIds : [])
       if (!isRemoved(world, former)) remove(operator, 0, index, former);
   }
+  world.schedule(world.nowUs + RECHECK_US, () => {
+    const hasData = world.cluster.some(({ isReady, startedEmpty }) => isReady || !startedEmpty);
+    removeLostNodes(operator, !hasData);
+  });
 }
 
 /** Switches off machines that still run under a former ID, once a rekey has removed that. */
@@ -59,14 +66,15 @@ export function isRemoved({ cluster }: WorldView, id: string): boolean {
 /** Removes a node, trying the other nodes in turn until one succeeds. */
 function remove(operator: Operator, at: number, removed: number, formerId?: string): void {
   const { world } = operator;
-  const others = world.cluster.filter(({ index }) => index !== removed);
+  const others = world.cluster.filter(({ index }) => index !== removed || formerId);
   const by = others[at % others.length];
   // The last node cannot be removed: no other node could run the command.
   if (by === undefined) return;
   const machine = world.nodes[removed]!;
   const id = formerId ?? machine.id;
   // The node is gone, and every disk that recorded it has been lost.
-  if (isOut(world, removed) && others.every(({ disk }) => !disk.get('node', id))) return;
+  const isGone = formerId !== undefined || isOut(world, removed);
+  if (isGone && others.every(({ disk }) => !disk.get('node', id))) return;
   if (id !== (formerId ?? machine.ownId ?? world.nodeName(removed))) {
     // It runs on a clone of another node's disk, so that node would be removed instead.
     operator.later(() => remove(operator, at, removed));
@@ -75,7 +83,7 @@ function remove(operator: Operator, at: number, removed: number, formerId?: stri
   operator.command(by.index, { kind: 'remove', node: id }, (reply) => {
     const status = statusIn(reply);
     if (status === 200) {
-      if (!world.isRetired(removed)) world.retire(removed);
+      if (formerId === undefined && !world.isRetired(removed)) world.retire(removed);
     } else operator.later(() => remove(operator, at + 1, removed, formerId));
   });
 }
