@@ -41,6 +41,8 @@ export class Ledger implements LedgerView {
       const volume = this.volume(seen.node);
       if (volume.id !== undefined && volume.id !== seen.id) this.#displacedIds.add(volume.id);
       volume.id = seen.id;
+      if (this.#volumes.filter(({ id }) => id === seen.id).length > 1)
+        this.#displacedIds.add(seen.id);
     }
   }
 

@@ -172,7 +172,7 @@ function send(
   return undefined;
 }
 
-/** Nodes stop calling a member whose URL another node has taken. Counts the allowance. */
+/** Calls miss a member whose URL or ID another node has taken. Counts the allowance. */
 export function isDisplaced(peer: string, world: WorldView): boolean {
   return world.excused('displaced-member', world.ledger.wasDisplaced(peer));
 }

@@ -47,7 +47,7 @@ export interface LedgerView {
   tombstonesOf(key: RecordKey): readonly Write[];
   /** The disks that had stored this version or a later one by `atUs`, including replaced disks. */
   holders(record: Record, atUs?: number): readonly Volume[];
-  /** Whether a machine that ran under this node ID has since started under another. */
+  /** Whether two machines have shared this node ID, or its machine has since started under another. */
   wasDisplaced(id: string): boolean;
   /** When a record's retention ends, Unix ms; infinite if it never expires. */
   sweepDueMs(record: Record): number;

@@ -33,7 +33,9 @@ export function featureGates(): Checker {
     created.add(keyText(record));
     world.judged();
     const older = world.cluster.find((peer) => {
-      if (peer.release === undefined || removed.has(peer.id) || isCloned(peer, world)) return false;
+      if (peer.release === undefined || removed.has(peer.id)) return false;
+      // Another machine that has or had the same ID may have announced a different release.
+      if (world.ledger.wasDisplaced(peer.id)) return false;
       const known = writer.disk.get('node', peer.id);
       if (!opens) return known && registerMember(known, 'announcement', 'protocol') === 0;
       return (
@@ -72,9 +74,4 @@ function announcesOpening(record: Record | undefined): boolean {
 function isGated(record: Record): boolean {
   const members = GATED[record.kind] ?? [];
   return members.some((member) => registerMember(record, 'made', member) !== undefined);
-}
-
-/** Another machine that has or had the same ID may have announced a different release. */
-function isCloned({ id }: NodeView, { nodes, ledger }: WorldView): boolean {
-  return ledger.wasDisplaced(id) || nodes.filter((node) => node.id === id).length > 1;
 }

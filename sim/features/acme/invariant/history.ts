@@ -46,6 +46,7 @@ function oneNode(
     return wasStored && predates(asSeenBy(nodes[node]!.release, record));
   });
   if (!write || ledger.mayLack(node, write.record, { isOnDisk: isOwn })) return undefined;
+  if (!isOwn && isDisplaced(nodes[node]!.id, world)) return undefined;
   const what = `shows ${keyText(key)} as ${status}, but had stored ${recordText(write.record)}`;
   return recordFinding(world, CONTRACT.oneNode, node, key, what);
 }
