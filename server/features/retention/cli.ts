@@ -1,6 +1,7 @@
 // `akamu cert prune`: shows what a retention deletes, and confirms it.
 // Invariant: it confirms the cutoff that it showed, however long the prompt was open.
 
+import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
 import { formatDate, printableData } from '../../../io/printable.ts';
 import { AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
 import {
@@ -42,7 +43,7 @@ export async function pruneCertificates(values: OptionValues, context: Context):
     const reason = paragraphs(waitingText(printableData(plan.waitsFor))).trimEnd();
     throw new AdminFailure(`cannot prune yet\n${reason}`);
   }
-  context.stderr(formatDetails(previewRows(plan.preview)));
+  context.stderr(formatDetails(previewRows('will delete', plan.preview)));
   if (!(await confirm(values, context, QUESTION, 'nothing was deleted'))) return EXIT.failure;
   const before = new Date(plan.preview.beforeMs).toISOString();
   const response = await callRoute(server, 'POST /admin/retention/prune', { before }, 'changed');
@@ -69,23 +70,28 @@ function planText(plan: Plan): string {
     ['retention', days === null ? 'forever' : `${days} days after expiry`],
     ['pruning', stateText(plan)],
     ['cutoff', beforeMs === null ? null : `${formatTimestamp(beforeMs)} UTC`],
-    ...previewRows(preview),
+    ...previewRows('would delete', preview),
     ['to enable', days === preview.days ? null : howToEnable(preview)],
   ]);
 }
 
-function stateText({ days, waitsFor, isPruning }: Retention): string {
+function stateText({ days, beforeMs, waitsFor, isPruning, preview }: Plan): string {
   if (waitsFor !== null) return waitingText(waitsFor);
   if (isPruning) return 'in progress';
-  return days === null ? 'off' : 'automatic';
+  if (days === null) return 'off';
+  const wasRaised = days === preview.days && (beforeMs ?? 0) > preview.beforeMs + CLOCK_GRACE_MS;
+  return wasRaised ? 'automatic; the cutoff is from a shorter retention' : 'automatic';
 }
 
-function previewRows({ count, isCapped, beforeMs }: Preview): Parameters<typeof formatDetails>[0] {
+function previewRows(
+  label: string,
+  { count, isCapped, beforeMs }: Preview,
+): Parameters<typeof formatDetails>[0] {
   const certificates = `${isCapped ? 'over ' : ''}${pluralize(count, 'certificate')}`;
   // The cutoff keeps moving, so the archive takes everything that has expired.
   const archive = `akamu cert export FILE --expires-before ${formatDate(Date.now())}`;
   return [
-    ['would delete', `${certificates} that expired before ${formatTimestamp(beforeMs)} UTC`],
+    [label, `${certificates} that expired before ${formatTimestamp(beforeMs)} UTC`],
     ['to archive', count === 0 ? null : archive],
   ];
 }

@@ -139,6 +139,21 @@ test('an export warns only if pruning may have left a gap, even under a withdraw
     }
   }));
 
+test('a dry run explains a cutoff that is ahead of the retention', () =>
+  withMembers(async (_start, atEnd, directory) => {
+    let cutoff = '2020-01-01';
+    const server = createServer(({ url }, reply) => {
+      const beforeMs = Date.parse(url!.includes('preview') ? '2020-01-01' : cutoff);
+      reply.end(JSON.stringify({ days: 90, waitsFor: null, count: 0, beforeMs }));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    atEnd(async () => void server.close());
+    const akamu = commandsFor(server.address() as AddressInfo, directory);
+    assert.match((await akamu('cert', 'prune', '--dry-run')).out, /automatic$/m);
+    cutoff = '2020-03-01';
+    assert.match((await akamu('cert', 'prune', '--dry-run')).out, 'from a shorter retention');
+  }));
+
 test('an interrupted export never looks like a complete one', () =>
   withMembers(async (_start, _atEnd, directory) => {
     let meanwhile: readonly string[] = [];
