@@ -6,6 +6,7 @@
 import { descriptorFromRecord, NODE } from '../../core/gossip/descriptor.ts';
 import { replacedBy } from '../../core/gossip/replacement.ts';
 import { type Checker, on } from '../check/checker.ts';
+import { areRebuildsAmbiguous } from '../world/rebuilds.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 export function succession(): Checker {
@@ -21,10 +22,8 @@ export function succession(): Checker {
   };
 }
 
-function faultOf({ index, disk }: NodeView, { cluster, nodes, options, ledger }: WorldView) {
-  // For all that its peers know, a member with a second URL is on the machine that is silent.
-  const hasAliases = options.shortNames === 1 || ledger.replacements.has('cloned');
-  const isAmbiguous = hasAliases && cluster.length < nodes.length;
+function faultOf({ index, disk }: NodeView, world: WorldView) {
+  const { cluster } = world;
   for (const record of disk.records()) {
     if (record.kind !== 'node' || NODE.read(record, 'status') === 'removed') continue;
     const { id } = record;
@@ -35,7 +34,7 @@ function faultOf({ index, disk }: NodeView, { cluster, nodes, options, ledger }:
     }
     const url = descriptorFromRecord(record)?.url;
     const there = cluster.find((node) => url === `http://n${node.index}`);
-    if (isRunning || isAmbiguous || there === undefined) continue;
+    if (isRunning || areRebuildsAmbiguous(world) || there === undefined) continue;
     return `n${index} counts ${id} as a member, although ${there.id} runs at its URL`;
   }
   return undefined;

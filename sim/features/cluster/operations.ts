@@ -7,6 +7,7 @@ import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import { isByzantine } from '../../plan/members.ts';
 import type { Planner } from '../../plan/plan.ts';
+import { areRebuildsAmbiguous } from '../../world/rebuilds.ts';
 import type { World, WorldView } from '../../world/world.ts';
 import { type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
@@ -34,7 +35,7 @@ export const CLUSTER_OPERATIONS: NonNullable<OperatorActions['operations']> = {
 /**
  * Removes Byzantine nodes: while one is a member, a request for a record that only it may hold
  * never gets a final error. Also repeats removals that were lost to a restored disk.
- * `isStuck`: only new nodes are left, and they may be waiting for data from any former ID.
+ * `isStuck`: nodes may wait for any former ID, because all are new or none can tell that it is gone.
  */
 export function removeLostNodes(operator: Operator, isStuck = false): void {
   const { world } = operator;
@@ -48,7 +49,7 @@ export function removeLostNodes(operator: Operator, isStuck = false): void {
   }
   world.schedule(world.nowUs + RECHECK_US, () => {
     const hasData = world.cluster.some(({ isReady, startedEmpty }) => isReady || !startedEmpty);
-    removeLostNodes(operator, !hasData);
+    removeLostNodes(operator, !hasData || areRebuildsAmbiguous(world));
   });
 }
 
