@@ -4,28 +4,19 @@
 
 import { keyText } from '../../../../core/crdt/record.ts';
 import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
-import type { Checker, Finding } from '../../../check/checker.ts';
+import { type Checker, on, perDisk } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { batchesIn, batchText, LOG } from '../state.ts';
 
 export function logContent(): Checker {
-  /** By log index; with Byzantine nodes, by node and index. */
-  const contents = new Map<string, { readonly text: string; readonly node: number }>();
-  return {
-    name: 'log-content',
-    watches: ['durable', 'disk'],
-    observe: (observation, world): Finding | undefined => {
-      const { node } = observation as { readonly node: number };
-      const owner = world.options.liars > 0 ? `${node} ` : '';
-      if (observation.kind === 'disk' && owner !== '') {
-        for (const key of contents.keys()) if (key.startsWith(owner)) contents.delete(key);
-      }
-      if (observation.kind !== 'durable') return undefined;
-      const { changes } = observation;
+  const shared = new Map<number, { readonly text: string; readonly node: number }>();
+  const contentsOn = perDisk((): typeof shared => new Map());
+  const hooks = on({
+    durable: ({ node, changes }, world) => {
+      const contents = world.options.liars > 0 ? contentsOn(node, world) : shared;
       for (const { place, batch } of batchesIn(changes)) {
-        const text = batchText(batch);
-        const before = contents.get(`${owner}${place}`);
-        if (before === undefined) contents.set(`${owner}${place}`, { text, node });
+        const [text, before] = [batchText(batch), contents.get(place)];
+        if (before === undefined) contents.set(place, { text, node });
         else world.judged();
         if (before === undefined || before.text === text) continue;
         const what = `appends ${text} at ${place}, where n${before.node} has ${before.text}`;
@@ -35,5 +26,6 @@ export function logContent(): Checker {
       }
       return undefined;
     },
-  };
+  });
+  return { name: 'log-content', ...hooks };
 }

@@ -5,10 +5,9 @@
 import { keyText } from '../../../../core/crdt/record.ts';
 import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
 import { NODE } from '../../../../core/gossip/descriptor.ts';
-import type { Checker, Finding } from '../../../check/checker.ts';
+import { type Checker, type Finding, on } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import { readField } from '../../../check/read-field.ts';
-import type { Observation } from '../../../world/observation.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { logPolicy } from '../policy.ts';
 import { acceptedIn, batchesIn, batchText, type IndexedBatch, LOG } from '../state.ts';
@@ -41,26 +40,16 @@ export function logMajority(): Checker {
     }
     return undefined;
   };
-  return {
-    name: 'log-majority',
-    assumesHonestPeers: true,
-    watches: ['durable', 'visible'],
-    observe: (observation: Observation, world) => {
-      if (observation.kind === 'visible') {
-        const { effect, node } = observation;
-        return effect.kind === 'sign-log' ? sign(effect.order.size, node, world) : undefined;
-      }
-      if (observation.kind !== 'durable') return undefined;
-      const { changes, node } = observation;
-      const { id } = world.nodes[node]!;
-      for (const placed of acceptedIn(changes)) note(placed, id);
-      for (const placed of batchesIn(changes)) {
-        note(placed, id);
-        batches.set(placed.place, placed);
-      }
-      return undefined;
+  const hooks = on({
+    visible: ({ effect, node }, world) =>
+      effect.kind === 'sign-log' ? sign(effect.order.size, node, world) : undefined,
+    durable: ({ changes, node }, { nodes }) => {
+      const appended = batchesIn(changes);
+      for (const placed of [...acceptedIn(changes), ...appended]) note(placed, nodes[node]!.id);
+      for (const placed of appended) batches.set(placed.place, placed);
     },
-  };
+  });
+  return { name: 'log-majority', assumesHonestPeers: true, ...hooks };
 }
 
 /** Whether the node is the survivor of two voters and knows that the other was removed. */
