@@ -27,6 +27,8 @@ export class Faults {
   readonly #ends = new Set<Timer>();
   readonly #backups = new Map<RestoreDecision, DiskImage>();
   readonly #rebuilds = new Rebuilds();
+  /** The sidecar file of each machine from before it became a clone. */
+  readonly #ownSidecars = new Map<Machine, string | undefined>();
 
   constructor(world: Simulation) {
     this.#world = world;
@@ -82,12 +84,16 @@ export class Faults {
     }
   }
 
-  /** Models an operator who notices two nodes sharing keys and gives the clone its own id. */
+  /**
+   * Models an operator who notices two nodes sharing keys and gives the clone its own id. A real one
+   * would get a new ID. This one may have voted before, so it needs its sidecar file back too.
+   */
   #endClone(machine: Machine): void {
     const own = machine.ownId;
     if (machine.id === own) return;
     machine.crash();
     machine.id = own;
+    machine.sidecar = this.#ownSidecars.get(machine);
   }
 
   #begin(decision: Exclude<Fault, MessageDecision>): void {
@@ -177,6 +183,7 @@ export class Faults {
       case 'clone': {
         const source = this.#world.nodes[decision.source]!;
         this.#exchange(machine, Disk.of(source.disk.image()), 'cloned', nowUs, decision.downUs);
+        if (machine.id === machine.ownId) this.#ownSidecars.set(machine, machine.sidecar);
         // The node keys are in the database, so the clone runs under the source's id.
         machine.id = source.id;
         source.wasCloned = true;
