@@ -256,9 +256,9 @@ export class Membership {
   /** Notes a message from a node. `url`: the message answered our own call there. */
   noteContact(node: string, monoMs: number | undefined, url?: string): void {
     const descriptor = node === this.self.node ? this.self : this.#members.get(node);
-    if (descriptor === undefined) return;
+    if (descriptor === undefined && !this.#replaced.has(node)) return;
     if (this.#rebuilds.noteContact(node, monoMs)) this.#isChanged = true;
-    if (url === undefined) return;
+    if (descriptor === undefined || url === undefined) return;
     const expected = this.#expectedAt(url, descriptor);
     if (this.#rebuilds.answered(node, url, expected)) this.#isChanged = true;
     this.announcements.aliases.set(node, url === descriptor.url ? undefined : url);
@@ -380,13 +380,13 @@ export class Membership {
     const known = this.#members.get(id);
     if (sameDescriptor(known, descriptor) && successor === undefined) return;
     if (!this.isGenuine(descriptor)) return;
-    // Ignore a replayed descriptor from before a key rotation.
-    if (known !== undefined && known.madeMs > descriptor.madeMs) return;
+    // Keys from before a rotation are ignored, but a replacement that was written with them counts.
+    const isStale = known !== undefined && known.madeMs > descriptor.madeMs;
     if (successor !== undefined) {
-      this.#observeReplaced({ descriptor, successor });
+      this.#observeReplaced({ descriptor: isStale ? known : descriptor, successor });
       return;
     }
-    if (!this.canAdmit(id)) return;
+    if (isStale || !this.canAdmit(id)) return;
     // Some node has heard from it, so it runs alongside its supposed successor.
     if (this.#replaced.delete(id)) this.#rebuilds.noteContact(id, undefined);
     if (known !== undefined && known.url !== descriptor.url) {

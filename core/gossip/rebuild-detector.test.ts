@@ -8,6 +8,7 @@ import { issue, type JsonBody, read } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { nodeRecord } from '../testing/node-record.ts';
 import type { Rig } from '../testing/rig.ts';
+import type { NodeDescriptor } from './descriptor.ts';
 import { Membership } from './membership.ts';
 
 function statusOf(rig: Rig): JsonBody {
@@ -23,6 +24,12 @@ function viewOf(rig: Rig): readonly unknown[] {
 function replacements(cluster: Cluster): number {
   const logs = [...cluster.rigs.values()].flatMap((rig) => rig.logs);
   return logs.filter(({ message }) => message.startsWith('node replaced')).length;
+}
+
+function replacedRecord(descriptor: NodeDescriptor, replacedBy: string) {
+  const record = nodeRecord(descriptor);
+  Object.assign((record.fields['descriptor'] as JsonBody).value, { replacedBy });
+  return record;
 }
 
 function rebuild(cluster: Cluster, old: string, next: string): void {
@@ -60,6 +67,33 @@ test('a member that is listed under a different name than it advertises is displ
   assert.is(displaced(['http://alias']), 'next');
   assert.is(displaced(['http://alias'], true), 'next', 'its advertised name need not resolve');
   assert.is(displaced(['http://alias', 'http://down']), undefined, 'it may be at the other URL');
+});
+
+for (const wasReplaced of [false, true]) {
+  const when = wasReplaced ? 'after' : 'before';
+  test(`a late message ${when} a replacement only delays it`, () => {
+    const [old, next] = ['old', 'next'].map((node) => ({ ...descriptorOf(node), url: 'http://n' }));
+    const membership = new Membership({ self: descriptorOf('self'), peers: [], intervalMs: 1 }, 7);
+    for (const each of [old!, next!]) membership.observe(nodeRecord(each));
+    membership.met('http://n', next!, 0);
+    if (wasReplaced) membership.observe(replacedRecord(old!, 'next'));
+    membership.noteContact('old', 1000);
+    membership.observe(nodeRecord(old!));
+    membership.met('http://n', next!, 300_000);
+    assert.is(membership.successorOf('old'), undefined);
+    membership.met('http://n', next!, 301_000);
+    assert.is(membership.successorOf('old'), 'next');
+  });
+}
+
+test("a replacement counts even if its writer missed the member's last key rotation", () => {
+  const old = descriptorOf('old');
+  const rotated = { ...old, kem: 'bmV3', madeMs: old.madeMs + 1 };
+  const membership = new Membership({ self: descriptorOf('self'), peers: [], intervalMs: 1 }, 7);
+  membership.observe(nodeRecord(rotated));
+  membership.observe(replacedRecord(old, 'next'));
+  assert.equal(membership.peers, []);
+  assert.is(membership.replaced.get('old')?.descriptor.kem, rotated.kem);
 });
 
 test('a rebuilt node replaces its old identity on every node, even after restarts', () => {
@@ -106,7 +140,7 @@ for (const [where, route] of [
     cluster.routes.set(urlOf('c'), route);
     cluster.run(30);
     assert.equal(viewOf(cluster.rig('a')), [['b', 'c', 'd'], {}]);
-    // They have run side by side, so one that stops is an outage.
+    // They have run side by side, so one that stops is at first an outage.
     cluster.stop('c');
     cluster.routes.set(urlOf('c'), () => 'd');
     cluster.run(30);

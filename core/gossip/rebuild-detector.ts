@@ -3,18 +3,21 @@
 //
 // 1. the successor has answered one of our own calls at the member's URL (a caller can claim any
 //    URL), and
-// 2. we have not heard from the member since we first heard from the successor's current process.
-//    So two running nodes that share a URL, by mistake or behind a load balancer, displace each
-//    other at most until the next message.
+// 2. we have not heard from the member since we first heard from the successor's current process,
+//    or for five minutes. So two running nodes that share a URL, by mistake or behind a load
+//    balancer, displace each other at most until the next message.
 //
 // This node stops calling a displaced member. If it stays silent, replacement.ts tells the cluster.
 // Invariant: nothing here is durable, and any message from a member ends its displacement.
+
+/** A member's last messages can arrive after its successor's first, so they count only this long. */
+const OVERLAP_MS = 300_000;
 
 /** When a node was heard from. `first` and `last` count messages, so that no two are equal. */
 interface Signs {
   readonly first: number;
   readonly last: number;
-  /** Undefined if another node heard from it. */
+  /** Undefined if only another node heard from it. */
   readonly lastMonoMs: number | undefined;
 }
 
@@ -41,11 +44,8 @@ export class RebuildDetector {
   /** Notes that a node is alive. Returns true if it was displaced. */
   noteContact(node: string, monoMs: number | undefined): boolean {
     const last = ++this.#count;
-    this.#signs.set(node, {
-      first: this.#signs.get(node)?.first ?? last,
-      last,
-      lastMonoMs: monoMs,
-    });
+    const { first = last, lastMonoMs } = this.#signs.get(node) ?? {};
+    this.#signs.set(node, { first, last, lastMonoMs: monoMs ?? lastMonoMs });
     return this.#displaced.delete(node);
   }
 
@@ -56,11 +56,12 @@ export class RebuildDetector {
   answered(successor: string, url: string, expected: readonly string[]): boolean {
     this.#urls.set(successor, url);
     const before = this.#displaced.size;
-    const { first } = this.#signs.get(successor)!;
+    const { first, lastMonoMs: nowMs = 0 } = this.#signs.get(successor)!;
     for (const node of expected) {
-      const signs = this.#signs.get(node);
-      if ((signs?.last ?? 0) > first || this.successorOf(node) === successor) continue;
-      this.#displaced.set(node, { successor, silentSinceMonoMs: signs?.lastMonoMs });
+      const { last = 0, lastMonoMs } = this.#signs.get(node) ?? {};
+      const overlaps = last > first && nowMs < (lastMonoMs ?? Infinity) + OVERLAP_MS;
+      if (overlaps || this.successorOf(node) === successor) continue;
+      this.#displaced.set(node, { successor, silentSinceMonoMs: lastMonoMs });
     }
     return this.#displaced.size > before;
   }
