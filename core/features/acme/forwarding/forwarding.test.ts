@@ -72,6 +72,21 @@ test("the nonce's node forwards a request to the node that created the resource"
   assert.is(problemOf(wrong), 'malformed', 'refusals too');
 });
 
+test("a node does not pass on a peer's denial of an account that it has", () => {
+  const { cluster, client, target } = createFixture();
+  cluster.run(2);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  const body = JSON.stringify({ type: 'urn:ietf:params:acme:error:accountDoesNotExist' });
+  const submit = b.submit.bind(b);
+  b.submit = (input) => {
+    const denial = input.kind === 'call-ended' && { answer: { status: 400, headers: [], body } };
+    return submit({ ...input, ...denial } as typeof input);
+  };
+  const first = client.post(target, undefined, { nonce: nonceOf(client, a) });
+  assert.is(problemOf(first), 'badNonce');
+  assert.is(client.post(target, undefined, { nonce: first.header('replay-nonce')! }).status, 200);
+});
+
 test("a request that reaches the resource's creator with another node's nonce is not forwarded", () => {
   const { cluster, client, target } = createFixture();
   client.rig = cluster.rig('a');

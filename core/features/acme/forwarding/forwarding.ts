@@ -27,12 +27,13 @@ import type { Context as RuntimeContext } from '../../../runtime/context.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import { parseAccountId } from '../account-url.ts';
 import type { InputOf, RedeemCall, RelayCall, Transaction } from '../app.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { parseTaggedTarget } from '../records/creator.ts';
 import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
 import { noncesOf } from '../web/nonce.ts';
-import { Problem, problem } from '../web/problem.ts';
+import { Problem, parseProblemType, problem } from '../web/problem.ts';
 
 export type ClientRequest = InputOf<'request'>;
 type Ended = CallEnded<RelayCall, Relayed> | CallEnded<RedeemCall, Json>;
@@ -178,6 +179,13 @@ function isKnownHereAlone(tx: Transaction, cluster: Gossip, web: WebRequest): bo
   );
 }
 
+/** A peer that cannot call this node stops waiting for it, but the client must keep its account. */
+function deniesKnownAccount(tx: Transaction, answer: Relayed, { kid = '' }: OuterJws): boolean {
+  if (parseProblemType(answer) !== 'accountDoesNotExist') return false;
+  const id = parseAccountId(kid);
+  return id !== undefined && tx.get('account', id) !== undefined;
+}
+
 function send(
   tx: Transaction,
   cluster: Gossip,
@@ -205,7 +213,12 @@ function conclude(
   tx.memory.waited = false;
   if (ended?.method === 'relay' && 'answer' in ended) {
     const isLacking = ended.answer.status === 404 || ended.answer.status === 503;
-    if (isLacking && isKnownHereAlone(tx, cluster, web)) {
+    const lacksAccount = deniesKnownAccount(tx, ended.answer, jws!);
+    if (lacksAccount && isSpent) {
+      progress.forwarding = { isInstead: true };
+      return undefined;
+    }
+    if (lacksAccount || (isLacking && isKnownHereAlone(tx, cluster, web))) {
       throw problem(
         'badNonce',
         'this resource has not replicated to the node that issued this nonce yet',
