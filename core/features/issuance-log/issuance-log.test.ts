@@ -297,6 +297,21 @@ test('a re-enabled log backfills certificates issued in the meantime, whatever t
   assert.match(noteOf(runWith(first, later!)), /^log 1402 /);
 });
 
+test('scans for orders that did not fit are rate-limited', () => {
+  const log = new IssuanceLog(LOG);
+  const scansAt = (monoMs: number): boolean => {
+    log.takeDue(monoMs);
+    log.hasPendingWork = false;
+    log.planNext(false, monoMs);
+    log.orders.leaveOut();
+    return log.takeLeftOutOrders(monoMs);
+  };
+  log.begin('a', { votes: firstVotes(['a']), head: '', epoch: 0, voter: 'a', count: 0 }, 0);
+  assert.equal([0, 1].map(scansAt), [true, false]);
+  assert.is(log.nextMonoMs, LOG_LIMITS.logRetryMs);
+  assert.ok(scansAt(log.nextMonoMs));
+});
+
 test('a batch that includes the first entry stays within the size that peers accept', () => {
   const log = new IssuanceLog(LOG);
   log.begin('a', { votes: firstVotes(['a']), head: '', epoch: 0, voter: 'a', count: 0 }, 0);

@@ -74,6 +74,7 @@ export class IssuanceLog {
   signMonoMs = 0;
   catchUpMonoMs = 0;
   #patientMonoMs = 0;
+  #rescanMonoMs = 0;
 
   constructor(policy: LogPolicy) {
     this.policy = policy;
@@ -173,9 +174,16 @@ export class IssuanceLog {
   }
 
   /** Returns true once if orders were dropped for lack of space and half of it is free again. */
-  takeLeftOutOrders(): boolean {
+  takeLeftOutOrders(monoMs: number): boolean {
     const max = Math.max(this.awaited.size, this.orders.size);
-    return 2 * max <= LOG_LIMITS.loggedOrders && this.orders.takeIncomplete();
+    if (2 * max > LOG_LIMITS.loggedOrders || !this.orders.isIncomplete) return false;
+    // Logged orders that other nodes have yet to finish can overflow the backlog in every scan.
+    if (monoMs < this.#rescanMonoMs) {
+      this.hurry(this.#rescanMonoMs);
+      return false;
+    }
+    this.#rescanMonoMs = monoMs + LOG_LIMITS.logRetryMs;
+    return this.orders.takeIncomplete();
   }
 
   /** The interval between catch-up rounds, which find batches that other nodes have written. */

@@ -85,7 +85,7 @@ function advance(
   const replica = logOf(tx.node);
   if (replica === undefined) return undefined;
   if (runJob(tx, replica, tx.unready === undefined)) return page;
-  if (replica.log.takeLeftOutOrders()) return { ...page, job: 'resume-order' };
+  if (replica.log.takeLeftOutOrders(tx.now.monoMs)) return { ...page, job: 'resume-order' };
   return beginScan(replica.log, page);
 }
 
