@@ -38,6 +38,19 @@ test('a job released by its record is not released again by its timeout', () => 
   assert.is(queue.size, 0);
 });
 
+test('a change to its record does not extend the timeout of a job that keeps waiting', () => {
+  const [queue, task] = [new WaitQueue(), job(1)];
+  queue.enter(task, ORDER, 100);
+  queue.leave(ORDER);
+  queue.enter(task, ORDER, 150);
+  assert.equal(queue.expire(100), [task]);
+  queue.enter(task, ORDER, 200);
+  assert.equal(queue.expire(199), [], 'after a timeout, it starts over');
+  queue.leave(ORDER);
+  queue.enter(task, OTHER, 300);
+  assert.equal(queue.expire(299), [], 'and so it does for another record');
+});
+
 test('a job released by its timeout is not released again by its record', () => {
   const queue = new WaitQueue();
   queue.enter(job(1), ORDER, 100);

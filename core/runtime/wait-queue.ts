@@ -28,16 +28,23 @@ export class WaitQueue<T extends Task> {
   readonly #byKey = new Map<string, Set<Waiting<T>>>();
   /** A request waits for one thing at a time. */
   readonly #byRequest = new Map<number, Waiting<T>>();
+  /** The last wait of each task, unless it timed out. */
+  readonly #latest = new WeakMap<T, Waiting<T>>();
   #size = 0;
 
   get size(): number {
     return this.#size;
   }
 
-  /** Waits until `monoMs` or the task's deadline, whichever is earlier. */
+  /**
+   * Waits until `monoMs` or the task's deadline, whichever is earlier. Waiting for the same record
+   * again does not extend the timeout, or one that keeps changing would hold the task forever.
+   */
   enter(task: T, key: RecordKey, monoMs: number): void {
-    const untilMonoMs = Math.min(monoMs, task.memory.deadlineMonoMs);
-    const waiting = { task, key: keyText(key), untilMonoMs };
+    const [text, before] = [keyText(key), this.#latest.get(task)];
+    const limitMonoMs = before?.key === text ? before.untilMonoMs : task.memory.deadlineMonoMs;
+    const waiting = { task, key: text, untilMonoMs: Math.min(monoMs, limitMonoMs) };
+    this.#latest.set(task, waiting);
     const others = this.#byKey.get(waiting.key);
     if (others === undefined) this.#byKey.set(waiting.key, new Set([waiting]));
     else others.add(waiting);
@@ -54,7 +61,9 @@ export class WaitQueue<T extends Task> {
   /** The tasks that have timed out. */
   expire(monoMs: number): readonly T[] {
     const all = [...this.#byKey.values()].flatMap((waiting) => [...waiting]);
-    return this.#remove(all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));
+    const tasks = this.#remove(all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));
+    for (const task of tasks) this.#latest.delete(task);
+    return tasks;
   }
 
   /** Forgets the request whose client has gone. */
