@@ -70,7 +70,8 @@ export class NodeModelStore implements ModelStore {
   }
 
   accountsBoundTo(kid: string): readonly Record[] {
-    return this.#find('account', `eab ${kid}`);
+    // Only the key's row records its use. Once that is repaired, the later account is revoked.
+    return this.#shared.damagedKeys.has(`eab/${kid}`) ? [] : this.#find('account', `eab ${kid}`);
   }
 
   authorizationsOf(account: string): readonly Record[] {
