@@ -5,6 +5,7 @@ import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import type { Checker, Observed } from '../../check/checker.ts';
 import { storedBy } from '../../check/writes.ts';
+import { isDisplaced } from '../../invariant/history.ts';
 import type { WorldView } from '../../world/world.ts';
 import {
   type ChainFile,
@@ -58,16 +59,14 @@ export function rollover(): Checker {
     const { node, now, effects } = step;
     latestMs[node] = Math.max(latestMs[node] ?? 0, now.wallMs);
     for (const effect of effects) {
-      if (effect.kind === 'members') members[node] = effect.members.map((member) => member.node);
+      if (effect.kind !== 'members') continue;
+      const ids = effect.members.map((member) => member.node);
+      members[node] = ids.filter((id) => !effect.farewells.includes(id));
     }
     for (const key of distributedIn(step).filter((each) => !distributed.has(each))) {
       distributed.add(key);
-      // A clone answers for another machine.
-      const peers =
-        world.options.clonesPerHour > 0
-          ? []
-          : world.cluster.filter(({ id }) => members[node]?.includes(id));
-      const lacking = peers.find((peer) => !keyFilesOn(peer).has(key));
+      const peers = world.cluster.filter(({ id }) => members[node]?.includes(id));
+      const lacking = peers.find((one) => !keyFilesOn(one).has(key) && !isDisplaced(one.id, world));
       if (lacking) return `switches to ${key}, which n${lacking.index} does not have`;
     }
     if (!known.isDue) return undefined;
