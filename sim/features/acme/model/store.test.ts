@@ -11,7 +11,8 @@ function account(id: string, thumbprint: string, version: number): Record {
 }
 
 function stores(...damaged: string[]) {
-  const shared = { origins: new Map(), damagedKeys: new Set(damaged) };
+  const wasLost = (kind: string, id: string) => damaged.includes(`${kind}/${id}`);
+  const shared = { origins: new Map(), wasLost };
   const create = () => new NodeModelStore(new Disk(SCHEMA), shared);
   return [create(), create()] as const;
 }

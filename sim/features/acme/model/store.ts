@@ -24,7 +24,8 @@ import type { ModelStore } from './types.ts';
 export interface Shared {
   /** By key thumbprint, the account that the key created. Its id is the same on every node. */
   readonly origins: Map<string, string>;
-  readonly damagedKeys: ReadonlySet<string>;
+  /** Whether a version of a record was lost with a disk, while others of its commit may remain. */
+  readonly wasLost: (kind: string, id: string) => boolean;
 }
 
 /** Returns a function that creates the store of each process in one run. */
@@ -32,7 +33,10 @@ export function modelStores() {
   const origins = new Map<string, string>();
   return ({ node, disk }: Observed<'start'>, { nodes, ledger }: WorldView): NodeModelStore => {
     const { policy, release } = nodes[node]!;
-    return new NodeModelStore(disk, { origins, damagedKeys: ledger.damagedKeys }, policy, release);
+    const wasLost = (kind: string, id: string): boolean =>
+      ledger.damagedKeys.has(`${kind}/${id}`) ||
+      ledger.writesOf({ kind, id }).some(({ isLost }) => isLost);
+    return new NodeModelStore(disk, { origins, wasLost }, policy, release);
   };
 }
 
@@ -64,14 +68,13 @@ export class NodeModelStore implements ModelStore {
     const origin = this.#shared.origins.get(thumbprint);
     this.#add(`key ${thumbprint}`, origin);
     // After a key change, only this row leads from the new key to its account.
-    const isLost =
-      this.#shared.damagedKeys.has(`key/${thumbprint}`) && !this.get('key', thumbprint);
+    const isLost = this.#shared.wasLost('key', thumbprint) && !this.get('key', thumbprint);
     return this.#find('account', `key ${thumbprint}`).filter(({ id }) => !isLost || id === origin);
   }
 
   accountsBoundTo(kid: string): readonly Record[] {
-    // Only the key's row records its use. Once that is repaired, the later account is revoked.
-    return this.#shared.damagedKeys.has(`eab/${kid}`) ? [] : this.#find('account', `eab ${kid}`);
+    // Only the key's row records its use.
+    return this.#shared.wasLost('eab', kid) ? [] : this.#find('account', `eab ${kid}`);
   }
 
   authorizationsOf(account: string): readonly Record[] {
