@@ -47,6 +47,17 @@ test('a message that evicts its own base can be decoded, and decoded again', () 
   }
 });
 
+test("a missed base in one direction does not fail the peer's request in flight", () => {
+  const vector = vectorOfSize(10);
+  const [a, b] = [new VectorCodec(), new VectorCodec()];
+  const whole = vectorToJson(vector);
+  for (const codec of [a, b]) codec.decoder(sha256).decode(whole);
+  const inFlight = sent(b.encoder(sha256).encode(vector));
+  a.forget();
+  assert.equal(a.encoder(sha256).encode(vectorOfSize(11)), vectorToJson(vectorOfSize(11)));
+  assert.equal(a.decoder(sha256).decode(inFlight), vector);
+});
+
 test('a response can be decoded after requests from the peer have evicted its base', () => {
   const vector = vectorOfSize(10);
   const [a, b] = [new VectorCodec(), new VectorCodec()];

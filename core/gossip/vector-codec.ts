@@ -1,7 +1,7 @@
 // Delta encoding of version vectors. A vector gains an entry with every restart in the cluster, so
 // peers send a diff against a base vector that both have cached, identified by its hash (its
 // "name"). Small vectors are sent whole. If the receiver lacks the base, because it restarted or
-// evicted it, both sides clear their caches and resend whole vectors.
+// evicted it, the request is sent again with whole vectors.
 // Invariant: a name identifies the same vector on every node, forever. So the caches affect only
 // the size of a message, never its meaning.
 
@@ -142,9 +142,13 @@ export class VectorCodec {
     this.#losses = 0;
   }
 
-  /** Clears the cache after either side missed a base. Returns false if that keeps happening. */
+  /**
+   * Stops relying on the peer's cache after either side missed a base. Ours stays, or the peer's
+   * request in flight would miss its base in turn. Returns false if that keeps happening.
+   */
   forget(): boolean {
-    this.#known.clear();
+    for (const [name, { vector }] of this.#known)
+      this.#known.set(name, { vector, isShared: false });
     return ++this.#losses <= MAX_RESENDS;
   }
 
