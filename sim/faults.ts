@@ -65,7 +65,7 @@ export class Faults {
     this.#world.network.heal();
     this.#world.liars.silence();
     // A clone has advertised its own URL for its source, so a node that joined must list its peers.
-    const hasClone = this.#world.nodes.some(({ id, ownId }) => id !== ownId);
+    const hadClone = this.#world.ledger.replacements.has('cloned');
     for (const machine of this.#world.nodes) {
       machine.slowdown = 1;
       machine.diskFails = false;
@@ -77,10 +77,12 @@ export class Faults {
       else machine.clockTurned();
       if (!this.#world.isRetired(machine.index)) machine.mayRun = true;
       this.#endClone(machine);
-      const needsPeers = hasClone && isJoiner(machine.index, this.#world.options);
-      if (machine.peerList === 'one' || needsPeers) machine.reload(machine.policy);
+      const listPeers = (): void => machine.reload(machine.policy);
+      if (machine.peerList === 'one') listPeers();
       this.#world.application.heal(machine, this.#world.options);
       if (!machine.isUp) this.#world.startLater(machine.index, 0);
+      if (hadClone && isJoiner(machine.index, this.#world.options))
+        this.#world.schedule(this.#world.nowUs, listPeers);
     }
   }
 
