@@ -182,9 +182,11 @@ function binding(kid: string, isForged: boolean, model: ModelStore): readonly St
   const isDisabled = isChanged || (record !== undefined && isDelisted(record));
   if (!isKnown || isForged || isWithdrawn || isDisabled) return ['403 unauthorized'];
   if (POLICY.sharedEabKeys?.has(kid) || isForMany(record)) return ['201'];
-  if (model.accountsBoundTo(kid).length > 0) return ['403 unauthorized'];
+  const user = readField(EAB, record, 'used')?.account;
   // The key is known to be used, but its account is missing and may be this very one.
-  return readField(EAB, record, 'used') === undefined ? ['201'] : ['201', '403 unauthorized'];
+  if (user !== undefined && !model.get('account', user)) return ['201', '403 unauthorized'];
+  const isUsed = user !== undefined || model.accountsBoundTo(kid).length > 0;
+  return [isUsed ? '403 unauthorized' : '201'];
 }
 
 /** Whether this is a shared EAB key created at runtime. */
