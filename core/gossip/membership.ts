@@ -375,18 +375,19 @@ export class Membership {
     });
   }
 
-  #observeMember(id: string, descriptor: NodeDescriptor | undefined, successor?: string): void {
-    if (descriptor === undefined || descriptor.node !== id || this.#removed.has(id)) return;
+  #observeMember(id: string, stored: NodeDescriptor | undefined, successor?: string): void {
+    if (stored === undefined || stored.node !== id || this.#removed.has(id)) return;
     const known = this.#members.get(id);
-    if (sameDescriptor(known, descriptor) && successor === undefined) return;
-    if (!this.isGenuine(descriptor)) return;
+    if (sameDescriptor(known, stored) && successor === undefined) return;
+    if (!this.isGenuine(stored)) return;
     // Keys from before a rotation are ignored, but a replacement that was written with them counts.
-    const isStale = known !== undefined && known.madeMs > descriptor.madeMs;
+    const before = known ?? this.#replaced.get(id)?.descriptor;
+    const descriptor = before !== undefined && before.madeMs > stored.madeMs ? before : stored;
     if (successor !== undefined) {
-      this.#observeReplaced({ descriptor: isStale ? known : descriptor, successor });
+      this.#observeReplaced({ descriptor, successor });
       return;
     }
-    if (isStale || !this.canAdmit(id)) return;
+    if (descriptor === known || !this.canAdmit(id)) return;
     // Some node has heard from it, so it runs alongside its supposed successor.
     if (this.#replaced.delete(id)) this.#rebuilds.noteContact(id, undefined);
     if (known !== undefined && known.url !== descriptor.url) {

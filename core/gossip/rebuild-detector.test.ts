@@ -93,7 +93,8 @@ test("a replacement counts even if its writer missed the member's last key rotat
   membership.observe(nodeRecord(rotated));
   membership.observe(replacedRecord(old, 'next'));
   assert.equal(membership.peers, []);
-  assert.is(membership.replaced.get('old')?.descriptor.kem, rotated.kem);
+  membership.observe(nodeRecord(old));
+  assert.is(membership.members.get('old')?.kem, rotated.kem, 'it returns with its latest key');
 });
 
 test('a rebuilt node replaces its old identity on every node, even after restarts', () => {
