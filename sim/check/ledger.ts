@@ -97,8 +97,9 @@ export class Ledger implements LedgerView {
     if (world.excused('pruned', this.wasPruned(record))) return true;
     // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
     const isDamaged = this.damagedKeys.has(keyText(record));
-    // Digests would reveal that, but they are not compared until pruning has finished.
-    if (isOnDisk) return world.excused('disk-repair', isDamaged && isPruning(world));
+    // Only digests reveal that to a node that never had it, and they wait for pruning to finish.
+    const isUnaware = isDamaged && this.holders(record).every((volume) => volume.node !== node);
+    if (isOnDisk) return world.excused('disk-repair', isUnaware && isPruning(world));
     const isPurged = this.tombstonesOf(record).some(({ record: { dot } }) => {
       return watermarkSeq(disk, dot.origin) >= dot.seq;
     });
