@@ -23,7 +23,7 @@ test('a retention is suggested for a long history, unless one is set', () =>
     };
     assert.not.match(await check(), SUGGESTION);
     assert.not.ok(existsSync(file));
-    const member = await start('a');
+    let member = await start('a');
     await member.ready();
     const overview = async (): Promise<string> => (await fetch(member.url)).text();
     assert.not.match((await check()) + (await overview()), SUGGESTION);
@@ -33,6 +33,10 @@ test('a retention is suggested for a long history, unless one is set', () =>
       INSERT INTO search_terms SELECT '${TERMS.ends}', i, i FROM n`);
     database.close();
     assert.match(await check(), SUGGESTION);
+    // The server caches its answer.
+    await member.close();
+    member = await start('a');
+    await member.ready();
     assert.match(await overview(), SUGGESTION);
     assert.not.match(await check('[server]\ncertificate_retention_days = 3650'), SUGGESTION);
   }));
