@@ -105,7 +105,7 @@ function requireSameLog(votes: VoteFile, file: string): void {
   if (votes.claim()) return;
   throw new OperatorError(
     `[mtc] trust_anchor_id or ${file} has changed, but they permanently identify the log; ` +
-      'restore the previous value. To start a new log instead, move ' +
+      'restore the previous value. To start a new log instead, move both that key and ' +
       `${votesFile(dirname(file))} away`,
   );
 }
