@@ -177,7 +177,9 @@ export class Faults {
       case 'damage': {
         const [image, { pick, loses }] = [machine.disk.image(), decision];
         const disk = Disk.of(
-          loses === 'validity' ? poisoned(image, this.#world.hash) : damaged(image, pick, loses),
+          loses === 'validity'
+            ? poisoned(image, this.#world.hash, `damage-${nowUs}`)
+            : damaged(image, pick, loses),
         );
         this.#exchange(machine, disk, 'damaged', nowUs, decision.downUs);
         return;

@@ -97,15 +97,24 @@ export class Ledger implements LedgerView {
     if (world.excused('pruned', this.wasPruned(record))) return true;
     // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
     const isDamaged = this.damagedKeys.has(keyText(record));
-    // Only digests reveal that to a node that never had it, and they wait for pruning to finish.
-    const isUnaware = isDamaged && this.holders(record).every((volume) => volume.node !== node);
-    if (isOnDisk) return world.excused('disk-repair', isUnaware && isPruning(world));
+    // Only digests reveal that to a database that never had it, and they wait for pruning to finish.
+    if (isOnDisk)
+      return world.excused(
+        'disk-repair',
+        isDamaged && !this.#had(node, record) && isPruning(world),
+      );
     const isPurged = this.tombstonesOf(record).some(({ record: { dot } }) => {
       return watermarkSeq(disk, dot.origin) >= dot.seq;
     });
     if (world.excused('purged', isPurged && !disk.get(record.kind, record.id))) return true;
     const isLost = this.writesOf(record).some((write) => write.isLost && isSame(write, record));
     return world.excused('lost-disk', isDamaged || isLost);
+  }
+
+  /** Whether the node's present database ever held the record. Only damage keeps a database. */
+  #had(node: number, record: Record): boolean {
+    const since = this.volume(node).past.findLastIndex((how) => how !== 'damaged');
+    return this.holders(record).some((one) => one.node === node && one.past.length > since);
   }
 
   #commit({ node, changes }: Observed<'durable'>): void {

@@ -6,6 +6,7 @@
 import { isJsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Observed } from './checker.ts';
+import { peersIn } from './peers.ts';
 
 /** Marks a response that carries no delta, because one side lacked a base vector. */
 const UNKNOWN_BASE = 'a vector had to be said in full again';
@@ -74,8 +75,7 @@ export class Syncs {
     for (const link of this.links) if (!link.isSteady) link.unsteadyAt = this.now;
     for (const effect of step.effects) {
       if (effect.kind === 'members') {
-        const members = effect.members.filter(({ node }) => !effect.farewells.includes(node));
-        this.links = members.map(({ node }) => this.to(node) ?? new Link(node, this.now));
+        this.links = peersIn(effect).map((id) => this.to(id) ?? new Link(id, this.now));
         for (const link of this.links) link.mayBeBack = true;
       }
       if (effect.kind === 'log' && effect.message === REJECTED)

@@ -7,9 +7,10 @@ import { matchesSelection, type RangeQuery, type Selection } from '../../core/cr
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
-import { nextDot, write } from '../../core/crdt/replica.ts';
+import { nextDot, reincarnate, write } from '../../core/crdt/replica.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
+import { nextIncarnation } from '../../core/gossip/incarnation.ts';
 import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
@@ -189,12 +190,16 @@ export function damaged(
   };
 }
 
-/** An image whose last write is a record that peers reject, as earlier releases could commit. */
-export function poisoned(image: DiskImage, hash: KeyedHash): DiskImage {
-  const replica = replicaFrom(image.schema, image.metadata, 'any');
+/**
+ * An image whose last write is a record that peers reject, as earlier releases could commit. It gets
+ * an origin of its own, because a restored disk's next dot may be taken. `boot` must be unique.
+ */
+export function poisoned(image: DiskImage, hash: KeyedHash, boot: string): DiskImage {
+  const replica = replicaFrom(image.schema, image.metadata, boot);
   if (replica === undefined || 'broken' in replica) return image;
-  const id = `not an ID ${dotText(nextDot(replica))}`;
-  const { state, put } = write(replica, hash, [
+  const writer = reincarnate(replica, nextIncarnation(replica));
+  const id = `not an ID ${dotText(nextDot(writer))}`;
+  const { state, put } = write(writer, hash, [
     { kind: 'lease', id, before: undefined, fields: {} },
   ]);
   const disk = Disk.of(image);

@@ -4,6 +4,7 @@
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import type { Checker, Observed } from '../../check/checker.ts';
+import { peersIn } from '../../check/peers.ts';
 import { storedBy } from '../../check/writes.ts';
 import { isDisplaced } from '../../invariant/history.ts';
 import type { WorldView } from '../../world/world.ts';
@@ -58,11 +59,7 @@ export function rollover(): Checker {
   const judge: Judge = (step, known, world) => {
     const { node, now, effects } = step;
     latestMs[node] = Math.max(latestMs[node] ?? 0, now.wallMs);
-    for (const effect of effects) {
-      if (effect.kind !== 'members') continue;
-      const ids = effect.members.map((member) => member.node);
-      members[node] = ids.filter((id) => !effect.farewells.includes(id));
-    }
+    for (const effect of effects) if (effect.kind === 'members') members[node] = peersIn(effect);
     for (const key of distributedIn(step).filter((each) => !distributed.has(each))) {
       distributed.add(key);
       const peers = world.cluster.filter(({ id }) => members[node]?.includes(id));

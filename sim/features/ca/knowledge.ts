@@ -54,7 +54,7 @@ export function caChecker(name: string, invariant: string, judge: Judge): Checke
   return {
     name,
     assumesHonestPeers: true,
-    watches: ['start', 'durable', 'step', 'fault', 'phase'],
+    watches: ['start', 'disk', 'durable', 'step', 'fault', 'phase'],
     observe: (seen, world) => {
       if (!hasCaChanges(world.options)) return undefined;
       const { atUs } = seen;
@@ -70,6 +70,7 @@ export function caChecker(name: string, invariant: string, judge: Judge): Checke
         };
         learn(nodes[seen.node]!, [FIRST, ...filesIn([...seen.disk.records()])], atUs);
       }
+      if (seen.kind === 'disk') nodes[seen.node]?.files.clear();
       if (seen.kind === 'durable') learn(nodes[seen.node]!, filesIn(storedBy(seen)), atUs);
       if (seen.kind !== 'step') return undefined;
       const { node, input } = seen;

@@ -6,6 +6,7 @@ import { WATERMARK, watermarkOf } from '../../../core/crdt/pruning.ts';
 import { formatTime } from '../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, on } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
+import { peersIn } from '../../check/peers.ts';
 import type { WorldView } from '../../world/world.ts';
 
 const INVARIANT = 'one wrong clock or setting prunes nothing';
@@ -56,7 +57,7 @@ export function pruningWatermark(): Checker {
     } else if (input.kind === 'command' && input.command.kind === 'prune')
       confirmedMs = Math.max(confirmedMs, input.command.beforeMs);
     for (const effect of effects) {
-      if (effect.kind === 'members') known[node]!.peers = effect.members.map((each) => each.node);
+      if (effect.kind === 'members') known[node]!.peers = peersIn(effect);
       const records = effect.kind === 'persist' ? effect.records : [];
       const record = records.find(({ kind }) => kind === WATERMARK.name);
       if (record === undefined) continue;
