@@ -120,7 +120,7 @@ function storeFork(tx: Transaction, chain: string, page: AuditPage, start: numbe
   if (stored && countCommonLines(fork, readAuditPage(stored)) === lines.length) return;
   tx.put(AUDIT, headId(name), { page: last(AUDIT.stored(stored, 'page'), tx.timestamp(), fork) });
   tx.mark('a forked audit page was kept');
-  tx.log('warn', 'audit', 'audit log forked after a restore, a clone or a lost page', {
+  tx.log('warn', 'audit', 'audit log forked after a restore, a clone or data loss', {
     chain: name,
     lines: lines.length,
   });

@@ -105,7 +105,7 @@ function showVerdicts(
   }
   if (verdicts.length === 0) context.stderr('there is no audit log yet\n');
   if (verdicts.some(({ node }) => isFork(node))) {
-    context.stderr('the -fork- chains keep lines displaced by a restore, a clone or a lost page\n');
+    context.stderr('the -fork- chains keep lines displaced by a restore, a clone or data loss\n');
   }
   return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
 }

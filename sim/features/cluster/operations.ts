@@ -45,7 +45,7 @@ export function removeLostNodes(operator: Operator, isStuck = false): void {
     if (isLost && !isRemoved(world, id)) remove(operator, 0, index);
     // A rebuilt machine may be lost before its peers have met its new node.
     for (const former of isLost || isStuck ? formerIds : [])
-      if (!isRemoved(world, former)) remove(operator, 0, index, former);
+      if (!isRemoved(world, former)) removeFormerId(operator, 0, former);
   }
   world.schedule(world.nowUs + RECHECK_US, () => {
     const hasData = world.cluster.some(({ isReady, startedEmpty }) => isReady || !startedEmpty);
@@ -64,29 +64,37 @@ export function isRemoved({ cluster }: WorldView, id: string): boolean {
   return cluster.some(({ disk }) => readField(NODE, disk.get('node', id), 'status') === 'removed');
 }
 
-/** Removes a node, trying the other nodes in turn until one succeeds. */
-function remove(operator: Operator, at: number, removed: number, formerId?: string): void {
+/** Removes the node of a machine, trying the other nodes in turn, and then retires the machine. */
+function remove(operator: Operator, at: number, removed: number): void {
   const { world } = operator;
-  const others = world.cluster.filter(({ index }) => index !== removed || formerId);
+  const others = world.cluster.filter(({ index }) => index !== removed);
   const by = others[at % others.length];
+  const { id, ownId = world.nodeName(removed) } = world.nodes[removed]!;
   // The last node cannot be removed: no other node could run the command.
-  if (by === undefined) return;
-  const machine = world.nodes[removed]!;
-  const id = formerId ?? machine.id;
-  // The node is gone, and every disk that recorded it has been lost.
-  const isGone = formerId !== undefined || isOut(world, removed);
-  if (isGone && others.every(({ disk }) => !disk.get('node', id))) return;
-  if (id !== (formerId ?? machine.ownId ?? world.nodeName(removed))) {
+  if (by === undefined || (isOut(world, removed) && !isKnown(others, id))) return;
+  if (id !== ownId) {
     // It runs on a clone of another node's disk, so that node would be removed instead.
     operator.later(() => remove(operator, at, removed));
     return;
   }
   operator.command(by.index, { kind: 'remove', node: id }, (reply) => {
-    const status = statusIn(reply);
-    if (status === 200) {
-      if (formerId === undefined && !world.isRetired(removed)) world.retire(removed);
-    } else operator.later(() => remove(operator, at + 1, removed, formerId));
+    if (statusIn(reply) !== 200) operator.later(() => remove(operator, at + 1, removed));
+    else if (!world.isRetired(removed)) world.retire(removed);
   });
+}
+
+/** Removes an ID that a machine had before it was rebuilt, trying the nodes in turn. */
+function removeFormerId(operator: Operator, at: number, id: string): void {
+  const { cluster } = operator.world;
+  if (!isKnown(cluster, id)) return;
+  operator.command(cluster[at % cluster.length]!.index, { kind: 'remove', node: id }, (reply) => {
+    if (statusIn(reply) !== 200) operator.later(() => removeFormerId(operator, at + 1, id));
+  });
+}
+
+/** Every disk that recorded a node may have been lost. */
+function isKnown(nodes: WorldView['cluster'], id: string): boolean {
+  return nodes.some(({ disk }) => disk.get('node', id) !== undefined);
 }
 
 /** Whether the node is cut off for the liveness phase: retired or Byzantine. */
