@@ -161,6 +161,7 @@ function lineOf(observation: Observation, id: string): string {
     case 'durable':
     case 'step': {
       const records = storedBy(observation).filter((record) => record.id === id);
+      if (records.length === 0) return `${time}${node} deletes it from disk`;
       const what = observation.kind === 'durable' ? 'has on disk' : 'writes';
       return `${time}${node} ${what} ${records.map(recordText).join(', ')}`;
     }

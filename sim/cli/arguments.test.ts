@@ -9,6 +9,10 @@ test('an error names the flag as it was typed', () => {
   const errorOf = (line: string): string => String(readArguments(line.split(' ')));
   assert.match(errorOf('--nodes 0'), /^--nodes must be a whole number from 1 to 32, not 0$/);
   assert.match(errorOf('--selection-page=0'), /^--selection-page must be a whole number/);
+  assert.match(
+    errorOf('--durability strict'),
+    /^--durability must be a number, not "strict"\. .* 1 is strict/,
+  );
   assert.match(errorOf('--nonce-window 9'), /^--nonce-window must be a multiple of 8$/);
   assert.match(errorOf('--workload kv --log-secs 2'), /does not support the option --log-secs$/);
 });

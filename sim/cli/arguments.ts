@@ -140,9 +140,10 @@ export function readArguments(argv: readonly string[]): Arguments | string {
     const value = inline ?? (isBareSwitch ? '1' : next);
     if (inline === undefined && !isBareSwitch) at++;
     if (value === undefined) return `--${name} needs a value`;
-    if (option !== undefined) overrides[option] = value.trim() === '' ? Number.NaN : Number(value);
-    else if (Object.hasOwn(VALUED, name)) values[name as Valued] = value;
-    else return `unknown option --${name}`;
+    if (Object.hasOwn(VALUED, name)) values[name as Valued] = value;
+    else if (option === undefined) return `unknown option --${name}`;
+    else if (value.trim() !== '' && !Number.isNaN(Number(value))) overrides[option] = Number(value);
+    else return `--${name} must be a number, not "${value}". ${optionSpec(option).about}`;
   }
   const workload = (values.workload ?? 'any') as WorkloadChoice;
   const error =

@@ -1,5 +1,6 @@
-// Chooses the command for a set of arguments. The first match wins.
+// Chooses the command for a set of arguments. The first match wins, and may not use them all.
 
+import { flagOf } from '../plan/options.ts';
 import type { Arguments } from './arguments.ts';
 import { runExhaustive } from './exhaustive.ts';
 import { runHunt } from './hunt.ts';
@@ -13,13 +14,38 @@ import { shrinkMutants } from './shrink-mutants.ts';
 import { runOne } from './single-run.ts';
 import { runSwarm } from './swarm.ts';
 
-export function commandFor({ flags, values }: Arguments): Command {
-  if (flags.has('hunt') || values.minutes !== undefined) return runHunt;
-  if (values.play !== undefined) return writePlayground;
-  if (flags.has('exhaustive')) return runExhaustive;
-  if (flags.has('mutants')) return flags.has('shrink') ? shrinkMutants : runMutants;
-  if (values.capsule !== undefined) return runRecording;
-  if (values.seeds !== undefined) return runSwarm;
-  if (values.replay !== undefined) return replay;
-  return flags.has('shrink') ? shrinkSeed : runOne;
+/** A command, and the flags that it reads. `options` stands for `--workload` and all overrides. */
+type Mode = readonly [command: Command, reads: string];
+
+const ONE_RUN = 'check trace verbose html max-events';
+
+export function commandFor(given: Arguments): Command {
+  return modeOf(given)[0];
+}
+
+/** The flags that have no effect on the chosen command. */
+export function ignoredFlags(given: Arguments): readonly string[] {
+  const [command, reads] = modeOf(given);
+  // These two reject such flags themselves.
+  if (command === runHunt || command === writePlayground) return [];
+  const used = new Set(reads.split(' '));
+  const flags = [...Object.keys(given.values), ...given.flags].map((name) => `--${name}`);
+  const options = used.has('options') ? [] : Object.keys(given.overrides).map(flagOf);
+  if (used.has('options')) used.add('workload');
+  return [...flags.filter((flag) => !used.has(flag.slice(2))), ...options];
+}
+
+function modeOf({ flags, values }: Arguments): Mode {
+  const isShrinking = flags.has('shrink');
+  if (flags.has('hunt') || values.minutes !== undefined) return [runHunt, ''];
+  if (values.play !== undefined) return [writePlayground, ''];
+  if (flags.has('exhaustive')) return [runExhaustive, 'exhaustive only jobs'];
+  if (flags.has('mutants') && isShrinking) return [shrinkMutants, 'mutants shrink only jobs'];
+  if (flags.has('mutants')) return [runMutants, 'mutants seeds-per only jobs'];
+  if (values.capsule !== undefined) return [runRecording, 'capsule trace'];
+  if (values.seeds !== undefined) return [runSwarm, 'seeds from jobs check options'];
+  if (values.replay !== undefined)
+    return [replay, `replay ${isShrinking ? 'shrink out' : ONE_RUN}`];
+  if (isShrinking) return [shrinkSeed, 'seed shrink out options'];
+  return [runOne, `seed plan options ${ONE_RUN}`];
 }

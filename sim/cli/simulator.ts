@@ -6,7 +6,7 @@ import type { Simulator } from '../../server/cli/command.ts';
 import { WIDTH } from '../../server/cli/layout.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
 import { type Arguments, OPTIONS, readArguments, usageText } from './arguments.ts';
-import { commandFor } from './commands.ts';
+import { commandFor, ignoredFlags } from './commands.ts';
 import { printLine } from './output.ts';
 import { UsageError } from './output-file.ts';
 
@@ -34,6 +34,8 @@ function usageError(called: string, cause: string): number {
 /** Catches errors, so that a crash does not exit with the code for a usage error. */
 async function start(parsed: Arguments, called: string): Promise<number> {
   const { isTTY } = process.stderr;
+  for (const flag of ignoredFlags(parsed))
+    process.stderr.write(`warning: ${flag} has no effect here; see ${called} --help\n`);
   try {
     return await commandFor(parsed)({
       called,

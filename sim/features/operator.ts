@@ -2,6 +2,7 @@
 // until they end. A configuration reload is a planned fault instead (sim/faults.ts), because it
 // applies whether or not the node is running.
 
+import { pluralize } from '../../core/lib/time.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import type { Decision, OperatorDecision } from '../plan/plan.ts';
 import { sendWithTimeout } from '../world/command.ts';
@@ -70,7 +71,9 @@ export class Operator implements Actor {
   }
 
   unfinished(): string | undefined {
-    return this.#open === 0 ? undefined : `${this.#open} acts of operators are under way`;
+    return this.#open === 0
+      ? undefined
+      : `${pluralize(this.#open, 'operator command')} still pending`;
   }
 
   /** The machine of the `at`-th node in the cluster, wrapping around. */

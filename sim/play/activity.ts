@@ -37,8 +37,7 @@ export class Activity {
   /** By node: the crash that is about to happen, or that the node is down from. */
   readonly crashes: Map<number, { decision: CrashDecision; downSinceUs?: number }> = new Map();
   /** Certificates by serial number, in the order they were first stored. */
-  readonly certificates: Map<string, { name: string; number: number; isRevoked: boolean }> =
-    new Map();
+  readonly certificates: Map<string, { name: string; number: number }> = new Map();
   /** Newest first. */
   readonly log: LogEntry[] = [];
   /** The latest delivery, drop or logged event, and how many there have been. */
@@ -46,6 +45,8 @@ export class Activity {
   changes = 0;
   readonly #delayUs: number;
   readonly #down = new Set<number>();
+  /** Both sides of a partition can revoke one certificate. */
+  readonly #revocations = new Set<string>();
   readonly #orders = new Set<string>();
   readonly #leases = new Map<string, Lease>();
   #flights: Flight[] = [];
@@ -145,12 +146,14 @@ export class Activity {
     if (record.kind !== 'certificate' || name === '') return;
     let known = this.certificates.get(record.id);
     if (known === undefined) {
-      known = { name, number: this.certificates.size + 1, isRevoked: false };
+      known = { name, number: this.certificates.size + 1 };
       this.certificates.set(record.id, known);
       this.#note(seen, 'good', `${actor} issued certificate ${known.number} for ${name}`);
     }
-    if (CERTIFICATE.read(record, 'status') !== 'revoked' || known.isRevoked) return;
-    known.isRevoked = true;
+    if (CERTIFICATE.read(record, 'status') !== 'revoked') return;
+    const revocation = JSON.stringify([record.id, record.fields['revocation']]);
+    if (this.#revocations.has(revocation)) return;
+    this.#revocations.add(revocation);
     this.#note(seen, 'plain', `${actor} revoked certificate ${known.number}`);
   }
 

@@ -74,9 +74,9 @@ const BODY = `<header>
   <section id="events" class="card" tabindex="0" aria-label="Events"><h2>Events</h2><ol id="log"></ol></section>
 </main>
 <dialog aria-labelledby="outcome-title">
-  <div id="outcome"></div>
+  <div id="outcome" tabindex="-1" autofocus></div>
   <form method="dialog" class="row">
-    <button type="button" class="primary" data-do="download" autofocus>Download scenario</button>
+    <button type="button" class="primary" data-do="download">Download scenario</button>
     <button id="resume">Keep playing</button>
   </form>
 </dialog>`;

@@ -109,5 +109,8 @@ ${summary}
 }
 
 function renderViolation({ invariant, checker, atUs, explanation }: Violation): string {
-  return `<p><b>${escapeHtml(invariant)}</b> <span class="muted">(${escapeHtml(checker)}, at ${clockText(atUs)})</span></p><pre>${escapeHtml(explanation.join('\n'))}</pre>`;
+  const history = explanation.slice(0, -1).join('\n');
+  return `<p><b>${escapeHtml(invariant)}</b> <span class="muted">(${escapeHtml(checker)}, at ${clockText(atUs)})</span></p>
+<p class="reason">${escapeHtml(explanation.at(-1) ?? '')}</p>
+${history && `<details><summary>What led to it</summary><pre>${escapeHtml(history)}</pre></details>`}`;
 }

@@ -101,6 +101,25 @@ test('both sides of a partition issue, and merge when it heals', () => {
   replay(outcome);
 });
 
+test('the log shows a revocation on each side of a partition, and not its replication', () => {
+  const play = start({ nodes: 4 });
+  wait(play, 5);
+  use(play, 'order', 0);
+  wait(play, 40);
+  use(play, 'partition', 0);
+  const [serial] = play.activity.certificates.keys();
+  for (const node of [0, 3]) {
+    use(play, 'revoke', node, serial);
+    wait(play, 20);
+  }
+  use(play, 'heal', 0);
+  wait(play, 40);
+  assert.equal(
+    play.activity.log.map(({ text }) => text).filter((text) => text.includes('revoked')),
+    ['n3 revoked certificate 1', 'n0 revoked certificate 1'],
+  );
+});
+
 test('a crashed node stays down until it is restarted, and a clock can be skewed and reset', () => {
   const play = start();
   const machine = () => play.run.world.nodes[1]!;

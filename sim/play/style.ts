@@ -107,7 +107,8 @@ td .warn { font-weight: 700; }
 dialog { width: min(560px, 100% - 24px); max-width: none; padding: 22px; border: 1px solid var(--line); border-radius: 14px; background: var(--surface); color: inherit; }
 dialog::backdrop { background: #0008; }
 dialog h2 { font-size: 22px; }
-#outcome { display: grid; gap: 12px; margin-bottom: 16px; }
+.reason { overflow-wrap: anywhere; }
+#outcome { outline: none; display: grid; gap: 12px; margin-bottom: 16px; }
 dl { display: grid; grid-template-columns: auto 1fr; gap: 3px 16px; margin: 0; align-items: baseline; }
 dt { color: var(--muted); } dd { margin: 0; } #hash { font-size: 16px; font-weight: 700; }
 

@@ -126,7 +126,7 @@ test('any plan from a seed can be written as a scenario file', () => {
     assert.equal(readScenario(writeScenario(scenario), 'x.toml').plan, plan);
     count += plan.decisions.filter(({ kind }) => kind === 'operator').length;
   }
-  assert.ok(count > 100, `${count} acts of operators`);
+  assert.ok(count > 100, `${count} operator actions`);
 });
 
 /** Every operation once, half a minute apart, with only its required members. */

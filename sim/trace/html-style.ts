@@ -84,7 +84,8 @@ h2 {
 }
 .violation b { color: var(--bad); font-weight: 650; }
 .violation small { color: var(--muted); display: block; overflow-wrap: anywhere; }
-.violation ol { margin: 6px 0 0; padding-left: 18px; overflow-wrap: anywhere; }
+.violation p { margin: 6px 0 0; overflow-wrap: anywhere; }
+.violation ol { color: var(--muted); margin: 6px 0 0; padding-left: 18px; overflow-wrap: anywhere; }
 .fine { color: var(--good); margin: 14px 0 0; }
 dl { display: grid; grid-template-columns: auto 1fr; gap: 2px 12px; margin: 0; }
 dt { color: var(--muted); }

@@ -59,9 +59,12 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
       element('small', `${whenText(violation)}${where === '' ? '' : `, ${where}`}`),
       element('small', `${record === undefined ? '' : `${record}, `}found by ${checker}`),
     );
+    // A history ends with the reason, while a crash starts with it.
+    const lines = [...explanation];
+    const reason = checker === 'assertion' ? lines.shift() : lines.pop();
     const list = element('ol');
-    list.append(...explanation.map((line) => element('li', line)));
-    card.append(list);
+    list.append(...lines.map((line) => element('li', line)));
+    card.append(element('p', reason ?? ''), list);
     card.addEventListener('click', () => host.showViolation(index));
     section.append(card);
   }
