@@ -108,7 +108,9 @@ dialog { width: min(560px, 100% - 24px); max-width: none; padding: 22px; border:
 dialog::backdrop { background: #0008; }
 dialog h2 { font-size: 22px; }
 .reason { overflow-wrap: anywhere; }
-#outcome { outline: none; display: grid; gap: 12px; margin-bottom: 16px; }
+#outcome details { border: 0; padding: 0; }
+#outcome summary { font-weight: 400; color: var(--muted); }
+#outcome { outline: none; scroll-margin: 22px; display: grid; gap: 12px; margin-bottom: 16px; }
 dl { display: grid; grid-template-columns: auto 1fr; gap: 3px 16px; margin: 0; align-items: baseline; }
 dt { color: var(--muted); } dd { margin: 0; } #hash { font-size: 16px; font-weight: 700; }
 
