@@ -1,7 +1,7 @@
 // The issuance log benchmark: a standalone node logs the certificates in its database and then new
 // ones, while proofs and tiles are read.
 // Invariant: the node and its database are production code; only its clock jumps, to skip pauses.
-// Certificates are well-formed as far as the log reads them.
+// Certificates are JSON, as in the tests of the core.
 
 import { hash } from 'node:crypto';
 import { rmSync, statfsSync } from 'node:fs';
@@ -52,28 +52,35 @@ export interface LogResult {
   readonly readings: readonly LogReading[];
 }
 
+/** How many operations are measured at each size. */
+interface Samples {
+  readonly appends: number;
+  readonly reads: number;
+}
+
+const SAMPLES: Samples = { appends: 2_048, reads: 2_000 };
 const LOG = 'bench';
 const ORIGIN = 'bench.1';
 const SETTLE_MS = 100;
 const TMPFS_MAGIC = 0x01021994;
 /** How far the node's clock jumps on every read. */
 const LEAP_MS = 1_000;
-const FRESH = 2_048;
 const PART = 1_024;
-const READS = 2_000;
 const PAGE = 5_000;
 const MAX_SILENCE_MS = 120_000;
 
 export async function runLog(
   options: LogBenchOptions,
   print: (line: string) => void,
+  samples: Samples = SAMPLES,
 ): Promise<LogResult> {
   const base = options.directory ?? tmpdir();
   const readings: LogReading[] = [];
   for (const count of [options.from, options.to]) {
     const directory = await mkdtemp(join(base, 'akamu-bench-log-'));
     try {
-      readings.push(await read(join(directory, 'node.db'), count, print));
+      const store = await openSqlite(SCHEMA, join(directory, 'node.db'));
+      readings.push(await read(store, count, samples, print).finally(() => store.close()));
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
@@ -82,11 +89,11 @@ export async function runLog(
 }
 
 async function read(
-  file: string,
+  store: Store,
   count: number,
+  { appends, reads }: Samples,
   print: (line: string) => void,
 ): Promise<LogReading> {
-  const store = await openSqlite(SCHEMA, file);
   for (let from = 0; from < count; from += PAGE) {
     const numbers = range(from, Math.min(count, from + PAGE));
     await store.commit({ records: numbers.map(certificate), forget: [], meta: new Map() });
@@ -111,41 +118,47 @@ async function read(
       await sleep(20);
     }
   };
-  // The first entry is the null entry.
-  const takenInUs = (await cpuUsOf(() => grownTo(count + 1))) / count;
-  print(`the log has ${count + 1} entries`);
-  const appendedUs = await cpuUsOf(async () => {
-    for (const number of range(count, count + FRESH)) await issue(driver, number);
-    await grownTo(count + 1 + FRESH);
-  });
-  const entries = count + 1 + FRESH;
-  // As for an order from the log's own CA: a proof within a recently appended subtree.
-  const end = entries - (entries % PART);
-  const part = { start: end - PART, end };
-  const proofUs = await meanUs((at) => {
-    return storedProof(reader, (tiles) => inclusionProof(tiles, part.start + (at % PART), part));
-  });
-  const growthUs = await meanUs((at) => growthProof(reader, 1 + ((at * 7_919) % entries), entries));
-  const tileUs = await meanUs((at) => reader.tile(0, (at * 7_919) % Math.floor(entries / 256)));
-  const heapBytes = restingHeap();
-  await driver.close();
+  const measure = async (): Promise<Omit<LogReading, 'startUs'>> => {
+    // The first entry is the null entry.
+    const takenInUs = (await cpuUsOf(() => grownTo(count + 1))) / count;
+    print(`the log has ${count + 1} entries`);
+    const appendedUs = await cpuUsOf(async () => {
+      for (const number of range(count, count + appends)) await issue(driver, number);
+      await grownTo(count + 1 + appends);
+    });
+    const entries = count + 1 + appends;
+    // As for an order from the log's own CA: a proof within a recently appended subtree.
+    const end = entries - (entries % PART);
+    const part = { start: end - PART, end };
+    const proofUs = await meanUs(reads, (at) => {
+      return storedProof(reader, (tiles) => inclusionProof(tiles, part.start + (at % PART), part));
+    });
+    const growthUs = await meanUs(reads, (at) =>
+      growthProof(reader, 1 + ((at * 7_919) % entries), entries),
+    );
+    const tileUs = await meanUs(reads, (at) =>
+      reader.tile(0, (at * 7_919) % Math.floor(entries / 256)),
+    );
+    const heapBytes = restingHeap();
+    return {
+      entries,
+      takenInUs,
+      appendedUs: appendedUs / appends,
+      proofUs,
+      growthUs,
+      tileUs,
+      heapBytes,
+    };
+  };
+  // A node that is left running would keep the process alive after a failure.
+  const reading = await measure().finally(() => driver.close());
   const replica = replicaFrom(SCHEMA, await store.meta(), 'again') as ReplicaState;
   const startUs = await cpuUsOf(async () => {
     const again = start(store, replica, fail);
     while (failure === undefined && (await isCounting(again)));
     await again.close();
   });
-  await store.close();
-  return {
-    entries,
-    takenInUs,
-    appendedUs: appendedUs / FRESH,
-    startUs,
-    proofUs,
-    growthUs,
-    tileUs,
-    heapBytes,
-  };
+  return { ...reading, startUs };
 }
 
 /** Whether the scan for unlogged certificates is still running. It begins shortly after startup. */
@@ -195,22 +208,23 @@ function start(store: Store, replica: ReplicaState, fail: (error: unknown) => vo
 async function issue(driver: Driver, number: number): Promise<void> {
   const { ca, order, identifiers, ...issued } = certificateSpecFor(number);
   const serial = serialOf(number);
-  await driver.command({
+  const result = await driver.command({
     kind: 'own-certificate',
     ca,
     order,
     identifiers,
     certificate: { serial, ...issued },
   });
+  if (!result?.ok) throw new Error(`cannot store a certificate: ${result?.error ?? 'no response'}`);
 }
 
 /** Mean CPU time per call. */
-async function meanUs(act: (at: number) => Promise<unknown>): Promise<number> {
+async function meanUs(reads: number, act: (at: number) => Promise<unknown>): Promise<number> {
   const all = async (): Promise<void> => {
-    for (let at = 0; at < READS; at++) await act(at);
+    for (let at = 0; at < reads; at++) await act(at);
   };
   await all();
-  return (await cpuUsOf(all)) / READS;
+  return (await cpuUsOf(all)) / reads;
 }
 
 async function cpuUsOf(act: () => Promise<void>): Promise<number> {
@@ -234,11 +248,10 @@ function certificate(number: number): Record {
 
 function certificateSpecFor(number: number) {
   const spkiHash = hash('sha256', `key ${number}`, 'base64url');
-  // A certificate begins with the part that is signed (RFC 5280 §4.1).
-  const signed = Buffer.concat([Buffer.from([0x30, 43]), Buffer.from(spkiHash, 'latin1')]);
-  const der = Buffer.concat([Buffer.from([0x30, signed.length]), signed]).toString('base64');
   const identifiers = [{ type: 'dns', value: `${number}.test` }] as const;
   const times = { notBeforeMs: 0, notAfterMs: 4_000_000_000_000 };
+  // A node stores only records that match what `PRIMITIVES` reads from their certificate.
+  const der = btoa(JSON.stringify({ serial: serialOf(number), spkiHash, ...times }));
   return { ca: 'default', order: `o${number}`, account: 'a', identifiers, spkiHash, der, ...times };
 }
 
