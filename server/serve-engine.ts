@@ -122,14 +122,23 @@ export class ServerEngine implements Engine {
   get unreadyReason(): string | undefined {
     const { usable, outage } = this.#supervisor;
     if (usable === undefined) return outage.summary;
-    if (this.#isStarting) return 'starting';
-    if (this.#isStopping) return 'stopping';
     return (
-      this.#peerWatch.clockError ??
+      this.#blocker ??
       usable.node.unready ??
       this.#tokens.outage?.summary ??
       missingKeyError(this.#options.authorities, Date.now())
     );
+  }
+
+  get isDownloading(): boolean {
+    return this.#blocker === undefined && this.#supervisor.usable?.node.isDownloading === true;
+  }
+
+  /** A reason not to serve that takes precedence over the node's own. */
+  get #blocker(): string | undefined {
+    if (this.#isStarting) return 'starting';
+    if (this.#isStopping) return 'stopping';
+    return this.#peerWatch.clockError;
   }
 
   get reason(): string | undefined {

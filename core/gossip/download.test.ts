@@ -78,9 +78,14 @@ class Join {
 
 test('a new node downloads from one of its peers, and reports its progress', () => {
   const join = new Join();
-  const { unready } = join.cluster.rig('c').node;
-  assert.match(unready!, /^downloading the cluster's data: [45]\d%, about [5-9] seconds left$/);
+  const { node } = join.cluster.rig('c');
+  assert.match(
+    node.unready!,
+    /^downloading the cluster's data: [45]\d%, about [5-9] seconds left$/,
+  );
+  assert.is(node.isDownloading, true);
   join.finish(ONCE);
+  assert.is(node.isDownloading, false);
 });
 
 test('it resumes after its own restart, with peers of any version', () => {
@@ -135,8 +140,11 @@ test('new nodes do not serve a part of the data, however long the others are awa
     const { sent } = join;
     cluster.run(5);
     assert.ok(join.sent - sent <= 7 * PAGE.records, 'one delta per round');
-    for (const node of 'cd')
-      assert.is(cluster.rig(node).node.unready, 'waiting for a peer with the rest of the data');
+    for (const name of 'cd') {
+      const { node } = cluster.rig(name);
+      assert.is(node.unready, 'waiting for a peer with the rest of the data');
+      assert.is(node.isDownloading, false);
+    }
   };
   cluster.split(['c', 'd']);
   cluster.peers.set('d', ['a', 'c'].map(urlOf));

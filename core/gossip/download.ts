@@ -12,7 +12,7 @@ import type { Membership } from './membership.ts';
 import type { Rounds } from './rounds.ts';
 
 /** How every progress report begins. */
-export const DOWNLOADING = "downloading the cluster's data";
+const DOWNLOADING = "downloading the cluster's data";
 const LOG_INTERVAL_MS = 10_000;
 /** A shorter measurement says too little about the rate. */
 const MIN_MEASURED_MS = 2_000;
@@ -49,6 +49,10 @@ export class Download {
   /** When the source counts as stalled. */
   get nextMonoMs(): number {
     return (this.#source?.last.monoMs ?? Number.POSITIVE_INFINITY) + LIMITS.downloadStallMs;
+  }
+
+  get isActive(): boolean {
+    return this.#source !== undefined;
   }
 
   /** The progress in words; undefined while there is no source. */

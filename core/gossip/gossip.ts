@@ -157,6 +157,11 @@ export class Gossip {
     return this.#peers.barrier.nextKey;
   }
 
+  /** Whether the initial sync has a source to download from. */
+  get isDownloading(): boolean {
+    return this.#download.isActive;
+  }
+
   /** What the initial sync still waits for; undefined once it is over, which is final. */
   awaited({ replica, now }: Instant): string | undefined {
     const progress = this.#download.progress;

@@ -88,6 +88,11 @@ export class Node<A extends App, Command extends Named> {
     return this.#state.unready;
   }
 
+  /** Whether `unready` reports a download. */
+  get isDownloading(): boolean {
+    return this.#state.isDownloading;
+  }
+
   get ready(): boolean {
     return this.unready === undefined;
   }

@@ -92,10 +92,20 @@ export class State<A extends App> implements Context<A>, Backing<A> {
 
   /** The one definition of readiness. */
   get unready(): string | undefined {
+    return this.#blocker ?? this.gossip?.awaited(this);
+  }
+
+  /** Whether `unready` reports a download. */
+  get isDownloading(): boolean {
+    return this.#blocker === undefined && this.gossip?.isDownloading === true;
+  }
+
+  /** A reason not to serve that takes precedence over the initial sync. */
+  get #blocker(): string | undefined {
     const { membership } = this.gossip ?? {};
     if (membership?.isRemoved) return 'this node was removed from its cluster';
     if (this.starting.size > 0 || membership?.isLoaded === false) return 'starting';
-    return this.gossip?.awaited(this);
+    return undefined;
   }
 
   nextTimestamp(): Timestamp {

@@ -8,14 +8,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DOWNLOADING } from '../../core/gossip/download.ts';
 import { withHealth } from '../http/health.ts';
 import type { Engine } from '../node/engine.ts';
 import type { AdminServer } from './admin-client.ts';
 import { pollReadiness } from './ready.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
-const health = (unreadyReason?: string) => withHealth({ unreadyReason } as Engine, () => {});
+const health = (unreadyReason?: string, isDownloading = false) =>
+  withHealth({ unreadyReason, isDownloading } as Engine, () => {});
 
 /** The server is ready once it has given these responses. */
 async function withServer<T>(
@@ -49,11 +49,11 @@ test('it waits through a restart', async () => {
   assert.equal(run, { code: 0, out: 'ready\n', err: '' });
 });
 
-test("only the node's own download extends the deadline", async () => {
+test('a download extends the deadline, whatever the text of the response', async () => {
   const poll = async (listenAddr: string) =>
     (await pollReadiness({ admin: { listenAddr } } as AdminServer, () => {}, 0)).state;
-  assert.is(await withServer([health(`${DOWNLOADING}: 40%`)], poll), 'ready');
-  assert.is(await withServer([health(`waiting\npeer: ${DOWNLOADING}`)], poll), 'unready');
+  assert.is(await withServer([health('40%', true)], poll), 'ready');
+  assert.is(await withServer([health("downloading the cluster's data")], poll), 'unready');
 });
 
 test.run();

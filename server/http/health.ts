@@ -1,7 +1,6 @@
 // The health checks, which every listener serves, and other plain-text pages.
 
 import type { RequestListener } from 'node:http';
-import { DOWNLOADING } from '../../core/gossip/download.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Engine } from '../node/engine.ts';
 import { send } from './server.ts';
@@ -45,13 +44,12 @@ export function healthPages(
         if (unreadyReason === undefined) return { status: 200, type: TEXT, body: 'ready\n' };
         const more = reason();
         const body = `not ready: ${unreadyReason}${more === undefined ? '' : `\n${more}`}\n`;
-        // `akamu ready --wait` has no deadline during a download.
-        const isDownloading = unreadyReason.startsWith(DOWNLOADING);
         return {
           status: 503,
           type: TEXT,
           body,
-          headers: [['Akamu-Downloading', `${isDownloading}`]],
+          // `akamu ready --wait` has no deadline during a download.
+          headers: [['Akamu-Downloading', `${engine.isDownloading}`]],
         };
       },
     ],

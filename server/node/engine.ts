@@ -22,6 +22,8 @@ export interface Engine {
   readonly operator: (caller?: string, sender?: Sender) => OperatorView;
   /** Undefined when the node is ready, else why it is not. */
   readonly unreadyReason: string | undefined;
+  /** Whether `unreadyReason` reports a new node's download. */
+  readonly isDownloading: boolean;
   /** Error details from the database or peers. They name hosts, so only operators may see them. */
   readonly reason: string | undefined;
 }

@@ -38,6 +38,7 @@ function unreadyNode(config: Config, hasCrl: boolean): Server {
     answer,
     operator: () => 'stopped',
     unreadyReason: 'no HSM',
+    isDownloading: false,
     reason: undefined,
   };
   const log = createProcessLog(config.log, false, () => {});
