@@ -3,14 +3,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { batchesFrom, entriesOfTile } from './features/issuance-log/rows.ts';
+import { LOG } from './features/issuance-log/testing/logged.ts';
 import { issue } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
 import type { Rig } from './testing/rig.ts';
 
-const policy = { log: { id: 'log', founder: 'a', intervalMs: 1000, voteFile: 'a 0\n' } };
+const policy = { log: LOG };
 
 function loggedOn(rig: Rig): readonly string[] {
-  const entries = entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256)));
+  const entries = entriesOfTile(LOG.id, 0, rig.select(batchesFrom(LOG.id, 0, 256)));
   return entries.map(({ serial }) => serial).filter((serial) => serial !== '');
 }
 

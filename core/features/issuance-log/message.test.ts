@@ -14,6 +14,7 @@ import {
   readAnswer,
   readQuestion,
 } from './message.ts';
+import { LOG } from './testing/logged.ts';
 import type { Batch } from './votes.ts';
 
 const HASH = toBase64(new Uint8Array(32).fill(7));
@@ -89,16 +90,13 @@ test('messages round-trip, and a ballot always belongs to its sender', () => {
 });
 
 test('any peer request gets exactly one response, and the node keeps running', () => {
-  const rig = new Rig({
-    node: 'a',
-    policy: { log: { id: 'log', founder: 'a', intervalMs: 1000, voteFile: 'a 0\n' } },
-  });
+  const rig = new Rig({ node: 'a', policy: { log: LOG } });
   rig.advance(1000);
   let exchange = 0;
   const request = fc.oneof(
     fc.jsonValue({ maxDepth: 3 }),
     fc.record({
-      log: fc.constantFrom('log', 'other'),
+      log: fc.constantFrom(LOG.id, 'other'),
       place: fc.constantFrom(0, 1, 2, 1e9),
       head: fc.constant(HASH),
       kind: fc.constantFrom('learn', 'recall', 'promise', 'accept'),

@@ -22,6 +22,17 @@ function commandsFor({ port }: { readonly port: number }, directory: string) {
   return (...args: string[]) => runCommand([...args, '--config', config]);
 }
 
+/** Starts an admin API that answers every request with JSON. */
+async function startMock(
+  atEnd: (close: () => Promise<void>) => void,
+  respond: (url: string) => unknown,
+): Promise<AddressInfo> {
+  const server = createServer(({ url }, reply) => reply.end(JSON.stringify(respond(url!))));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  atEnd(async () => void server.close());
+  return server.address() as AddressInfo;
+}
+
 test('a mistyped filter fails an export, but an empty period or a removed CA does not', () =>
   withMembers(async (start, _, directory) => {
     const member = await start('a');
@@ -119,10 +130,7 @@ test('an archive has the PEM and the revocation, and is selected by expiry', () 
 test('an export warns only if pruning may have left a gap, even under a withdrawn cutoff', () =>
   withMembers(async (_start, atEnd, directory) => {
     const response = { items: [], next: null, cas: null, days: 30 };
-    const server = createServer((_, reply) => reply.end(JSON.stringify(response)));
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    atEnd(async () => void server.close());
-    const akamu = commandsFor(server.address() as AddressInfo, directory);
+    const akamu = commandsFor(await startMock(atEnd, () => response), directory);
     const file = join(directory, 'archive.jsonl');
     const cutoffMs = Date.parse('2020-01-01');
     for (const [beforeMs, wasWithdrawn, filter, expected] of [
@@ -142,13 +150,11 @@ test('an export warns only if pruning may have left a gap, even under a withdraw
 test('a dry run explains a cutoff that is ahead of the retention', () =>
   withMembers(async (_start, atEnd, directory) => {
     let cutoff = '2020-01-01';
-    const server = createServer(({ url }, reply) => {
-      const beforeMs = Date.parse(url!.includes('preview') ? '2020-01-01' : cutoff);
-      reply.end(JSON.stringify({ days: 90, waitsFor: null, count: 0, beforeMs }));
+    const mock = await startMock(atEnd, (url) => {
+      const beforeMs = Date.parse(url.includes('preview') ? '2020-01-01' : cutoff);
+      return { days: 90, waitsFor: null, count: 0, beforeMs };
     });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    atEnd(async () => void server.close());
-    const akamu = commandsFor(server.address() as AddressInfo, directory);
+    const akamu = commandsFor(mock, directory);
     assert.match((await akamu('cert', 'prune', '--dry-run')).out, /automatic$/m);
     cutoff = '2020-03-01';
     assert.match((await akamu('cert', 'prune', '--dry-run')).out, 'from a shorter retention');
