@@ -1,7 +1,7 @@
 // `akamu cert prune`: shows what a retention deletes, and confirms it.
 // Invariant: it confirms the cutoff that it showed, however long the prompt was open.
 
-import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
+import { CLOCK_GRACE_MS, pluralize } from '../../../core/lib/time.ts';
 import { formatDate, printableData } from '../../../io/printable.ts';
 import { AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
 import {
@@ -15,7 +15,6 @@ import {
 import { paragraphs } from '../../cli/layout.ts';
 import { formatDetails, formatTimestamp } from '../../cli/search-results.ts';
 import { confirm, findServer, report, show } from '../../cli/server-command.ts';
-import { pluralize } from '../../console/format.ts';
 import { DAYS_HINT, parseDays } from './limits.ts';
 import type { Preview, Retention } from './schemas.ts';
 import { waitingText } from './waiting.ts';
