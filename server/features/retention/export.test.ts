@@ -136,7 +136,7 @@ test('an export warns only if pruning may have left a gap, even under a withdraw
     for (const [beforeMs, wasWithdrawn, filter, expected] of [
       [null, true, [], /warning: .* withdrawn/],
       [cutoffMs, true, ['--expires-after', '2020-02-01'], /warning: .* withdrawn/],
-      [cutoffMs, false, [], /warning: .* before 2020-01-01/],
+      [cutoffMs, false, [], /warning: certificates that expired before 2020-01-01/],
       [cutoffMs, false, ['--expires-after', '2020-01-01'], /^wrote .*\n$/],
       [cutoffMs, false, ['--within', '7'], /^wrote .*\n$/],
       [cutoffMs, true, ['--state', 'revoked'], /^wrote .*\n$/],

@@ -58,7 +58,7 @@ async function describeGap(server: AdminServer, query: Query): Promise<string | 
   const { beforeMs, wasWithdrawn } = await callRoute(server, 'GET /admin/retention', {}, 'days');
   const fromMs = parseTimeParameter('endsAfter', query.endsAfter) ?? 0;
   if (beforeMs !== null && beforeMs > fromMs)
-    return `any that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
+    return `certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
   if (wasWithdrawn) return 'certificates may have been pruned under a cutoff that was withdrawn';
   return undefined;
 }
