@@ -23,7 +23,8 @@ const list = (...serials: string[]) =>
   toUtf8(JSON.stringify({ revoked: serials.map((serial) => ({ serial })) }));
 const REVOKED = status('certificate/aa', 'revoked');
 
-function revoke(serial: string): WebRequest {
+/** The node receives a client's revocation, and confirms it or passes on a peer's confirmation. */
+function revoke(history: History, node: number, serial: string, from?: string): void {
   const web: WebRequest = { method: 'POST', target: '/', contentType: '', body: '' };
   const certificate = toBase64Url(toUtf8(JSON.stringify({ serial })));
   const anonymous = { account: undefined, thumbprint: 't', nonce: undefined, defect: undefined };
@@ -34,7 +35,9 @@ function revoke(serial: string): WebRequest {
     payload: { certificate },
     ...anonymous,
   });
-  return web;
+  history.step(node, { kind: 'request', request: 1, web, entropy: new Uint8Array() });
+  const confirmation = { ...response('revoke-cert', 200), ...(from && { from }) };
+  history.visible(node, { kind: 'respond', request: 1, response: confirmation });
 }
 
 test('RFC 5280 §5.2.3: a CRL number that does not increase is caught', () => {
@@ -66,7 +69,7 @@ test('a CRL that lacks a revocation that was durable when it was requested is ca
 
 test('a CRL that lacks a revocation already confirmed to its reader is caught', () => {
   const history = new History(crl());
-  history.exchangeOf(0, revoke('aa'), response('revoke-cert', 200));
+  revoke(history, 0, 'aa');
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list('bb')));
   assert.match(
     history.findings[0]!.explanation.at(-1) ?? '',
@@ -102,14 +105,23 @@ test('a revocation is not confirmed if it was rejected or the node died first', 
   assert.equal(history.findings, []);
 });
 
-test('a revocation whose response is in flight during a disk swap does not bind the new disk', () => {
+test('a forwarded revocation binds only the machine that wrote it', () => {
   const history = new History(crl());
-  const call = history.call(0, revoke('aa'));
-  history.exchange(0);
-  history.reply(0, call, response('revoke-cert', 200));
+  revoke(history, 1, 'aa');
+  revoke(history, 0, 'aa', 'n0');
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list()));
   assert.equal(history.findings, []);
-  history.exchangeOf(0, revoke('bb'), response('revoke-cert', 200));
+  history.exchangeOf(1, plainRequest('/ca/crl'), response('crl', 200, list()));
+  assert.equal(history.invariants, ['a list holds every revocation before it']);
+});
+
+test('a revocation does not bind the next disk of its node', () => {
+  const history = new History(crl());
+  revoke(history, 0, 'aa');
+  history.exchange(0);
+  history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list()));
+  assert.equal(history.findings, []);
+  revoke(history, 0, 'bb');
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list()));
   assert.match(
     history.findings[0]!.explanation.at(-1) ?? '',
@@ -125,7 +137,7 @@ test('increasing numbers and complete CRLs pass, and later revocations may be ab
   history.visible(0, order(6));
   history.step(0, { kind: 'crl-built', ca: 'c', number: 6, der: list('aa') });
   const early = history.call(0, plainRequest('/ca/crl'));
-  history.exchangeOf(0, revoke('aa'), response('revoke-cert', 200));
+  revoke(history, 0, 'aa');
   history.reply(0, early, response('crl', 200, list()));
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list('aa')));
   assert.equal(history.findings, []);

@@ -7,9 +7,11 @@
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { serialAt } from '../../../../core/features/issuance-log/rows.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
+import type { WebResponse } from '../../../../core/lib/web.ts';
 import { type Checker, type Finding, type Observed, on, perDisk } from '../../../check/checker.ts';
 import { nodeFinding, nodeHistory, recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
+import type { Input } from '../../../world/types.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../../acme/client/exchange-metadata.ts';
 import { readSerial } from '../../acme/serial-number.ts';
@@ -25,14 +27,8 @@ interface AtNode {
   failures: number;
 }
 
-/**
- * A call whose response is checked: a revocation, or a CRL fetch with the number of serials that it
- * must list. `acknowledged` belongs to the disk that the node had at the time of the call.
- */
-type Awaited = { readonly acknowledged: Set<string> } & (
-  | { readonly serial: string }
-  | { readonly count: number; readonly recovered: AtNode['recovered']; readonly failures: number }
-);
+/** A request for a CRL, which must list the first `count` serials of the disk that its node had. */
+type Awaited = Readonly<Omit<AtNode, 'numbers'>> & { readonly count: number };
 
 export function crl(): Checker {
   const stateOn = perDisk(
@@ -41,7 +37,7 @@ export function crl(): Checker {
   const awaited = new Map<number, Awaited>();
   /** The node that built each CRL, by CA, number and tag. */
   const creators = new Map<string, number>();
-  /** By node and request: the serials that operators have asked its process to revoke. */
+  /** By node and request: the serials that its process was asked to revoke. */
   const revoking: Map<number, string>[] = [];
   return {
     name: 'crl',
@@ -53,19 +49,21 @@ export function crl(): Checker {
         const at = stateOn(seen.node, world);
         const { node, effect } = seen;
         const serial = effect.kind === 'respond' && revoking[node]!.get(effect.request);
-        // If the recall was canceled in the meantime, nothing was revoked.
-        if (serial && !isLogged(serial) && bodyOf(effect.response)['status'] === 'revoked')
-          at.acknowledged.add(serial);
+        if (serial && confirmsRevocation(effect.response)) at.acknowledged.add(serial);
         return orders(at, creators, seen, world);
       },
       step: (seen, world) => {
         const { node, input } = seen;
-        if (input.kind === 'command' && input.command.kind === 'revoke')
-          revoking[node]!.set(input.request, input.command.serial);
+        const serial = 'request' in input && serialToRevoke(input);
+        if (serial && !isLogged(serial)) revoking[node]!.set(input.request, serial);
         followSigner(stateOn(seen.node, world), seen);
       },
-      call: (seen, world) => onRequest(stateOn(seen.node, world), awaited, seen),
-      reply: (seen, world) => onResponse((node) => stateOn(node, world), awaited, seen, world),
+      call: ({ node, call, web }, world) => {
+        if (metadataOf(web).route !== 'crl') return;
+        const at = stateOn(node, world);
+        awaited.set(call, { ...at, count: at.acknowledged.size });
+      },
+      reply: (seen, world) => onResponse(stateOn(seen.node, world), awaited, seen, world),
     }),
   };
 }
@@ -108,22 +106,23 @@ function followSigner(node: AtNode, { input }: Observed<'step'>): void {
   }
 }
 
-function onRequest(
-  { acknowledged, recovered, failures }: AtNode,
-  awaited: Map<number, Awaited>,
-  { call, web }: Observed<'call'>,
-): void {
-  const { route, payload } = metadataOf(web);
-  if (route === 'crl')
-    awaited.set(call, { acknowledged, count: acknowledged.size, recovered, failures });
-  if (route !== 'revoke-cert') return;
-  const der = fromBase64Url(String(payload?.['certificate']));
-  const serial = der && readSerial(der);
-  if (serial !== undefined && !isLogged(serial)) awaited.set(call, { acknowledged, serial });
+function serialToRevoke(input: Input): string | undefined {
+  if (input.kind === 'command' && input.command.kind === 'revoke') return input.command.serial;
+  const { route, payload } = input.kind === 'request' ? metadataOf(input.web) : {};
+  const der = route === 'revoke-cert' && fromBase64Url(String(payload?.['certificate']));
+  return der ? readSerial(der) : undefined;
+}
+
+/** A forwarded response binds only the node that gave it. */
+function confirmsRevocation(response: WebResponse): boolean {
+  if (response.from !== undefined) return false;
+  // An operator's command revokes nothing if its recall was canceled in the meantime.
+  if (response.route !== 'revoke-cert') return bodyOf(response)['status'] === 'revoked';
+  return response.status === 200 || problemOf(response) === 'alreadyRevoked';
 }
 
 function onResponse(
-  at: (node: number) => AtNode,
+  { acknowledged, failures }: AtNode,
   awaited: Map<number, Awaited>,
   { call, node, reply }: Observed<'reply'>,
   world: WorldView,
@@ -132,17 +131,9 @@ function onResponse(
   awaited.delete(call);
   if (waits === undefined || reply.kind !== 'response') return undefined;
   const { response } = reply;
-  if ('serial' in waits) {
-    const isRevoked = response.status === 200 || problemOf(response) === 'alreadyRevoked';
-    const writer = world.nodes.find(({ id }) => id === response.from);
-    const { acknowledged } = writer === undefined ? waits : at(writer.index);
-    if (isRevoked) acknowledged.add(waits.serial);
-    return undefined;
-  }
   const { body } = response;
   const listed = typeof body === 'string' ? undefined : readCrl(body);
   if (response.status !== 200 || listed === undefined) return undefined;
-  const { acknowledged, failures } = at(node);
   // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
   if (waits.acknowledged !== acknowledged) return undefined;
   const serials = new Set(listed.revoked.map(({ serial }) => serial));
