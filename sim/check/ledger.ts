@@ -97,7 +97,7 @@ export class Ledger implements LedgerView {
     if (world.excused('pruned', this.wasPruned(record))) return true;
     // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
     const isDamaged = this.damagedKeys.has(keyText(record));
-    // Only digests reveal that to a database that never had it, and they wait for pruning to finish.
+    // A database that never had the row notices by digest, and digests are not compared during pruning.
     if (isOnDisk)
       return world.excused(
         'disk-repair',
@@ -111,7 +111,7 @@ export class Ledger implements LedgerView {
     return world.excused('lost-disk', isDamaged || isLost);
   }
 
-  /** Whether the node's present database ever held the record. Only damage keeps a database. */
+  /** Whether the node's current database ever held the record. A damaged one is still the same. */
   #had(node: number, record: Record): boolean {
     const since = this.volume(node).past.findLastIndex((how) => how !== 'damaged');
     return this.holders(record).some((one) => one.node === node && one.past.length > since);

@@ -10,6 +10,7 @@ for (const [line, ignored] of [
   ['--seeds 5 --shrink --html a.html', ['--html', '--shrink']],
   ['--mutants --only nonce --html a.html --nodes 3', ['--html', '--nodes']],
   ['--seed 1 --from 2 --out a.toml', ['--from', '--out']],
+  ['--seed 1 --plan --html a.html', ['--html']],
   ['--replay a.toml --seed 2', ['--seed']],
 ] as const) {
   test(`${line} ignores ${ignored.join(' and ') || 'nothing'}`, () => {

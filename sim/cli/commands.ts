@@ -1,4 +1,4 @@
-// Chooses the command for a set of arguments. The first match wins, and may not use them all.
+// Chooses the command for a set of arguments. The first match runs, and can ignore some flags.
 
 import { flagOf } from '../plan/options.ts';
 import type { Arguments } from './arguments.ts';
@@ -26,7 +26,7 @@ export function commandFor(given: Arguments): Command {
 /** The flags that have no effect on the chosen command. */
 export function ignoredFlags(given: Arguments): readonly string[] {
   const [command, reads] = modeOf(given);
-  // These two reject such flags themselves.
+  // These two check their flags themselves.
   if (command === runHunt || command === writePlayground) return [];
   const used = new Set(reads.split(' '));
   const flags = [...Object.keys(given.values), ...given.flags].map((name) => `--${name}`);
@@ -45,7 +45,8 @@ function modeOf({ flags, values }: Arguments): Mode {
   if (values.capsule !== undefined) return [runRecording, 'capsule trace'];
   if (values.seeds !== undefined) return [runSwarm, 'seeds from jobs check options'];
   if (values.replay !== undefined)
-    return [replay, `replay ${isShrinking ? 'shrink out' : ONE_RUN}`];
+    return [replay, `replay ${isShrinking ? 'shrink out verbose' : ONE_RUN}`];
   if (isShrinking) return [shrinkSeed, 'seed shrink out options'];
-  return [runOne, `seed plan options ${ONE_RUN}`];
+  if (flags.has('plan')) return [runOne, 'seed plan options'];
+  return [runOne, `seed options ${ONE_RUN}`];
 }

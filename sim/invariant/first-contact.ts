@@ -1,7 +1,7 @@
 // Checks that a node with a new database finishes its initial sync before it serves: by then it
 // must hold everything that some peer held when both were first up.
 // Detects: serving partway through the first sync. Misses: nodes without configured peers.
-// A peer that is removed meanwhile, or whose disk is replaced, counts as empty.
+// A removed peer, or one whose disk is replaced meanwhile, counts as empty.
 
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';

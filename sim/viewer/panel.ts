@@ -59,9 +59,9 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
       element('small', `${whenText(violation)}${where === '' ? '' : `, ${where}`}`),
       element('small', `${record === undefined ? '' : `${record}, `}found by ${checker}`),
     );
-    // A history ends with the reason, while a crash starts with it.
+    // A history ends with the reason, while a stack trace starts with it.
     const lines = [...explanation];
-    const reason = checker === 'assertion' ? lines.shift() : lines.pop();
+    const reason = checker === 'assertion' ? lines.splice(0, 2).join(': ') : lines.pop();
     const list = element('ol');
     list.append(...lines.map((line) => element('li', line)));
     card.append(element('p', reason ?? ''), list);

@@ -5,7 +5,7 @@ import type { Machine } from './machine.ts';
 import type { DiskExchange } from './observation.ts';
 import type { WorldView } from './world.ts';
 
-/** For all that its peers know, a former ID with a second URL is on the machine that has left. */
+/** As far as its peers know, a former ID with a second URL is on the machine that has left. */
 export function areRebuildsAmbiguous({ cluster, nodes, options, ledger }: WorldView): boolean {
   const hasAliases = options.shortNames === 1 || ledger.replacements.has('cloned');
   return hasAliases && cluster.length < nodes.length;

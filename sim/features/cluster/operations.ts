@@ -92,7 +92,7 @@ function removeFormerId(operator: Operator, at: number, id: string): void {
   });
 }
 
-/** Every disk that recorded a node may have been lost. */
+/** Whether any of these disks still has the node's record. */
 function isKnown(nodes: WorldView['cluster'], id: string): boolean {
   return nodes.some(({ disk }) => disk.get('node', id) !== undefined);
 }

@@ -27,16 +27,20 @@ export function pruningWatermark(): Checker {
 
   const faultOf = (beforeMs: number, { node, now }: Observed<'step'>, world: WorldView) => {
     const { peers, ...last } = known[node]!;
-    const members = [world.nodes[node]!.id, ...peers].flatMap((id) => extremes.get(id) ?? []);
-    const retentionMs = Math.max(...members.map((each) => each.retentionMs));
-    const allowing = members.filter(({ wallMs }) => beforeMs <= wallMs - retentionMs);
-    // A node that was replaced stays among the peers, but has no say.
-    const isGone = (id: string): boolean =>
-      world.ledger.wasDisplaced(id) || !world.cluster.some((each) => each.id === id);
-    if (
-      2 * allowing.length <= members.length &&
-      !world.excused('displaced-member', peers.some(isGone))
-    )
+    const members = [world.nodes[node]!.id, ...peers];
+    // A node that was replaced stays among the peers, and what it has said is unknown.
+    const present = members.filter((id, at) => {
+      return (
+        at === 0 || (!world.ledger.wasDisplaced(id) && world.cluster.some((one) => one.id === id))
+      );
+    });
+    const isAllowedBy = (ids: readonly string[]): boolean => {
+      const heard = ids.flatMap((id) => extremes.get(id) ?? []);
+      const retentionMs = Math.max(...heard.map((each) => each.retentionMs));
+      const against = heard.filter(({ wallMs }) => beforeMs > wallMs - retentionMs);
+      return 2 * against.length < members.length;
+    };
+    if (!isAllowedBy(members) && !world.excused('displaced-member', isAllowedBy(present)))
       return 'most members forbid it';
     const pacedMs = last.beforeMs === 0 ? Infinity : last.beforeMs + now.monoMs - last.monoMs;
     return beforeMs > Math.max(pacedMs, confirmedMs) ? 'less time has passed' : undefined;

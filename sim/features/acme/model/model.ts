@@ -167,13 +167,18 @@ function registration(
   if (payload?.['termsOfServiceAgreed'] !== true) return ['403 userActionRequired'];
   const full = rateLimitOutcomes(model);
   if (inner?.kid !== undefined) {
-    return [...full, ...binding(inner.kid, inner.isForged === true, model)];
+    return [...full, ...binding(inner.kid, inner.isForged === true, thumbprint!, model)];
   }
   return [...full, model.policy.externalAccountRequired ? '403 externalAccountRequired' : '201'];
 }
 
 /** §7.3.4: an EAB key binds one account, unless it is shared. */
-function binding(kid: string, isForged: boolean, model: ModelStore): readonly StatusText[] {
+function binding(
+  kid: string,
+  isForged: boolean,
+  thumbprint: string,
+  model: ModelStore,
+): readonly StatusText[] {
   const record = model.get('eab', kid);
   const isWithdrawn = record !== undefined && storedStatus(record, 'status') === 'revoked';
   const isKnown = POLICY.eabKeys.has(kid) || readField(EAB, record, 'secret') !== undefined;
@@ -183,10 +188,11 @@ function binding(kid: string, isForged: boolean, model: ModelStore): readonly St
   if (!isKnown || isForged || isWithdrawn || isDisabled) return ['403 unauthorized'];
   if (POLICY.sharedEabKeys?.has(kid) || isForMany(record)) return ['201'];
   const user = readField(EAB, record, 'used')?.account;
-  // The key is known to be used, but its account is missing and may be this very one.
-  if (user !== undefined && !model.get('account', user)) return ['201', '403 unauthorized'];
-  const isUsed = user !== undefined || model.accountsBoundTo(kid).length > 0;
-  return [isUsed ? '403 unauthorized' : '201'];
+  // An account that this node lacks may register again.
+  const isFree = user
+    ? user === model.createdBy(thumbprint)
+    : model.accountsBoundTo(kid).length === 0;
+  return [isFree ? '201' : '403 unauthorized'];
 }
 
 /** Whether this is a shared EAB key created at runtime. */

@@ -65,11 +65,15 @@ export class NodeModelStore implements ModelStore {
   }
 
   accountsOf(thumbprint: string): readonly Record[] {
-    const origin = this.#shared.origins.get(thumbprint);
+    const origin = this.createdBy(thumbprint);
     this.#add(`key ${thumbprint}`, origin);
     // After a key change, only this row leads from the new key to its account.
     const isLost = this.#shared.wasLost('key', thumbprint) && !this.get('key', thumbprint);
     return this.#find('account', `key ${thumbprint}`).filter(({ id }) => !isLost || id === origin);
+  }
+
+  createdBy(thumbprint: string): string | undefined {
+    return this.#shared.origins.get(thumbprint);
   }
 
   accountsBoundTo(kid: string): readonly Record[] {

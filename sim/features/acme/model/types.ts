@@ -10,6 +10,8 @@ export interface ModelStore {
   get(kind: string, id: string): Record | undefined;
   /** Accounts that have or had a key, by its thumbprint. */
   accountsOf(thumbprint: string): readonly Record[];
+  /** The ID of the account that a key created, even if this node lacks it. */
+  createdBy(thumbprint: string): string | undefined;
   /** Accounts registered with an EAB key. */
   accountsBoundTo(kid: string): readonly Record[];
   authorizationsOf(account: string): readonly Record[];
