@@ -20,7 +20,7 @@ import { bodyOf } from '../../../check/response-body.ts';
 import { headerOf, idOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { POLICY } from '../policy.ts';
 import { serialOfRenewal } from '../serial-number.ts';
-import { accountStatusOf, isCertifiable } from './model.ts';
+import { accountStatusOf, isCertifiable, isShared } from './model.ts';
 import { nameKeys } from './names.ts';
 import { statusOf } from './order.ts';
 import { wrongCurrent, wrongRenewal } from './renewal.ts';
@@ -32,6 +32,7 @@ import type { ModelStore } from './types.ts';
 interface Exchange extends RequestMetadata {
   /** The record that the response is about. */
   readonly id: string;
+  readonly status: number;
   readonly text: string;
   readonly body: JsonObject;
   readonly model: ModelStore;
@@ -39,7 +40,7 @@ interface Exchange extends RequestMetadata {
 }
 
 const CHECKS: { readonly [route: string]: (exchange: Exchange) => string | undefined } = {
-  'new-account': wrongAccount,
+  'new-account': (exchange) => wrongBinding(exchange) ?? wrongAccount(exchange),
   account: wrongAccount,
   'new-order': (exchange) => wrongNewOrder(exchange) ?? wrongOrder(exchange),
   finalize: (exchange) => wrongFinalization(exchange) ?? wrongOrder(exchange),
@@ -78,7 +79,8 @@ export function wrongBody(
   const hasLocation = /^(new-|account)/.test(metadata.route);
   const id = hasLocation ? idOf(headerOf(response, 'Location')) : metadata.ids[0]!;
   const text = typeof response.body === 'string' ? response.body : '';
-  return CHECKS[metadata.route]?.({ ...metadata, id, text, body: bodyOf(response), model, nowMs });
+  const [{ status }, body] = [response, bodyOf(response)];
+  return CHECKS[metadata.route]?.({ ...metadata, id, status, text, body, model, nowMs });
 }
 
 /** RFC 7807 §3, RFC 8555 §6.7. */
@@ -88,6 +90,14 @@ function wrongProblem(response: WebResponse): string | undefined {
   if (typeof type !== 'string' || !type.startsWith('urn:ietf:params:acme:error:')) return 'no URN';
   if (status !== response.status) return `status ${status} in the body`;
   return typeof detail === 'string' && detail !== '' ? undefined : 'no detail';
+}
+
+/** §7.3.4: a new account uses up its EAB key. */
+function wrongBinding({ status, inner, id, model }: Exchange): string | undefined {
+  if (status !== 201 || inner?.kid === undefined || isShared(inner.kid, model)) return undefined;
+  const key = model.get('eab', inner.kid);
+  const user = key && registerMember(key, 'used', 'account');
+  return user === id ? undefined : `the EAB key ${inner.kid} does not name its new account`;
 }
 
 function wrongAccount({ body, id, model }: Exchange): string | undefined {

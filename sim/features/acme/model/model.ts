@@ -186,25 +186,23 @@ function binding(
   const isChanged = String(model.policy.eabKeys.get(kid)) !== String(POLICY.eabKeys.get(kid));
   const isDisabled = isChanged || (record !== undefined && isDelisted(record));
   if (!isKnown || isForged || isWithdrawn || isDisabled) return ['403 unauthorized'];
-  if (POLICY.sharedEabKeys?.has(kid) || isForMany(record)) return ['201'];
-  const user = readField(EAB, record, 'used')?.account;
   // An account that this node lacks may register again.
-  const isFree = user
-    ? user === model.createdBy(thumbprint)
-    : model.accountsBoundTo(kid).length === 0;
+  const user = readField(EAB, record, 'used')?.account;
+  const isFree = isShared(kid, model) || user === undefined || user === model.createdBy(thumbprint);
   return [isFree ? '201' : '403 unauthorized'];
 }
 
-/** Whether this is a shared EAB key created at runtime. */
-function isForMany(key: Record | undefined): boolean {
-  return key !== undefined && registerMember(key, 'made', 'isShared') === true;
+export function isShared(kid: string, model: ModelStore): boolean {
+  const key = model.get('eab', kid);
+  const isSharedAtRuntime = key !== undefined && registerMember(key, 'made', 'isShared') === true;
+  return isSharedAtRuntime || POLICY.sharedEabKeys?.has(kid) === true;
 }
 
 /** If two accounts used the same single-use EAB key, the later one counts as revoked. */
 export function accountStatusOf(model: Pick<ModelStore, 'get'>, account: Record): string {
   const kid = registerMember(account, 'eab', 'kid');
-  const isShared = registerMember(account, 'eab', 'isShared') === true;
-  const key = kid === undefined || isShared ? undefined : model.get('eab', String(kid));
+  const isSingleUse = kid !== undefined && registerMember(account, 'eab', 'isShared') !== true;
+  const key = isSingleUse ? model.get('eab', String(kid)) : undefined;
   const user = key && registerMember(key, 'used', 'account');
   return user === undefined || user === account.id ? storedStatus(account, 'status') : 'revoked';
 }

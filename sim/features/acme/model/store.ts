@@ -3,7 +3,6 @@
 // checked against the state before it.
 // Invariant: a function of the node's disk and effects.
 
-import { registerMember } from '../../../../core/crdt/fields.ts';
 import { keyText, type Record, type RecordKey } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { KEY } from '../../../../core/features/acme/records/kinds.ts';
@@ -76,11 +75,6 @@ export class NodeModelStore implements ModelStore {
     return this.#shared.origins.get(thumbprint);
   }
 
-  accountsBoundTo(kid: string): readonly Record[] {
-    // Only the key's row records its use.
-    return this.#shared.wasLost('eab', kid) ? [] : this.#find('account', `eab ${kid}`);
-  }
-
   authorizationsOf(account: string): readonly Record[] {
     return this.#find('authorization', `account ${account}`);
   }
@@ -128,7 +122,6 @@ export class NodeModelStore implements ModelStore {
     if (kind !== 'account') return;
     const { thumbprint } = accountKey(record);
     this.#add(`key ${thumbprint}`, id);
-    this.#add(`eab ${registerMember(record, 'eab', 'kid')}`, id);
     if ((fields['key'] as { version: number }).version === 1)
       this.#shared.origins.set(thumbprint, id);
   }

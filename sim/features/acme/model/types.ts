@@ -12,8 +12,6 @@ export interface ModelStore {
   accountsOf(thumbprint: string): readonly Record[];
   /** The ID of the account that a key created, even if this node lacks it. */
   createdBy(thumbprint: string): string | undefined;
-  /** Accounts registered with an EAB key. */
-  accountsBoundTo(kid: string): readonly Record[];
   authorizationsOf(account: string): readonly Record[];
   /** Orders that claim to replace the certificate with this serial number. */
   ordersReplacing(serial: string): readonly Record[];
