@@ -16,13 +16,15 @@ import type { Tracer } from './trace/tracer.ts';
 import { withLimits } from './world/limits.ts';
 import type { Application, Build } from './world/machine.ts';
 import type { Cryptography } from './world/types.ts';
-import type { Actor, ActorFactory } from './world/world.ts';
+import type { Actor, ActorFactory, WorldView } from './world/world.ts';
 
 /** The application, actors, checkers and observers of a run. */
 export interface Setup {
   readonly application: Application;
   readonly actors: readonly ActorFactory[];
   readonly checkers: readonly CheckerFactory[];
+  /** Excuses a run that has not settled by its deadline. */
+  readonly cannotRecover?: (world: WorldView) => boolean;
   readonly tracers?: readonly Tracer[];
   readonly traceSink?: TraceSink;
   /** Supplies real cryptography for the `realCrypto` option. */
@@ -74,6 +76,7 @@ export class Run {
   readonly recorder: Recorder;
   readonly #faults: Faults;
   readonly #maxEvents: number;
+  readonly #cannotRecover: Setup['cannotRecover'];
 
   constructor(plan: Plan, setup: Setup) {
     const { options, seed } = plan;
@@ -98,6 +101,7 @@ export class Run {
     this.recorder = recorder;
     this.#faults = new Faults(world);
     this.#maxEvents = setup.maxEvents ?? Number.POSITIVE_INFINITY;
+    this.#cannotRecover = setup.cannotRecover;
     world.begin(setup.actors.map((make) => make(world)));
     for (const decision of plan.decisions) {
       if (happens(decision, options)) this.schedule(decision);
@@ -164,6 +168,7 @@ export class Run {
       if (recorder.events > events && pending().next().done) return;
       events = recorder.events;
     }
+    if (this.#cannotRecover?.(world)) return;
     const [invariant, condition] =
       world.phase === 'outage'
         ? ['nodes serve clients despite a permanent fault', 'of a permanent fault']

@@ -28,6 +28,7 @@ import { planDestruction } from '../../plan/destruction.ts';
 import { planFaults } from '../../plan/faults.ts';
 import { planMembers } from '../../plan/members.ts';
 import type { Workload } from '../../run.ts';
+import type { WorldView } from '../../world/world.ts';
 import { APPLICATION } from './application.ts';
 import { KvClients, planKv } from './clients.ts';
 import { kvHolders } from './holders.ts';
@@ -37,6 +38,17 @@ const acknowledged: Acknowledges = ({ input, response: { status }, written }) =>
   const isWrite = input.kind === 'command' && /^kv-(put|delete)$/.test(input.command.kind);
   return isWrite && status === 200 ? written.filter(({ kind }) => kind === 'kv-entry') : [];
 };
+
+/** New nodes wait for the rest of a download until its source is removed. No command here does that. */
+function cannotRecover(world: WorldView): boolean {
+  const { cluster, nodes } = world;
+  const names = cluster.flatMap(({ disk }) => [...disk.metadata.keys()]);
+  const isPartial =
+    !names.includes('replica/established') &&
+    names.some((name) => name.startsWith('replica/ahead/'));
+  const hasLostMember = cluster.length < nodes.length || nodes.some((node) => node.formerIds?.size);
+  return world.excused('nothing-to-copy', isPartial && hasLostMember);
+}
 
 export const KV: Workload = {
   application: APPLICATION,
@@ -69,6 +81,7 @@ export const KV: Workload = {
     hungDisk,
     () => historyChecker(acknowledged),
   ],
+  cannotRecover,
   requiredMarks: [
     'kv-put removed a value',
     'kv-delete removed a value',
