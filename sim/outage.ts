@@ -98,12 +98,16 @@ export class Outage {
     });
   }
 
-  /** The current release syncs across a firewall that blocks only one side's calls. */
+  /** The current release syncs across a firewall, if the side that can call knows of the other. */
   #canSync(a: NodeView, b: NodeView): boolean {
     const fault = this.#fault;
     if (a === b || fault.kind !== 'partition') return a !== b;
-    const isBridged = fault.firewall !== 'none' && !a.release && !b.release;
-    return isBridged || fault.from.includes(a.index) === fault.from.includes(b.index);
+    if (fault.from.includes(a.index) === fault.from.includes(b.index)) return true;
+    const [blocked, caller] = fault.from.includes(a.index) ? [a, b] : [b, a];
+    const isKnown =
+      mayCall(caller.index, blocked.index, this.#world.options) ||
+      caller.disk.get('node', blocked.id) !== undefined;
+    return isKnown && fault.firewall !== 'none' && !a.release && !b.release;
   }
 }
 
