@@ -39,11 +39,10 @@ export class Aliases {
     return [...this.#reported.values()].flat().flatMap(([id, url]) => (id === node ? url : []));
   }
 
-  /** Whether any node has ever answered at this alias. */
-  has(url: string): boolean {
-    return [[...this.#own], ...this.#reported.values()].some((aliases) =>
-      aliases.some(([, each]) => each === url),
-    );
+  /** The nodes that have answered at this alias. */
+  nodesAt(url: string): readonly string[] {
+    const all = [...this.#own, ...[...this.#reported.values()].flat()];
+    return all.flatMap(([node, each]) => (each === url ? node : []));
   }
 
   /** Takes over the field from this node's own record, after a start. */

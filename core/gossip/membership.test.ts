@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { last } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
 import { EMPTY_VECTOR } from '../crdt/version-vector.ts';
 import { toHex } from '../lib/bytes.ts';
@@ -44,6 +45,19 @@ test('with discovery, a node is known to be passive only once its members are lo
   assert.not(members.isPassive);
   members.markLoaded();
   assert.ok(members.isPassive);
+});
+
+test('an alias accounts for a configured URL only if the record of its node is here', () => {
+  const url = 'http://b.internal';
+  const members = membership([url]);
+  const a = nodeRecord(descriptorOf('a'));
+  const aliases = last(undefined, '000000000001-0000-a', [['b', url]]);
+  members.observe({ ...a, fields: { ...a.fields, aliases } });
+  assert.equal(members.unknownUrls, [url]);
+  members.observe(nodeRecord(descriptorOf('b')));
+  assert.equal(members.unknownUrls, []);
+  members.observe(nodeRecord(descriptorOf('b'), 'removed'));
+  assert.equal(members.unknownUrls, []);
 });
 
 test('an invalid descriptor is rejected', () => {

@@ -160,8 +160,14 @@ export class Membership {
     const advertised = [this.#self, ...this.#members.values()].map(({ url }) => url);
     return this.unidentified.filter((url) => {
       if (advertised.includes(url) || this.#retiredUrls.has(url)) return false;
-      return !this.announcements.aliases.has(url);
+      return !this.announcements.aliases.nodesAt(url).some((node) => this.#isKnown(node));
     });
+  }
+
+  /** An alias can name a node whose record has not arrived yet, or was lost. */
+  #isKnown(node: string): boolean {
+    const others = [this.#members, this.#removed, this.#replaced];
+    return node === this.#self.node || others.some((nodes) => nodes.has(node));
   }
 
   /** The members to gossip with. */
