@@ -55,7 +55,8 @@ export const RUNTIME_LIMITS = varyLimits(LIMITS, {
   overlayFromEntries: [2],
   overlayEntries: [1, 3],
 
-  watchedLeases: [2],
+  // The leases of the jobs and of the issuance log take two of these for as long as a node runs.
+  watchedLeases: [3],
   takeoversPerTick: [1],
   sweepIntervalMs: [],
   sweepCautionMs: [],
