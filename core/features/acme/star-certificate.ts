@@ -162,6 +162,11 @@ function renew(
 ): Problem | undefined {
   const spec = orderSpec(order);
   const { account, identifiers, authorizations, profile, terms, grantedBy } = spec;
+  // The gate's 503 would keep the client polling until the order ends.
+  if (tx.get('account', account) === undefined) {
+    const detail = 'the account that created this order was not found; create a new order';
+    return problem('autoRenewalCanceled', detail, { syncWith: 'just gone' });
+  }
   const ca = replacementIssuer(policy, caOf(spec));
   if (ca === undefined) {
     const detail = `this order's CA "${caOf(spec)}" is not loaded`;

@@ -338,6 +338,19 @@ test("STAR certificates do not appear in the account's order list", () => {
   assert.equal(orders, [created['finalize'].replace('/finalize', '')]);
 });
 
+test('an order whose account was lost ends with its last certificate', () => {
+  const client = joining();
+  const created = valid(client, { 'allow-certificate-get': true });
+  const { rig } = client;
+  rig.database.delete(`account/${client.kid.split('/').at(-1)}`);
+  client.rig = new Rig({ database: rig.database, metadata: rig.metadata, policy: OFFER });
+  const url = path(created['star-certificate']);
+  client.rig.advance(3 * DAY_MS);
+  assert.is(client.get(url).status, 200);
+  client.rig.advance(3 * DAY_MS);
+  refused(client.get(url), 'autoRenewalCanceled', /account .* was not found/);
+});
+
 test('one node renews, and if it stops midway another issues the same certificate', () => {
   const cluster = new Cluster(NAMES, { policy: OFFER });
   const client = Client.registered(cluster.rig('a'));

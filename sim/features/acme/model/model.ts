@@ -107,6 +107,7 @@ const RULES: { readonly [route: string]: Rule } = {
     if (!right.includes('200')) return right;
     // An earlier renewal may have failed while the granting key was missing.
     const ended = orderSpec(order!).grantedBy === undefined ? [] : ['403 unauthorized'];
+    if (holder === undefined) ended.push('403 autoRenewalCanceled');
     // An order can arrive before its certificate.
     const isIncomplete = [order!, ...model.renewalsOf(order!.id)].some((one) => {
       const serial = ORDER.read(one, 'certificate')?.serial;
