@@ -2,21 +2,18 @@
 // time per client. After faults have stopped, clients each order one last certificate.
 // Invariant: every flow that starts ends as done, refused or lost.
 
-import { caOf, orderSpec } from '../../../../core/features/acme/records/records.ts';
-import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
-import { bodyOf } from '../../../check/response-body.ts';
 import type { ClientDecision, Decision } from '../../../plan/plan.ts';
 import type { ActorFactory, Visit, World } from '../../../world/world.ts';
-import { canGrow } from '../../issuance-log/state.ts';
 import type { InternetActor } from '../internet.ts';
 import { SimulatedInternet } from '../internet.ts';
 import { ACCOUNT_STAGES } from './account.ts';
 import { CERTIFICATE_STAGES } from './certificate.ts';
-import { idOf, problemOf } from './exchange-metadata.ts';
+import { problemOf } from './exchange-metadata.ts';
 import { type FlowContext, isNext, type Next, type Stage, type Stages } from './flow.ts';
 import { MISUSE_STAGES } from './misuse.ts';
 import { RENEWAL_STAGES } from './renewal.ts';
+import { waitsForStalledLog } from './stalled-log.ts';
 import { type ClientState, type Flow, newClient, newFlow, startOver } from './state.ts';
 import { SUBSCRIPTION_STAGES } from './subscription.ts';
 import { isWrongSignature, Transport } from './transport.ts';
@@ -140,7 +137,7 @@ class Clients implements InternetActor {
       client.account = undefined;
       return { end: 'refused', why: 'the account is not known' };
     }
-    if (this.#world.excused('stalled-log', waitsForStalledLog(response, this.#world))) {
+    if (this.#world.excused('stalled-log', waitsForStalledLog(flow, response, this.#world))) {
       return { end: 'lost', why: 'the issuance log has stalled' };
     }
     if (response.status === 401 || isWrongSignature(response)) {
@@ -186,15 +183,6 @@ class Clients implements InternetActor {
 function unfinished({ index, running, waiting }: ClientState): string | undefined {
   const [flow = waiting[0]] = running;
   return flow && `client ${index} is still at ${flow.operation} (${flow.stage})`;
-}
-
-/** Whether the response shows an order that waits for an issuance log that can never grow. */
-function waitsForStalledLog(response: WebResponse, world: World): boolean {
-  if (world.phase !== 'liveness' || response.route !== 'finalize') return false;
-  const { status, finalize } = bodyOf(response);
-  if (status !== 'processing') return false;
-  const [order] = world.nodes.flatMap(({ disk }) => disk.get('order', idOf(finalize)) ?? []);
-  return order !== undefined && caOf(orderSpec(order)) === LOG_CA && !canGrow(world);
 }
 
 function stageOf(name: string): Stage {

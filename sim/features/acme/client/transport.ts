@@ -11,6 +11,7 @@ import type { World } from '../../../world/world.ts';
 import { BASE_URL } from '../policy.ts';
 import { headerOf, problemOf } from './exchange-metadata.ts';
 import { plainRequest, type RequestSpec, signedRequest } from './request.ts';
+import { waitsForStalledLog } from './stalled-log.ts';
 import type { ClientState, Flow } from './state.ts';
 
 const BACK_OFF = stream('client.back-off');
@@ -153,7 +154,8 @@ export class Transport {
     if (isBadNonce && flow.badNonces > MAX_BAD_NONCES && !this.#isHealed) done(undefined);
     else if (isBadNonce) again();
     else if (needsNewOrder(response)) done(undefined);
-    else if (response.status >= 500) this.#again(client, flow, response, done, again);
+    else if (response.status >= 500 && !waitsForStalledLog(flow, response, this.#world))
+      this.#again(client, flow, response, done, again);
     else if (isWrongSignature(response) && this.#tryOtherKey(client, flow, spec)) again();
     else {
       flow.keysTried = 0;
