@@ -26,6 +26,8 @@ export class Ledger implements LedgerView {
   /** By origin, then by sequence number. */
   readonly #byDot = new Map<string, Map<number, Write>>();
   readonly #displacedIds = new Set<string>();
+  /** Node, process and key: the first process on a damaged disk finds that the row is missing. */
+  readonly #finders = new Set<string>();
   #prunedBeforeMs = 0;
 
   constructor(world: WorldView) {
@@ -91,30 +93,23 @@ export class Ledger implements LedgerView {
 
   mayLack(node: number, record: Record, { isOnDisk = false } = {}): boolean {
     const world = this.#world;
-    const { disk } = world.nodes[node]!;
+    const { disk, boot } = world.nodes[node]!;
     const nowMs = Math.max(trueMs(world.nowUs), this.#clocks.latestMs);
     if (world.excused('swept', this.sweepDueMs(record) <= nowMs)) return true;
     if (world.excused('pruned', this.wasPruned(record))) return true;
     // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
     const isDamaged = this.damagedKeys.has(keyText(record));
-    // A database that never had the row notices by digest, and digests are not compared during pruning.
-    if (isOnDisk)
-      return world.excused(
-        'disk-repair',
-        isDamaged && !this.#had(node, record) && isPruning(world),
-      );
+    if (isOnDisk) {
+      // Every other process notices by digest, and digests are not compared during pruning.
+      const knows = isDamaged && this.#finders.has(`${node} ${boot} ${keyText(record)}`);
+      return world.excused('disk-repair', isDamaged && !knows && isPruning(world));
+    }
     const isPurged = this.tombstonesOf(record).some(({ record: { dot } }) => {
       return watermarkSeq(disk, dot.origin) >= dot.seq;
     });
     if (world.excused('purged', isPurged && !disk.get(record.kind, record.id))) return true;
     const isLost = this.writesOf(record).some((write) => write.isLost && isSame(write, record));
     return world.excused('lost-disk', isDamaged || isLost);
-  }
-
-  /** Whether the node's current database ever held the record. A damaged one is still the same. */
-  #had(node: number, record: Record): boolean {
-    const since = this.volume(node).past.findLastIndex((how) => how !== 'damaged');
-    return this.holders(record).some((one) => one.node === node && one.past.length > since);
   }
 
   #commit({ node, changes }: Observed<'durable'>): void {
@@ -171,7 +166,10 @@ export class Ledger implements LedgerView {
     if (old === undefined) return;
     old.isReplaced = true;
     for (const [key, row] of old.rows) {
-      if (how === 'damaged' && !rows.has(key)) this.damagedKeys.add(key);
+      if (how === 'damaged' && !rows.has(key)) {
+        this.damagedKeys.add(key);
+        this.#finders.add(`${node} ${nodes[node]!.boot + 1} ${key}`);
+      }
       const survives = (record: Record): boolean => {
         return this.#volumes.some((volume) => includes(schema, volume.rows.get(key), record));
       };
