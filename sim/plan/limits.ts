@@ -15,64 +15,72 @@ export interface Limits<Name extends string = string> {
   readonly options: { readonly [name in Name]: OptionSpec };
 }
 
-export const RUNTIME_LIMITS = varyLimits(LIMITS, {
-  cachePerRecent: [1, 1000],
-  bulkRecords: [1, 4],
-  fewRecords: [1],
-  writtenFilterBits: [256],
-  loadsApart: [1],
-  rereads: [1, 2],
-  selectionPage: [2, 7],
-  jobPauseMs: [1, 1000],
-  waitCheckMs: [50],
-  removedMembers: [1],
-  barrierMs: [400, 3000],
-  barrierPauseMs: [1, 300],
-  recentlyGoneMs: [5000],
-  adoptAfterMs: [1000],
-  orphanRounds: [1, 2],
-  peerRequests: [3],
+export const RUNTIME_LIMITS = varyLimits(
+  LIMITS,
+  {
+    cachePerRecent: [1, 1000],
+    bulkRecords: [1, 4],
+    fewRecords: [1],
+    writtenFilterBits: [256],
+    loadsApart: [1],
+    rereads: [1, 2],
+    selectionPage: [2, 7],
+    jobPauseMs: [1, 1000],
+    waitCheckMs: [50],
+    removedMembers: [1],
+    barrierMs: [400, 3000],
+    barrierPauseMs: [1, 300],
+    recentlyGoneMs: [5000],
+    adoptAfterMs: [1000],
+    orphanRounds: [1, 2],
+    peerRequests: [3],
 
-  pushDelayMs: [1, 500],
-  pushPaceMs: [20, 2000],
-  pushBurst: [1],
-  firstBackOffMs: [50, 2000],
-  backOffIntervals: [1, 4],
-  liveTurns: [1],
+    pushDelayMs: [1, 500],
+    pushPaceMs: [20, 2000],
+    pushBurst: [1],
+    firstBackOffMs: [50, 2000],
+    backOffIntervals: [1, 4],
+    liveTurns: [1],
 
-  deltaOrigins: [1, 3],
-  rowsPerOrigin: [2],
-  urgentLookahead: [1],
-  keyScanRows: [1, 3],
-  keyScanWaits: [1, 4],
-  scrubOrigins: [1, 2],
-  sketchWidth: [1],
+    deltaOrigins: [1, 3],
+    rowsPerOrigin: [2],
+    urgentLookahead: [1],
+    keyScanRows: [1, 3],
+    keyScanWaits: [1, 4],
+    scrubOrigins: [1, 2],
+    sketchWidth: [1],
 
-  wholeVectorEntries: [1],
-  rebaseEntries: [1, 2],
-  diffEntries: [2],
-  baseVectors: [6],
-  overlayFromEntries: [2],
-  overlayEntries: [1, 3],
+    wholeVectorEntries: [1],
+    rebaseEntries: [1, 2],
+    diffEntries: [2],
+    baseVectors: [6],
+    overlayFromEntries: [2],
+    overlayEntries: [1, 3],
 
-  // The leases of the jobs and of the issuance log take two of these for as long as a node runs.
-  watchedLeases: [3],
-  takeoversPerTick: [1],
-  sweepIntervalMs: [],
-  sweepCautionMs: [],
-});
+    // The leases of the jobs and of the issuance log take two of these for as long as a node runs.
+    watchedLeases: [3],
+    takeoversPerTick: [1],
+    sweepIntervalMs: [],
+    sweepCautionMs: [],
+  },
+  { watchedLeases: 2 },
+);
 
-/** `choices` has the values that a seed may pick in place of each limit. */
+/**
+ * `choices` has the values that a seed may pick in place of each limit. A scenario may go down to the
+ * smallest of them, or to its entry in `minimums`.
+ */
 export function varyLimits<Name extends string>(
   table: Limits<NoInfer<Name>>['table'],
   choices: { readonly [name in Name]: readonly number[] },
+  minimums?: { readonly [name in NoInfer<Name>]?: number },
 ): Limits<Name> {
   const options = (Object.keys(choices) as Name[]).map((name): [Name, OptionSpec] => {
     const variants = choices[name];
     const value = table[name];
     const spec = {
       default: value,
-      min: variants.length === 0 ? 1000 : Math.min(value, ...variants),
+      min: minimums?.[name] ?? (variants.length === 0 ? 1000 : Math.min(value, ...variants)),
       max: Math.max(value, ...variants),
       ...(variants.length > 0 && { variants }),
       about: `Internal limit. Default: ${value}.`,
