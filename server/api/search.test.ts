@@ -83,7 +83,9 @@ test("the certificate's account is found, and the statistics count both", async 
   assert.equal([body['items'].length, body['items'][0].id], [1, account]);
   assert.is((await get(`accounts/${account}`)).body['certificates'], 1);
   const { body: counted } = await get('stats');
-  assert.equal([counted['valid'], counted['accounts'], counted['days'].at(-1).issued], [1, 1, 1]);
+  // Shortly after midnight UTC, the certificate counts toward the day before.
+  const [yesterday, today] = counted['days'].slice(-2);
+  assert.equal([counted['valid'], counted['accounts'], yesterday.issued + today.issued], [1, 1, 1]);
   assert.equal((await get('eab')).body, { items: [], next: null });
 });
 
