@@ -4,12 +4,12 @@
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { errorCode } from '../../core/lib/errors.ts';
+import { block } from '../block.ts';
 import { OperatorError } from '../operator-error.ts';
 
 /** Far larger than any hand-written file, or than the roots of all public CAs. */
 export const MAX_FILE_BYTES: number = 1 << 20;
 const STDIN = 0;
-const NEVER = new Int32Array(new SharedArrayBuffer(4));
 const PAUSE_MS = 5;
 /** Pipes passed by a shell, as in `--config <(envsubst < file)`, which already have a writer. */
 const SHELL_PIPES = /^\/dev\/(?:stdin|fd\/\d+)$/;
@@ -113,7 +113,7 @@ function readMore(descriptor: number, buffer: Buffer): number {
       return readSync(descriptor, buffer);
     } catch (error) {
       if (errorCode(error) !== 'EAGAIN') throw error;
-      Atomics.wait(NEVER, 0, 0, PAUSE_MS);
+      block(PAUSE_MS);
     }
   }
 }

@@ -3,6 +3,7 @@
 // faulty module can crash its process. Handles are passed back exactly as they came.
 
 import { trimEnd } from '../../../core/lib/text.ts';
+import { block } from '../../block.ts';
 import { CKA, CKF, CKR, CKU } from './cryptoki-constants.ts';
 import { loadKoffi, loadLibrary, type NativeFunction } from './native-library.ts';
 import { TOKEN_FIELDS, type TokenUri } from './token-uri.ts';
@@ -12,6 +13,8 @@ export type Template = readonly (readonly [number, boolean | number | string | U
 
 /** The token rejected the PIN. Trying it again could lock the token. */
 export class PinRejected extends Error {}
+
+class TokenNotFound extends Error {}
 
 type ErrorName = keyof typeof CKR;
 
@@ -35,6 +38,8 @@ const MAX_SIGNATURE_BYTES = 1024;
 const MAX_ATTRIBUTE_BYTES = 16_384;
 const MAX_OBJECTS = 10_000;
 const OBJECTS_PER_CALL = 32;
+const OPEN_ATTEMPTS = 4;
+const OPEN_RETRY_MS = 50;
 /** Where each selector is in CK_TOKEN_INFO. The flags follow them. */
 const INFO = { token: [0, 32], manufacturer: [32, 64], model: [64, 80], serial: [80, 96] } as const;
 /** The errors with which modules decline a request that they do not support or permit. */
@@ -67,7 +72,7 @@ export function unlessRefused<T>(action: () => T): T | undefined {
 
 export class Session {
   readonly #c: ReturnType<typeof bind>;
-  readonly #handle: bigint;
+  #handle = 0n;
   readonly #pin: Buffer | null;
   /** CKA_ALWAYS_AUTHENTICATE, by key. */
   readonly #needsLogin = new Map<bigint, boolean>();
@@ -75,7 +80,21 @@ export class Session {
   /** Throws an Error whose message is for the operator. */
   constructor(uri: TokenUri, pin: string | undefined, isWriting: boolean) {
     this.#c = bind(uri.modulePath);
-    this.#c.Initialize(words(0, 0, 0, 0, CKF.osLocking, 0));
+    this.#pin = pin === undefined ? null : Buffer.from(pin);
+    for (let attempt = 1; ; attempt++) {
+      this.#c.Initialize(words(0, 0, 0, 0, CKF.osLocking, 0));
+      try {
+        this.#open(uri, pin, isWriting);
+        return;
+      } catch (error) {
+        if (attempt === OPEN_ATTEMPTS || !mayBeBusy(error)) throw error;
+      }
+      this.close();
+      block(OPEN_RETRY_MS);
+    }
+  }
+
+  #open(uri: TokenUri, pin: string | undefined, isWriting: boolean): void {
     const { slot, flags } = this.#findToken(uri);
     const open = (mode: number): bigint => {
       const handle = words(0);
@@ -84,7 +103,6 @@ export class Session {
     };
     // A write-protected token then refuses each write, like any token that can only sign.
     this.#handle = (isWriting ? unlessRefused(() => open(CKF.rwSession)) : undefined) ?? open(0);
-    this.#pin = pin === undefined ? null : Buffer.from(pin);
     if (pin === undefined && !(flags & CKF.loginRequired)) return;
     checkLogin(pin, flags);
     this.#logIn(CKU.user);
@@ -174,7 +192,7 @@ export class Session {
     if (matching.length > 1)
       throw new Error('several tokens match; add token= or serial= to the URI');
     const labels = present.map(({ text }) => JSON.stringify(text('token'))).join(', ');
-    throw new Error(
+    throw new TokenNotFound(
       `the token was not found (present: ${labels || 'none'}); connect it, or correct the URI`,
     );
   }
@@ -189,6 +207,13 @@ export class Session {
       if (!error.is('USER_ALREADY_LOGGED_IN')) throw error;
     }
   }
+}
+
+/** SoftHSM rewrites a token's file at each login, and meanwhile fails other processes like this. */
+function mayBeBusy(error: unknown): boolean {
+  return (
+    error instanceof TokenNotFound || (error instanceof CryptokiError && error.is('GENERAL_ERROR'))
+  );
 }
 
 function checkLogin(pin: string | undefined, flags: number): void {

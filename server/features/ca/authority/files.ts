@@ -2,6 +2,7 @@
 // Invariant: files left by an interrupted start are completed, reused or rejected, never mistaken
 // for another CA's.
 
+import { block } from '../../../../io/block.ts';
 import { pendingPath, readIfPresent, settle } from '../../../../io/files/durable-files.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
@@ -52,7 +53,7 @@ function openOrCreate(config: CaConfig, paths: CaPaths, caContext: CaContext): K
       else checkIssuing(issuer.certificate, paths.cert, caContext.nowMs, parents);
       return complete;
     }
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
+    block(LOCK_POLL_MS);
   }
   throw creationInProgress(paths);
 }
