@@ -4,6 +4,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { getPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { atExit } from '../rig/scope.ts';
@@ -18,8 +19,8 @@ export interface FileResult extends Counts {
 
 const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url));
 const TOTALS = /\n {2}Total: [^\n]*\n {2}Passed: [^\n]*\n {2}Skipped: [^\n]*\n {2}Duration: .*\n\n/;
-/** uvu prints a mark after every test, so this limits a single test. */
-const SILENCE_LIMIT_MS = 600_000;
+/** uvu prints a mark after every test, so this limits a single test. At low priority, one can starve. */
+const SILENCE_LIMIT_MS = getPriority() > 0 ? 1_800_000 : 600_000;
 
 /** Calls `report` as each file ends. After a crash, the remaining files run in a new process. */
 export async function runBatch(
