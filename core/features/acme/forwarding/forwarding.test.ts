@@ -277,6 +277,7 @@ test('after a lost response, the client retries idempotent requests', () => {
   const cases: readonly (readonly [string, JsonBody | undefined, string, number])[] = [
     ['/acme/new-order', ORDER, 'badNonce', 400],
     [account, undefined, 'badNonce', 400],
+    [`${account}/orders`, {}, 'badNonce', 400],
     ['/acme/key-change', {}, 'serverInternal', 503],
     ['/acme/revoke-cert', {}, 'serverInternal', 503],
     [account, { status: 'deactivated' }, 'serverInternal', 503],

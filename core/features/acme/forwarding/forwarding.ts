@@ -64,7 +64,8 @@ export type Elsewhere =
   | { readonly kind: 'relayed'; readonly from: string; readonly answer: Relayed };
 
 /** Routes that are not idempotent. If a forwarded response is lost, return 503, not badNonce. */
-const ONCE = /^\/acme\/(?:key-change|revoke-cert|account\/|authz\/|order\/[\w-]+$)/;
+const ONCE =
+  /^\/acme\/(?:key-change|revoke-cert|account\/(?![\w-]+\/orders)|authz\/|order\/[\w-]+$)/;
 const NO_ANSWER = 'the node that issued this nonce is unreachable';
 
 /** Forwards a request if needed; undefined if it is served here. Throws if no node can serve it. */
