@@ -73,6 +73,13 @@ test('a node is down from its crash to its next start, or to the end', () => {
   ]);
 });
 
+test('a client that the plan does not have gets a lane too', () => {
+  const { lanes } = diagramOf([
+    { kind: 'sent', atUs: 1, message: message(1, clientEndpoint(2), 0) },
+  ]);
+  assert.equal(lanes, ['n0', 'n1', 'c0', 'c1', 'c2']);
+});
+
 test('a fault is a band over its lanes, and healing cuts it short', () => {
   const { bands } = diagramOf([
     {

@@ -114,11 +114,14 @@ export class DiagramBuilder {
   readonly #first: number;
   readonly #last: number;
   #omitted = 0;
+  /** The operator and the clients of an outage come after the planned clients. */
+  #clients: number;
 
   /** `focus` is the number of an event that the diagram must show, however long the run is. */
   constructor(plan: Plan, tracers: readonly Tracer[], focus = 0) {
     this.#plan = plan;
     this.#tracers = tracers;
+    this.#clients = plan.options.clients;
     this.#last = Math.max(MAX_EVENTS, focus + EVENTS_AFTER);
     this.#first = this.#last - MAX_EVENTS + 1;
   }
@@ -148,7 +151,7 @@ export class DiagramBuilder {
         ['trace hash', result.traceHash],
         ['options', optionsText(options)],
       ],
-      lanes: [...names('n', options.nodes), ...names('c', options.clients)],
+      lanes: [...names('n', options.nodes), ...names('c', this.#clients)],
       nodeLanes: options.nodes,
       endUs: end,
       phases: this.#phases,
@@ -290,7 +293,9 @@ export class DiagramBuilder {
   }
 
   #laneOfEndpoint(end: Endpoint): number {
-    return end >= CLIENTS ? this.#plan.options.nodes + end - CLIENTS : end;
+    if (end < CLIENTS) return end;
+    this.#clients = Math.max(this.#clients, end - CLIENTS + 1);
+    return this.#plan.options.nodes + end - CLIENTS;
   }
 
   #kind(kind: ObservationKind): number {
