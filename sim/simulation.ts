@@ -73,6 +73,7 @@ export class Simulation implements World, Environment {
   readonly #starts = new Map<number, Timer>();
   /** Nodes that were permanently removed from the cluster. */
   readonly #retired = new Set<number>();
+  unlisted: ReadonlySet<number> = new Set();
   #lastCall = 0;
 
   constructor(
@@ -184,6 +185,12 @@ export class Simulation implements World, Environment {
     machine.mayRun = false;
     machine.crash();
     this.mark(mark, node);
+  }
+
+  unlistRetired(): void {
+    if (this.unlisted.size === this.#retired.size) return;
+    this.unlisted = new Set(this.#retired);
+    for (const machine of this.nodes) machine.reload(machine.policy);
   }
 
   isRetired(node: number): boolean {

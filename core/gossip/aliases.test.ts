@@ -21,6 +21,16 @@ function called(cluster: NamedHosts, node: string): readonly string[] {
   ].sort();
 }
 
+/** From now on, the node gets the responses of this peer only through the peer's own calls. */
+function reverseSyncs(cluster: NamedHosts, node: string, peer: string): void {
+  const rig = cluster.rig(node);
+  const submit = rig.submit.bind(rig);
+  rig.submit = (input) => {
+    const isReversed = input.kind === 'sync-response' && input.from === peer;
+    return submit(isReversed ? { ...input, isReversed } : input);
+  };
+}
+
 test('a restarted node knows which configured URL belongs to a member that is down', () => {
   const cluster = new NamedHosts('a', 'b');
   const before = cluster.rig('a').database.get('node/a');
@@ -50,14 +60,22 @@ test('a member is also looked for while its syncs succeed in reverse', () => {
   cluster.install('c', ['a']);
   // Syncs to the short name reach it, but only through its own calls.
   cluster.routes.set(urlOf('b'), () => 'b');
-  const rig = cluster.rig('c');
-  const submit = rig.submit.bind(rig);
-  rig.submit = (input) => {
-    const isReversed = input.kind === 'sync-response' && input.from === 'b';
-    return submit(isReversed ? { ...input, isReversed } : input);
-  };
+  reverseSyncs(cluster, 'c', 'b');
   cluster.run(4);
   assert.is(cluster.status('c').members[1]!.url, fullUrl('b'));
+});
+
+test('a configured URL is checked again while syncs succeed in reverse, at most every five seconds', () => {
+  const cluster = new NamedHosts('a', 'b');
+  const rig = cluster.rig('a');
+  const handshakes = () =>
+    rig.effects.filter((each) => each.kind === 'send-handshake' && each.url === fullUrl('b'))
+      .length;
+  const [before, startMs] = [handshakes(), rig.now.monoMs];
+  reverseSyncs(cluster, 'a', 'b');
+  cluster.run(20);
+  assert.ok(handshakes() > before);
+  assert.ok(handshakes() - before <= Math.ceil((rig.now.monoMs - startMs) / LIMITS.directSyncMs));
 });
 
 test('an advertised URL that works is preferred to the one that others use', () => {

@@ -16,6 +16,7 @@ function peerState(
     peers,
     unidentified: Array(unidentified).fill('http://x'),
     unanswered: [],
+    unknownUrls: [],
     isPassive: false,
     isLoaded: true,
   };
@@ -46,6 +47,16 @@ test('new nodes start serving together once all have made contact', () => {
   assert.is(contacts.knowsEnough(false, peerState(['b', 'c'], 0), 1), false);
   contacts.met('c', false, 1);
   assert.is(contacts.knowsEnough(false, peerState(['b', 'c'], 0), 2), true);
+});
+
+test('a node with a part of the data waits for a silent URL, unless it knows who was there', () => {
+  const silent = { ...peerState([], 1), unanswered: ['http://x'] };
+  const unknown = { ...silent, unknownUrls: silent.unanswered };
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
+  assert.is(contacts.knowsEnough(false, unknown, 0, true), false);
+  contacts.met('b', false, 1);
+  assert.is(contacts.knowsEnough(false, unknown, 1e9, true), false, 'even with another new node');
+  assert.is(contacts.knowsEnough(false, silent, 1e9, true), true);
 });
 
 test('a node with a new database serves once it has caught up with a serving node', () => {

@@ -60,6 +60,18 @@ test('an alias accounts for a configured URL only if the record of its node is h
   assert.equal(members.unknownUrls, []);
 });
 
+test('a former node at a configured URL does not account for an unknown one there', () => {
+  const { url } = descriptorOf('b');
+  const members = membership([url]);
+  members.observe(nodeRecord(descriptorOf('b'), 'removed'));
+  const a = nodeRecord(descriptorOf('a'));
+  const aliases = last(undefined, '000000000001-0000-a', [['b2', url]]);
+  members.observe({ ...a, fields: { ...a.fields, aliases } });
+  assert.equal(members.unknownUrls, [url]);
+  members.observe(nodeRecord(descriptorOf('b2')));
+  assert.equal(members.unknownUrls, []);
+});
+
 test('an invalid descriptor is rejected', () => {
   const good = descriptorOf('a');
   assert.equal(readDescriptor(good), good);

@@ -155,12 +155,14 @@ export class Membership {
     return this.#contacts.unanswered;
   }
 
-  /** The unidentified URLs at which no node of the cluster is known to have been. */
+  /** The unidentified URLs that may belong to a node whose record is not here. */
   get unknownUrls(): readonly string[] {
     const advertised = [this.#self, ...this.#members.values()].map(({ url }) => url);
     return this.unidentified.filter((url) => {
-      if (advertised.includes(url) || this.#retiredUrls.has(url)) return false;
-      return !this.announcements.aliases.nodesAt(url).some((node) => this.#isKnown(node));
+      // A known node that used to be there does not account for an unknown one.
+      const nodes = this.announcements.aliases.nodesAt(url);
+      if (nodes.length > 0) return !nodes.every((node) => this.#isKnown(node));
+      return !advertised.includes(url) && !this.#retiredUrls.has(url);
     });
   }
 
@@ -293,14 +295,9 @@ export class Membership {
     if (isNews) this.#log(level, 'no KEM key for peer, skipping', fields);
   }
 
-  /** A member does not answer, so check whether another node is at its URL. */
+  /** A call to a member did not get through: checks who is at its URL, and tries its other URLs. */
   recheck(node: string): void {
     this.#contacts.recheck(node);
-    this.probeOtherUrls(node);
-  }
-
-  /** A call to a member did not get through, so look for it at its other URLs. */
-  probeOtherUrls(node: string): void {
     if (!this.#members.has(node) || this.#unreachable.has(node)) return;
     this.#unreachable.add(node);
     this.#probe();

@@ -39,6 +39,8 @@ export class Peers {
   readonly #legacy = new Map<string, string | undefined>();
   /** Members that did not answer a call of the application, and have not been heard since. */
   readonly #unresponsive = new Set<string>();
+  /** When a reversed response last led to a check of each member's URL. */
+  readonly #recheckedMonoMs = new Map<string, number>();
   #syncedMonoMs: number | undefined;
   /** The wall clock minus the monotonic clock at the last tick. */
   #clockOffsetMs: number | undefined;
@@ -122,7 +124,7 @@ export class Peers {
     if (this.#membership.announcements.isDowngrade(peer, protocol))
       out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
     if (followUp !== 'reject') this.#rounds.noteContact(peer, monoMs, seen);
-    if (isResponse && isReversed) this.#membership.probeOtherUrls(peer);
+    if (isResponse && isReversed) this.#recheckReversed(peer, monoMs);
     if (followUp === 'reject' || followUp === 'lost') {
       if (isResponse) this.failed(peer, monoMs, followUp === 'reject');
       return;
@@ -155,6 +157,13 @@ export class Peers {
     if (isDue && this.#rounds.beginRequest(peer, monoMs)) this.sync(peer, out);
   }
 
+  /** Reverse syncs hide that our calls fail, perhaps because another node has taken the URL. */
+  #recheckReversed(peer: string, monoMs: number): void {
+    if (monoMs < (this.#recheckedMonoMs.get(peer) ?? -Infinity) + LIMITS.directSyncMs) return;
+    this.#recheckedMonoMs.set(peer, monoMs);
+    this.#membership.recheck(peer);
+  }
+
   /** Queues a sync that `rounds` has marked as in flight. */
   sync(peer: string, out: Effects, reason: Sync['reason'] = 'news'): void {
     const [url, seen] = [this.#membership.urlOf(peer), this.#rounds.seenBy(peer) ?? null];
@@ -176,7 +185,7 @@ export class Peers {
 
   /** Forgets nodes that are no longer members. */
   prune(): void {
-    for (const known of [this.#status, this.#legacy, this.#unresponsive]) {
+    for (const known of [this.#status, this.#legacy, this.#unresponsive, this.#recheckedMonoMs]) {
       for (const peer of known.keys()) if (!this.#membership.members.has(peer)) known.delete(peer);
     }
   }

@@ -35,6 +35,8 @@ export interface Environment {
   /** How often the machine has started; each process has its own session keys. */
   bootOf(index: number): number;
   isRetired(index: number): boolean;
+  /** The machines whose URLs the operator has deleted from every configuration. */
+  readonly unlisted: ReadonlySet<number>;
   observe(observation: Observation): void;
   mark(name: string, node: number): void;
   /** Reports that the core threw, which is a bug. */

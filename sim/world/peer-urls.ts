@@ -15,6 +15,7 @@ export function peersOf(own: number, env: Environment, isReloaded = false): read
   const { options } = env;
   return Array.from({ length: options.nodes }, (_, index) => index)
     .filter((index) => {
+      if (env.unlisted.has(index)) return false;
       if (index === own) return options.rules === 1;
       // Nodes that have joined are added at the next reload, or once their only peer is removed.
       return (

@@ -109,6 +109,8 @@ export interface World extends WorldView {
   /** Permanently stops the machine of a node that was removed from the cluster. */
   retire(node: number): void;
   isRetired(node: number): boolean;
+  /** Deletes the URLs of retired machines from the peers of every node, and reloads. */
+  unlistRetired(): void;
   /** Writes an actor's line to the trace. */
   note(text: string, about?: { readonly node?: number; readonly client?: number }): void;
   /** Records a coverage mark. */

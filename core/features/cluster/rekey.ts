@@ -124,7 +124,7 @@ function obstacle(tx: Transaction): Refusal | undefined {
   const [unknown] = membership.unknownUrls;
   if (unknown !== undefined) {
     const fix = 'start the node there, or delete its URL from [gossip] peers and run: akamu reload';
-    return refusal('conflict', `the peer at ${unknown} has never answered`, fix);
+    return refusal('conflict', `the peer at ${unknown} is unknown and does not answer`, fix);
   }
   const old = membersOf(tx).find(({ node }) => !supports(membership, node, 'cluster-rekey'));
   if (old === undefined) return undefined;

@@ -12,7 +12,7 @@ import {
 } from '../../../core/features/ca/records.ts';
 import { issuingFirst } from '../../../core/features/ca/rollover.ts';
 import { toBase64, toUtf8 } from '../../../core/lib/bytes.ts';
-import type { Command } from '../../../core/modules.ts';
+import { type Command, SCHEMA } from '../../../core/modules.ts';
 import { SECOND } from '../../lib/clock.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Process } from '../../world/shell.ts';
@@ -49,9 +49,10 @@ export interface CaView {
 }
 
 export function viewFrom(node: NodeView): CaView {
-  const rows = caModule.kinds.flatMap(({ name }) =>
-    node.disk.select({ kind: name, limit: Infinity }),
-  );
+  // A Byzantine node has invalid rows on its own disk.
+  const rows = caModule.kinds
+    .flatMap(({ name }) => node.disk.select({ kind: name, limit: Infinity }))
+    .filter((row) => SCHEMA.invalid(row) === undefined);
   const [files, stored] = [filesIn(rows), readCaRecords(rows)];
   const chains = new Map([FIRST, ...files.filter(isChain)].map((file) => [file.id, file]));
   const replicated = [...chains.values()].filter(({ newKey }) => newKey?.isLocal === false);

@@ -49,6 +49,8 @@ export function removeLostNodes(operator: Operator, isStuck = false): void {
   }
   world.schedule(world.nowUs + RECHECK_US, () => {
     const hasData = world.cluster.some(({ isReady, startedEmpty }) => isReady || !startedEmpty);
+    // New nodes also wait for a silent URL, if they do not know which node was there.
+    if (!hasData) world.unlistRetired();
     removeLostNodes(operator, !hasData || areRebuildsAmbiguous(world));
   });
 }
