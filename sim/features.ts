@@ -16,6 +16,7 @@ import { planTasks } from './features/acme/server-tasks.ts';
 import { AUDIT } from './features/audit/feature.ts';
 import { CA_FEATURE } from './features/ca/feature.ts';
 import { planCaChanges } from './features/ca/operations.ts';
+import { loneStrictNode } from './features/cluster/dead-end.ts';
 import { CLUSTER } from './features/cluster/feature.ts';
 import { planRotations } from './features/cluster/operations.ts';
 import type { Feature } from './features/feature.ts';
@@ -137,6 +138,7 @@ export const AKAMU: Workload = {
   planners: PLANNERS,
   actors: ACTORS,
   checkers: CHECKERS,
+  deadEnd: loneStrictNode,
   tracers: TRACERS,
   requiredMarks: REQUIRED_MARKS,
 };

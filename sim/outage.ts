@@ -1,7 +1,6 @@
 // The outage phase, with the option `permanentFault`. All other faults have ended, and this one stays
 // until every surviving node is ready and has served new clients, so no progress can rely on its end.
 
-import { DURABILITIES } from '../core/gossip/contract.ts';
 import type { Pending } from './check/checker.ts';
 import { SECOND } from './lib/clock.ts';
 import { stream } from './lib/prng.ts';
@@ -11,6 +10,7 @@ import {
   FIREWALLS,
   type PartitionDecision,
 } from './plan/plan.ts';
+import { durabilityOf } from './world/build.ts';
 import { mayCall } from './world/peer-urls.ts';
 import type { Actor, NodeView, Visit, World } from './world/world.ts';
 
@@ -83,9 +83,11 @@ export class Outage {
         const hasSource = sources.some(({ index }) => mayCall(node.index, index, world.options));
         if (world.excused('nothing-to-copy', isNew && !hasSource)) continue;
         yield { who: 'nodes', reason: `n${node.index} is not ready` };
-      } else if (!world.excused('no-second-disk', isStrict(world) && peers.length === 0)) {
-        yield { who: 'clients', reason: `n${node.index} is ready, but ${reason}` };
+        continue;
       }
+      const isStrict = durabilityOf(node, world.options) === 'strict';
+      if (!world.excused('no-second-disk', isStrict && peers.length === 0))
+        yield { who: 'clients', reason: `${reason}, although n${node.index} is ready` };
     }
   }
 
@@ -109,8 +111,4 @@ export class Outage {
       caller.disk.get('node', blocked.id) !== undefined;
     return isKnown && fault.firewall !== 'none' && !a.release && !b.release;
   }
-}
-
-function isStrict({ options }: World): boolean {
-  return DURABILITIES[options.durability] === 'strict';
 }

@@ -23,8 +23,8 @@ export interface Setup {
   readonly application: Application;
   readonly actors: readonly ActorFactory[];
   readonly checkers: readonly CheckerFactory[];
-  /** Excuses a run that has not settled by its deadline. */
-  readonly cannotRecover?: (world: WorldView) => boolean;
+  /** Why the cluster cannot recover by design. Asked only if it has missed its deadline. */
+  readonly deadEnd?: (world: WorldView) => string | undefined;
   readonly tracers?: readonly Tracer[];
   readonly traceSink?: TraceSink;
   /** Supplies real cryptography for the `realCrypto` option. */
@@ -76,7 +76,8 @@ export class Run {
   readonly recorder: Recorder;
   readonly #faults: Faults;
   readonly #maxEvents: number;
-  readonly #cannotRecover: Setup['cannotRecover'];
+  readonly #findDeadEnd: Setup['deadEnd'];
+  #deadEnd: string | undefined;
 
   constructor(plan: Plan, setup: Setup) {
     const { options, seed } = plan;
@@ -101,7 +102,7 @@ export class Run {
     this.recorder = recorder;
     this.#faults = new Faults(world);
     this.#maxEvents = setup.maxEvents ?? Number.POSITIVE_INFINITY;
-    this.#cannotRecover = setup.cannotRecover;
+    this.#findDeadEnd = setup.deadEnd;
     world.begin(setup.actors.map((make) => make(world)));
     for (const decision of plan.decisions) {
       if (happens(decision, options)) this.schedule(decision);
@@ -141,7 +142,7 @@ export class Run {
     }
     if (this.canContinue()) conclude(world, recorder);
     world.enter('end');
-    return resultOf(world, recorder);
+    return { ...resultOf(world, recorder), deadEnd: this.#deadEnd };
   }
 
   #surviveOutage(): void {
@@ -168,7 +169,8 @@ export class Run {
       if (recorder.events > events && pending().next().done) return;
       events = recorder.events;
     }
-    if (this.#cannotRecover?.(world)) return;
+    if (world.phase === 'liveness') this.#deadEnd = this.#findDeadEnd?.(world);
+    if (this.#deadEnd !== undefined) return;
     const [invariant, condition] =
       world.phase === 'outage'
         ? ['nodes serve clients despite a permanent fault', 'of a permanent fault']

@@ -5,6 +5,7 @@
 import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
+import { AHEAD } from '../world/disk.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Finding, Observed } from './checker.ts';
@@ -107,7 +108,7 @@ function seenName(origin: string): string {
 
 /** The highest sequence number of an origin on this disk, whether or not the vector covers it. */
 export function highestSeq(disk: DiskView, origin: string): number {
-  return Math.max(seenSeq(disk, origin), Number(disk.metadata.get(`replica/ahead/${origin}`) ?? 0));
+  return Math.max(seenSeq(disk, origin), Number(disk.metadata.get(AHEAD + origin) ?? 0));
 }
 
 /** This disk's GC watermark for an origin. */

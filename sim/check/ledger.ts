@@ -26,8 +26,8 @@ export class Ledger implements LedgerView {
   /** By origin, then by sequence number. */
   readonly #byDot = new Map<string, Map<number, Write>>();
   readonly #displacedIds = new Set<string>();
-  /** Node, process and key: the first process on a damaged disk finds that the row is missing. */
-  readonly #finders = new Set<string>();
+  /** By node and key of a row that damage removed: the process that finds it missing. */
+  readonly #finders = new Map<string, number>();
   #prunedBeforeMs = 0;
 
   constructor(world: WorldView) {
@@ -93,16 +93,16 @@ export class Ledger implements LedgerView {
 
   mayLack(node: number, record: Record, { isOnDisk = false } = {}): boolean {
     const world = this.#world;
-    const { disk, boot } = world.nodes[node]!;
+    const { disk } = world.nodes[node]!;
     const nowMs = Math.max(trueMs(world.nowUs), this.#clocks.latestMs);
     if (world.excused('swept', this.sweepDueMs(record) <= nowMs)) return true;
     if (world.excused('pruned', this.wasPruned(record))) return true;
     // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
     const isDamaged = this.damagedKeys.has(keyText(record));
     if (isOnDisk) {
-      // Every other process notices by digest, and digests are not compared during pruning.
-      const knows = isDamaged && this.#finders.has(`${node} ${boot} ${keyText(record)}`);
-      return world.excused('disk-repair', isDamaged && !knows && isPruning(world));
+      // Digests are not compared during pruning.
+      const isWaiting = isDamaged && this.#needsDigest(node, record) && isPruning(world);
+      return world.excused('disk-repair', isWaiting);
     }
     const isPurged = this.tombstonesOf(record).some(({ record: { dot } }) => {
       return watermarkSeq(disk, dot.origin) >= dot.seq;
@@ -110,6 +110,15 @@ export class Ledger implements LedgerView {
     if (world.excused('purged', isPurged && !disk.get(record.kind, record.id))) return true;
     const isLost = this.writesOf(record).some((write) => write.isLost && isSame(write, record));
     return world.excused('lost-disk', isDamaged || isLost);
+  }
+
+  /** Only a digest shows that a row is missing if it never arrived, or a restart ended its repair. */
+  #needsDigest(node: number, record: Record): boolean {
+    const finder = this.#finders.get(`${node} ${keyText(record)}`);
+    if (finder !== undefined) return finder !== this.#world.nodes[node]!.boot;
+    // A damaged database is still the same one.
+    const since = this.volume(node).past.findLastIndex((how) => how !== 'damaged');
+    return !this.holders(record).some((one) => one.node === node && one.past.length > since);
   }
 
   #commit({ node, changes }: Observed<'durable'>): void {
@@ -168,7 +177,7 @@ export class Ledger implements LedgerView {
     for (const [key, row] of old.rows) {
       if (how === 'damaged' && !rows.has(key)) {
         this.damagedKeys.add(key);
-        this.#finders.add(`${node} ${nodes[node]!.boot + 1} ${key}`);
+        this.#finders.set(`${node} ${key}`, nodes[node]!.boot + 1);
       }
       const survives = (record: Record): boolean => {
         return this.#volumes.some((volume) => includes(schema, volume.rows.get(key), record));

@@ -42,6 +42,8 @@ export interface Result {
   readonly virtualUs: number;
   /** The faults that rates such as `lossPpm` caused, unless there were thousands. */
   readonly messageFaults?: readonly MessageDecision[] | undefined;
+  /** Why the cluster did not have to recover. */
+  readonly deadEnd?: string | undefined;
   /** The message and stack, if the core threw. */
   readonly failure?: string;
   readonly crash?: CrashSite | undefined;

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DURABILITIES } from '../../core/gossip/contract.ts';
 import { type Mutant, onInput } from '../check/mutant.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import { commandRow } from '../report/layout.ts';
@@ -84,6 +85,24 @@ test('a run that is cut short or does not recover never claims to have converged
   const stuck = simulate(...SMALL, '--liveness-secs', '1', '--delay-us', '500000');
   assertFits(stuck, 'liveness');
   assert.match(stuck.text, /^Recovery +did not converge within 1s/m);
+});
+
+test('the last node of a strict cluster does not have to recover, and the report says why', () => {
+  inDirectory((directory) => {
+    const file = join(directory, 'last-node.toml');
+    writeFileSync(
+      file,
+      `seed = 1
+       options = { nodes = 2, clients = 1, safetySecs = 20, livenessSecs = 60, durability = ${DURABILITIES.indexOf('strict')} }
+       decisions = [
+         { at = "10s", do = "destroy", node = 1 },
+         { at = "15s", do = "client", client = 0, operation = "certificate", with = { identifiers = [{ type = "dns", value = "a.example" }] } },
+       ]`,
+    );
+    const printed = simulate('--replay', file);
+    assertFits(printed, 'pass');
+    assert.match(printed.text, /^Recovery +not required: only one node is left/m);
+  });
 });
 
 test('a liveness report quotes the last activity of the stuck client or node', () => {

@@ -5,12 +5,12 @@
 
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
+import { ESTABLISHED } from '../world/disk.ts';
 import type { Volume } from '../world/ledger-view.ts';
 import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'a new node serves when it knows what others knew';
-const ESTABLISHED = 'replica/established';
 
 type Vector = ReadonlyMap<string, number>;
 

@@ -27,6 +27,7 @@ import {
   UNCHANGED,
 } from '../check/mutant.ts';
 import type { Options } from '../plan/options.ts';
+import { AHEAD } from '../world/disk.ts';
 
 /** Long enough for two sweeps: the first only reports the node's expiry clock to its peers. */
 const SWEEPING: Partial<Options> = { safetySecs: 1300, flowsPerHour: 30, gossipIntervalMs: 30_000 };
@@ -47,7 +48,7 @@ export const COMMITS: readonly Mutant[] = [
     catchers: ['watermarks'],
     seeds: 1,
     options: { pageRecords: 2 },
-    build: withoutMetadata('replica/ahead/'),
+    build: withoutMetadata(AHEAD),
   },
   {
     name: 'a new incarnation drops the last one from the vector',

@@ -91,8 +91,7 @@ export class Story {
     }
     if (isCutShort || result.verdict !== 'pass')
       return `the run stopped ${time} after the faults ended`;
-    if (this.#plan.workload === 'kv' && 'nothing-to-copy' in result.excused)
-      return 'not possible: only new nodes are left, with a part of the data';
+    if (result.deadEnd !== undefined) return `not required: ${result.deadEnd}`;
     return `converged ${time} after the faults ended (limit: ${limit})`;
   }
 }

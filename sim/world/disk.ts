@@ -15,6 +15,10 @@ import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
 
+/** Metadata of the replica: whether it has served, and per origin, its last write beyond its vector. */
+export const ESTABLISHED = 'replica/established';
+export const AHEAD = 'replica/ahead/';
+
 /** An immutable copy of a disk: a backup. */
 export interface DiskImage {
   readonly schema: Schema;

@@ -13,7 +13,7 @@ import type { Options } from '../plan/options.ts';
 import type { CrashDecision, PeerList, ReloadDecision } from '../plan/plan.ts';
 import type { PollLies } from './byzantine-messages.ts';
 import { ClusterSecret } from './cluster-secret.ts';
-import { Disk } from './disk.ts';
+import { Disk, ESTABLISHED } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
@@ -168,7 +168,7 @@ export class Machine implements NodeView, Platform {
     this.keys = keysAtStart(disk, this.keys);
     this.secret.inUse = this.secret.saved;
     this.peerList = 'all';
-    this.startedEmpty = !disk.metadata.has('replica/established');
+    this.startedEmpty = !disk.metadata.has(ESTABLISHED);
     this.release = releaseAt(this, this.#env);
     this.policy = this.inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });

@@ -28,6 +28,7 @@ import { planDestruction } from '../../plan/destruction.ts';
 import { planFaults } from '../../plan/faults.ts';
 import { planMembers } from '../../plan/members.ts';
 import type { Workload } from '../../run.ts';
+import { AHEAD, ESTABLISHED } from '../../world/disk.ts';
 import type { WorldView } from '../../world/world.ts';
 import { APPLICATION } from './application.ts';
 import { KvClients, planKv } from './clients.ts';
@@ -40,14 +41,14 @@ const acknowledged: Acknowledges = ({ input, response: { status }, written }) =>
 };
 
 /** New nodes wait for the rest of a download until its source is removed. No command here does that. */
-function cannotRecover(world: WorldView): boolean {
+function deadEnd(world: WorldView): string | undefined {
   const { cluster, nodes } = world;
   const names = cluster.flatMap(({ disk }) => [...disk.metadata.keys()]);
-  const isPartial =
-    !names.includes('replica/established') &&
-    names.some((name) => name.startsWith('replica/ahead/'));
+  const isPartial = !names.includes(ESTABLISHED) && names.some((name) => name.startsWith(AHEAD));
   const hasLostMember = cluster.length < nodes.length || nodes.some((node) => node.formerIds?.size);
-  return world.excused('nothing-to-copy', isPartial && hasLostMember);
+  return world.excused('nothing-to-copy', isPartial && hasLostMember)
+    ? 'only new nodes are left, with a part of the data'
+    : undefined;
 }
 
 export const KV: Workload = {
@@ -81,7 +82,7 @@ export const KV: Workload = {
     hungDisk,
     () => historyChecker(acknowledged),
   ],
-  cannotRecover,
+  deadEnd,
   requiredMarks: [
     'kv-put removed a value',
     'kv-delete removed a value',

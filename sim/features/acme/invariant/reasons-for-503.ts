@@ -3,7 +3,6 @@
 // Misses: requests that get no response (liveness.ts); other errors (the reference model).
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
-import { DURABILITIES } from '../../../../core/gossip/contract.ts';
 import { nodeTag } from '../../../../core/lib/id.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Input } from '../../../../core/modules.ts';
@@ -12,9 +11,10 @@ import { recordsIn } from '../../../check/deltas.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';
 import type { Allowance } from '../../../world/allowances.ts';
+import { durabilityOf } from '../../../world/build.ts';
 import { isExempt } from '../../../world/release.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
-import { metadataOf } from '../client/exchange-metadata.ts';
+import { metadataOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { validOutcomes } from '../model/model.ts';
 import { modelStores, type NodeModelStore } from '../model/store.ts';
 import { serialOfRenewal } from '../serial-number.ts';
@@ -136,12 +136,14 @@ function findReason(
   world: WorldView,
 ): Allowance | undefined {
   const { isReady, parked = 0 } = world.nodes[node]!;
-  const { durability, barrierMs, finalizeWaitMs, parkedInputs } = world.options;
+  const { barrierMs, finalizeWaitMs, parkedInputs } = world.options;
   const [route, waitedMs] = [routeOf(open), now.monoMs - open.sinceMs];
   if (!isReady) return 'not-ready';
   // history.ts checks that the node was right to stop waiting.
-  if (open.isUnconfirmed && DURABILITIES[durability] === 'strict') return 'no-second-disk';
-  if (open.isUnconfirmed) return undefined;
+  if (open.isUnconfirmed)
+    return durabilityOf(world.nodes[node]!, world.options) === 'strict'
+      ? 'no-second-disk'
+      : undefined;
   // On a fast clock, the core gives up before the transport does.
   const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
   if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
@@ -165,12 +167,18 @@ function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node:
   const metadata = metadataOf(input.web);
   if (isPeerOut && STATEFUL.has(metadata.route)) return true;
   const errors = validOutcomes(metadata, model, wallMs).filter((one) => !/^(2|429)/.test(one));
-  if (isPeerOut && errors.length > 0) return true;
+  if (isPeerOut && (errors.length > 0 || lacksKeyRow(metadata, model))) return true;
   // Only an object's creator can confirm some errors. A certificate's URL names that of its order.
   const id = input.web.target.split('?n=')[1] ?? metadata.ids[0];
   const creator = syncs.links.find(({ peer }) => id?.startsWith(nodeTag(peer)));
   if (creator === undefined || creator.unsteadyAt < sinceStep) return false;
   return isExempt(node, 'answers') || errors.some((one) => /404|orderNotReady/.test(one));
+}
+
+/** After a key change, the account can arrive before the row that leads to it from its new key. */
+function lacksKeyRow({ route, thumbprint }: RequestMetadata, model: NodeModelStore): boolean {
+  if (route !== 'new-account' || thumbprint === undefined) return false;
+  return model.get('key', thumbprint) === undefined && model.accountsOf(thumbprint).length > 0;
 }
 
 /** Whether the request needs a CA key that is revoked, or that has not reached this node. */

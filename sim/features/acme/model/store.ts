@@ -66,8 +66,11 @@ export class NodeModelStore implements ModelStore {
   accountsOf(thumbprint: string): readonly Record[] {
     const origin = this.createdBy(thumbprint);
     this.#add(`key ${thumbprint}`, origin);
-    // After a key change, only this row leads from the new key to its account.
-    const isLost = this.#shared.wasLost('key', thumbprint) && !this.get('key', thumbprint);
+    // After a key change, only this row leads from the new key to its account, and only to one.
+    const row = this.get('key', thumbprint);
+    const isLost = row
+      ? this.#isLost('account', KEY.read(row, 'account')!)
+      : this.#isLost('key', thumbprint);
     return this.#find('account', `key ${thumbprint}`).filter(({ id }) => !isLost || id === origin);
   }
 
@@ -106,6 +109,10 @@ export class NodeModelStore implements ModelStore {
     const result = judge();
     this.#looksBack = false;
     return result;
+  }
+
+  #isLost(kind: string, id: string): boolean {
+    return this.#shared.wasLost(kind, id) && this.get(kind, id) === undefined;
   }
 
   #put(stored: Record): void {
