@@ -2,6 +2,7 @@
 // full name, where it advertises a short hostname. Each node announces the aliases that it has
 // found in its own `node` record, so they survive a restart and reach nodes that list few peers.
 // Invariant: an alias is only a hint. Messages are sealed to a node, so a wrong one costs one call.
+// One that names an unknown node also holds up whatever needs every member, while its URL is silent.
 
 import { registerValue, UNKNOWN_BOUNDS } from '../crdt/lattice.ts';
 import type { Json } from '../lib/json.ts';

@@ -5,7 +5,7 @@
 import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
-import { AHEAD } from '../world/disk.ts';
+import { AHEAD, SEEN } from '../world/disk.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Finding, Observed } from './checker.ts';
@@ -98,7 +98,7 @@ const SEEN_NAMES = new Map<string, string>();
 function seenName(origin: string): string {
   let name = SEEN_NAMES.get(origin);
   if (name === undefined) {
-    name = `replica/seen/${origin}`;
+    name = SEEN + origin;
     // One run has few origins; the limit stops growth across many runs.
     if (SEEN_NAMES.size >= MAX_NAMES) SEEN_NAMES.clear();
     SEEN_NAMES.set(origin, name);
@@ -120,7 +120,7 @@ export function watermarkSeq({ metadata }: DiskView, origin: string): number {
 export function vectorOfDisk({ metadata }: DiskView): ReadonlyMap<string, number> {
   const vector = new Map<string, number>();
   for (const [name, value] of metadata) {
-    if (name.startsWith('replica/seen/')) vector.set(name.slice(13), Number(value));
+    if (name.startsWith(SEEN)) vector.set(name.slice(SEEN.length), Number(value));
   }
   const seq = Number(metadata.get('replica/seq') ?? 0);
   const origin = metadata.get('replica/origin');

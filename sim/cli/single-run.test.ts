@@ -92,7 +92,9 @@ test('the last node of a strict cluster does not have to recover, and the report
     const file = join(directory, 'last-node.toml');
     writeFileSync(
       file,
-      `seed = 1
+      `why = "A strict cluster loses one of its two nodes."
+       seed = 1
+       expect = "pass"
        options = { nodes = 2, clients = 1, safetySecs = 20, livenessSecs = 60, durability = ${DURABILITIES.indexOf('strict')} }
        decisions = [
          { at = "10s", do = "destroy", node = 1 },

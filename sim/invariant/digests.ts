@@ -10,12 +10,11 @@ import { sameVector } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { DigestModel, NEVER, type Term, ZERO } from '../check/digest-model.ts';
 import { explainRecord, nodeHistory, recordText, vectorOfDisk } from '../check/explanation.ts';
-import { AHEAD } from '../world/disk.ts';
+import { AHEAD, SEEN } from '../world/disk.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const DIGEST = 'replica/digest/';
-const SEEN = 'replica/seen/';
 const SEQ = 'replica/seq';
 const UNCOUNTED = 'replica/uncounted';
 

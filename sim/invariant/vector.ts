@@ -7,9 +7,8 @@ import type { Dot } from '../../core/crdt/record.ts';
 import { type Checker, type Finding, perDisk } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
 import { recordFinding, recordText, vectorOfDisk } from '../check/explanation.ts';
+import { SEEN } from '../world/disk.ts';
 import type { WorldView } from '../world/world.ts';
-
-const SEEN = 'replica/seen/';
 
 export function vector(): Checker {
   const checkedOn = perDisk((disk) => new Map(vectorOfDisk(disk)));

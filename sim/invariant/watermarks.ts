@@ -12,12 +12,11 @@ import {
   recordText,
   seenSeq,
 } from '../check/explanation.ts';
-import { AHEAD } from '../world/disk.ts';
+import { AHEAD, SEEN } from '../world/disk.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'vectors and watermarks never go back';
-const SEEN = 'replica/seen/';
 const FLOOR = 'replica/floor/';
 const HORIZON = 'replica/horizon';
 

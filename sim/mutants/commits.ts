@@ -27,7 +27,7 @@ import {
   UNCHANGED,
 } from '../check/mutant.ts';
 import type { Options } from '../plan/options.ts';
-import { AHEAD } from '../world/disk.ts';
+import { AHEAD, SEEN } from '../world/disk.ts';
 
 /** Long enough for two sweeps: the first only reports the node's expiry clock to its peers. */
 const SWEEPING: Partial<Options> = { safetySecs: 1300, flowsPerHour: 30, gossipIntervalMs: 30_000 };
@@ -56,7 +56,7 @@ export const COMMITS: readonly Mutant[] = [
     catchers: ['watermarks'],
     seeds: 2,
     options: { crashesPerHour: 400 },
-    build: withoutMetadata('replica/seen/', () => (input) => input.kind === 'boot'),
+    build: withoutMetadata(SEEN, () => (input) => input.kind === 'boot'),
   },
   {
     name: 'tombstones are purged before their TTL',

@@ -15,8 +15,9 @@ import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
 
-/** Metadata of the replica: whether it has served, and per origin, its last write beyond its vector. */
+/** Replica metadata: whether it has served and, by origin, its vector and its last write beyond that. */
 export const ESTABLISHED = 'replica/established';
+export const SEEN = 'replica/seen/';
 export const AHEAD = 'replica/ahead/';
 
 /** An immutable copy of a disk: a backup. */

@@ -87,7 +87,7 @@ export class Session {
         this.#open(uri, pin, isWriting);
         return;
       } catch (error) {
-        if (attempt === OPEN_ATTEMPTS || !mayBeBusy(error)) throw error;
+        if (attempt === OPEN_ATTEMPTS || !mayBeBusy(uri, error)) throw error;
       }
       this.close();
       block(OPEN_RETRY_MS);
@@ -209,8 +209,12 @@ export class Session {
   }
 }
 
-/** SoftHSM rewrites a token's file at each login, and meanwhile fails other processes like this. */
-function mayBeBusy(error: unknown): boolean {
+/**
+ * SoftHSM rewrites a token's file at each login, and meanwhile fails other processes like this.
+ * Other modules get one attempt, because a failed login may count against the PIN.
+ */
+function mayBeBusy({ modulePath }: TokenUri, error: unknown): boolean {
+  if (!/softhsm/i.test(modulePath)) return false;
   return (
     error instanceof TokenNotFound || (error instanceof CryptokiError && error.is('GENERAL_ERROR'))
   );

@@ -49,7 +49,7 @@ export interface CaView {
 }
 
 export function viewFrom(node: NodeView): CaView {
-  // A Byzantine node has invalid rows on its own disk.
+  // A node sets invalid rows aside, and so never builds its CA from them.
   const rows = caModule.kinds
     .flatMap(({ name }) => node.disk.select({ kind: name, limit: Infinity }))
     .filter((row) => SCHEMA.invalid(row) === undefined);

@@ -178,7 +178,10 @@ function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node:
 /** After a key change, the account can arrive before the row that leads to it from its new key. */
 function lacksKeyRow({ route, thumbprint }: RequestMetadata, model: NodeModelStore): boolean {
   if (route !== 'new-account' || thumbprint === undefined) return false;
-  return model.get('key', thumbprint) === undefined && model.accountsOf(thumbprint).length > 0;
+  const hasChanged = model
+    .accountsOf(thumbprint)
+    .some(({ id }) => id !== model.createdBy(thumbprint));
+  return hasChanged && model.get('key', thumbprint) === undefined;
 }
 
 /** Whether the request needs a CA key that is revoked, or that has not reached this node. */
