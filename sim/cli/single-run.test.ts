@@ -87,6 +87,11 @@ test('a run that is cut short or does not recover never claims to have converged
   assert.match(stuck.text, /^Recovery +did not converge within 1s/m);
 });
 
+test('the report names the machine that a permanent fault hit', () => {
+  const { text } = simulate(...SMALL, '--permanent-fault', '2');
+  assert.match(text, /^Outage +a dead machine \(n\d\) for \w+, until new clients were served$/m);
+});
+
 test('the last node of a strict cluster does not have to recover, and the report says why', () => {
   inDirectory((directory) => {
     const file = join(directory, 'last-node.toml');

@@ -31,6 +31,8 @@ export class Story {
   readonly #timeline: Timeline;
   readonly #tally = new Tally();
   #outageUs: number | undefined;
+  /** The node of a permanent fault that hits only one. */
+  #outageNode: number | undefined;
   #healedUs: number | undefined;
 
   constructor(plan: Plan) {
@@ -42,6 +44,8 @@ export class Story {
     return (seen) => {
       if (seen.kind === 'phase' && seen.phase === 'liveness') this.#healedUs = seen.atUs;
       if (seen.kind === 'phase' && seen.phase === 'outage') this.#outageUs = seen.atUs;
+      if (seen.kind === 'fault' && seen.atUs === this.#outageUs && !seen.isOver)
+        this.#outageNode = 'node' in seen.decision ? seen.decision.node : undefined;
       if ((this.#outageUs ?? this.#healedUs) === undefined) this.#timeline.observe(seen);
       this.#tally.observe(seen);
     };
@@ -79,7 +83,8 @@ export class Story {
     const fault = PERMANENT_FAULTS[this.#plan.options.permanentFault - 1];
     const time = roughDuration((this.#healedUs ?? virtualUs) - this.#outageUs);
     const end = this.#healedUs === undefined ? 'the run stopped' : 'new clients were served';
-    return row('Outage', `a ${fault} then stayed for ${time}, until ${end}`);
+    const where = this.#outageNode === undefined ? '' : ` (n${this.#outageNode})`;
+    return row('Outage', `a ${fault}${where} for ${time}, until ${end}`);
   }
 
   #recovery({ result, isCutShort }: Ending): string {

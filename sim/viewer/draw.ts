@@ -61,7 +61,9 @@ function drawPhases(
   pen.fillStyle = colours('good');
   pen.font = '600 11px system-ui';
   pen.textAlign = 'left';
-  if (to - from > 90) pen.fillText('faults have ended', Math.max(from, GUTTER_PX) + 6, height - 8);
+  const label = 'faults have ended';
+  if (to - from > pen.measureText(label).width + 6)
+    pen.fillText(label, Math.max(from, GUTTER_PX) + 6, height - 8);
   pen.fillRect(from, AXIS_PX, 1, height);
 }
 
