@@ -7,7 +7,7 @@ import { LIMITS } from '../lib/limits.ts';
 import type { Input } from '../modules.ts';
 import { incomingRedeem, polled } from '../testing/calls.ts';
 import { Client, path, read, serialIn } from '../testing/client.ts';
-import { Cluster } from '../testing/cluster.ts';
+import { Cluster, inputOf } from '../testing/cluster.ts';
 import { EMPTY_PAGE, EMPTY_REQUEST } from '../testing/empty-page.ts';
 import type { Rig } from '../testing/rig.ts';
 import { Barrier } from './barrier.ts';
@@ -75,6 +75,22 @@ test('no rejection is final while a member is not responding', () => {
   assert.match(reply.body['detail'], 'some cluster nodes did not respond');
   assert.is(reply.header('retry-after'), '1');
   assert.ok(reply.header('replay-nonce'));
+});
+
+test('the late response to an abandoned sync does not count for a barrier', () => {
+  const { client, rig } = cutOff(['a', 'b']);
+  const syncs = () => rig.outbox.filter((each) => each.kind === 'send-sync');
+  const answer = (index: number) => rig.submit(inputOf(syncs()[index]!, { answer: EMPTY_PAGE }));
+  rig.outbox.length = 0;
+  for (let secs = 0; secs < 40; secs++) rig.advance(1000);
+  assert.is(syncs().length, 2, 'the first was abandoned');
+  const { id } = client.begin(NO_ORDER, undefined);
+  answer(0);
+  answer(1);
+  assert.is(rig.response(id), undefined);
+  assert.is(syncs().length, 3, 'only one is in flight');
+  answer(2);
+  assert.is(read(rig.response(id)!).status, 404);
 });
 
 test('a member whose records wait for a key scan with another has not answered in full', () => {

@@ -71,8 +71,14 @@ export type NetworkInput =
       readonly page: Json;
       /** This node cannot call the sender, which has fetched the request instead. */
       readonly isReversed?: boolean;
+      readonly requestMonoMs?: Sync['requestMonoMs'];
     }
-  | { readonly kind: 'unreachable'; readonly peer: string; readonly reason: string }
+  | {
+      readonly kind: 'unreachable';
+      readonly peer: string;
+      readonly reason: string;
+      readonly requestMonoMs?: Sync['requestMonoMs'];
+    }
   /** `url` is the one that this node called, or null if the peer called. */
   | { readonly kind: 'handshake'; readonly url: string | null; readonly descriptor: NodeDescriptor }
   | { readonly kind: 'handshake-failed'; readonly url: string; readonly reason: string };
@@ -89,6 +95,7 @@ export type NetworkEffect =
       readonly push: Json | null;
       /** A small, frequent sync between rounds, which may use the fast channel. */
       readonly isBrief: boolean;
+      readonly requestMonoMs?: Sync['requestMonoMs'];
     }
   /** Answers any call from a peer. */
   | { readonly kind: 'reply'; readonly exchange: number; readonly page: Json }
@@ -137,17 +144,20 @@ export interface Sync {
   readonly url: string;
   readonly seen: VersionVector | null;
   readonly reason: 'round' | 'news' | 'removal';
+  /** When it was marked as in flight. Its outcome repeats this, to tell it from a later sync's. */
+  readonly requestMonoMs?: number | undefined;
 }
 
 /** A sync request or response has been handled. */
 export interface Synced {
   readonly kind: 'synced';
   readonly peer: string;
+  /** It answers the sync that is in flight. */
   readonly isResponse: boolean;
   /** The side that responds made the call (core/runtime/host/reverse-sync.ts). */
   readonly isReversed: boolean;
-  /** It came with the response to another call of ours, so the peer made no call. */
-  readonly isPiggybackResponse: boolean;
+  /** The peer called us. Otherwise it answered a sync, an abandoned one, or another call of ours. */
+  readonly isIncoming: boolean;
   readonly result: SyncResult;
 }
 

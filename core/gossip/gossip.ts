@@ -257,6 +257,7 @@ export class Gossip {
     const membership = this.#membership;
     switch (input.kind) {
       case 'unreachable':
+        if (this.#rounds.isAbandoned(input.peer, input.requestMonoMs)) return;
         this.#peers.failed(input.peer, now.monoMs);
         out.commit(replica, { state: stall(replica, input.peer) });
         return;
@@ -329,15 +330,17 @@ export class Gossip {
       return;
     }
     const { from: peer } = input;
-    const isResponse = input.kind === 'sync-response';
+    // The response to an abandoned sync is merged, but does not end the one in flight.
+    const isResponse =
+      input.kind === 'sync-response' && !this.#rounds.isAbandoned(peer, input.requestMonoMs);
     const isRemoved = this.#membership.removed.has(peer);
     // The response to a removal notice is not merged, but it does end that sync.
     if (isRemoved && !isResponse) return;
     const result = isRemoved ? REJECTED : this.#receive(store, input, out);
     if (result.followUp === 'reject') out.log('warn', 'rejected invalid data from peer', { peer });
     const isReversed = 'isReversed' in input && input.isReversed === true;
-    const isPiggybackResponse = input.kind === 'piggyback-response';
-    out.afterCommit({ kind: 'synced', peer, isResponse, isReversed, isPiggybackResponse, result });
+    const isIncoming = input.kind === 'sync-request' || input.kind === 'piggyback-request';
+    out.afterCommit({ kind: 'synced', peer, isResponse, isReversed, isIncoming, result });
   }
 
   #receive(store: Store, input: Extract<Message, { from: string }>, out: Effects): SyncResult {

@@ -119,7 +119,7 @@ export class Peers {
 
   /** Takes in the result of a request or a response, and syncs again if the peer has more. */
   synced(synced: Synced, monoMs: number, out: Effects): void {
-    const { peer, isResponse, isReversed, isPiggybackResponse, result } = synced;
+    const { peer, isResponse, isReversed, isIncoming, result } = synced;
     const { followUp, seen, agrees, origin, protocol } = result;
     if (this.#membership.announcements.isDowngrade(peer, protocol))
       out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
@@ -146,8 +146,7 @@ export class Peers {
         agrees: agrees ?? before.agrees,
         origin: origin ?? before.origin,
         isOutgoingReversed: isResponse ? isReversed : before.isOutgoingReversed,
-        isIncomingReversed:
-          isResponse || isPiggybackResponse ? before.isIncomingReversed : isReversed,
+        isIncomingReversed: isIncoming ? isReversed : before.isIncomingReversed,
       });
     }
     // Even a passive node does this, so that it gets what does not fit into one push, and finds out
@@ -167,7 +166,8 @@ export class Peers {
   /** Queues a sync that `rounds` has marked as in flight. */
   sync(peer: string, out: Effects, reason: Sync['reason'] = 'news'): void {
     const [url, seen] = [this.#membership.urlOf(peer), this.#rounds.seenBy(peer) ?? null];
-    out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen, reason } });
+    const requestMonoMs = this.#rounds.requestMonoMsOf(peer);
+    out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen, reason, requestMonoMs } });
   }
 
   /** Starts the next barrier, if one is wanted and may start. */

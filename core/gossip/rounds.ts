@@ -20,10 +20,7 @@ export interface RoundOptions {
  * much longer than the pace for the next call before it makes its own.
  */
 export const CALL_GRACE_MS = 50;
-/**
- * A request with no outcome after this long is abandoned. The host must time out sooner, or the
- * response to an old request would count for a later one.
- */
+/** A request with no outcome after this long is abandoned. The host times out sooner. */
 const TIMEOUT_MS = 30_000;
 
 interface Peer {
@@ -253,6 +250,17 @@ export class Rounds {
     if (requestMonoMs !== undefined && monoMs - requestMonoMs < TIMEOUT_MS) return false;
     this.#peers.set(name, { ...peer, requestMonoMs: monoMs, againMonoMs: undefined });
     return true;
+  }
+
+  /** When the request in flight began, if there is one. */
+  requestMonoMsOf(name: string): number | undefined {
+    return this.#peers.get(name)?.requestMonoMs;
+  }
+
+  /** Whether a later request has replaced this one, whose outcome waited for a disk or a pause. */
+  isAbandoned(name: string, requestMonoMs: number | undefined): boolean {
+    if (requestMonoMs === undefined || !this.#peers.has(name)) return false;
+    return requestMonoMs !== this.requestMonoMsOf(name);
   }
 
   /** Notes the response to the request in flight. */

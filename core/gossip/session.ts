@@ -72,7 +72,7 @@ export function pruneSessions(sessions: Sessions): void {
 
 /** Sends a request, and pushes what the peer seems to lack, so a write arrives in one message. */
 export function startSync(store: Store, out: Effects, sessions: Sessions, sync: Sync): void {
-  const { peer, url, seen, reason } = sync;
+  const { peer, url, seen, reason, requestMonoMs } = sync;
   // Every second request of a full sync is an ordinary one, so that barriers and confirmations
   // continue.
   const running = store.replica.pulls.get(peer);
@@ -113,7 +113,7 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   const isBrief = reason !== 'round' && seen !== null && pull === undefined && !isLarge;
   sessions.lastRequestWasFullSync[pull?.everything ? 'add' : 'delete'](peer);
   const ask = encodeRequest({ ...request, repair }, encoder);
-  out.push({ kind: 'send-sync', peer, url, ask, push, isBrief });
+  out.push({ kind: 'send-sync', peer, url, ask, push, isBrief, requestMonoMs });
 }
 
 /** Merges the delta that came with a request. */

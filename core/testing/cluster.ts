@@ -250,7 +250,7 @@ export class Cluster {
 
 type Message = Exclude<Rig['outbox'][number], { kind: 'reply' }>;
 
-function inputOf(message: Message, outcome: CallOutcome): Input {
+export function inputOf(message: Message, outcome: CallOutcome): Input {
   return hostInputOf(message, outcome) as Input;
 }
 

@@ -26,9 +26,10 @@ export type PeerRequest = SyncRequest | Omit<IncomingCall, 'exchange'>;
 export function inputOf(call: PeerCall | Call, outcome: CallOutcome): NetworkInput | CallEnded {
   if (call.kind === 'call') return callEnded(call, outcome);
   if (call.kind === 'send-sync') {
+    const { peer, requestMonoMs } = call;
     return 'answer' in outcome
-      ? { kind: 'sync-response', from: call.peer, page: outcome.answer as Json }
-      : { kind: 'unreachable', peer: call.peer, reason: outcome.reason };
+      ? { kind: 'sync-response', from: peer, page: outcome.answer as Json, requestMonoMs }
+      : { kind: 'unreachable', peer, reason: outcome.reason, requestMonoMs };
   }
   return 'answer' in outcome
     ? { kind: 'handshake', url: call.url, descriptor: outcome.answer as NodeDescriptor }
