@@ -93,6 +93,16 @@ test('the late response to an abandoned sync does not count for a barrier', () =
   assert.is(read(rig.response(id)!).status, 404);
 });
 
+test('the late failure of an abandoned sync still counts against the peer', () => {
+  const { client, rig } = cutOff(['a', 'b']);
+  rig.outbox.length = 0;
+  for (let secs = 0; secs < 40; secs++) rig.advance(1000);
+  const abandoned = rig.outbox.find((each) => each.kind === 'send-sync')!;
+  rig.submit(inputOf(abandoned, { why: 'lost', reason: 'timeout' }));
+  const { id } = client.begin(NO_ORDER, undefined);
+  assert.is(read(rig.response(id)!).status, 503, 'the barrier does not wait for it');
+});
+
 test('a member whose records wait for a key scan with another has not answered in full', () => {
   const cluster = started();
   const rig = cluster.rig('b');

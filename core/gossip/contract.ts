@@ -71,14 +71,10 @@ export type NetworkInput =
       readonly page: Json;
       /** This node cannot call the sender, which has fetched the request instead. */
       readonly isReversed?: boolean;
+      /** Copied from `send-sync`, to tell a late response from the current one. */
       readonly requestMonoMs?: Sync['requestMonoMs'];
     }
-  | {
-      readonly kind: 'unreachable';
-      readonly peer: string;
-      readonly reason: string;
-      readonly requestMonoMs?: Sync['requestMonoMs'];
-    }
+  | { readonly kind: 'unreachable'; readonly peer: string; readonly reason: string }
   /** `url` is the one that this node called, or null if the peer called. */
   | { readonly kind: 'handshake'; readonly url: string | null; readonly descriptor: NodeDescriptor }
   | { readonly kind: 'handshake-failed'; readonly url: string; readonly reason: string };
@@ -144,7 +140,7 @@ export interface Sync {
   readonly url: string;
   readonly seen: VersionVector | null;
   readonly reason: 'round' | 'news' | 'removal';
-  /** When it was marked as in flight. Its outcome repeats this, to tell it from a later sync's. */
+  /** When it was marked as in flight. A removal notice never is. */
   readonly requestMonoMs?: number | undefined;
 }
 
@@ -156,7 +152,7 @@ export interface Synced {
   readonly isResponse: boolean;
   /** The side that responds made the call (core/runtime/host/reverse-sync.ts). */
   readonly isReversed: boolean;
-  /** The peer called us. Otherwise it answered a sync, an abandoned one, or another call of ours. */
+  /** It is a request from the peer, not a response to a call of ours. */
   readonly isIncoming: boolean;
   readonly result: SyncResult;
 }

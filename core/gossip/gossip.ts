@@ -257,7 +257,7 @@ export class Gossip {
     const membership = this.#membership;
     switch (input.kind) {
       case 'unreachable':
-        if (this.#rounds.isAbandoned(input.peer, input.requestMonoMs)) return;
+        // Even for an abandoned sync, or a peer whose syncs all fail slowly would count as up.
         this.#peers.failed(input.peer, now.monoMs);
         out.commit(replica, { state: stall(replica, input.peer) });
         return;

@@ -20,7 +20,7 @@ export interface RoundOptions {
  * much longer than the pace for the next call before it makes its own.
  */
 export const CALL_GRACE_MS = 50;
-/** A request with no outcome after this long is abandoned. The host times out sooner. */
+/** A request with no outcome after this long is abandoned, as after a pause or a disk hang. */
 const TIMEOUT_MS = 30_000;
 
 interface Peer {
@@ -257,7 +257,7 @@ export class Rounds {
     return this.#peers.get(name)?.requestMonoMs;
   }
 
-  /** Whether a later request has replaced this one, whose outcome waited for a disk or a pause. */
+  /** Whether this request is no longer the one in flight. False for notices and former peers. */
   isAbandoned(name: string, requestMonoMs: number | undefined): boolean {
     if (requestMonoMs === undefined || !this.#peers.has(name)) return false;
     return requestMonoMs !== this.requestMonoMsOf(name);

@@ -29,7 +29,7 @@ export function inputOf(call: PeerCall | Call, outcome: CallOutcome): NetworkInp
     const { peer, requestMonoMs } = call;
     return 'answer' in outcome
       ? { kind: 'sync-response', from: peer, page: outcome.answer as Json, requestMonoMs }
-      : { kind: 'unreachable', peer, reason: outcome.reason, requestMonoMs };
+      : { kind: 'unreachable', peer, reason: outcome.reason };
   }
   return 'answer' in outcome
     ? { kind: 'handshake', url: call.url, descriptor: outcome.answer as NodeDescriptor }
