@@ -53,7 +53,7 @@ export interface Receipt extends ReplicaUpdate {
  * How many days a peer's expiry watermark may be ahead of ours. A later one is ignored, because
  * adopting it would exclude expiring records from every future digest comparison.
  */
-const DAYS_AHEAD = 8;
+export const DAYS_AHEAD = 8;
 
 /** The next sync request for a peer. Without a peer, it ignores any pull in progress. */
 export function syncRequest(state: ReplicaState, peer?: string): SyncRequest {

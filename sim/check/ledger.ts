@@ -5,8 +5,11 @@
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { WATERMARK_KEY, watermarkOf } from '../../core/crdt/pruning.ts';
+import { DAYS_AHEAD } from '../../core/crdt/receive.ts';
 import { type Dot, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
+import { HORIZON } from '../world/disk.ts';
 import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.ts';
 import type { DiskExchange, DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
@@ -19,6 +22,7 @@ export class Ledger implements LedgerView {
   lastCommit: readonly RowChange[] = [];
   readonly replacements = new Set<DiskExchange>();
   readonly damagedKeys = new Set<string>();
+  ignoredDay = 0;
   readonly #world: WorldView;
   readonly #clocks: SustainedClocks;
   readonly #volumes: Volume[] = [];
@@ -29,6 +33,7 @@ export class Ledger implements LedgerView {
   /** By node and key of a row that damage removed: the process that finds it missing. */
   readonly #finders = new Map<string, number>();
   #prunedBeforeMs = 0;
+  #horizonDay = 0;
 
   constructor(world: WorldView) {
     this.#world = world;
@@ -132,6 +137,11 @@ export class Ledger implements LedgerView {
       }
     }
     this.lastCommit = rows;
+    const machine = this.#world.nodes[node]!;
+    this.#horizonDay = Math.max(this.#horizonDay, Number(machine.disk.metadata.get(HORIZON) ?? 0));
+    if (this.#horizonDay === this.ignoredDay) return;
+    const today = Math.floor(machine.now().wallMs / DAY_MS);
+    if (this.#horizonDay >= today + DAYS_AHEAD) this.ignoredDay = this.#horizonDay;
   }
 
   #store(volume: Volume, record: Record): RowChange {

@@ -10,7 +10,7 @@ import { sameVector } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { DigestModel, NEVER, type Term, ZERO } from '../check/digest-model.ts';
 import { explainRecord, nodeHistory, recordText, vectorOfDisk } from '../check/explanation.ts';
-import { AHEAD, SEEN } from '../world/disk.ts';
+import { AHEAD, HORIZON, SEEN } from '../world/disk.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -95,7 +95,7 @@ function allDays({ disk, model }: Replica): readonly number[] {
 
 function wrongDay({ disk: { metadata }, model }: Replica, days: Iterable<number>) {
   if (metadata.has(UNCOUNTED)) return undefined;
-  const horizon = Number(metadata.get('replica/horizon') ?? 0);
+  const horizon = Number(metadata.get(HORIZON) ?? 0);
   for (const day of days) {
     const stored = metadata.get(DIGEST + day) ?? ZERO;
     const expected = day !== NEVER && day < horizon ? ZERO : model.textOf(day);
@@ -136,7 +136,7 @@ function diverged(
   if (ours.ahead.size > 0) return undefined;
   for (const theirs of replicas.values()) {
     if (theirs === ours || theirs.total !== ours.total || theirs.ahead.size > 0) continue;
-    const firstDay = Math.max(firstDayOf(ours), firstDayOf(theirs));
+    const firstDay = Math.max(firstDayOf(ours), firstDayOf(theirs), world.ledger.ignoredDay);
     const day = [...ours.model.days, ...theirs.model.days].find((each) => {
       const counts = each === NEVER || each >= firstDay;
       return counts && ours.model.textOf(each) !== theirs.model.textOf(each);
@@ -150,7 +150,7 @@ function diverged(
 
 /** The first day of expiry from which a node holds all the records that its vector covers. */
 function firstDayOf({ disk: { metadata } }: Replica): number {
-  const [own, peers] = [metadata.get('replica/horizon'), metadata.get('replica/peer-day')];
+  const [own, peers] = [metadata.get(HORIZON), metadata.get('replica/peer-day')];
   return Math.max(Number(own ?? 0), Number(peers ?? 0));
 }
 

@@ -60,6 +60,8 @@ export function selfRepair(): Checker {
         .writesOf(WATERMARK_KEY)
         .some(({ record }) => watermarkOf(record).resets > 0);
       if (world.excused('pruned', cause === 'damage' && isReset)) return undefined;
+      if (world.excused('swept', cause === 'damage' && world.ledger.ignoredDay > 0))
+        return undefined;
       const text = `${what} at ${timeText(seen.atUs)}, without any disk ${cause}`;
       pending ??= nodeFinding(world, INVARIANT, node, text);
       return undefined;

@@ -12,13 +12,12 @@ import {
   recordText,
   seenSeq,
 } from '../check/explanation.ts';
-import { AHEAD, SEEN } from '../world/disk.ts';
+import { AHEAD, HORIZON, SEEN } from '../world/disk.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'vectors and watermarks never go back';
 const FLOOR = 'replica/floor/';
-const HORIZON = 'replica/horizon';
 
 /** The highest values on one disk. */
 interface Reached {

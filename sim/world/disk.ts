@@ -19,6 +19,8 @@ import type { Changes, DiskView } from './observation.ts';
 export const ESTABLISHED = 'replica/established';
 export const SEEN = 'replica/seen/';
 export const AHEAD = 'replica/ahead/';
+/** The day of its expiry watermark. */
+export const HORIZON = 'replica/horizon';
 
 /** An immutable copy of a disk: a backup. */
 export interface DiskImage {

@@ -39,6 +39,11 @@ export interface LedgerView {
   readonly replacements: ReadonlySet<DiskExchange>;
   /** The rows that damage has removed from some disk, or left malformed. */
   readonly damagedKeys: ReadonlySet<string>;
+  /**
+   * The latest expiry watermark that was too far ahead for some node to adopt; 0 if none was. That
+   * node still takes over the vector, so it lacks what was swept until a repair brings it.
+   */
+  readonly ignoredDay: number;
   /** A machine's current disk. */
   volume(node: number): Volume;
   /** Oldest first. */
