@@ -7,6 +7,7 @@ import { firstContact } from './first-contact.ts';
 function joined(seen: number): History {
   const history = new History(firstContact());
   history.metadata(0, { 'replica/seq': '10', 'replica/established': '1' });
+  history.exchange(1);
   history.start(1);
   history.commit(1, [], { 'replica/seen/n0.1': String(seen) });
   return history;
@@ -22,6 +23,16 @@ test('a new node that has caught up with one peer may serve', () => {
   const history = joined(10);
   history.commit(1, [], { 'replica/established': '1' });
   assert.equal(history.invariants, []);
+});
+
+test('a restart neither raises nor lowers what a new node must have', () => {
+  for (const seen of [9, 10]) {
+    const history = joined(seen);
+    history.commit(0, [], { 'replica/seq': '20' });
+    history.start(1);
+    history.commit(1, [], { 'replica/established': '1' });
+    assert.is(history.invariants.length, seen < 10 ? 1 : 0);
+  }
 });
 
 test("data on a peer's swapped-out disk is not waited for", () => {

@@ -1,5 +1,6 @@
 // Checks that a node with a new database finishes its initial sync before it serves: by then it
-// must hold everything that some peer held when both were first up.
+// must hold everything that some peer held when both were first up. A restart does not move that
+// time, because a sync that a peer began for one process can reach the next in reverse.
 // Detects: serving partway through the first sync. Misses: nodes without configured peers.
 // A removed peer, or one whose disk is replaced meanwhile, counts as empty.
 
@@ -14,12 +15,12 @@ const INVARIANT = 'a new node serves when it knows what others knew';
 
 type Vector = ReadonlyMap<string, number>;
 
-/** By disk: each peer's vector when it was first up together with this process. */
+/** By disk: each peer's vector when it was first up together with this database. */
 type Others = Map<Volume, Vector>;
 
 export function firstContact(): Checker {
-  /** By node, until it starts serving. */
-  const had = new Map<number, Others>();
+  /** By disk, until its node starts serving. */
+  const had = new Map<Volume, Others>();
   return {
     name: 'first-contact',
     assumesHonestPeers: true,
@@ -32,30 +33,33 @@ export function firstContact(): Checker {
 
 function begin(
   { node, disk }: Observed<'start'>,
-  had: Map<number, Others>,
+  had: Map<Volume, Others>,
   world: WorldView,
 ): void {
   const volume = world.ledger.volume(node);
   for (const [other, others] of had) {
-    if (other !== node && !others.has(volume)) others.set(volume, vectorOfDisk(disk));
+    if (other.node !== node && !others.has(volume)) others.set(volume, vectorOfDisk(disk));
   }
   const peers = world.nodes.filter(({ index }) => index !== node);
-  had.delete(node);
   const hasPeers = peers.some(({ index }) => mayCall(node, index, world.options));
-  if (disk.metadata.has(ESTABLISHED) || !hasPeers) return;
+  if (disk.metadata.has(ESTABLISHED) || !hasPeers || had.has(volume)) return;
   const up = peers.filter(({ isUp }) => isUp);
-  had.set(node, new Map(up.map((one) => [world.ledger.volume(one.index), vectorOfDisk(one.disk)])));
+  had.set(
+    volume,
+    new Map(up.map((one) => [world.ledger.volume(one.index), vectorOfDisk(one.disk)])),
+  );
 }
 
 function judge(
   { node, changes }: Observed<'durable'>,
-  had: Map<number, Others>,
+  had: Map<Volume, Others>,
   world: WorldView,
 ): Finding | undefined {
-  const others = had.get(node);
+  const volume = world.ledger.volume(node);
+  const others = had.get(volume);
   if (others === undefined) return undefined;
   if (!changes.some(({ metadata }) => metadata.get(ESTABLISHED) === '1')) return undefined;
-  had.delete(node);
+  had.delete(volume);
   const { id, disk } = world.nodes[node]!;
   const isRemoved = (member = '') => disk.get('node', member)?.fields['status'] === 'removed';
   // A removed node ends its initial sync, but never serves.
