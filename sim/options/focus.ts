@@ -97,9 +97,10 @@ const EMPTY_DISKS: Focus = {
   },
 };
 
+/** Without the issuance log: a voter that runs twice can fork it, like any Paxos acceptor. */
 const CLONES: Focus = {
   name: 'cloned disks',
-  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [15, 30] },
+  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [15, 30], logSecs: [0] },
 };
 
 const WRONG_CLOCKS: Focus = {
