@@ -123,6 +123,8 @@ function follow(at: AtNode, step: Observed<'step'>, { schema, options }: WorldVi
     open.isPeerOut ||=
       kind === 'unreachable' ||
       links.some(({ peer }) => !at.syncs.to(peer)) ||
+      // The first response after a failure may still be waiting for the disk.
+      (at.parked > 0 && at.syncs.links.some(({ streak }) => streak === 1)) ||
       at.syncs.links.some(({ peer, direction, goneMonoMs }) => {
         return direction === 'both' ? at.delayed.has(peer) : goneMonoMs >= fromMs;
       });
