@@ -20,6 +20,8 @@ export class Link {
   /** When the last sync request was sent, and the last one that was answered in full. */
   requested = 0;
   answered = 0;
+  /** What the response to the last request will carry. */
+  requestMonoMs: number | undefined;
   responded = 0;
   respondedMonoMs = -Infinity;
   /** Its first failure since it was heard from, or may have rejoined. */
@@ -81,7 +83,7 @@ export class Syncs {
       if (effect.kind === 'log' && effect.message === REJECTED)
         this.to(effect.fields['peer'])?.fail(step.now.monoMs);
       const called = effect.kind === 'send-sync' && this.to(effect.peer);
-      if (called) called.requested = this.now;
+      if (called) [called.requested, called.requestMonoMs] = [this.now, effect.requestMonoMs];
     }
   }
 
@@ -108,7 +110,8 @@ export class Syncs {
       return;
     }
     link.direction = 'both';
-    link.respondedMonoMs = now.monoMs;
+    // The response to an abandoned sync may have waited for hours, so it is no recent sign of life.
+    if (input.requestMonoMs === link.requestMonoMs) link.respondedMonoMs = now.monoMs;
     // During a key scan, a delta with all the records still has a cursor.
     const { page } = input;
     const isPartial = isJsonObject(page) && page['next'] != null && page['complete'] == null;
