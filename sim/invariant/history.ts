@@ -64,7 +64,9 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
     // A forwarded response was held by the node that produced it.
     const keys = response.from === undefined ? acknowledges(answer, world) : [];
     const records = keys.flatMap((key) => server.held(key) ?? []);
-    server.unsent.set(request, { records, monoMs, mayBeOnOneDisk: !server.syncs.links.length });
+    // The links include former members that another node has replaced.
+    const isAlone = server.syncs.links.every(({ peer }) => world.ledger.wasDisplaced(peer));
+    server.unsent.set(request, { records, monoMs, mayBeOnOneDisk: isAlone });
     return reads?.(answer, world, past);
   };
   return {
