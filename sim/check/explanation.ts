@@ -5,7 +5,7 @@
 import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
-import { AHEAD, SEEN } from '../world/disk.ts';
+import { AHEAD, HORIZON, SEEN } from '../world/disk.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Finding, Observed } from './checker.ts';
@@ -114,6 +114,11 @@ export function highestSeq(disk: DiskView, origin: string): number {
 /** This disk's GC watermark for an origin. */
 export function watermarkSeq({ metadata }: DiskView, origin: string): number {
   return Number(metadata.get(`replica/floor/${origin}`) ?? 0);
+}
+
+/** This disk's expiry watermark, as a day. */
+export function horizonOf({ metadata }: DiskView): number {
+  return Number(metadata.get(HORIZON) ?? 0);
 }
 
 /** The version vector stored on this disk. */

@@ -9,13 +9,12 @@ import { DAYS_AHEAD } from '../../core/crdt/receive.ts';
 import { type Dot, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { HORIZON } from '../world/disk.ts';
 import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.ts';
 import type { DiskExchange, DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Observed } from './checker.ts';
 import { includes, trueMs } from './content.ts';
-import { highestSeq, watermarkSeq } from './explanation.ts';
+import { highestSeq, horizonOf, watermarkSeq } from './explanation.ts';
 import { SustainedClocks } from './sustained-clocks.ts';
 
 export class Ledger implements LedgerView {
@@ -137,8 +136,13 @@ export class Ledger implements LedgerView {
       }
     }
     this.lastCommit = rows;
+    this.#noteHorizon(node);
+  }
+
+  /** A node ignores an expiry watermark that is too far ahead of its clock. */
+  #noteHorizon(node: number): void {
     const machine = this.#world.nodes[node]!;
-    this.#horizonDay = Math.max(this.#horizonDay, Number(machine.disk.metadata.get(HORIZON) ?? 0));
+    this.#horizonDay = Math.max(this.#horizonDay, horizonOf(machine.disk));
     if (this.#horizonDay === this.ignoredDay) return;
     const today = Math.floor(machine.now().wallMs / DAY_MS);
     if (this.#horizonDay >= today + DAYS_AHEAD) this.ignoredDay = this.#horizonDay;

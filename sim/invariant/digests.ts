@@ -9,8 +9,14 @@ import { keyText } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { DigestModel, NEVER, type Term, ZERO } from '../check/digest-model.ts';
-import { explainRecord, nodeHistory, recordText, vectorOfDisk } from '../check/explanation.ts';
-import { AHEAD, HORIZON, SEEN } from '../world/disk.ts';
+import {
+  explainRecord,
+  horizonOf,
+  nodeHistory,
+  recordText,
+  vectorOfDisk,
+} from '../check/explanation.ts';
+import { AHEAD, SEEN } from '../world/disk.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -93,12 +99,12 @@ function allDays({ disk, model }: Replica): readonly number[] {
   return [...model.days, ...stored.map((name) => Number(name.slice(DIGEST.length)))];
 }
 
-function wrongDay({ disk: { metadata }, model }: Replica, days: Iterable<number>) {
-  if (metadata.has(UNCOUNTED)) return undefined;
-  const horizon = Number(metadata.get(HORIZON) ?? 0);
+function wrongDay({ disk, model }: Replica, days: Iterable<number>) {
+  if (disk.metadata.has(UNCOUNTED)) return undefined;
+  const horizon = horizonOf(disk);
   for (const day of days) {
-    const stored = metadata.get(DIGEST + day) ?? ZERO;
-    const expected = day !== NEVER && day < horizon ? ZERO : model.textOf(day);
+    const stored = disk.metadata.get(DIGEST + day) ?? ZERO;
+    const expected = isBefore(day, horizon) ? ZERO : model.textOf(day);
     if (stored !== expected) return { day, stored, expected };
   }
   return undefined;
@@ -136,22 +142,28 @@ function diverged(
   if (ours.ahead.size > 0) return undefined;
   for (const theirs of replicas.values()) {
     if (theirs === ours || theirs.total !== ours.total || theirs.ahead.size > 0) continue;
-    const firstDay = Math.max(firstDayOf(ours), firstDayOf(theirs), world.ledger.ignoredDay);
-    const day = [...ours.model.days, ...theirs.model.days].find((each) => {
-      const counts = each === NEVER || each >= firstDay;
-      return counts && ours.model.textOf(each) !== theirs.model.textOf(each);
+    const firstDay = Math.max(firstDayOf(ours), firstDayOf(theirs));
+    const days = [...ours.model.days, ...theirs.model.days].filter((each) => {
+      return !isBefore(each, firstDay) && ours.model.textOf(each) !== theirs.model.textOf(each);
     });
-    if (day === undefined || !sameVector(vectorOfDisk(ours.disk), vectorOfDisk(theirs.disk)))
+    if (days.length === 0 || !sameVector(vectorOfDisk(ours.disk), vectorOfDisk(theirs.disk)))
       continue;
+    const day = days.find(
+      (each) => !world.excused('swept', isBefore(each, world.ledger.ignoredDay)),
+    );
+    if (day === undefined) continue;
     return difference(ours, theirs, day, world) ?? difference(theirs, ours, day, world);
   }
   return undefined;
 }
 
 /** The first day of expiry from which a node holds all the records that its vector covers. */
-function firstDayOf({ disk: { metadata } }: Replica): number {
-  const [own, peers] = [metadata.get(HORIZON), metadata.get('replica/peer-day')];
-  return Math.max(Number(own ?? 0), Number(peers ?? 0));
+function firstDayOf({ disk }: Replica): number {
+  return Math.max(horizonOf(disk), Number(disk.metadata.get('replica/peer-day') ?? 0));
+}
+
+function isBefore(day: number, other: number): boolean {
+  return day !== NEVER && day < other;
 }
 
 function difference(a: Replica, b: Replica, day: number, world: WorldView): Finding | undefined {

@@ -38,7 +38,8 @@ function begin(
 ): void {
   const volume = world.ledger.volume(node);
   for (const [other, others] of had) {
-    if (other.node !== node && !others.has(volume)) others.set(volume, vectorOfDisk(disk));
+    if (other.isReplaced) had.delete(other);
+    else if (other.node !== node && !others.has(volume)) others.set(volume, vectorOfDisk(disk));
   }
   const peers = world.nodes.filter(({ index }) => index !== node);
   const hasPeers = peers.some(({ index }) => mayCall(node, index, world.options));
