@@ -124,7 +124,11 @@ function obstacle(tx: Transaction): Refusal | undefined {
   const [unknown] = membership.unknownUrls;
   if (unknown !== undefined) {
     const fix = 'start the node there, or delete its URL from [gossip] peers and run: akamu reload';
-    return refusal('conflict', `the peer at ${unknown} is unknown and does not answer`, fix);
+    return refusal(
+      'conflict',
+      `${unknown} does not answer, and may be a node that this one has not met`,
+      fix,
+    );
   }
   const old = membersOf(tx).find(({ node }) => !supports(membership, node, 'cluster-rekey'));
   if (old === undefined) return undefined;
