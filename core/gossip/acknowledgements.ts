@@ -86,15 +86,15 @@ export class Acknowledgements {
   }
 
   /** Notes a message from a peer, and releases the answers that it confirms. */
-  noteContact(peer: string, isResponse: boolean, stored: Stored | undefined, out: Effects): void {
-    if (isResponse && peer === this.#pushingTo) this.#pushingTo = undefined;
+  noteContact(peer: string, endsSync: boolean, stored: Stored | undefined, out: Effects): void {
+    if (endsSync && peer === this.#pushingTo) this.#pushingTo = undefined;
     if (stored === undefined || !this.#membership.members.has(peer)) return;
     // Replaced and not joined, because the peer may have been restored from a backup.
     const vector = stored.vector ?? this.#stored.get(peer)?.vector;
     this.#stored.set(peer, { vector, last: stored.last });
     for (const [request, { dots }] of this.#waiting) {
       if (!this.areReplicated(dots)) continue;
-      if (isResponse) this.#preferred = peer;
+      if (endsSync) this.#preferred = peer;
       this.#end(request, 'replicated', out);
     }
   }

@@ -32,6 +32,16 @@ function cutOff(names: readonly string[]): { readonly client: Client; readonly r
   return { client, rig };
 }
 
+/** A node that has given up on one sync with its only peer, and has a second in flight. */
+function withAbandonedSync() {
+  const { client, rig } = cutOff(['a', 'b']);
+  const syncs = () => rig.outbox.filter((each) => each.kind === 'send-sync');
+  rig.outbox.length = 0;
+  for (let secs = 0; secs < 40; secs++) rig.advance(1000);
+  assert.is(syncs().length, 2);
+  return { client, rig, syncs };
+}
+
 /** A client whose account all nodes know. */
 function known(): { readonly cluster: Cluster; readonly client: Client } {
   const cluster = started();
@@ -78,12 +88,8 @@ test('no rejection is final while a member is not responding', () => {
 });
 
 test('the late response to an abandoned sync does not count for a barrier', () => {
-  const { client, rig } = cutOff(['a', 'b']);
-  const syncs = () => rig.outbox.filter((each) => each.kind === 'send-sync');
+  const { client, rig, syncs } = withAbandonedSync();
   const answer = (index: number) => rig.submit(inputOf(syncs()[index]!, { answer: EMPTY_PAGE }));
-  rig.outbox.length = 0;
-  for (let secs = 0; secs < 40; secs++) rig.advance(1000);
-  assert.is(syncs().length, 2, 'the first was abandoned');
   const { id } = client.begin(NO_ORDER, undefined);
   answer(0);
   answer(1);
@@ -94,11 +100,8 @@ test('the late response to an abandoned sync does not count for a barrier', () =
 });
 
 test('the late failure of an abandoned sync still counts against the peer', () => {
-  const { client, rig } = cutOff(['a', 'b']);
-  rig.outbox.length = 0;
-  for (let secs = 0; secs < 40; secs++) rig.advance(1000);
-  const abandoned = rig.outbox.find((each) => each.kind === 'send-sync')!;
-  rig.submit(inputOf(abandoned, { why: 'lost', reason: 'timeout' }));
+  const { client, rig, syncs } = withAbandonedSync();
+  rig.submit(inputOf(syncs()[0]!, { why: 'lost', reason: 'timeout' }));
   const { id } = client.begin(NO_ORDER, undefined);
   assert.is(read(rig.response(id)!).status, 503, 'the barrier does not wait for it');
 });

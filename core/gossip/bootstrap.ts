@@ -132,9 +132,9 @@ export class Bootstrap {
     const hasNoPeers = peers.length + unidentified === 0;
     // Once a peer has been found, a silent URL does not hold up a new cluster. A known member
     // does, because it may have data. So does an unknown node, if a part of the data is missing.
+    const silent = this.#met.size > 0 || isPartial ? membership.unanswered : [];
     const awaited = isPartial ? membership.unknownUrls : [];
-    const ignorable = membership.unanswered.filter((url) => !awaited.includes(url));
-    const excused = this.#met.size > 0 || isPartial ? ignorable.length : 0;
+    const excused = silent.filter((url) => !awaited.includes(url)).length;
     const hasAll = unidentified === excused && peers.every((peer) => this.#met.has(peer));
     const hasMetPeer = wasEstablished && this.#met.size > 0;
     const sinceMonoMs = wasEstablished ? startMonoMs : this.#firstMonoMs;

@@ -148,8 +148,8 @@ export interface Sync {
 export interface Synced {
   readonly kind: 'synced';
   readonly peer: string;
-  /** It answers the sync that is in flight. */
-  readonly isResponse: boolean;
+  /** It is the response to the sync that is in flight. */
+  readonly endsSync: boolean;
   /** The side that responds made the call (core/runtime/host/reverse-sync.ts). */
   readonly isReversed: boolean;
   /** It is a request from the peer, not a response to a call of ours. */

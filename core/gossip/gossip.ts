@@ -257,7 +257,7 @@ export class Gossip {
     const membership = this.#membership;
     switch (input.kind) {
       case 'unreachable':
-        // Even for an abandoned sync, or a peer whose syncs all fail slowly would count as up.
+        // An abandoned sync counts too. Otherwise a peer whose syncs all fail slowly would seem up.
         this.#peers.failed(input.peer, now.monoMs);
         out.commit(replica, { state: stall(replica, input.peer) });
         return;
@@ -331,16 +331,16 @@ export class Gossip {
     }
     const { from: peer } = input;
     // The response to an abandoned sync is merged, but does not end the one in flight.
-    const isResponse =
+    const endsSync =
       input.kind === 'sync-response' && !this.#rounds.isAbandoned(peer, input.requestMonoMs);
     const isRemoved = this.#membership.removed.has(peer);
     // The response to a removal notice is not merged, but it does end that sync.
-    if (isRemoved && !isResponse) return;
+    if (isRemoved && !endsSync) return;
     const result = isRemoved ? REJECTED : this.#receive(store, input, out);
     if (result.followUp === 'reject') out.log('warn', 'rejected invalid data from peer', { peer });
     const isReversed = 'isReversed' in input && input.isReversed === true;
     const isIncoming = input.kind === 'sync-request' || input.kind === 'piggyback-request';
-    out.afterCommit({ kind: 'synced', peer, isResponse, isReversed, isIncoming, result });
+    out.afterCommit({ kind: 'synced', peer, endsSync, isReversed, isIncoming, result });
   }
 
   #receive(store: Store, input: Extract<Message, { from: string }>, out: Effects): SyncResult {
@@ -447,22 +447,22 @@ export class Gossip {
 
   #synced(node: Instant, synced: Synced, out: Effects): void {
     const { monoMs } = node.now;
-    const { peer, isResponse, isReversed, result } = synced;
+    const { peer, endsSync, isReversed, result } = synced;
     const { followUp, clockMs, gain } = result;
-    if (isReversed && isResponse) out.mark('a sync was reversed');
+    if (isReversed && endsSync) out.mark('a sync was reversed');
     if (followUp === 'again' || followUp === 'rest') this.#votes.record(peer, clockMs, monoMs);
     const before = this.#peers.statusOf(peer).origin;
     if (before !== undefined && before !== (result.origin ?? before))
       this.#membership.restarted(peer);
-    this.#noteContact(peer, isResponse && !isReversed, monoMs, out);
-    if (isResponse && gain?.isEstablished && !this.#bootstrap.isOver)
+    this.#noteContact(peer, endsSync && !isReversed, monoMs, out);
+    if (endsSync && gain?.isEstablished && !this.#bootstrap.isOver)
       this.#download.received(node, peer, out);
     this.#download.check(node, out);
     this.#peers.synced(this.#throttled(node, synced), monoMs, out);
-    this.#acks.noteContact(peer, isResponse, result.stored, out);
+    this.#acks.noteContact(peer, endsSync, result.stored, out);
     if (gain === undefined) return;
     this.#bootstrap.noteReceived(gain.kinds);
-    if (gain.isComplete && isResponse && this.#bootstrap.met(peer, gain.isEstablished, monoMs))
+    if (gain.isComplete && endsSync && this.#bootstrap.met(peer, gain.isEstablished, monoMs))
       this.#firstContacts.add(peer);
   }
 

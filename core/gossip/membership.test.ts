@@ -47,12 +47,17 @@ test('with discovery, a node is known to be passive only once its members are lo
   assert.ok(members.isPassive);
 });
 
+/** The record of member `a`, which has found `node` at `url`. */
+function announcing(node: string, url: string): Record {
+  const record = nodeRecord(descriptorOf('a'));
+  const aliases = last(undefined, '000000000001-0000-a', [[node, url]]);
+  return { ...record, fields: { ...record.fields, aliases } };
+}
+
 test('an alias accounts for a configured URL only if the record of its node is here', () => {
   const url = 'http://b.internal';
   const members = membership([url]);
-  const a = nodeRecord(descriptorOf('a'));
-  const aliases = last(undefined, '000000000001-0000-a', [['b', url]]);
-  members.observe({ ...a, fields: { ...a.fields, aliases } });
+  members.observe(announcing('b', url));
   assert.equal(members.unknownUrls, [url]);
   members.observe(nodeRecord(descriptorOf('b')));
   assert.equal(members.unknownUrls, []);
@@ -64,9 +69,7 @@ test('a former node at a configured URL does not account for an unknown one ther
   const { url } = descriptorOf('b');
   const members = membership([url]);
   members.observe(nodeRecord(descriptorOf('b'), 'removed'));
-  const a = nodeRecord(descriptorOf('a'));
-  const aliases = last(undefined, '000000000001-0000-a', [['b2', url]]);
-  members.observe({ ...a, fields: { ...a.fields, aliases } });
+  members.observe(announcing('b2', url));
   assert.equal(members.unknownUrls, [url]);
   members.observe(nodeRecord(descriptorOf('b2')));
   assert.equal(members.unknownUrls, []);

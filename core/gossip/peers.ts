@@ -119,33 +119,33 @@ export class Peers {
 
   /** Takes in the result of a request or a response, and syncs again if the peer has more. */
   synced(synced: Synced, monoMs: number, out: Effects): void {
-    const { peer, isResponse, isReversed, isIncoming, result } = synced;
+    const { peer, endsSync, isReversed, isIncoming, result } = synced;
     const { followUp, seen, agrees, origin, protocol } = result;
     if (this.#membership.announcements.isDowngrade(peer, protocol))
       out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
     if (followUp !== 'reject') this.#rounds.noteContact(peer, monoMs, seen);
-    if (isResponse && isReversed) this.#recheckReversed(peer, monoMs);
+    if (endsSync && isReversed) this.#recheckReversed(peer, monoMs);
     if (followUp === 'reject' || followUp === 'lost') {
-      if (isResponse) this.failed(peer, monoMs, followUp === 'reject');
+      if (endsSync) this.failed(peer, monoMs, followUp === 'reject');
       return;
     }
     // A request need not bring what we lack, but a passive node asks for that only when called.
-    if (isResponse || this.#membership.isPassive) this.#syncedMonoMs = monoMs;
-    if (isResponse) {
+    if (endsSync || this.#membership.isPassive) this.#syncedMonoMs = monoMs;
+    if (endsSync) {
       this.#membership.left(peer);
       this.#rounds.answered(peer, monoMs);
     }
-    if (isResponse && result.isDeferred) this.barrier.failed(peer);
+    if (endsSync && result.isDeferred) this.barrier.failed(peer);
     // A response to a request from before the barrier does not count for it.
-    const isStale = isResponse && !this.barrier.answered(peer, followUp === 'rest');
+    const isStale = endsSync && !this.barrier.answered(peer, followUp === 'rest');
     if (this.#membership.members.has(peer)) {
       const before = this.statusOf(peer);
       this.#status.set(peer, {
-        answeredMonoMs: isResponse ? monoMs : before.answeredMonoMs,
-        calledMonoMs: isResponse && !isReversed ? monoMs : before.calledMonoMs,
+        answeredMonoMs: endsSync ? monoMs : before.answeredMonoMs,
+        calledMonoMs: endsSync && !isReversed ? monoMs : before.calledMonoMs,
         agrees: agrees ?? before.agrees,
         origin: origin ?? before.origin,
-        isOutgoingReversed: isResponse ? isReversed : before.isOutgoingReversed,
+        isOutgoingReversed: endsSync ? isReversed : before.isOutgoingReversed,
         isIncomingReversed: isIncoming ? isReversed : before.isIncomingReversed,
       });
     }
