@@ -20,7 +20,7 @@ import { caById } from '../ca/policy.ts';
 import { aLabelError } from './a-label.ts';
 import { refusalOfDevice } from './attestation.ts';
 import { COMPROMISED } from './compromise.ts';
-import { isGranting } from './grant.ts';
+import { isGrantInForce } from './grant.ts';
 import { refusalOfAddress } from './mail-reply.ts';
 import type { Policy } from './policy.ts';
 import { caForProfile, issuerDenial, profileDenial } from './profile.ts';
@@ -104,7 +104,7 @@ export function readCertifiable(
 }
 
 function orderDenial(application: OrderApplication, nowMs: number): Denial | undefined {
-  const { policy, identifiers, account, profile } = application;
+  const { policy, identifiers, account, profile, grantedBy } = application;
   const ca = caById(policy, application.ca);
   if (ca === undefined) {
     const detail = `this order's CA "${application.ca}" is not loaded on this node; create a new order`;
@@ -117,9 +117,10 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
   if (account.status !== 'valid') {
     return { problem: 'unauthorized', detail: `the account is ${account.status}` };
   }
-  if (application.grantedBy !== undefined && !isGranting(account.eabKey)) {
+  if (grantedBy !== undefined && !isGrantInForce(grantedBy, account.record, account.eabKey)) {
     const detail =
-      "the EAB key that granted this order's names is no longer active; create a new order";
+      "the EAB key that granted this order's names is no longer active for this account; " +
+      'create a new order';
     return { problem: 'unauthorized', detail };
   }
   if (identifiers.length === 0) return rejected('the order has no identifiers');

@@ -5,7 +5,7 @@ import { Client, path } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { Rig, type RigOptions } from '../../testing/rig.ts';
-import { boundClient, createKey, KID, SECRET } from './testing/eab-key.ts';
+import { boundClient, createKey, KID, registerWithKey, SECRET } from './testing/eab-key.ts';
 
 const grants = ['*.lab.example.com', '10.0.0.0/24'];
 const HOST = 'a.lab.example.com';
@@ -152,6 +152,25 @@ test('an account never gets the grants of another key that took the same ID in a
   cluster.pass(60_000);
   assert.is(statusOf(boundClient(cluster.rig('b')), HOST), 'ready');
   assert.is(statusOf(client, HOST), 'pending');
+});
+
+test('a client that registers on both sides of a partition loses the grants of its later key', () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.run(2);
+  for (const kid of ['earlier', KID]) accepted(createKey(cluster.rig('a'), { kid, grants }));
+  cluster.run(2);
+  cluster.split(['a'], ['b']);
+  cluster.pass(60_000);
+  const client = new Client(cluster.rig('a'));
+  accepted(registerWithKey(client, 'earlier'), 201);
+  cluster.pass(1000);
+  client.rig = cluster.rig('b');
+  accepted(registerWithKey(client), 201);
+  const order = client.order([HOST]).body;
+  cluster.heal();
+  cluster.pass(60_000);
+  refused(client.finalize(order), 'unauthorized', /no longer active/);
+  assert.is(client.finalize(client.order([HOST]).body).body['status'], 'valid');
 });
 
 test('while the cluster has an older node, grants are neither created nor used', () => {

@@ -26,12 +26,16 @@ export function grantingKey(tx: Transaction, account: Draft, name: Identifier): 
   if (!featureGate(tx.node, 'eab-policy').enabled) return undefined;
   const key = eabRecordOf(tx, account);
   if (key === undefined) tx.syncBarrier('a refusal');
-  return isGranting(key) ? binding.kid : undefined;
+  return isGrantInForce(binding.kid, account, key) ? binding.kid : undefined;
 }
 
-/** Whether the grants of an EAB key are in force. They are not if its record is missing. */
-export function isGranting(key: Draft | undefined): boolean {
-  return key !== undefined && storedStatus(key, 'status') === 'active';
+/**
+ * Whether the grants of the EAB key `kid` apply to an account, given the record of the account's key.
+ * A client that registers on both sides of a partition keeps only the key that it used first.
+ */
+export function isGrantInForce(kid: string, account: Draft, key: Draft | undefined): boolean {
+  const isActive = key !== undefined && storedStatus(key, 'status') === 'active';
+  return isActive && ACCOUNT.read(account, 'eab')?.kid === kid;
 }
 
 /**

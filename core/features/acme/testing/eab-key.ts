@@ -15,8 +15,8 @@ export function createKey(rig: Rig, key: Partial<NewEabKey>): Reply {
   return read(rig.administer({ kind: 'create-eab', kid: KID, secret, isShared: true, ...key })!);
 }
 
-export function registerWithKey(client: Client): Reply {
-  return client.register({ externalAccountBinding: client.binding(KID, SECRET) });
+export function registerWithKey(client: Client, kid: string = KID): Reply {
+  return client.register({ externalAccountBinding: client.binding(kid, SECRET) });
 }
 
 export function boundClient(rig: Rig): Client {

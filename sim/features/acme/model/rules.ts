@@ -5,7 +5,7 @@
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { Record } from '../../../../core/crdt/record.ts';
 import type { Rules } from '../../../../core/features/acme/contract/rules.ts';
-import { EAB } from '../../../../core/features/acme/records/kinds.ts';
+import { ACCOUNT, EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { type Identifier, identifierKey } from '../../../../core/lib/names/identifier.ts';
@@ -69,12 +69,12 @@ export function isClosedNow(model: Pick<ModelStore, 'policy' | 'get'>, order: Re
   return identifiers.some((name) => !mayOrder(model, account, name));
 }
 
-/** Whether an order relies on the grants of an EAB key that is revoked or missing. */
+/** Whether an order relies on the grants of an EAB key that is revoked, missing or not its account's. */
 export function hasLostGrant(model: Pick<ModelStore, 'get'>, order: Record): boolean {
-  const { grantedBy } = orderSpec(order);
-  return (
-    grantedBy !== undefined && readField(EAB, model.get('eab', grantedBy), 'status') !== 'active'
-  );
+  const { account, grantedBy } = orderSpec(order);
+  if (grantedBy === undefined) return false;
+  if (readField(ACCOUNT, model.get('account', account), 'eab')?.kid !== grantedBy) return true;
+  return readField(EAB, model.get('eab', grantedBy), 'status') !== 'active';
 }
 
 /** The extra outcome that is possible when rate limits are configured. */
