@@ -41,7 +41,7 @@ export const LIMITS = {
 
   /** Other nodes in one cluster. */
   members: 128,
-  /** Removed node IDs that are passed to the host. The rest are still rejected. */
+  /** Removed node IDs that are passed to the host. The rest are still rejected, but get no notice after a rekey. */
   removedMembers: 1024,
   /** A cluster node may start this often without waiting, and earns one more start per interval. */
   freeStarts: 100,

@@ -7,7 +7,7 @@ import { SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
 import { NODE } from '../../../core/gossip/descriptor.ts';
 import { type Checker, type Observed, perProcess } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
-import type { WorldView } from '../../world/world.ts';
+import type { NodeView, WorldView } from '../../world/world.ts';
 import { isRemoved } from './operations.ts';
 
 const INVARIANT = 'a new cluster secret reaches the members, and no other node';
@@ -25,10 +25,21 @@ export function exclusion(): Checker {
       },
     ),
     unsettled: (world) => {
-      const serving = world.nodes.find(({ id, isReady }) => isReady && isRemoved(world, id));
+      const serving = world.nodes.find((node) => {
+        if (!node.isReady || !isRemoved(world, node.id)) return false;
+        return !world.excused('displaced-member', mayBeUnrecognized(node, world));
+      });
       return serving && `n${serving.index} was removed, but is still ready`;
     },
   };
+}
+
+/** A handshake under an earlier secret is answered only for a limited number of removed IDs. */
+function mayBeUnrecognized({ secret }: NodeView, world: WorldView): boolean {
+  const ids = world.nodes.flatMap(({ id, formerIds = [] }) => [id, ...formerIds]);
+  const removed = new Set(ids.filter((id) => isRemoved(world, id)));
+  const missedRekey = world.cluster.every((peer) => peer.secret!.current !== secret!.current);
+  return missedRekey && removed.size > world.options.removedMembers;
 }
 
 /** `known`: the node records that the process has started with or written, by ID. */
