@@ -4,6 +4,7 @@
 // The workload says what an answer acknowledges, and adds the rules for what it reads.
 
 import { keyText, nodeOf, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { replacedBy } from '../../core/gossip/replacement.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -65,7 +66,10 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
     const keys = response.from === undefined ? acknowledges(answer, world) : [];
     const records = keys.flatMap((key) => server.held(key) ?? []);
     // The links include former members that another node has replaced.
-    const isAlone = server.syncs.links.every(({ peer }) => world.ledger.wasDisplaced(peer));
+    const isAlone = server.syncs.links.every(({ peer }) => {
+      const member = server.held({ kind: 'node', id: peer });
+      return member !== undefined && replacedBy(member) !== undefined;
+    });
     server.unsent.set(request, { records, monoMs, mayBeOnOneDisk: isAlone });
     return reads?.(answer, world, past);
   };
