@@ -126,7 +126,7 @@ function obstacle(tx: Transaction): Refusal | undefined {
     const fix = 'start the node there, or delete its URL from [gossip] peers and run: akamu reload';
     return refusal(
       'conflict',
-      `${unknown} does not answer, and may be a node that this one has not met`,
+      `${unknown} does not answer, and may belong to an unknown node`,
       fix,
     );
   }
