@@ -356,7 +356,7 @@ export const RUN_OPTIONS = {
     max: 4,
     swarm: [0, 0, 0, 0, 1, 2, 3, 4],
     about:
-      'After the other faults, keep a partition (1), dead machine (2), one-way link (3) or hung disk (4) until clients are served.',
+      'After the other faults, keep a partition (1), dead machine (2), one-way link (3) or hung disk (4) until clients are served. A single node gets none.',
   },
   availableFromSecs: {
     default: 0,
