@@ -83,7 +83,9 @@ export class Syncs {
       if (effect.kind === 'log' && effect.message === REJECTED)
         this.to(effect.fields['peer'])?.fail(step.now.monoMs);
       const called = effect.kind === 'send-sync' && this.to(effect.peer);
-      if (called) [called.requested, called.requestMonoMs] = [this.now, effect.requestMonoMs];
+      if (!called) continue;
+      called.requested = this.now;
+      called.requestMonoMs = effect.requestMonoMs;
     }
   }
 

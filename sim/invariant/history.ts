@@ -67,8 +67,7 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
     const records = keys.flatMap((key) => server.held(key) ?? []);
     // The links include former members that another node has replaced.
     const isAlone = server.syncs.links.every(({ peer }) => {
-      const member = server.held({ kind: 'node', id: peer });
-      return member !== undefined && replacedBy(member) !== undefined;
+      return replacedBy(server.held({ kind: 'node', id: peer })) !== undefined;
     });
     server.unsent.set(request, { records, monoMs, mayBeOnOneDisk: isAlone });
     return reads?.(answer, world, past);

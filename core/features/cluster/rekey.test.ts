@@ -51,7 +51,10 @@ test('a URL that has never answered blocks the rotation, but an absent or remove
   cluster.reboot('a');
   cluster.reload('a', ['b', 'c', 'd']);
   cluster.run(4);
-  assert.match(rekey(cluster.rig('a'), 'a', 'b')['error'], /d.acme.internal does not answer/);
+  assert.match(
+    rekey(cluster.rig('a'), 'a', 'b')['error'],
+    /d.acme.internal does not answer, and may belong to an unknown node/,
+  );
   cluster.reload('a', ['b', 'c']);
   assert.is(rekey(cluster.rig('a'), 'a', 'b')['generation'], 1);
 });

@@ -47,7 +47,7 @@ export const KEY_EXPORT_ROUTES = [
         example: 'backup',
         doc: 'The kind of file.',
       },
-      file: { type: 'text', example: '/root/akamu.backup', doc: 'Its path.' },
+      file: { type: 'text', example: '/var/backups/akamu.backup', doc: 'Its path.' },
       user: { type: 'text', example: 'jane', doc: 'The system user who ran the command.' },
     },
     run: async ({ body, caller, server: { audit, unreadyReason } }) => {
