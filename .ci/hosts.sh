@@ -44,8 +44,8 @@ create_host() {
   eventually grep -qx sleep "/proc/$!/comm"
   local enter=(nsenter --target "$!" --net --mount --uts)
   for path in /etc /usr/local /var/lib; do overlay "$host" "$path" "$path"; done
-  for path in /home /run /var/log; do "${enter[@]}" mount -t tmpfs -o mode=755 tmpfs "$path"; done
-  "${enter[@]}" mkdir -p /home/admin/bin /var/log/nginx
+  for path in /home /media /run /var/log; do "${enter[@]}" mount -t tmpfs -o mode=755 tmpfs "$path"; done
+  "${enter[@]}" mkdir -p /home/admin/bin /media/safe /var/log/nginx
   on "$host" hostname "$host"
   ip link add "$host" type veth peer name eth0 netns "${holder[$host]}"
   ip link set "$host" master switch up
@@ -95,7 +95,7 @@ cd "$(setting WorkingDirectory)"
 umask "$(setting UMask)"
 : >"$LOG"
 setsid unshare --mount sh -ec 'for path in /home /root /tmp; do mount -t tmpfs tmpfs $path; done; exec "$@"' - \
-  setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups \
+  setpriv --reuid "$(setting User)" --regid "$(setting Group)" --init-groups \
   --{inh,ambient}-caps="+$(setting AmbientCapabilities | sed 's/CAP_\(.*\)/\L\1/')" \
   $(setting ExecStart) </dev/null >>"$LOG" 2>&1 &
 echo $! >"$LOG.pid"

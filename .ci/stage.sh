@@ -169,7 +169,7 @@ conclude() {
   local name
   for name in "${broken[@]}"; do
     printf '\n== why %s failed\n' "$name"
-    plain "$work/$name.log" | grep -m 8 -A 20 -E ' FAIL |^✘|^FAILED|VIOLATION|error TS|^npm error|^FAIL |^Skipped:|^npm run sim -- --seed ' ||
+    plain "$work/$name.log" | grep -m 8 -A 20 -E ' FAIL |^✘|^FAILED|VIOLATION|error TS|^npm error|^FAIL |^Skipped:|^Failure  ' ||
       tail -n 30 "$work/$name.log"
   done
   printf '\n%s' "$times"

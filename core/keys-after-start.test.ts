@@ -3,7 +3,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from './crdt/record.ts';
+import type { StoredRecord } from './crdt/record.ts';
 import { LIMITS } from './lib/limits.ts';
 import { Client } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
@@ -17,7 +17,7 @@ function loadsOf(rig: Rig, act: () => void): number {
 
 /** Two nodes that know each other, after a restart of `b`. */
 function restarted(
-  change: (database: Map<string, Record>, metadata: Map<string, string>) => void = () => {},
+  change: (database: Map<string, StoredRecord>, metadata: Map<string, string>) => void = () => {},
 ): Cluster {
   const cluster = new Cluster(['a', 'b'], { limits: { cacheRecords: 64 } });
   Client.registered(cluster.rig('a')).certificate(['one.example.com']);

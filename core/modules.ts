@@ -8,6 +8,7 @@ import { ca } from './features/ca/module.ts';
 import { cluster } from './features/cluster/module.ts';
 import { issuanceLog } from './features/issuance-log/module.ts';
 import { notifications } from './features/notifications/module.ts';
+import { oidc } from './features/oidc/module.ts';
 import { operators } from './features/operators/module.ts';
 import { retention } from './features/retention/module.ts';
 import { revocation } from './features/revocation/module.ts';
@@ -28,6 +29,7 @@ const MODULES = [
   issuanceLog,
   cluster,
   retention,
+  oidc,
   shutdown,
 ] as const;
 

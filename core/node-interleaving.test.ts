@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from './crdt/record.ts';
+import type { StoredRecord } from './crdt/record.ts';
 import type { IssueRequest } from './features/ca/issuance.ts';
 import { SCHEMA } from './modules.ts';
 import { Client, type JsonBody, path, type Reply, read } from './testing/client.ts';
@@ -144,11 +144,11 @@ function checkWrites(rig: Rig): void {
   }
 }
 
-function orderOf({ fields }: Record): string {
+function orderOf({ fields }: StoredRecord): string {
   return (fields['made'] as { value: { order: string } }).value.order;
 }
 
-function heightOf({ kind, fields }: Record): number {
+function heightOf({ kind, fields }: StoredRecord): number {
   return SCHEMA.kind(kind)?.fields['status']?.values?.indexOf(fields['status'] as string) ?? 0;
 }
 

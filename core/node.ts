@@ -1,11 +1,11 @@
 // An Akamu node: the generic runtime with Akamu's modules.
 
 import { vectorOf } from './crdt/replica.ts';
-import { keyChangeUsage } from './features/acme/external-account.ts';
+import { keyChangeUsage } from './features/acme/accounts/external-account.ts';
 import { lags } from './features/cluster/commands.ts';
-import { featureGate } from './gossip/gates.ts';
-import type { Feature } from './gossip/protocol.ts';
-import { type Drift, settingsDrift } from './gossip/settings-drift.ts';
+import { featureGate } from './gossip/versions/gates.ts';
+import type { Feature } from './gossip/versions/protocol.ts';
+import { type Drift, settingsDrift } from './gossip/versions/settings-drift.ts';
 import { LIMITS } from './lib/limits.ts';
 import type { Akamu, NodeOptions } from './modules.ts';
 import { type Command, REGISTRY } from './modules.ts';
@@ -59,7 +59,7 @@ export class Node extends Runtime<Akamu, Command> {
       setAside: this.context.gossip?.recordsSetAside ?? 0,
       leases: leases?.size ?? 0,
       lags: lags(this.context),
-      syncedMonoMs: this.context.gossip?.peers.syncedMonoMs,
+      syncedMonoMs: this.context.gossip?.syncedMonoMs,
       limitUsage: {
         members: (this.context.gossip?.membership.members.size ?? 0) / LIMITS.members,
         eab_key_changes: keyChangeUsage(this.context),

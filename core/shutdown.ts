@@ -38,8 +38,8 @@ function leave(
     replica,
     node: { gossip },
   } = tx;
-  if (gossip === undefined || gossip.membership.isRemoved) return done({ left: 0 });
-  const { membership, rounds } = gossip;
+  if (gossip === undefined || gossip.membership.isStopped) return done({ left: 0 });
+  const { membership, links } = gossip;
   const progress = progressOf(tx.memory);
   if (progress.left === undefined) {
     progress.left = releaseAll(tx);
@@ -52,11 +52,11 @@ function leave(
   const last = { origin: replica.origin, seq: replica.seq + tx.drafts.size };
   const vector = withDot(vectorOf(replica), last);
   const behind = membership.peers.filter((peer) => {
-    const seen = rounds.seenBy(peer) ?? EMPTY_VECTOR;
+    const seen = links.to(peer).seen ?? EMPTY_VECTOR;
     return peer === (to ?? peer) && hasUnseenWrites(membership.self.node, vector, seen);
   });
   if (behind.length === 0) return done({ left });
-  if (now.monoMs >= untilMonoMs || !behind.some((peer) => rounds.isReachable(peer))) {
+  if (now.monoMs >= untilMonoMs || !behind.some((peer) => links.to(peer).mayBeUp())) {
     return done({ left, lacking: behind.map((peer) => membership.urlOf(peer)) });
   }
   // A barrier syncs at once, even from a passive node. Its end may wait for another peer, so poll.

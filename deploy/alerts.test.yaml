@@ -24,6 +24,30 @@ tests:
         exp_samples: [{ labels: '{alertname="AkamuCertificatesNotRenewed"}', value: 1 }]
       - { expr: ALERTS, eval_time: 14m, exp_samples: [] }
 
+  - name: a finding fires an alert, unless it is advice
+    interval: 1m
+    input_series:
+      - { series: 'akamu_findings{code="ca-revoked",severity="error"}', values: "1x15" }
+      - { series: 'akamu_findings{code="no-backup",severity="advice"}', values: "1x15" }
+    promql_expr_test:
+      - expr: 'count by (alertname, code) (ALERTS{alertstate="firing"})'
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="AkamuFinding",code="ca-revoked"}', value: 1 }]
+
+  - name: an alert calls a peer by its name
+    interval: 1m
+    input_series:
+      - { series: 'akamu_gossip_peer_lag_events{instance="a",peer="B"}', values: "2000x20" }
+      - { series: 'akamu_gossip_peer_info{instance="a",peer="B",name="beta"}', values: "1x20" }
+    alert_rule_test:
+      - alertname: AkamuNodeBehind
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { instance: a, peer: B, severity: warning }
+            exp_annotations:
+              summary: "Replication lag: a is over 1,000 changes behind node beta"
+              description: "Run `akamu cluster status`, and check the network between the nodes."
+
   - name: a limit that is over half used fires an alert
     interval: 1m
     input_series:

@@ -18,6 +18,14 @@ groups:
         annotations:
           summary: 'Akamu node {{ $labels.instance }} is running but cannot serve clients'
           description: 'Run `akamu ready` on the node to see why.'
+      - alert: AkamuFinding
+        expr: 'akamu_findings{severity!="advice"} > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.code }}'
+          description: 'Run `akamu status` on the node for the details and the next step.'
       - alert: AkamuCaEnds
         expr: 'akamu_ca_expiry_timestamp_seconds - time() < 30 * 86400'
         for: 1h
@@ -33,7 +41,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Certificates that expire soon and have not been renewed: {{ $value }}'
-          description: 'Run `akamu cert list --not-renewed --within 14`, and check the ACME clients on those hosts.'
+          description: 'Run `akamu cert list --renewal overdue`, and check the ACME clients on those hosts. If it lists none, the certificates need no renewal.'
       - alert: AkamuServerErrors
         expr: 'rate(akamu_acme_problems_total{type="serverInternal"}[10m]) > 0.1'
         for: 10m
@@ -72,7 +80,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.instance }} cannot reach node {{ $labels.peer }}'
+          summary: '{{ $labels.instance }} cannot reach node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}'
           description: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.'
       - alert: AkamuWritesUnreplicated
         expr: 'rate(akamu_gossip_acknowledgements_total{outcome!="replicated"}[10m]) > 0'
@@ -88,7 +96,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Replication lag: {{ $labels.instance }} is over 1,000 changes behind node {{ $labels.peer }}'
+          summary: 'Replication lag: {{ $labels.instance }} is over 1,000 changes behind node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}'
           description: 'Run `akamu cluster status`, and check the network between the nodes.'
       - alert: AkamuManyRestarts
         expr: 'akamu_gossip_vector_entries > 8192'
@@ -112,7 +120,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ $labels.peer }}'
+          summary: '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}'
           description: 'Use the same value on every node, then reload or restart the changed nodes.'
       - alert: AkamuNearLimit
         expr: 'akamu_limit_usage_ratio > 0.5'
@@ -144,5 +152,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The clocks of {{ $labels.instance }} and node {{ $labels.peer }} are over 10 seconds apart'
+          summary: 'The clocks of {{ $labels.instance }} and node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }} are over 10 seconds apart'
           description: 'Check NTP on both hosts. Nodes stop replicating if their clocks are too far apart.'

@@ -147,6 +147,13 @@ spec:
             preStop:
               exec:
                 command: [sleep, "10"]
+          # A node does not listen until it has migrated its database. This allows 35 minutes.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: lists
+            periodSeconds: 5
+            failureThreshold: 420
           readinessProbe:
             httpGet:
               path: /readyz
@@ -156,7 +163,6 @@ spec:
             httpGet:
               path: /healthz
               port: lists
-            initialDelaySeconds: 30
             periodSeconds: 20
             failureThreshold: 6
           resources:

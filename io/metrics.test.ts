@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMetrics, METRICS } from './metrics.ts';
-import { type ProcessSample, processSampler } from './process-sampler.ts';
+import type { ProcessSample } from './process-sampler.ts';
 
 const SAMPLE: ProcessSample = {
   akamu_event_loop_lag_max_seconds: 0.25,
@@ -91,24 +91,6 @@ test('the process is sampled at each scrape', () => {
   const text = sampled().render();
   assert.match(text, '\nprocess_resident_memory_bytes 1000\n');
   assert.match(text, '\nakamu_event_loop_lag_max_seconds 0.25\n');
-});
-
-test('the maximum event loop delay is reported once', async () => {
-  let nowMs = performance.now();
-  Object.defineProperty(performance, 'now', { configurable: true, value: () => nowMs });
-  try {
-    const sample = processSampler();
-    // Timers fire in order, so the sampler's shorter interval always ticks before this ends.
-    const tick = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 60));
-    nowMs += 200;
-    await tick();
-    assert.ok(sample().akamu_event_loop_lag_max_seconds > 0.1);
-    await tick();
-    assert.ok(sample().akamu_event_loop_lag_max_seconds < 0.1);
-    assert.ok(sample().process_resident_memory_bytes > 1e6);
-  } finally {
-    delete (performance as { now?: unknown }).now;
-  }
 });
 
 test('the series of former peers are deleted, and leave room for new ones', () => {

@@ -37,6 +37,11 @@ export const METRICS = {
     help: 'Admin commands received by this node, by command.',
     labels: { command: 64 },
   },
+  akamu_findings: {
+    type: 'gauge',
+    help: 'Open findings, as `akamu status` lists them.',
+    labels: { code: 128, severity: ['error', 'warning', 'advice'] },
+  },
   akamu_ready: {
     type: 'gauge',
     help: '1 if the node can serve clients (/readyz returns 200), otherwise 0.',
@@ -106,6 +111,11 @@ export const METRICS = {
     type: 'counter',
     help: 'Syncs started by peers.',
     labels: {},
+  },
+  akamu_gossip_peer_info: {
+    type: 'gauge',
+    help: "Always 1. Its labels give each peer's name.",
+    labels: { peer: 128, name: 128 },
   },
   akamu_gossip_peer_reachable: {
     type: 'gauge',

@@ -2,10 +2,10 @@
 // Invariant: the output cannot control a terminal, start a new line or reorder the surrounding
 // text.
 
+import { escapeControls } from '../core/lib/json.ts';
+
 /** Control and format (including bidi) characters, line separators and lone surrogates. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
-/** Left unescaped by JSON but interpreted by terminals: C1, line separators, bidi controls. */
-const TERMINAL_CONTROLS = /[\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
 /** Replaces each unprintable character with `sign`. */
 export function printable(text: string, sign: string = '\uFFFD'): string {
@@ -27,10 +27,7 @@ export function printableData<T>(data: T): T {
 
 /** JSON on one line, with everything escaped that is not plainly visible. */
 export function plainJson(data: unknown): string {
-  return JSON.stringify(data).replace(
-    TERMINAL_CONTROLS,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+  return escapeControls(JSON.stringify(data));
 }
 
 /** `text` as one word of a POSIX shell. */

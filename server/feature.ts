@@ -7,6 +7,7 @@ import type { Route } from './api/route.ts';
 import type { Command } from './cli/command.ts';
 import type { Settings } from './config/config.ts';
 import type { ConsolePage } from './console/page.ts';
+import type { Check } from './health/check.ts';
 import type { JobContext, Task } from './node/jobs.ts';
 
 export interface Feature {
@@ -14,6 +15,8 @@ export interface Feature {
   readonly name: string;
   /** Its background jobs. */
   readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
+  /** What it can find wrong with a running node. */
+  readonly checks?: () => Promise<readonly Check[]>;
   /** Its `akamu` commands. Wrap each handler in `lazy`. */
   readonly commands?: readonly Command[];
   /** Its Prometheus metrics. */

@@ -8,6 +8,7 @@ import { clusterFeature } from './features/cluster/feature.ts';
 import { installationFeature } from './features/installation/feature.ts';
 import { issuanceLogFeature } from './features/issuance-log/feature.ts';
 import { notificationsFeature } from './features/notifications/feature.ts';
+import { oidcFeature } from './features/oidc/feature.ts';
 import { operatorsFeature } from './features/operators/feature.ts';
 import { overviewFeature } from './features/overview/feature.ts';
 import { retentionFeature } from './features/retention/feature.ts';
@@ -25,4 +26,5 @@ export const FEATURES: readonly Feature[] = [
   installationFeature,
   overviewFeature,
   notificationsFeature,
+  oidcFeature,
 ];

@@ -2,4 +2,8 @@
 // The entry point of `akamu`. It runs the bundle that tools/bundle.js builds from program.ts, except
 // while coverage is collected: c8 reports nearly every line of a bundle as covered.
 
-await import(process.env['NODE_V8_COVERAGE'] ? './program.js' : './bundle.js');
+import { useCompileCache } from './host/compile-cache.ts';
+
+const isCollectingCoverage = Boolean(process.env['NODE_V8_COVERAGE']);
+if (!isCollectingCoverage) useCompileCache(import.meta.dirname);
+await import(isCollectingCoverage ? './program.js' : './bundle.js');

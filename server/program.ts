@@ -28,7 +28,15 @@ const context: Context = {
   isJournal: isJournalStream(process.env['JOURNAL_STREAM'], 2),
   version: programVersion(),
   env: process.env,
-  serviceConfig: '/etc/akamu/akamu.toml',
+  findNode: async (invocation) => {
+    return (await import('./features/installation/find-node.ts')).findNode(invocation);
+  },
+  planServiceAccess: async (loaded) => {
+    return (await import('./features/installation/service-access.ts')).planServiceAccess(loaded);
+  },
+  tryAsService: async (loaded, args) => {
+    return (await import('./features/installation/service-access.ts')).tryAsService(loaded, args);
+  },
   schema: async () => (await import('./config/schema.ts')).loadSchema(FEATURES),
   serve: async (...start) => {
     const signals = listenForSignals();

@@ -11,6 +11,8 @@ export const ROUTES: readonly Route[] = [
   ...descriptionRoutes(() => ROUTES),
 ];
 
+export const SINGLE_SIGN_ON = await FEATURES.find((each) => each.singleSignOn)?.singleSignOn?.();
+
 export const PAGES: readonly ConsolePage[] = (
   await Promise.all(FEATURES.map(({ pages }) => pages?.() ?? []))
 ).flat();

@@ -15,7 +15,8 @@ import { isOverLoopback } from './api/caller.ts';
 import { OperatorRoutes } from './api/handler.ts';
 import type { Refusals } from './api/refusals.ts';
 import type { ServerSide } from './api/route.ts';
-import { presentedChain, revokedChainError } from './features/ca/distrust.ts';
+import type { Console } from './console/console.ts';
+import { otherIssuers, presentedChain, revokedChainError } from './features/ca/distrust.ts';
 import { Endpoints, type PeerView } from './features/cluster/endpoints.ts';
 import { acceptMux, MuxMessage } from './features/cluster/mux-server.ts';
 import { Authentication, type AuthenticationOptions } from './features/operators/authentication.ts';
@@ -23,21 +24,20 @@ import { describeCaller } from './http/client-address.ts';
 import { healthPages, type Page, pathOf, renderPage, withHealth } from './http/health.ts';
 import { createServer, send } from './http/server.ts';
 import type { Engine } from './node/engine.ts';
-import { ROUTES } from './routes.ts';
+import { ROUTES, SINGLE_SIGN_ON } from './routes.ts';
 
 /** The dependencies of the listener. */
 export interface AdminViews
-  extends Omit<AuthenticationOptions, 'view' | 'report' | 'sender' | 'hasRevokedIssuer'> {
+  extends Omit<
+    AuthenticationOptions,
+    'view' | 'report' | 'sender' | 'hasRevokedIssuer' | 'otherIssuers' | 'ssoUrl'
+  > {
   readonly gossip: () => PeerView;
   readonly operator: Engine['operator'];
   readonly server: ServerSide;
   readonly refusals: Refusals;
   /** Renders the web console page at this path, if there is one (server/console). */
-  readonly pages: (
-    path: string,
-    message: IncomingMessage,
-    fetchApi: OperatorRoutes['answers'],
-  ) => Promise<WebResponse> | undefined;
+  readonly pages: Console;
 }
 
 export interface AdminHandler {
@@ -59,13 +59,16 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
   );
   const { report } = views.server.audit;
   const sender = (message: IncomingMessage) => describeCaller(message, views.server.config());
+  const ssoUrl = () => SINGLE_SIGN_ON?.loginUrl(views.server.config());
+  const cas = () => [...views.server.authorities.values()];
   const authentication = new Authentication({
     ...views,
     view: views.operator,
     report,
     sender,
-    hasRevokedIssuer: (leaf) =>
-      revokedChainError(presentedChain(leaf), [...views.server.authorities.values()]) !== undefined,
+    ssoUrl,
+    hasRevokedIssuer: (leaf) => revokedChainError(presentedChain(leaf), cas()) !== undefined,
+    otherIssuers: (leaf) => otherIssuers(leaf, cas()),
   });
   const { refusals } = views;
   const operator = new OperatorRoutes(
@@ -83,11 +86,15 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
     return wrongMethod([...(name === undefined ? [] : ['POST']), ...methods]);
   };
   const fetchApi = operator.answers.bind(operator);
+  const servePage = (path: string, message: IncomingMessage) => {
+    const request = { message, server: views.server, node: views.operator, authentication };
+    return SINGLE_SIGN_ON?.serve(path, request) ?? views.pages(path, message, fetchApi, ssoUrl());
+  };
   const serve: AdminHandler['serve'] = (path, message, reply) => {
     const isOurs = NAMES.some((name) => GOSSIP_PATHS[name].path === path);
     const isRoute = isOurs || operator.methods(path).length > 0;
     const isPage = !isRoute && message.method === 'GET';
-    const page = isPage ? views.pages(path, message, fetchApi) : undefined;
+    const page = isPage ? servePage(path, message) : undefined;
     if (!isRoute && page === undefined) return false;
     (page ?? answer(path, message)).then(
       (response) => response && send(message, reply, rendered(response)),

@@ -3,13 +3,16 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Policy } from '../core/features/acme/policy.ts';
+import { respondWithoutNode } from '../core/features/acme/routes.ts';
 import type { GossipOptions } from '../core/gossip/gossip.ts';
+import { admitsClients, type HostConditions, unreadyReason } from '../core/gossip/readiness.ts';
 import { fromBase64Url, toHex } from '../core/lib/bytes.ts';
 import { LIMITS } from '../core/lib/limits.ts';
 import type { Primitives } from '../core/lib/primitives.ts';
 import type { Sender } from '../core/lib/sender.ts';
 import { type NodeOptions, SCHEMA } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
+import { clockDoubt } from '../core/runtime/clock-guard.ts';
 import { entropy, hostNow } from '../io/host.ts';
 import type { LogFields } from '../io/log.ts';
 import { Handover } from '../io/peer/handover.ts';
@@ -25,24 +28,25 @@ import {
   findAuthority,
   issueCertificate,
   missingKeyError,
-  unavailable,
 } from './features/ca/issuers.ts';
 import { TokenWatch } from './features/ca/token-watch.ts';
 import type { PeerView } from './features/cluster/endpoints.ts';
 import {
+  type ClusterConnection,
   type ClusterOptions,
   joinCluster,
   leaveCluster,
-  type Membership,
 } from './features/cluster/join.ts';
 import type { NodeSecret } from './features/cluster/node-secret.ts';
 import { PeerWatch } from './features/cluster/peer-watch.ts';
 import { createRotation, type KeyRotation } from './features/cluster/rotation.ts';
 import { SecretRotation } from './features/cluster/secret-rotation.ts';
 import { awaitStart, saveStartBudget } from './features/cluster/start-budget.ts';
+import type { Marker } from './features/installation/marker/marker.ts';
 import { LogReader } from './features/issuance-log/log-reader.ts';
 import { LogSigner } from './features/issuance-log/log-signer.ts';
 import { buildRevocationList } from './features/revocation/crl-source.ts';
+import { RefusedCrls } from './features/revocation/refused-crls.ts';
 import type { Engine, OperatorView, RequestHandler } from './node/engine.ts';
 import { loadIdentity, type NodeIdentity } from './node/identity.ts';
 import { type Boot, type Run, Supervisor, type SupervisorOptions } from './node/supervisor.ts';
@@ -52,6 +56,7 @@ export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' |
   readonly primitives: Primitives;
   readonly authorities: Authorities;
   readonly secret: NodeSecret;
+  readonly marker: Marker;
   readonly validator: Validator;
   readonly audited: Ports['audited'];
   readonly watch: Watch;
@@ -66,13 +71,14 @@ export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' |
 interface Running extends Run {
   readonly node: Node;
   readonly driver: Driver;
-  readonly membership: Membership | undefined;
+  readonly membership: ClusterConnection | undefined;
   readonly rotation: KeyRotation | undefined;
   readonly rekey: SecretRotation;
 }
 
 export class ServerEngine implements Engine {
   readonly logSigner: LogSigner = new LogSigner();
+  readonly refusedCrls: RefusedCrls = new RefusedCrls();
   readonly #options: EngineOptions;
   readonly #supervisor: Supervisor<Running>;
   readonly #handover = new Handover();
@@ -94,7 +100,9 @@ export class ServerEngine implements Engine {
     const savesStarts = cluster !== undefined;
     this.#supervisor = new Supervisor({ open, boot: (boot) => this.#boot(boot), savesStarts, log });
     this.#tokens = new TokenWatch(authorities, (web) => void this.answer(web, () => {}), log);
-    this.#peerWatch = new PeerWatch(log);
+    this.#peerWatch = new PeerWatch(log, (url) =>
+      this.running?.driver.submit({ kind: 'duplicate', url }),
+    );
   }
 
   /** Calls `beforeWait` if the node has started too often, and has to wait for minutes. */
@@ -120,25 +128,38 @@ export class ServerEngine implements Engine {
   }
 
   get unreadyReason(): string | undefined {
-    const { usable, outage } = this.#supervisor;
-    if (usable === undefined) return outage.summary;
-    return (
-      this.#blocker ??
-      usable.node.unready ??
-      this.#tokens.outage?.summary ??
-      missingKeyError(this.#options.authorities, Date.now())
-    );
+    return unreadyReason(this.#conditions, this.running?.node.unready);
   }
 
   get isDownloading(): boolean {
-    return this.#blocker === undefined && this.#supervisor.usable?.node.isDownloading === true;
+    const node = this.running?.node;
+    return node?.isDownloading === true && this.unreadyReason === node.unready;
   }
 
-  /** A reason not to serve that takes precedence over the node's own. */
-  get #blocker(): string | undefined {
-    if (this.#isStarting) return 'starting';
-    if (this.#isStopping) return 'stopping';
-    return this.#peerWatch.clockError;
+  get isDatabaseDown(): boolean {
+    const { usable, outage } = this.#supervisor;
+    return usable === undefined && outage.isDatabase === true;
+  }
+
+  get clockDoubt(): string | undefined {
+    const { running } = this;
+    return running && clockDoubt(running.node.context, running.membership?.calls.skewedPeers);
+  }
+
+  get repeatedFailure(): string | undefined {
+    return this.#supervisor.repeatedFailure;
+  }
+
+  get #conditions(): HostConditions {
+    const { usable, outage } = this.#supervisor;
+    return {
+      outage: usable === undefined ? outage.summary : undefined,
+      isStarting: this.#isStarting,
+      isStopping: this.#isStopping,
+      clockError: this.#peerWatch.clockError,
+      signerError: () =>
+        this.#tokens.outage?.summary ?? missingKeyError(this.#options.authorities, Date.now()),
+    };
   }
 
   get reason(): string | undefined {
@@ -151,9 +172,11 @@ export class ServerEngine implements Engine {
 
   readonly answer: RequestHandler = (web, answered) => {
     const driver = this.running?.driver;
-    if (driver !== undefined && this.#peerWatch.clockError === undefined && !this.#isStarting)
-      return driver.request(web, answered);
-    answered(undefined);
+    const orFallback: typeof answered = (response) =>
+      answered(response ?? respondWithoutNode(this.#policy, web));
+    if (driver !== undefined && admitsClients(this.#conditions))
+      return driver.request(web, orFallback);
+    orFallback(undefined);
     return () => {};
   };
 
@@ -162,7 +185,7 @@ export class ServerEngine implements Engine {
     const { cluster } = this.#options;
     const { usable } = this.#supervisor;
     if (cluster === undefined) return 'alone';
-    if (usable?.membership === undefined) return 'stopped';
+    if (usable?.membership === undefined || usable.node.isDuplicate) return 'stopped';
     const { driver, membership } = usable;
     return { driver, handover: this.#handover, settings: cluster.settings, ...membership };
   };
@@ -171,13 +194,17 @@ export class ServerEngine implements Engine {
     const { usable } = this.#supervisor;
     if (usable === undefined) return 'stopped';
     const { driver, membership, rotation, rekey, store } = usable;
+    const { context } = usable.node;
     const { log } = this.#policy;
     return {
       command: (command, by) => driver.command(command, caller ?? by, sender),
       records: store,
+      changeCount: (kind) => driver.changeCount(kind),
       cluster: membership && {
         descriptor: membership.descriptor,
         calls: membership.calls,
+        duplicateUrl: context.gossip!.membership.duplicateUrl,
+        servesIncompleteData: () => context.gossip!.servesIncompleteData(context),
         rotate: (by) => new Promise((resolve) => rotation!.run(resolve, by)),
       },
       rekey,
@@ -235,7 +262,7 @@ export class ServerEngine implements Engine {
   }
 
   async #boot(boot: Boot): Promise<Running> {
-    const { cluster, secret, unlimitedStarts, log } = this.#options;
+    const { cluster, secret, marker, unlimitedStarts, log } = this.#options;
     const { store } = boot;
     const budget = cluster && !unlimitedStarts ? await awaitStart(boot, log) : undefined;
     const running = () => (this.running?.store === store ? this.running : undefined);
@@ -248,10 +275,12 @@ export class ServerEngine implements Engine {
     if (membership !== undefined) boot.defer(() => leaveCluster(membership));
     const bootId = new Uint8Array(randomBytes(4));
     const identity = await loadIdentity(store, SCHEMA, toHex(bootId), membership?.descriptor.node);
+    await marker.compare(store);
     // As late as possible: an attempt that fails before this takes no origin, and is free.
     if (budget !== undefined) await saveStartBudget(store, budget);
     const { node, stepper } = this.#createNode(bootId, identity, membership?.gossip);
     const driver = new Driver(stepper, this.#ports(boot, membership));
+    void marker.catchUp(store);
     const rotation = membership && createRotation(driver, membership.rotation);
     const rekey = new SecretRotation({ secret, driver, store, membership, log });
     return { store, node, driver, membership, rotation, rekey, check: () => rekey.follow() };
@@ -279,8 +308,8 @@ export class ServerEngine implements Engine {
     return recordedNode(options, { dir, name: toHex(boot), log: warn }, hostNow().wallMs);
   }
 
-  #ports({ store, ports }: Boot, membership: Membership | undefined): Ports {
-    const { authorities, validator, log, audited, watch } = this.#options;
+  #ports({ store, ports }: Boot, membership: ClusterConnection | undefined): Ports {
+    const { authorities, validator, marker, log, audited, watch } = this.#options;
     const { logSigner } = this;
     const notices = new PeerLog(log);
     return {
@@ -288,14 +317,19 @@ export class ServerEngine implements Engine {
       now: hostNow,
       entropy,
       store,
+      onCommit: (batch) => marker.noteCommit(batch),
       ...(membership && { peers: membership.calls }),
       validate: (request) => validator.validate(request),
       permit: (questions) => validator.permit(questions),
       issue: async (request) => logSigner.issue(request) ?? issueCertificate(authorities, request),
       logKey: () => logSigner.key,
       logFailed: (error) => logSigner.onError(error),
-      buildCrl: (order) =>
-        buildRevocationList(store, findAuthority(authorities, order.ca)!, order).catch(unavailable),
+      buildCrl: async (order) => {
+        const signing = buildRevocationList(store, findAuthority(authorities, order.ca)!, order);
+        const crl = await this.refusedCrls.track(order.ca, signing);
+        if (crl !== 'unavailable') marker.noteCrl(order.ca, crl.der);
+        return crl;
+      },
       log: (line) => writeLogEffect(log, notices, line),
       audited,
       watch,

@@ -29,7 +29,7 @@ import { withCrlHealth } from './features/revocation/crl-health.ts';
 import { caServer } from './features/revocation/listener.ts';
 import { OcspResponses } from './features/revocation/ocsp.ts';
 import { withOcsp } from './features/revocation/ocsp-http.ts';
-import { isRevoked, isWithdrawn } from './features/revocation/own-revocation.ts';
+import { isWithdrawn, revokedBy } from './features/revocation/own-revocation.ts';
 import { thisMachine } from './host/machine.ts';
 import { acceptProxyProtocol } from './http/client-address.ts';
 import { acceptTlsOnSamePort } from './http/dual-protocol.ts';
@@ -59,13 +59,14 @@ export class NodeListeners {
     const { config, engine, metrics, log } = node;
     this.#node = node;
     this.#acmeTls = config.tls.enabled ? acmeTls(node) : undefined;
+    node.listenerTls = this.#acmeTls;
     const routes = publicRoutes(node);
     const acme = acmeServer(node, routes, this.#acmeTls);
     this.#refusals = new Refusals(node.audit.report);
     const names = ownNames(config, hostname());
     const admin = this.#adminRoutes(names);
     this.#adminTls = adminTls(node, names);
-    const scrape = exposition(metrics, engine);
+    const scrape = exposition(metrics, engine, node.health);
     const peerMetrics = config.gossip?.serveMetrics ? scrape : undefined;
     this.servers = {
       acme,
@@ -76,7 +77,7 @@ export class NodeListeners {
     for (const server of [acme, this.servers.ca]) {
       acceptProxyProtocol(server, () => node.live.current.server, log);
     }
-    acceptTlsOnSamePort(this.servers.admin, this.#adminTls.server);
+    acceptTlsOnSamePort(this.servers.admin, this.#adminTls.server, log);
     this.#acmeTls?.keep(acme as TlsServer);
     node.onConfigure = ({ server }) => {
       this.#acmeTls?.refresh();
@@ -152,7 +153,8 @@ function publicRoutes(node: ServerNode): Routes {
     answer: engine.answer,
     nowMs: Date.now,
   });
-  const acme = edge({ maxBodyBytes: config.server.maxBodyBytes, client }, engine.answer, observe);
+  const answer = node.refusedClients.watch(engine.answer);
+  const acme = edge({ maxBodyBytes: config.server.maxBodyBytes, client }, answer, observe);
   return withLog(() => issuanceLog.opened?.view(), observe, withOcsp(ocsp, observe, log, acme));
 }
 
@@ -160,7 +162,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
   const { config, live, engine, log } = node;
   const front = withStartPage(
     () => live.current,
-    () => node.policy.cas[0],
+    () => ({ ...node.policy.cas[0], profiles: node.policy.profiles }),
     routes,
   );
   const server = createServer(
@@ -172,7 +174,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     server,
     config,
     () => node.authorities.values(),
-    (serial) => isRevoked(engine.operator(), serial),
+    (serial) => revokedBy(engine.operator(), serial),
     log,
   );
   server.keepAliveTimeout = config.server.keepAliveSecs * 1000;
@@ -211,6 +213,8 @@ function serverSide(node: ServerNode): ServerSide {
     secret: () => node.secret.current,
     authorities,
     caWatch: node.caWatch,
+    health: node.health,
+    marker: node.marker,
     reload: (by) => node.reload(by),
     version: programVersion(),
     ...(store.sqlite && { sqlite: store.sqlite }),

@@ -1,6 +1,7 @@
 // Connects the features' metrics to the core and to each scrape. Invariant: measuring has no side
 // effects.
 
+import { nodeNames } from '../core/features/cluster/names.ts';
 import { stoppedLog } from '../core/features/issuance-log/status.ts';
 import { retentionStatus } from '../core/features/retention/status.ts';
 import type { Input } from '../core/modules.ts';
@@ -8,21 +9,16 @@ import { labelOf } from '../core/runtime/labels.ts';
 import type { Metrics } from '../io/metrics.ts';
 import type { Watch } from './driver.ts';
 import { countAcmeEffect } from './features/acme/metrics.ts';
-import { clusterMeter, countPeerInput, showSecretRotations } from './features/cluster/metrics.ts';
+import {
+  clusterMeter,
+  countPeerInput,
+  showPeerNames,
+  showSecretRotations,
+} from './features/cluster/metrics.ts';
 import { measurePruning } from './features/retention/metrics.ts';
+import type { HealthMonitor } from './health/monitor.ts';
 import { storeMeter } from './node/meter.ts';
 import type { ServerEngine } from './serve-engine.ts';
-
-/** The server's internal commands, which do not count as operator commands. */
-const SILENT: ReadonlySet<string> = new Set([
-  'take-duty',
-  'leave',
-  'note-replaced',
-  'advance-recalls',
-  'due-notices',
-  'note-notices',
-  'tokenless',
-]);
 
 /** Counts the core's inputs and effects. */
 export function watchCore(metrics: Metrics): Watch {
@@ -31,7 +27,8 @@ export function watchCore(metrics: Metrics): Watch {
     input: (_, input) => {
       cause = input;
       metrics.increment('akamu_core_inputs_total', { kind: labelOf(input) });
-      if (input.kind === 'command' && !SILENT.has(input.command.kind)) {
+      // The server's own commands, such as those of its checks, have no caller.
+      if (input.kind === 'command' && input.by !== undefined) {
         metrics.increment('akamu_operator_commands_total', { command: input.command.kind });
       }
       countPeerInput(metrics, input);
@@ -46,7 +43,11 @@ export function watchCore(metrics: Metrics): Watch {
 }
 
 /** Returns a function that updates the gauges and renders all metrics. */
-export function exposition(metrics: Metrics, engine: ServerEngine): () => string {
+export function exposition(
+  metrics: Metrics,
+  engine: ServerEngine,
+  health: HealthMonitor,
+): () => string {
   const measureStore = storeMeter(metrics);
   const measureCluster = clusterMeter(metrics);
   return () => {
@@ -64,9 +65,12 @@ export function exposition(metrics: Metrics, engine: ServerEngine): () => string
       }
     }
     measureCluster(gauges, node?.settingsDrift, membership?.channel.stats());
+    const gossip = node?.context.gossip;
+    if (gossip && gauges) showPeerNames(metrics, gauges, nodeNames(gossip.membership));
     if (node !== undefined) measurePruning(metrics, retentionStatus(node.context));
     showSecretRotations(metrics, engine.secret.current);
     if (store !== undefined) measureStore(store.stats());
+    health.measure(metrics);
     return metrics.render();
   };
 }

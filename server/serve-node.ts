@@ -4,6 +4,7 @@
 import { hostname } from 'node:os';
 import type { Policy } from '../core/features/acme/policy.ts';
 import { activeIssuer } from '../core/features/ca/rollover.ts';
+import { nodeNames } from '../core/features/cluster/names.ts';
 import { SCHEMA } from '../core/modules.ts';
 import { allowedBy } from '../io/http/address-policy.ts';
 import { proxyAt } from '../io/http/proxy.ts';
@@ -25,6 +26,7 @@ import {
   attestationPolicy,
   loadAttestation,
 } from './features/acme/attestation.ts';
+import { RefusedClients } from './features/acme/http/refused-clients.ts';
 import { createMailTransport } from './features/acme/mail.ts';
 import { OutboundTls } from './features/acme/own-certificates/outbound-tls.ts';
 import { buildPolicy } from './features/acme/policy.ts';
@@ -39,24 +41,30 @@ import { Syslog } from './features/audit/syslog.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from './features/ca/authorities.ts';
 import type { CertificateAuthority, OpenedCa } from './features/ca/authority/ca.ts';
 import { rootMetadata } from './features/ca/held-roots.ts';
+import { rememberInstalled } from './features/ca/installed-certificates.ts';
 import { issuingFrom, serialFingerprints } from './features/ca/issuers.ts';
-import { localCopies, shareCopies } from './features/ca/key-copies.ts';
+import { localCopies, saveCopies, shareCopies } from './features/ca/key-copies.ts';
+import { markerFile } from './features/ca/marker.ts';
 import { warnOfProfiles } from './features/ca/profiles.ts';
-import { logCaWarnings } from './features/ca/warnings.ts';
 import { CaWatch } from './features/ca/watch.ts';
 import type { ClusterOptions } from './features/cluster/join.ts';
+import { logWithNodeNames } from './features/cluster/node-names.ts';
 import { type NodeSecret, openSecret } from './features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from './features/cluster/options.ts';
 import { sharedSettings } from './features/cluster/shared-settings.ts';
+import { Marker } from './features/installation/marker/marker.ts';
 import { logReader } from './features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from './features/issuance-log/settings.ts';
 import { LogUpkeep } from './features/issuance-log/upkeep.ts';
 import { isWithdrawn, revokedSerials } from './features/revocation/own-revocation.ts';
+import type { HealthMonitor } from './health/monitor.ts';
 import { ServiceManager } from './host/service-manager.ts';
+import type { ListenerTls } from './http/tls.ts';
 import { ALL_METRICS } from './metrics.ts';
 import { LiveConfig, type ReloadCheck, type Reloaded } from './node/live-config.ts';
 import { openReader, openStore } from './node/store.ts';
 import { ServerEngine } from './serve-engine.ts';
+import { createMonitor } from './serve-health.ts';
 import { watchCore } from './serve-metrics.ts';
 
 /** Read once, because an upgrade replaces the file while the old release still runs. */
@@ -69,7 +77,10 @@ interface NodeOptions {
   readonly log: Log;
 }
 
-type OpenedCas = Awaited<ReturnType<typeof openAuthorities>> & { readonly secret: NodeSecret };
+type OpenedCas = Awaited<ReturnType<typeof openAuthorities>> & {
+  readonly secret: NodeSecret;
+  readonly marker: Marker;
+};
 
 export class ServerNode {
   /** The configuration at startup. `live.current` follows reloads. */
@@ -80,6 +91,7 @@ export class ServerNode {
   readonly audit: AuditLog;
   readonly authorities: Map<string, OpenedCa>;
   readonly secret: NodeSecret;
+  readonly marker: Marker;
   readonly caWatch: CaWatch;
   readonly metrics: Metrics = createMetrics(ALL_METRICS);
   readonly validator: Validator;
@@ -88,33 +100,51 @@ export class ServerNode {
   readonly serviceManager: ServiceManager;
   readonly reader: Reader;
   readonly statistics: StatisticsService;
+  readonly refusedClients: RefusedClients;
+  readonly health: HealthMonitor;
   /** Called after the node has applied a configuration. */
   onConfigure: (config: Config) => void = () => {};
+  /** Set once the ACME listener has TLS. */
+  listenerTls: ListenerTls | undefined;
   readonly #outbound: OutboundTls;
   readonly #attestation: Attestation | undefined;
   #policy: Policy;
 
   static async open(options: NodeOptions): Promise<ServerNode> {
     const { config, store, log } = options;
-    const cas = await openAuthorities(config, store, log, hasIssued);
-    logCaWarnings({ config: () => config, authorities: cas.authorities, log }, Date.now());
+    const marker = new Marker(markerFile(config), log);
+    const cas = await openAuthorities(config, store, log, hasIssued, marker);
+    marker.bind([...cas.authorities.values()].flatMap(({ keyIds }) => [...keyIds]));
     const secret = await openSecret(config, store, cas.authorities, log);
-    return new ServerNode(options, { ...cas, secret }, await loadAttestation(config.attestation));
+    return new ServerNode(
+      options,
+      { ...cas, secret, marker },
+      await loadAttestation(config.attestation),
+    );
   }
 
   private constructor(
     options: NodeOptions,
-    { authorities, source, secret }: OpenedCas,
+    { authorities, source, secret, marker }: OpenedCas,
     attestation?: Attestation,
   ) {
-    const { config, readConfig: read, store, log } = options;
+    const { config, readConfig: read, store } = options;
+    const log = logWithNodeNames(options.log, () => {
+      // The constructor logs before there is an engine.
+      const gossip = this.engine?.running?.node.context.gossip;
+      return gossip && nodeNames(gossip.membership);
+    });
     this.config = config;
     this.store = store;
     this.log = log;
     this.authorities = authorities;
     this.secret = secret;
+    this.marker = marker;
     this.#outbound = new OutboundTls({
-      ...{ config, authorities, log, issuing: () => this.issuer() },
+      config,
+      authorities,
+      log,
+      issuing: () => this.issuer(),
       issued: (own) => this.engine.record(own),
       isRevoked: (serial) => isWithdrawn(this.engine.operator(), serial),
       revokedSerials: () => {
@@ -145,6 +175,8 @@ export class ServerNode {
     this.reader = openReader(config.database);
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
+    this.refusedClients = new RefusedClients(audit.report);
+    this.health = this.#createMonitor();
   }
 
   get policy(): Policy {
@@ -163,10 +195,12 @@ export class ServerNode {
     await this.#outbound.loadRevocations();
     await this.engine.start(beforeWait);
     await rememberAuthorities(this.store, this.authorities);
+    this.marker.noteRetirements(this.authorities);
     await this.secret.remember(this.store, this.log);
+    await rememberInstalled(this.store, this.authorities, this.engine.operator(), this.log);
     const copies = localCopies(this.config.ca, this.authorities, this.secret.current);
-    const meta = new Map([...copies, ...rootMetadata(this.authorities)]);
-    await this.store.commit({ records: [], forget: [], meta });
+    await this.store.commit({ records: [], forget: [], meta: rootMetadata(this.authorities) });
+    await saveCopies(this.store, copies, this.log);
     await this.shareCopies();
   }
 
@@ -212,20 +246,44 @@ export class ServerNode {
     await Promise.all([this.reader.close(), this.statistics.close()]);
     // The engine closes first, so that an aborted validation is not recorded as a failure.
     await this.engine.close();
+    await this.marker.flush();
     this.validator.close();
   }
 
   #watchCas(source: CaSource): CaWatch {
     const { authorities, engine, log, metrics } = this;
-    const changed = (): void => {
+    const changed = (): Promise<void> => {
+      this.marker.noteRetirements(authorities);
       this.configure();
-      void this.shareCopies();
+      void this.health.refreshUrgent();
+      return this.shareCopies();
     };
     const current = { config: () => this.live.current, secret: () => this.secret.current };
     return new CaWatch(
       { ...current, authorities, node: engine.operator, changed, log, metrics },
       source,
     );
+  }
+
+  #createMonitor(): HealthMonitor {
+    const { config, authorities, caWatch, reader, refusedClients, marker, metrics } = this;
+    const { host } = new URL(config.gossip ? advertisedUrl(config, hostname()) : config.baseUrl);
+    const services = () => {
+      const self = { name: this.#policy.label?.name ?? host, host };
+      const listenerCertificate = this.listenerTls?.certificate;
+      return {
+        self,
+        listenerCertificate,
+        tlsFor: this.tlsFor,
+        authorities,
+        caWatch,
+        reader,
+        refusedClients,
+        marker,
+        metrics,
+      };
+    };
+    return createMonitor(this.engine, () => this.live.current, services, this.log);
   }
 
   #buildPolicy(config: Config): Policy {
@@ -260,6 +318,7 @@ export class ServerNode {
         primitives: createPrimitives(readers, () => this.secret.current.keys('records')),
         authorities,
         secret: this.secret,
+        marker: this.marker,
         validator,
         log,
         audited: this.audit.audited,

@@ -1,12 +1,10 @@
-// The background tasks of `akamu serve`: the features' jobs, upkeep of the issuance log, and the
-// watchers of the CA files and the disk.
+// The background tasks of `akamu serve`: the features' jobs, upkeep of the issuance log, the
+// health checks and the watcher of the CA files.
 
 import { errorMessage } from '../core/lib/errors.ts';
-import { parseDatabaseUrl } from '../io/address.ts';
 import { auditPendingExports } from './features/ca/key-export.ts';
 import { holdsJobsLease } from './features/cluster/jobs-lease.ts';
 import { FEATURES } from './features.ts';
-import { readDiskSpace, watchDisk } from './host/disk.ts';
 import { runSingletonJobs } from './node/jobs.ts';
 import type { ServerNode } from './serve-node.ts';
 
@@ -20,7 +18,7 @@ export class BackgroundTasks {
 
   /** Starts the tasks that need a running node. */
   async start(): Promise<void> {
-    const { issuanceLog, engine, store, live, authorities, caWatch, log, metrics } = this.#node;
+    const { issuanceLog, engine, store, live, caWatch, log } = this.#node;
     const changed = (): void => this.#node.configure();
     await issuanceLog.begin(engine.logSigner, store, changed);
     const config = () => live.current;
@@ -28,19 +26,18 @@ export class BackgroundTasks {
     auditPendingExports(config(), engine, this.#node.audit).catch((error: unknown) => {
       log.warn('ca', 'cannot audit earlier key exports', { reason: errorMessage(error) });
     });
-    const database = parseDatabaseUrl(config().database.url);
-    const path = database?.kind === 'sqlite' ? database.path : undefined;
-    if (path !== undefined) this.#stops.push(watchDisk(path, metrics, log));
-    const diskSpace = () => (path === undefined ? undefined : readDiskSpace(path));
-    const { reader, tlsFor } = this.#node;
-    const context = { config, authorities, reader, tlsFor, diskSpace, log, metrics };
+    const { reader, tlsFor, health } = this.#node;
+    const context = { config, reader, tlsFor, health, log };
     const jobs = await Promise.all(FEATURES.map((feature) => feature.jobs?.(context) ?? []));
-    this.#stops.push(runSingletonJobs(engine.operator, holdsJobsLease, jobs.flat(), log));
+    // The checks start first, so that the other jobs can wait for their result.
+    const tasks = [health.task, ...jobs.flat()];
+    this.#stops.push(runSingletonJobs(engine.operator, holdsJobsLease, tasks, log));
   }
 
   /** Safe to call after a failed start. */
   stop(): void {
     for (const stop of this.#stops) stop();
+    this.#node.health.close();
     this.#node.issuanceLog.close();
   }
 }

@@ -6,6 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 import { SCHEMA } from '../core/modules.ts';
 import { watchConnectionLimits } from '../io/http/connection-limit.ts';
 import type { Log } from '../io/log.ts';
+import { preloadNoble } from '../io/pki/crypto/noble.ts';
 import type { Config } from './config/config.ts';
 import type { LoadResult } from './config/load.ts';
 import { operatorIssuer } from './features/acme/own-certificates/operator-certificate.ts';
@@ -42,6 +43,7 @@ export async function serve(
     log.info('node', 'stopping', { signal });
     process.exit(0);
   };
+  preloadNoble();
   await requireFree(config);
   // The database opens first: it says which CAs exist, and so whether keys may be generated.
   const store = await awaitStore(SCHEMA, config.database, log);
@@ -98,7 +100,8 @@ async function listenUntilStopped(
   });
   serviceManager.ready();
   report(nodeEvent({ ...addresses, kind: 'node-started' }));
-  process.stderr.write(greeting(config, thisMachine()));
+  process.stderr.write(greeting(config, thisMachine(), node.issuer().rootPem));
+  void node.health.refreshUrgent();
   void welcomeFirstOperator({
     config,
     engine,

@@ -1,7 +1,7 @@
 // The bugs that a scenario or the playground can plant. Unlike most mutants, each stays hidden
 // until the user does something in particular.
 
-import type { Record } from '../core/crdt/record.ts';
+import type { StoredRecord } from '../core/crdt/record.ts';
 import { CERTIFICATE } from '../core/features/acme/records/kinds.ts';
 import type { Mutation } from './check/mutant.ts';
 import { editRecords, onDeltaReceived, onDeltaSent, onStep } from './check/mutant.ts';
@@ -44,6 +44,6 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(
   }),
 );
 
-function isRevoked(record: Record | undefined): boolean {
+function isRevoked(record: StoredRecord | undefined): boolean {
   return record?.kind === 'certificate' && CERTIFICATE.read(record, 'status') === 'revoked';
 }

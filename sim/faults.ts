@@ -84,6 +84,7 @@ export class Faults {
       if (hadClone && isJoiner(machine.index, this.#world.options))
         this.#world.schedule(this.#world.nowUs, listPeers);
     }
+    for (const machine of this.#world.nodes) machine.restartIfDuplicate();
   }
 
   /**
@@ -175,7 +176,8 @@ export class Faults {
         this.#exchange(machine, new Disk(this.#world.schema), 'emptied', nowUs, decision.downUs);
         return;
       case 'damage': {
-        const [image, { pick, loses }] = [machine.disk.image(), decision];
+        const image = machine.disk.image();
+        const { pick, loses } = decision;
         const disk = Disk.of(
           loses === 'validity'
             ? poisoned(image, this.#world.hash, `damage-${nowUs}`)
@@ -190,7 +192,6 @@ export class Faults {
         if (machine.id === machine.ownId) this.#ownSidecars.set(machine, machine.sidecar);
         // The node keys are in the database, so the clone runs under the source's id.
         machine.id = source.id;
-        source.wasCloned = true;
         return;
       }
       case 'reload':

@@ -1,13 +1,19 @@
 // The list of features, and Akamu's workload, which is composed of them.
 
 import { planRekeys } from './features/cluster/rekey.ts';
+import { planRaces } from './races/plan.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
 import { drawSettingChanges } from './akamu/reloads.ts';
 import type { CheckerFactory } from './check/checker.ts';
 import type { MarkName } from './check/marks.ts';
 import { clients } from './features/acme/client/client.ts';
-import { planClients, planInvalid, planMistakes } from './features/acme/client/plan.ts';
+import {
+  planClients,
+  planInvalid,
+  planMistakes,
+  planResumes,
+} from './features/acme/client/plan.ts';
 import { ACME } from './features/acme/feature.ts';
 import { planGrants } from './features/acme/grants.ts';
 import { planManual } from './features/acme/manual.ts';
@@ -22,12 +28,15 @@ import { planRotations } from './features/cluster/operations.ts';
 import type { Feature } from './features/feature.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
 import { NOTIFICATIONS } from './features/notifications/feature.ts';
+import { OIDC } from './features/oidc/feature.ts';
+import { planOidc } from './features/oidc/people.ts';
 import { Operator } from './features/operator.ts';
 import { planAccounts, planLogins } from './features/operators/accounts.ts';
 import { OPERATORS } from './features/operators/feature.ts';
 import { RETENTION } from './features/retention/feature.ts';
 import { planRetention } from './features/retention/plan.ts';
 import { REVOCATION } from './features/revocation/feature.ts';
+import { planImports } from './features/revocation/imports.ts';
 import { planJobs } from './features/revocation/jobs.ts';
 import { planLookups } from './features/revocation/lookups.ts';
 import { planRecalls } from './features/revocation/recalls.ts';
@@ -50,6 +59,7 @@ export const FEATURES: readonly Feature[] = [
   CLUSTER,
   RETENTION,
   NOTIFICATIONS,
+  OIDC,
 ];
 
 /** If several checkers object to one event, the first in this list is reported first. */
@@ -81,6 +91,10 @@ export const PLANNERS: readonly Planner[] = [
   planMistakes,
   planCaChanges,
   planRetention,
+  planResumes,
+  planRaces,
+  planOidc,
+  planImports,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
@@ -92,24 +106,24 @@ const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world,
 const REQUIRED_MARKS: readonly MarkName[] = [
   'records merged from a peer',
   'concurrent versions were joined',
-  'a page was not the last',
-  'a call carried what the peer lacked',
+  'a sync needed several deltas',
+  'a sync request pushed a delta',
   'a nonce was redeemed remotely',
-  'the issuer of a nonce answered',
-  'the maker of an object answered',
-  'a request was served in the place of the maker',
-  'the cluster was asked before a refusal',
-  'the cluster was asked before a key is bound',
+  'a request was forwarded to the issuer of its nonce',
+  'a request was forwarded to the creator of its object',
+  'a request was served without the creator of its object',
+  'a sync barrier ran before a refusal',
+  'a sync barrier ran before a key is bound',
   'a lease was taken over',
-  'an operator was obeyed: revoke',
-  'an operator was obeyed: deactivate',
-  'an operator was obeyed: revoke-eab',
-  'an operator was obeyed: delete-operator',
-  'an operator was obeyed: recall',
-  'an operator was let in',
+  'an operator command succeeded: revoke',
+  'an operator command succeeded: deactivate',
+  'an operator command succeeded: revoke-eab',
+  'an operator command succeeded: delete-operator',
+  'an operator command succeeded: recall',
+  'an operator was authenticated',
   'an operator was refused',
   'an account needed an external account key',
-  'a key was replaced',
+  'a KEM key was rotated',
   'a node joined',
   'a machine was destroyed',
   'a node was removed for good',
@@ -119,8 +133,8 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'a crash lost changes',
   'a commit failed',
   'stalled storage recovered',
-  'a backup was put back',
-  'a node came back empty',
+  'a backup was restored',
+  'a node restarted with an empty disk',
   'a disk lost a record',
   'a repair fetched records by key',
   'tombstones were purged',
@@ -129,7 +143,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'certificates were pruned',
   'the nonce window wrapped',
   'a cursor was invalidated',
-  'records were settled',
+  'orphaned records were adopted',
   'the write slot of the log was taken over',
 ];
 

@@ -1,9 +1,12 @@
 // The outage phase, with the option `permanentFault`. All other faults have ended, and this one stays
 // until every surviving node is ready and has served new clients, so no progress can rely on its end.
 
+import { DURABILITIES } from '../core/gossip/contract.ts';
+import { LIMITS } from '../core/lib/limits.ts';
 import type { Pending } from './check/checker.ts';
-import { SECOND } from './lib/clock.ts';
+import { MS, SECOND } from './lib/clock.ts';
 import { stream } from './lib/prng.ts';
+import type { Options } from './plan/options.ts';
 import {
   type CrashDecision,
   type DiskDecision,
@@ -11,12 +14,19 @@ import {
   type PartitionDecision,
 } from './plan/plan.ts';
 import { durabilityOf } from './world/build.ts';
+import { hasAheadKey } from './world/disk.ts';
 import { mayCall } from './world/peer-urls.ts';
+import { hasFeature } from './world/release.ts';
 import type { Actor, NodeView, Visit, World } from './world/world.ts';
 
 const OUTAGE = stream('fault.permanent');
 /** Clients arrive as the fault begins, and again once the nodes have given up on lost peers. */
 const SECOND_VISIT_US = 70 * SECOND;
+/** An order takes a client's last back-off and its polls, and this many messages and commits. */
+const ORDER_US = 45 * SECOND;
+const ORDER_STEPS = 100;
+/** A timeout of fewer mean latencies than this also expires by chance. */
+const RELIABLE_LATENCIES = 6;
 
 /** By the value of `permanentFault`, from 1. */
 export const PERMANENT_FAULTS = ['partition', 'dead machine', 'one-way link', 'hung disk'] as const;
@@ -49,12 +59,15 @@ export class Outage {
   readonly #ready: ReadonlySet<NodeView>;
   /** When the last clients arrive. */
   readonly lastVisitUs: number;
+  /** Since when every survivor has been able to serve. */
+  #steadySinceUs: number;
   readonly #visits: { readonly node: NodeView; readonly unfinished: Visit }[] = [];
 
   constructor(world: World, fault: PermanentFault, actors: readonly Actor[]) {
     this.#world = world;
     this.#fault = fault;
     this.lastVisitUs = world.nowUs + SECOND_VISIT_US;
+    this.#steadySinceUs = world.nowUs;
     this.#ready = new Set(world.nodes.filter(({ isReady }) => isReady));
     const visitAll = (): void => {
       for (const node of this.#survivors()) {
@@ -64,6 +77,8 @@ export class Outage {
     };
     visitAll();
     world.schedule(this.lastVisitUs, visitAll);
+    for (let atUs = world.nowUs + SECOND; atUs < this.lastVisitUs; atUs += SECOND)
+      world.schedule(atUs, () => this.#noteRecovery());
   }
 
   /** Yields why a surviving node has not served its clients yet. */
@@ -91,6 +106,20 @@ export class Outage {
     }
   }
 
+  /**
+   * Whether clients have waited longer than the manual allows. The wait starts over while a node is
+   * still recovering from the earlier faults, so this must be polled after the last visit.
+   */
+  isOverdue(): boolean {
+    const { nowUs, options } = this.#world;
+    this.#noteRecovery();
+    return nowUs > this.#steadySinceUs + SECOND_VISIT_US + serviceDeadlineUs(options);
+  }
+
+  #noteRecovery(): void {
+    if (this.#survivors().some(isRecovering)) this.#steadySinceUs = this.#world.nowUs;
+  }
+
   /** A node may have been removed although the operator has had no answer yet. */
   #survivors(): readonly NodeView[] {
     const { cluster } = this.#world;
@@ -100,7 +129,7 @@ export class Outage {
     });
   }
 
-  /** The current release syncs across a firewall, if the side that can call knows of the other. */
+  /** Reverse syncs cross a firewall, if the side that can call knows of the other. */
   #canSync(a: NodeView, b: NodeView): boolean {
     const fault = this.#fault;
     if (a === b || fault.kind !== 'partition') return a !== b;
@@ -109,6 +138,32 @@ export class Outage {
     const isKnown =
       mayCall(caller.index, blocked.index, this.#world.options) ||
       caller.disk.get('node', blocked.id) !== undefined;
-    return isKnown && fault.firewall !== 'none' && !a.release && !b.release;
+    return (
+      isKnown &&
+      fault.firewall !== 'none' &&
+      [a, b].every((node) => hasFeature(node, 'reverse-syncs'))
+    );
   }
+}
+
+/** Other checkers judge whether a node is right to be unready. */
+function isRecovering({ isReady, distrustsClock, disk }: NodeView): boolean {
+  return !isReady || distrustsClock === true || hasAheadKey(disk.metadata);
+}
+
+/** How long the second clients may take: until the nodes have noticed the fault, and one order. */
+function serviceDeadlineUs(options: Options): number {
+  const { nodes, fanOut, gossipIntervalMs, exchangeTimeoutMs, barrierMs } = options;
+  const latencyUs = options.delayUs + options.diskUs + options.readUs;
+  const isStrict = DURABILITIES[options.durability] === 'strict';
+  const timeoutUs = Math.min(barrierMs * MS, isStrict ? SECOND : Infinity);
+  if (options.liars > 0 || timeoutUs < RELIABLE_LATENCIES * latencyUs) return Infinity;
+  // A node with a short queue sheds load, and may pick the same client any number of times.
+  if (options.parkedInputs < LIMITS.parkedInputs) return Infinity;
+  if (options.throttleBurst < LIMITS.throttleBurst) return Infinity;
+  const rotation = fanOut === 0 ? 1 : Math.ceil((nodes - 1) / fanOut);
+  // A strict node needs a peer, and may still be backing off from it after the earlier faults.
+  const intervals = 2 * rotation + (isStrict ? options.backOffIntervals : 0);
+  const detectionMs = intervals * gossipIntervalMs + exchangeTimeoutMs;
+  return detectionMs * MS + ORDER_US + ORDER_STEPS * latencyUs;
 }

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { keyText, type Record } from '../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../core/crdt/record.ts';
 import type { EffectOf } from '../core/modules.ts';
 import { CommitLog } from '../core/runtime/commit-log.ts';
 import type { Checker, Finding } from './check/checker.ts';
@@ -75,7 +75,7 @@ test('decisions scheduled at or after the end of the safety phase never happen',
 
 test('a broken invariant is a safety violation, with who, when and how', () => {
   const finding: Finding = {
-    invariant: 'nothing happens',
+    invariant: 'nothing acknowledged is lost',
     nodes: [1],
     explanation: ['it happened'],
   };
@@ -220,14 +220,14 @@ test('the seed chooses only the options that were not given', () => {
 
 /** Compares every disk with what was made durable, and every loss with what was not. */
 function lossWatch(): (seen: Observation) => void {
-  const disks = new Map<number, Map<string, Record>>();
+  const disks = new Map<number, Map<string, StoredRecord>>();
   const pending = new Map<number, Changes[]>();
   const expect = (isRight: boolean, what: string): void => {
     if (!isRight) LOSSES.push(what);
   };
   return (seen) => {
     if (!('node' in seen)) return;
-    const rows = entryOf(disks, seen.node, () => new Map<string, Record>());
+    const rows = entryOf(disks, seen.node, () => new Map<string, StoredRecord>());
     const open = entryOf(pending, seen.node, (): Changes[] => []);
     if (seen.kind === 'step') {
       for (const effect of seen.effects) if (effect.kind === 'persist') open.push(effect);

@@ -5,7 +5,8 @@
 
 import { assert } from '../core/lib/assert.ts';
 import type { CheckerFactory, Pending, Violation } from './check/checker.ts';
-import type { Result, Verdict } from './check/verdict.ts';
+import type { Invariant } from './check/invariants.ts';
+import type { DeadEnd, Result, Verdict } from './check/verdict.ts';
 import { Faults } from './faults.ts';
 import { SECOND } from './lib/clock.ts';
 import { drawPermanentFault, Outage } from './outage.ts';
@@ -24,7 +25,7 @@ export interface Setup {
   readonly actors: readonly ActorFactory[];
   readonly checkers: readonly CheckerFactory[];
   /** Why the cluster cannot recover by design. Asked only if it has missed its deadline. */
-  readonly deadEnd?: (world: WorldView) => string | undefined;
+  readonly deadEnd?: (world: WorldView) => DeadEnd | undefined;
   readonly tracers?: readonly Tracer[];
   readonly traceSink?: TraceSink;
   /** Supplies real cryptography for the `realCrypto` option. */
@@ -120,7 +121,17 @@ export class Run {
    * a planned one only if nothing else is queued for its time yet.
    */
   schedule(decision: Decision): void {
-    scheduleDecision(this.world, this.#faults, this.world.actors, decision);
+    const { world } = this;
+    const start = (timed: Decision): void =>
+      scheduleDecision(world, this.#faults, world.actors, timed);
+    if (!('when' in decision)) {
+      start(decision);
+      return;
+    }
+    const opens = world.application.windows?.get(decision.when);
+    assert(opens !== undefined, 'the application has this window');
+    const fire = (): void => start({ ...decision, atUs: world.nowUs });
+    world.schedule(decision.atUs, () => world.triggers.arm({ decision, opens, fire }));
   }
 
   /** Runs the next queue entry of the safety phase. Returns false if none is due by `untilUs`. */
@@ -134,12 +145,7 @@ export class Run {
     const { world, recorder } = this;
     while (this.step());
     if (this.canContinue()) this.#surviveOutage();
-    if (this.canContinue()) {
-      world.enter('liveness');
-      this.#faults.heal();
-      for (const actor of world.actors) actor.heal();
-      this.#settle(() => unsettled(world, recorder));
-    }
+    if (this.canContinue()) this.#recover();
     if (this.canContinue()) conclude(world, recorder);
     world.enter('end');
     return { ...resultOf(world, recorder), deadEnd: this.#deadEnd };
@@ -154,32 +160,53 @@ export class Run {
     this.#faults.impose(fault);
     const outage = new Outage(world, fault, world.actors);
     this.#runUntil(outage.lastVisitUs);
-    this.#settle(() => outage.unserved());
+    const isOverdue = (): boolean => outage.isOverdue();
+    if (this.#settle(() => outage.unserved(), isOverdue)) return;
+    const period = `${Math.round((world.nowUs - fault.atUs) / SECOND)} s of a permanent fault`;
+    this.#report('nodes serve clients despite a permanent fault', period, outage.unserved());
   }
 
-  /** Runs until nothing is pending, or reports what still is after `livenessSecs`. */
-  #settle(pending: () => Generator<Pending, void>): void {
+  #recover(): void {
     const { world, recorder } = this;
-    const { livenessSecs } = world.options;
-    const boundUs = world.nowUs + livenessSecs * SECOND;
+    world.enter('liveness');
+    this.#faults.heal();
+    for (const actor of world.actors) actor.heal();
+    if (this.#settle(() => unsettled(world, world.actors, recorder))) return;
+    const deadEnd = this.#findDeadEnd?.(world);
+    this.#deadEnd = deadEnd?.reason;
+    if (deadEnd?.blocks === 'everything') return;
+    const pending = () => unsettled(world, deadEnd ? [] : world.actors, recorder);
+    // Blocked actors keep retrying, so wait for a moment between their requests.
+    if (deadEnd && this.#settle(pending)) return;
+    this.#report(
+      'the cluster recovers after the faults end',
+      `${world.options.livenessSecs} s without faults`,
+      pending(),
+    );
+  }
+
+  /** Runs until nothing is pending. Returns false if `livenessSecs` or an earlier deadline passes. */
+  #settle(pending: () => Generator<Pending, void>, isOverdue?: () => boolean): boolean {
+    const { world, recorder } = this;
+    const boundUs = world.nowUs + world.options.livenessSecs * SECOND;
     let events = 0;
     for (let checkUs = world.nowUs + CHECK_INTERVAL_US; ; checkUs += CHECK_INTERVAL_US) {
-      if (!this.#runUntil(Math.min(checkUs, boundUs))) return;
-      if (checkUs >= boundUs) break;
-      if (recorder.events > events && pending().next().done) return;
+      if (!this.#runUntil(Math.min(checkUs, boundUs))) return true;
+      if (checkUs >= boundUs) return false;
+      if (recorder.events === events) continue;
+      if (pending().next().done) return true;
+      if (isOverdue?.()) return false;
       events = recorder.events;
     }
-    if (world.phase === 'liveness') this.#deadEnd = this.#findDeadEnd?.(world);
-    if (this.#deadEnd !== undefined) return;
-    const [invariant, condition] =
-      world.phase === 'outage'
-        ? ['nodes serve clients despite a permanent fault', 'of a permanent fault']
-        : ['once all faults are over, everything settles', 'without faults'];
-    for (const { who, reason } of pending()) {
+  }
+
+  #report(invariant: Invariant, period: string, pending: Iterable<Pending>): void {
+    const { recorder } = this;
+    for (const { who, reason } of pending) {
       recorder.report(`liveness: ${who}`, {
         invariant,
         nodes: [],
-        explanation: [`after ${livenessSecs} s ${condition}: ${reason}`],
+        explanation: [`after ${period}: ${reason}`],
         deadline: { stuck: recorder.lastActivity.stuckIn(reason) },
       });
     }
@@ -194,7 +221,7 @@ export class Run {
 
 function cryptoOf({ options }: Plan, { application, realCrypto }: Setup): Cryptography {
   if (options.realCrypto === 0) return application.crypto();
-  assert(realCrypto !== undefined, 'the host lends its cryptography');
+  assert(realCrypto !== undefined, 'the setup supplies real cryptography');
   return realCrypto();
 }
 
@@ -214,12 +241,16 @@ function scheduleDecision(
 }
 
 /** Yields each node, actor or checker that has not settled, with the reason. */
-function* unsettled(world: Simulation, recorder: Recorder): Generator<Pending, void> {
+function* unsettled(
+  world: Simulation,
+  actors: readonly Actor[],
+  recorder: Recorder,
+): Generator<Pending, void> {
   for (const machine of world.cluster) {
     if (machine.isReady) continue;
     yield { who: 'nodes', reason: `n${machine.index} is not ready` };
   }
-  for (const actor of world.actors) {
+  for (const actor of actors) {
     const reason = actor.unfinished();
     if (reason !== undefined) yield { who: actor.name, reason };
   }
@@ -231,7 +262,8 @@ function* unsettled(world: Simulation, recorder: Recorder): Generator<Pending, v
 
 function conclude(world: Simulation, recorder: Recorder): void {
   for (const checker of recorder.eachChecker()) {
-    for (const finding of checker.atEnd?.(world) ?? []) recorder.report(checker.name, finding);
+    for (const finding of checker.atEnd?.(world) ?? [])
+      recorder.report(checker.name, { ...finding, isFinal: true });
     for (const [name, count] of checker.marks?.() ?? []) recorder.mark(name, count);
   }
 }

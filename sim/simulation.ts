@@ -25,6 +25,7 @@ import type { Content, Message } from './world/message.ts';
 import { Network } from './world/network.ts';
 import type { Observation, Phase, Reply } from './world/observation.ts';
 import { upgradeUs } from './world/release.ts';
+import { Triggers } from './world/triggers.ts';
 import type { Command, Cryptography, Input } from './world/types.ts';
 import type { Actor, OpenRequest, World } from './world/world.ts';
 
@@ -45,6 +46,7 @@ export class Simulation implements World, Environment {
   readonly seed: number;
   readonly draws: Draws;
   readonly queue: Queue = new Queue();
+  readonly triggers: Triggers = new Triggers();
   readonly network: Network;
   readonly liars: ByzantineNodes;
   readonly build: Build;
@@ -223,6 +225,7 @@ export class Simulation implements World, Environment {
   observe(observation: Observation): void {
     this.ledger.observe(observation);
     this.#recorder.observe(observation);
+    this.triggers.observe(observation, this);
   }
 
   deliver(message: Message): void {

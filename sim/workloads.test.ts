@@ -3,12 +3,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { OPTION_NAMES, optionSpec } from './options/table.ts';
-import type { OptionName } from './plan/options.ts';
+import { RETIRED_LIMITS } from './plan/limits.ts';
 import { defaultPlan } from './workloads.ts';
 
 const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}, 'any'));
 /** Byzantine nodes turn many checkers off, so they get a swarm of their own. */
-const EXEMPT: readonly OptionName[] = ['liars', 'liesPpm'];
+const EXEMPT = ['liars', 'liesPpm', ...Object.keys(RETIRED_LIMITS)];
 
 test('the first 40 seeds vary every option, apart from Byzantine nodes', () => {
   const idle = OPTION_NAMES.filter((name) => !EXEMPT.includes(name)).filter((name) => {

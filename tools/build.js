@@ -6,22 +6,30 @@
 
 import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
+import { sep } from 'node:path';
+
+/** Windows cannot run the link in node_modules/.bin. */
+const COMPILER = 'node_modules/typescript/bin/tsc';
 
 // npm sets `npm_command` to the command that it runs: `ci`, `start`, `pack` and so on.
 const { npm_command: command = '', npm_config_cache: npmCache } = process.env;
 const isPacking = ['pack', 'publish'].includes(command);
 
 process.chdir(`${import.meta.dirname}/..`);
-process.exitCode = existsSync('node_modules/typescript') ? await compile() : explain();
+process.exitCode = existsSync(COMPILER) ? await compile() : explain();
 
 async function compile() {
   // npm packs a git URL in a fresh clone inside its cache, and runs `prepare` there twice.
-  const isFromGit = npmCache !== undefined && process.cwd().startsWith(`${npmCache}/`);
+  const isFromGit = npmCache !== undefined && process.cwd().startsWith(npmCache + sep);
   const isClean = process.argv.includes('--clean') && !isFromGit;
   if (isClean) rmSync('dist', { recursive: true, force: true });
   // Parallel type checkers repeat each other's work: one thread takes a third less CPU time.
   const args = isPacking || isFromGit ? ['--singleThreaded', 'server/tsconfig.main.json'] : [];
-  const { status } = spawnSync('node_modules/.bin/tsc', ['-b', ...args], { stdio: 'inherit' });
+  const { status, signal, error } = spawnSync(process.execPath, [COMPILER, '-b', ...args], {
+    stdio: 'inherit',
+  });
+  if (status === null)
+    process.stderr.write(`The TypeScript compiler did not finish: ${error?.message ?? signal}\n`);
   if (status === 0) await import('./bundle.js');
   return status ?? 1;
 }

@@ -12,6 +12,18 @@ const BUNDLE = 'dist/server/bundle.js';
 const compiled = (path) => path.replace(/\.ts$/, '.js');
 const modifiedMs = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
+/**
+ * Turns imports of built-in modules into calls, on the same lines. In a bundle, every `import` runs
+ * at startup, even for code that the command never uses, and loads the module's lazy parts too.
+ */
+function deferBuiltins(source) {
+  const builtinImport = /^import (?:\* as (\w+)|(\{[^}]*\})) from ('node:[\w/]+');/gm;
+  return source.replace(builtinImport, (_, namespace, names, id) => {
+    const binding = namespace ?? names.replace(/\btype \w[\w ]*,?/g, '').replaceAll(' as ', ': ');
+    return `const ${binding} = process.getBuiltinModule(${id});`;
+  });
+}
+
 /** The simulator, worker threads and child processes run from the compiler's output. */
 const useCompiledFiles = {
   name: 'use-compiled-files',
@@ -20,8 +32,8 @@ const useCompiledFiles = {
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const file = JSON.stringify(compiled(relative('server', path)));
       const url = `new URL(${file}, import.meta.url).href`;
-      const contents = readFileSync(path, 'utf8').replaceAll('import.meta.url', url);
-      return { contents, loader: 'ts' };
+      const source = readFileSync(path, 'utf8').replaceAll('import.meta.url', url);
+      return { contents: deferBuiltins(source), loader: 'ts' };
     });
   },
 };

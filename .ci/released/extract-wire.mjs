@@ -1,5 +1,5 @@
 // Packs the compiled modules of a release that define its schema and its messages, with their
-// imports, for sim/release/release.test.ts. See README.md.
+// imports, for sim/release/release.slow.test.ts. See README.md.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -4,11 +4,11 @@ import type { Json } from '../lib/json.ts';
 import { SCHEMA } from '../modules.ts';
 import { type Columns, matchesSelection, type Selection } from './columns.ts';
 import { first, last } from './lattice.ts';
-import type { Draft, Record } from './record.ts';
+import type { Draft, StoredRecord } from './record.ts';
 
 const AT = '000000000001-0000-a';
 
-function record(kind: string, spec: Json, fields: Record['fields'] = {}): Record {
+function record(kind: string, spec: Json, fields: StoredRecord['fields'] = {}): StoredRecord {
   const dot = { origin: 'a.1', seq: 1 };
   return { kind, id: 'id', fields: { made: first(AT, spec), ...fields }, dot };
 }

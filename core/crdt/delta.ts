@@ -6,7 +6,7 @@
 import type { Json } from '../lib/json.ts';
 import { isWellFormed } from './canonical.ts';
 import { isSumText } from './digest.ts';
-import type { Dot, Origin, Record, RecordKey } from './record.ts';
+import type { Dot, Origin, RecordKey, StoredRecord } from './record.ts';
 import { isKindName, type Schema } from './schema.ts';
 import { id as isId } from './shape.ts';
 import { type Cells, cellsFromJson, cellsToJson, isWidth } from './sketch.ts';
@@ -77,7 +77,7 @@ export interface KeyScan {
   /** The last key of the range; null if the range extends to the end. */
   readonly through: Position;
   readonly vector: VersionVector;
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
 }
 
 export interface Delta {
@@ -89,7 +89,7 @@ export interface Delta {
   readonly since: Cursor | null;
   /** The requester's last write that the sender has seen. It reveals lost writes. */
   readonly known: Dot | null;
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   /** The dots up to which the sender has purged tombstones. */
   readonly gcWatermark: VersionVector;
   /** Where this delta ends. Set if more follows, or if the receiver needs a key scan first. */
@@ -247,7 +247,7 @@ export function decodeDelta(
 }
 
 /** `[kind, id, origin, seq, fields]`. */
-export function recordToJson(record: Record): Json {
+export function recordToJson(record: StoredRecord): Json {
   return [record.kind, record.id, record.dot.origin, record.dot.seq, record.fields];
 }
 
@@ -350,19 +350,19 @@ function readDot(json: unknown): Dot {
   return { origin: readOrigin(json[0]), seq: json[1] };
 }
 
-function readRecords(schema: Schema, json: unknown): readonly Record[] {
+function readRecords(schema: Schema, json: unknown): readonly StoredRecord[] {
   if (!Array.isArray(json) || json.length > MAX_DELTA_RECORDS) throw new Malformed();
   return json.map((record) => readRecord(schema, record));
 }
 
-function readRecord(schema: Schema, json: unknown): Record {
+function readRecord(schema: Schema, json: unknown): StoredRecord {
   if (!Array.isArray(json) || json.length !== 5) throw new Malformed();
   const [kind, id, origin, seq, fields] = json as readonly unknown[];
   if (schema.malformed(kind, id, fields) !== undefined) throw new Malformed();
   return {
     kind: kind as string,
     id: id as string,
-    fields: fields as Record['fields'],
+    fields: fields as StoredRecord['fields'],
     dot: readDot([origin, seq]),
   };
 }

@@ -3,7 +3,7 @@
 // and a new version has a dot that it has passed or that is beyond its end.
 
 import { advance, type Digest, type KeyedHash, type Step } from './digest.ts';
-import type { Dot, Record } from './record.ts';
+import type { Dot, StoredRecord } from './record.ts';
 import type { Schema } from './schema.ts';
 import { type Sketch, sketchAfter } from './sketch.ts';
 import { covers, type VersionVector } from './version-vector.ts';
@@ -41,7 +41,7 @@ export function digestAfter(
     scrub: progress,
   };
   if (progress === null) return changed;
-  const known = (record: Record | undefined): Record | undefined => {
+  const known = (record: StoredRecord | undefined): StoredRecord | undefined => {
     return record && !isOpen(progress, record.dot) ? record : undefined;
   };
   const counted = steps.map(({ before, after }) => ({

@@ -14,7 +14,7 @@ import {
   sumFromText,
   sumText,
 } from './digest.ts';
-import type { Fields, Record } from './record.ts';
+import type { Fields, StoredRecord } from './record.ts';
 import { HASH, hashUnder } from './testing/hash.ts';
 import { fieldsOf } from './testing/values.ts';
 
@@ -27,16 +27,16 @@ test('a record contributes the first 128 bits of the SHA-256 of its key and cano
   assert.is(digestFrom(created(EMPTY_DIGEST, one), 0), expected);
 });
 
-function operator(id: number, fields: Fields): Record {
+function operator(id: number, fields: Fields): StoredRecord {
   return { kind: 'account', id: `a${id}`, fields, dot: { origin: 'a.1', seq: 1 } };
 }
 
-function order(id: string, day: number, status = 'pending'): Record {
+function order(id: string, day: number, status = 'pending'): StoredRecord {
   const made = { at: '000000000001-0000-a', value: { expiresMs: day * DAY_MS } };
   return { kind: 'order', id, fields: { made, status }, dot: { origin: 'a.1', seq: 1 } };
 }
 
-const created = (digest: Digest, ...records: Record[]): Digest => {
+const created = (digest: Digest, ...records: StoredRecord[]): Digest => {
   return advance(
     SCHEMA,
     digest,
@@ -112,9 +112,9 @@ test('the horizon never advances past the stored records, whatever the clock say
 });
 
 test('tombstones contribute nothing, and deleting everything leaves an empty digest', () => {
-  const live: Record = { ...operator(1, { status: 'active' }), kind: 'operator' };
+  const live: StoredRecord = { ...operator(1, { status: 'active' }), kind: 'operator' };
   const fields = { deleted: { at: '000000000001-0000-a', value: true }, born: 'a.1:1' };
-  const gone: Record = { ...live, fields };
+  const gone: StoredRecord = { ...live, fields };
   const digest = created(EMPTY_DIGEST, live);
   assert.is.not(digestFrom(digest, 0), EMPTY_SUM);
   assert.is(

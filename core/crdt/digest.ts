@@ -8,7 +8,7 @@
 
 import { DAY_MS } from '../lib/time.ts';
 import { fieldsText } from './canonical.ts';
-import type { Record, RecordKey } from './record.ts';
+import type { RecordKey, StoredRecord } from './record.ts';
 import type { Schema } from './schema.ts';
 
 /** Four 32-bit words: (low, high) of two 64-bit sums. */
@@ -29,14 +29,14 @@ export interface Digest {
 
 /** A change to one record: a creation, an update or a removal. */
 export interface Step {
-  readonly before: Record | undefined;
-  readonly after: Record | undefined;
+  readonly before: StoredRecord | undefined;
+  readonly after: StoredRecord | undefined;
 }
 
 export const EMPTY_DIGEST: Digest = { sums: new Map(), horizonDay: 0 };
 
 /** Cached record hashes by fields object, with the record that each was computed for. */
-const COUNTED = new WeakMap<Record['fields'], RecordKey & { hash: KeyedHash; sum: Sum }>();
+const COUNTED = new WeakMap<StoredRecord['fields'], RecordKey & { hash: KeyedHash; sum: Sum }>();
 
 const HASHES = new WeakMap<DigestKey, { readonly sha256: Sha256; readonly hash: KeyedHash }>();
 
@@ -90,7 +90,7 @@ export function forgetDays(digest: Digest, day: number): Digest {
 }
 
 /** True if a record expires before the expiry watermark. */
-export function isPastHorizon(schema: Schema, digest: Digest, record: Record): boolean {
+export function isPastHorizon(schema: Schema, digest: Digest, record: StoredRecord): boolean {
   const day = dayOf(schema, record);
   return day !== NEVER && day < digest.horizonDay;
 }
@@ -122,7 +122,8 @@ export function sumFromText(text: string): Sum | undefined {
 }
 
 function hex(word: number): string {
-  const [a, b] = [HEX[word >>> 24]!, HEX[(word >>> 16) & 0xff]!];
+  const a = HEX[word >>> 24]!;
+  const b = HEX[(word >>> 16) & 0xff]!;
   return a + b + HEX[(word >>> 8) & 0xff]! + HEX[word & 0xff]!;
 }
 
@@ -131,17 +132,21 @@ export function isSumText(text: string): boolean {
 }
 
 /** The day on which a record expires, or `NEVER`. */
-function dayOf(schema: Schema, record: Record): number {
+function dayOf(schema: Schema, record: StoredRecord): number {
   const expiresMs = schema.expiresMsOf(record);
   return expiresMs === undefined ? NEVER : Math.max(0, Math.floor(expiresMs / DAY_MS));
 }
 
-export function isCounted(schema: Schema, digest: Digest, record: Record): boolean {
+export function isCounted(schema: Schema, digest: Digest, record: StoredRecord): boolean {
   return !schema.isTombstone(record) && !isPastHorizon(schema, digest, record);
 }
 
 /** A record's hash. It is cached because the record's next change has to subtract it. */
-export function contribution({ kind, id, fields }: Record, hash: KeyedHash, isKept: boolean): Sum {
+export function contribution(
+  { kind, id, fields }: StoredRecord,
+  hash: KeyedHash,
+  isKept: boolean,
+): Sum {
   const cached = COUNTED.get(fields);
   if (cached?.id === id && cached.kind === kind && cached.hash === hash) return cached.sum;
   const sum = hash(`${kind}/${id}/${fieldsText(fields)}`);
@@ -180,6 +185,9 @@ function subtract(a: Sum, b: Sum): Sum {
 }
 
 function wordAt(bytes: Uint8Array, at: number): number {
-  const [a, b, c, d] = [bytes[at]!, bytes[at + 1]!, bytes[at + 2]!, bytes[at + 3]!];
+  const a = bytes[at]!;
+  const b = bytes[at + 1]!;
+  const c = bytes[at + 2]!;
+  const d = bytes[at + 3]!;
   return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
 }

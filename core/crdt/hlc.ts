@@ -6,7 +6,7 @@
 
 import { assert } from '../lib/assert.ts';
 import type { Json } from '../lib/json.ts';
-import type { Record } from './record.ts';
+import type { StoredRecord } from './record.ts';
 
 /** `mmmmmmmmmmmm-cccc-node`; sorts by code unit as (ms, counter, node). */
 export type Timestamp = string;
@@ -40,6 +40,11 @@ export function nextTimestamp(
   return [stamp, next];
 }
 
+/** Sorts before the timestamps of this millisecond, and after all earlier ones. */
+export function timestampBound(ms: number): string {
+  return textOf({ ms: Math.min(ms, MAX_TIMESTAMP_MS), counter: 0 });
+}
+
 /** Advances the clock to a timestamp, unless that is over `toleranceMs` ahead of `wallMs`. */
 export function observe(
   clock: HlcState,
@@ -57,7 +62,7 @@ export function observe(
 /** Advances the clock to the timestamps in the registers and leases of these records. */
 export function follow(
   before: HlcState,
-  records: readonly Pick<Record, 'fields'>[],
+  records: readonly Pick<StoredRecord, 'fields'>[],
   wallMs: number,
   toleranceMs: number,
 ): HlcState {

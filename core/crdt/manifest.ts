@@ -5,11 +5,11 @@
 
 import { compareText } from './canonical.ts';
 import type { KeyScan, Position } from './delta.ts';
-import { keyText, type Record, type RecordKey } from './record.ts';
+import { keyText, type RecordKey, type StoredRecord } from './record.ts';
 import { MAX_ID_LENGTH, type Schema } from './schema.ts';
 import { dotFromText, dotText, EMPTY_VECTOR } from './version-vector.ts';
 
-export interface Entry extends Record {
+export interface Entry extends StoredRecord {
   /** The loss of the row has been reported. Not persisted. */
   readonly isReported?: true;
 }
@@ -22,7 +22,7 @@ export const EMPTY_MANIFEST: Manifest = new Map();
 /** The manifest after records were stored and removed. Other kinds leave it unchanged. */
 export function manifestAfter(
   { schema, manifest }: { readonly schema: Schema; readonly manifest: Manifest },
-  put: readonly Record[],
+  put: readonly StoredRecord[],
   remove: readonly RecordKey[] = [],
 ): Manifest {
   const stored = put.filter(({ kind }) => schema.isDeletable(kind));
@@ -39,7 +39,7 @@ export function manifestAfter(
  */
 export function lostRows(
   manifest: Manifest,
-  rows: readonly Record[],
+  rows: readonly StoredRecord[],
   after: Position,
   through: Position,
 ): readonly Entry[] {
@@ -91,7 +91,8 @@ export function entryText({ dot, fields }: Entry): string {
 /** Parses a stored entry; undefined if it is malformed. */
 export function entryFromText(schema: Schema, key: string, text: string): Entry | undefined {
   const slash = key.indexOf('/');
-  const [kind, id] = [key.slice(0, slash), key.slice(slash + 1)];
+  const kind = key.slice(0, slash);
+  const id = key.slice(slash + 1);
   try {
     const [name, fields] = JSON.parse(text);
     const dot = dotFromText(name);
@@ -102,7 +103,7 @@ export function entryFromText(schema: Schema, key: string, text: string): Entry 
   }
 }
 
-function entryOf({ kind, id, fields: { born, deleted }, dot }: Record): Entry {
+function entryOf({ kind, id, fields: { born, deleted }, dot }: StoredRecord): Entry {
   const fields = {
     ...(born !== undefined && { born }),
     ...(deleted !== undefined && { deleted }),
@@ -114,7 +115,7 @@ function entryOf({ kind, id, fields: { born, deleted }, dot }: Record): Entry {
 export function lostTombstone(
   { schema, manifest }: { readonly schema: Schema; readonly manifest: Manifest },
   key: string,
-): Record | undefined {
+): StoredRecord | undefined {
   const entry = manifest.get(key);
   return entry && schema.isTombstone(entry) ? entry : undefined;
 }

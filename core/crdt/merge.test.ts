@@ -6,7 +6,7 @@ import { SCHEMA } from '../modules.ts';
 import { runs } from '../testing/property-runs.ts';
 import { sameJson } from './canonical.ts';
 import { compare, joinFields, mergeRecord } from './merge.ts';
-import type { Fields, Record } from './record.ts';
+import type { Fields, StoredRecord } from './record.ts';
 import { MAX_UNKNOWN_FIELDS } from './schema.ts';
 import { fieldsOf } from './testing/values.ts';
 
@@ -84,7 +84,7 @@ for (const kind of [...KINDS, 'kind-of-tomorrow']) {
   });
 }
 
-const record = (fields: Fields, origin: string, seq: number): Record => {
+const record = (fields: Fields, origin: string, seq: number): StoredRecord => {
   return { kind: 'account', id: 'a', fields, dot: { origin, seq } };
 };
 const NEXT = { origin: 'me.1', seq: 9 };

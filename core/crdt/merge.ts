@@ -6,7 +6,7 @@
 
 import { type Json, ownValue } from '../lib/json.ts';
 import { compareText, sameJson } from './canonical.ts';
-import type { Dot, Fields, Record } from './record.ts';
+import type { Dot, Fields, StoredRecord } from './record.ts';
 import { MAX_UNKNOWN_FIELDS, type Schema } from './schema.ts';
 
 /** The partial order on versions of a record. */
@@ -15,7 +15,7 @@ export type Relation = 'equal' | 'less' | 'greater' | 'concurrent';
 /** The result: keep our version, adopt theirs with its dot, or store the join as a new write. */
 export interface Merge {
   readonly outcome: 'keep' | 'adopt' | 'join';
-  readonly record: Record;
+  readonly record: StoredRecord;
 }
 
 /** The least upper bound of two versions. */
@@ -49,8 +49,8 @@ export function compare(schema: Schema, kind: string, a: Fields, b: Fields): Rel
  */
 export function mergeRecord(
   schema: Schema,
-  ours: Record | undefined,
-  theirs: Record,
+  ours: StoredRecord | undefined,
+  theirs: StoredRecord,
   nextDot: Dot,
 ): Merge {
   if (ours === undefined) return { outcome: 'adopt', record: theirs };

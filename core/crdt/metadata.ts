@@ -176,7 +176,8 @@ function take(
     return Number.isSafeInteger(number) && number >= 0;
   }
   const slash = name.indexOf('/');
-  const [family, member] = [name.slice(0, slash), name.slice(slash + 1)];
+  const family = name.slice(0, slash);
+  const member = name.slice(slash + 1);
   if (family === 'digest') {
     const sum = sumFromText(text);
     if (sum !== undefined) sums.set(Number(member), sum);

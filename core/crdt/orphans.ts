@@ -1,13 +1,13 @@
 // Adopts orphaned records. If a sender dies partway through a chain of deltas, we hold records
 // whose dots no version vector covers. They get new local dots, so that anti-entropy spreads them.
 // Invariant: only dots beyond our vector are replaced, and we never claimed to have those.
-// Adoption is always safe, but resends the records to every peer, so core/gossip/maintenance.ts
-// waits until `ahead` has not moved for several rounds.
+// Adoption is always safe, but resends the records to every peer, so
+// core/gossip/repair/maintenance.ts waits until `ahead` has not moved for several rounds.
 
 import type { KeyedHash } from './digest.ts';
 import { digestAfter } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
-import type { Dot, Origin, Record } from './record.ts';
+import type { Dot, Origin, StoredRecord } from './record.ts';
 import { type ReplicaState, type ReplicaUpdate, vectorOf } from './replica.ts';
 import { entriesAhead } from './version-vector.ts';
 import type { View } from './view.ts';
@@ -33,7 +33,7 @@ export function adoptOrphans(
   let { seq } = state;
   const next = (): Dot => ({ origin: state.origin, seq: ++seq });
   const steps = found.flat().map((before) => ({ before, after: { ...before, dot: next() } }));
-  const put: readonly Record[] = steps.map(({ after }) => after);
+  const put: readonly StoredRecord[] = steps.map(({ after }) => after);
   const left = origins.filter((_, i) => found[i]!.length === limit);
   const isDone = (origin: Origin): boolean => origins.includes(origin) && !left.includes(origin);
   const remaining = new Map([...ahead].filter(([origin]) => !isDone(origin)));

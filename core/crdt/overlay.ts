@@ -81,7 +81,8 @@ function rebased(vector: Entries, changes: readonly VectorEntry[]): Entries {
  */
 export function differingOrigins(a: Entries, b: Entries): readonly Origin[] | undefined {
   if (a.size < LIMITS.overlayFromEntries || b.size < LIMITS.overlayFromEntries) return undefined;
-  const [[below, ours], [beneath, theirs]] = [layersOf(a), layersOf(b)];
+  const [below, ours] = layersOf(a);
+  const [beneath, theirs] = layersOf(b);
   const origins = below === beneath ? [] : differingBaseOrigins(below, beneath);
   if (ours.size + theirs.size === 0) return origins;
   return [...origins, ...ours.keys(), ...theirs.keys()];

@@ -1,13 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Recent } from './recent.ts';
-import { keyText, type Record } from './record.ts';
+import { keyText, type StoredRecord } from './record.ts';
 import { MAX_ORIGINS } from './version-vector.ts';
 
-const record = (id: string, seq: number, origin = 'a.1'): Record => {
+const record = (id: string, seq: number, origin = 'a.1'): StoredRecord => {
   return { kind: 'order', id, fields: {}, dot: { origin, seq } };
 };
-const idsOf = (rows: readonly Record[] | undefined): readonly string[] | undefined => {
+const idsOf = (rows: readonly StoredRecord[] | undefined): readonly string[] | undefined => {
   return rows?.map(({ id }) => id);
 };
 
@@ -64,7 +64,7 @@ test('after any writes and removals, a range matches what a database would retur
   };
   const origins = ['a.1', 'b.1', 'c.1'];
   const last = new Map(origins.map((origin) => [origin, 0]));
-  const stored = new Map<string, Record>();
+  const stored = new Map<string, StoredRecord>();
   const recent = new Recent(24, new Map());
   let [answered, silent] = [0, 0];
   for (let step = 0; step < 20_000; step++) {

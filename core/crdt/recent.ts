@@ -5,14 +5,14 @@
 // Never here: lookups by key (core/runtime/cache.ts), or what goes into a delta.
 
 import { assert } from '../lib/assert.ts';
-import { keyText, type Origin, type Record, type RecordKey } from './record.ts';
+import { keyText, type Origin, type RecordKey, type StoredRecord } from './record.ts';
 import { MAX_ORIGINS, type VersionVector } from './version-vector.ts';
 
 interface Stream {
   /** `rows` has every record of this origin after this sequence number. */
   after: number;
   /** Sorted by sequence number. */
-  readonly rows: Record[];
+  readonly rows: StoredRecord[];
 }
 
 /** The share of the index that is evicted when it is full. */
@@ -23,7 +23,7 @@ export class Recent {
   readonly #before: VersionVector;
   readonly #streams = new Map<Origin, Stream>();
   /** All indexed records by key, oldest write first. */
-  readonly #records = new Map<string, Record>();
+  readonly #records = new Map<string, StoredRecord>();
 
   /** `before` has the highest sequence number of each origin that is already stored. */
   constructor(limit: number, before: VersionVector) {
@@ -37,7 +37,7 @@ export class Recent {
   }
 
   /** The first `limit` records after a sequence number; undefined if the index may lack some. */
-  rows(origin: Origin, afterSeq: number, limit: number): readonly Record[] | undefined {
+  rows(origin: Origin, afterSeq: number, limit: number): readonly StoredRecord[] | undefined {
     const stream = this.#streams.get(origin);
     if (stream === undefined) {
       const isUntouched = this.#streams.size < MAX_ORIGINS;
@@ -49,7 +49,7 @@ export class Recent {
   }
 
   /** Indexes a stored version in place of the previous one. */
-  write(record: Record): void {
+  write(record: StoredRecord): void {
     this.remove(record);
     const { origin, seq } = record.dot;
     const stream = this.#streams.get(origin) ?? this.#open(origin);
@@ -60,7 +60,7 @@ export class Recent {
   }
 
   /** Notes a version from a bulk transfer. Its origin's index then starts after it. */
-  pass(record: Record): void {
+  pass(record: StoredRecord): void {
     this.remove(record);
     const { origin, seq } = record.dot;
     const stream = this.#streams.get(origin) ?? this.#open(origin);
@@ -112,7 +112,7 @@ export class Recent {
 }
 
 /** The index of the first row after a sequence number, by binary search. */
-function firstBeyond(rows: readonly Record[], seq: number): number {
+function firstBeyond(rows: readonly StoredRecord[], seq: number): number {
   let low = 0;
   let high = rows.length;
   while (low < high) {

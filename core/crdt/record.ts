@@ -26,7 +26,7 @@ export interface Draft extends RecordKey {
 }
 
 /** One version of a replicated record. Unknown kinds and fields are passed on unchanged. */
-export interface Record extends Draft {
+export interface StoredRecord extends Draft {
   readonly dot: Dot;
 }
 

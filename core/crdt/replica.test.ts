@@ -11,7 +11,7 @@ import { runs } from '../testing/property-runs.ts';
 import { decodeDelta } from './delta.ts';
 import { digestFrom } from './digest.ts';
 import { first, last } from './lattice.ts';
-import type { Record } from './record.ts';
+import type { StoredRecord } from './record.ts';
 import {
   compareDay,
   deletion,
@@ -156,7 +156,7 @@ const OPS = {
   },
 } satisfies { [op: string]: (cluster: Cluster, node: Node, b: number, c: number) => void };
 
-function liveDeletables(node: Node): Record[] {
+function liveDeletables(node: Node): StoredRecord[] {
   return [...node.records.values()].filter((record) => {
     return SCHEMA.isDeletable(record.kind) && !SCHEMA.isTombstone(record);
   });

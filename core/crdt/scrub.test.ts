@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../modules.ts';
 import { advance, digestFrom, EMPTY_DIGEST } from './digest.ts';
 import { first } from './lattice.ts';
-import type { Record } from './record.ts';
+import type { StoredRecord } from './record.ts';
 import { emptyReplica, type ReplicaState, write } from './replica.ts';
 import { beginScrub, hasLost, scrub } from './scrub.ts';
 import { HASH } from './testing/hash.ts';
@@ -11,11 +11,11 @@ import type { View } from './view.ts';
 
 const STAMP = '000000000001-0000-a';
 
-function record(id: string, seq: number): Record {
+function record(id: string, seq: number): StoredRecord {
   return { kind: 'account', id, fields: { made: first(STAMP, id) }, dot: { origin: 'b.1', seq } };
 }
 
-function viewOf(records: readonly Record[]): View {
+function viewOf(records: readonly StoredRecord[]): View {
   const rows = [...records].sort((a, b) => a.dot.seq - b.dot.seq);
   return {
     load: () => [],
@@ -28,7 +28,7 @@ function viewOf(records: readonly Record[]): View {
   };
 }
 
-function holding(records: readonly Record[]): ReplicaState {
+function holding(records: readonly StoredRecord[]): ReplicaState {
   const steps = records.map((after) => ({ before: undefined, after }));
   const seen = new Map([['b.1', Math.max(...records.map(({ dot }) => dot.seq))]]);
   return {

@@ -9,7 +9,7 @@ import { LIMITS } from '../lib/limits.ts';
 import { type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
 import { type Scrub, scrubAfter } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
-import type { Record } from './record.ts';
+import type { StoredRecord } from './record.ts';
 import { compareDay, type ReplicaState, type ReplicaUpdate, storedVector } from './replica.ts';
 import { emptySketch, type Sketch } from './sketch.ts';
 import { EMPTY_VECTOR, entriesAhead, joinVectors } from './version-vector.ts';
@@ -52,7 +52,7 @@ export function scrub(
   view: View,
   hash: KeyedHash,
   limit: number,
-  see: (row: Record) => boolean = () => true,
+  see: (row: StoredRecord) => boolean = () => true,
 ): ReplicaUpdate {
   const { scrub: progress } = state;
   assert(progress !== null, 'a scrub is in progress');
@@ -92,7 +92,7 @@ function counted(state: ReplicaState, { sums, sketch }: Scrub): ReplicaState {
 
 /** The first rows of a range, and the sequence number up to which they are complete. */
 interface Rows {
-  readonly rows: readonly Record[];
+  readonly rows: readonly StoredRecord[];
   readonly through: number;
 }
 

@@ -2,18 +2,18 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../modules.ts';
 import { type Delta, decodeDelta, encodeDelta, type SyncRequest } from './delta.ts';
-import type { Record } from './record.ts';
+import type { StoredRecord } from './record.ts';
 import { emptyReplica } from './replica.ts';
 import { serve } from './serve.ts';
 import type { View } from './view.ts';
 
 const STATE = { ...emptyReplica(SCHEMA, 'b.1', 'boot'), seen: new Map([['a.1', 40]]) };
 
-function record(kind: string, id: string, seq: number): Record {
+function record(kind: string, id: string, seq: number): StoredRecord {
   return { kind, id, fields: { note: 'x'.repeat(50) }, dot: { origin: 'a.1', seq } };
 }
 
-function viewOf(records: readonly Record[]): View {
+function viewOf(records: readonly StoredRecord[]): View {
   return {
     load: () => [],
     ranges: (ranges, limit) => {
@@ -27,7 +27,7 @@ function viewOf(records: readonly Record[]): View {
 }
 
 /** Collects all served pages. */
-function fetched(records: readonly Record[], limit: number): readonly string[] {
+function fetched(records: readonly StoredRecord[], limit: number): readonly string[] {
   const ids: string[] = [];
   let request: SyncRequest = {
     origin: null,

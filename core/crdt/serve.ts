@@ -19,7 +19,7 @@ import {
 } from './delta.ts';
 import { digestFrom } from './digest.ts';
 import { lostTombstone, scrubbed } from './manifest.ts';
-import { type Dot, keyText, nodeOf, type Origin, type Record } from './record.ts';
+import { type Dot, keyText, nodeOf, type Origin, type StoredRecord } from './record.ts';
 import {
   compareDay,
   hasComparableDigest,
@@ -63,9 +63,9 @@ interface Stream {
   readonly from: number;
   /** All urgent records up to this number were sent. */
   readonly urgentFrom: number;
-  readonly rows: readonly Record[];
+  readonly rows: readonly StoredRecord[];
   /** The rows after `urgentFrom`; the same as `rows` if none were sent ahead yet. */
-  readonly urgentRows: readonly Record[];
+  readonly urgentRows: readonly StoredRecord[];
   /** No rows exist after `rows`. */
   readonly isComplete: boolean;
 }
@@ -111,7 +111,7 @@ function answerRepair(
   state: ReplicaState,
   view: View,
   { repair, vector }: SyncRequest,
-  records: readonly Record[],
+  records: readonly StoredRecord[],
   limits: DeltaLimits,
 ): Pick<Delta, 'records' | 'repair'> | undefined {
   if (repair === undefined || repair.kind === 'prepare') return undefined;
@@ -191,9 +191,9 @@ function readStreams(
 function withLostTombstones(
   { schema, manifest }: ReplicaState,
   { origin, afterSeq, limit }: Required<Range>,
-  rows: readonly Record[],
-): readonly Record[] {
-  const lost: Record[] = [];
+  rows: readonly StoredRecord[],
+): readonly StoredRecord[] {
+  const lost: StoredRecord[] = [];
   for (const [key, entry] of manifest) {
     if (entry.dot.origin !== origin || entry.dot.seq <= afterSeq || !schema.isTombstone(entry))
       continue;
@@ -208,7 +208,7 @@ function fill(
   state: ReplicaState,
   streams: readonly Stream[],
   limits: DeltaLimits,
-): { readonly records: readonly Record[]; readonly next: Cursor } {
+): { readonly records: readonly StoredRecord[]; readonly next: Cursor } {
   const batch = new Batch(limits);
   const urgent = new Map<Origin, number>();
   const half = { records: limits.records / 2, bytes: limits.bytes / 2 };
@@ -228,7 +228,12 @@ function fill(
 }
 
 /** Adds rows to the batch. Returns the index of the first that does not fit, or -1. */
-function firstLeft(schema: Schema, batch: Batch, rows: readonly Record[], ahead: number): number {
+function firstLeft(
+  schema: Schema,
+  batch: Batch,
+  rows: readonly StoredRecord[],
+  ahead: number,
+): number {
   return rows.findIndex((row, at) => {
     const isSame = row.dot.seq === rows[at - 1]?.dot.seq;
     return !isSentAhead(schema, row, ahead) && !batch.take(row, isSame);
@@ -236,7 +241,7 @@ function firstLeft(schema: Schema, batch: Batch, rows: readonly Record[], ahead:
 }
 
 /** The sequence number that the rows reach. `isCut`: the next row may share the last dot. */
-function reachedBy(rows: readonly Record[], from: number, isCut: boolean): number {
+function reachedBy(rows: readonly StoredRecord[], from: number, isCut: boolean): number {
   const last = rows.at(-1)?.dot.seq ?? from;
   const before = isCut ? rows.findLast(({ dot }) => dot.seq < last) : undefined;
   return before?.dot.seq ?? last;
@@ -247,7 +252,7 @@ function takeUrgent(
   schema: Schema,
   batch: Batch,
   from: number,
-  rows: readonly Record[],
+  rows: readonly StoredRecord[],
   half: DeltaLimits,
 ): number {
   let reached = from;
@@ -275,7 +280,7 @@ function carryOver(state: ReplicaState, next: Cursor, since: Cursor | null): Cur
   return { ...next, bulk, urgent: entriesAhead(urgent, bulk), checkpoint };
 }
 
-function isSentAhead(schema: Schema, row: Record, urgentFrom: number): boolean {
+function isSentAhead(schema: Schema, row: StoredRecord, urgentFrom: number): boolean {
   return row.dot.seq <= urgentFrom && schema.isUrgent(row);
 }
 
@@ -302,7 +307,7 @@ function digestOf(state: ReplicaState): NonNullable<Delta['complete']>['digest']
 
 /** Collects records up to a limit. The first one always fits. */
 class Batch {
-  readonly records: Record[] = [];
+  readonly records: StoredRecord[] = [];
   readonly #limits: DeltaLimits;
   #bytes = 0;
   /** Consecutive records that were added beyond the limit. */
@@ -313,7 +318,7 @@ class Batch {
   }
 
   /** Returns false if the record does not fit. `mustFit`: it shares the previous record's dot. */
-  take(record: Record, mustFit = false): boolean {
+  take(record: StoredRecord, mustFit = false): boolean {
     const size = estimateSize(recordToJson(record));
     const { records, bytes } = this.#limits;
     const isFull = this.records.length >= records || this.#bytes + size > bytes;

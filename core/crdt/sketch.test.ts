@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { LIMITS } from '../lib/limits.ts';
 import { SCHEMA } from '../modules.ts';
 import { EMPTY_DIGEST, type Step } from './digest.ts';
-import { keyOf, keyText, type Record } from './record.ts';
+import { keyOf, keyText, type StoredRecord } from './record.ts';
 import {
   type Cells,
   cellsFromJson,
@@ -15,15 +15,15 @@ import {
 } from './sketch.ts';
 import { HASH } from './testing/hash.ts';
 
-function record(id: string, value = 0): Record {
+function record(id: string, value = 0): StoredRecord {
   return { kind: 'thing', id, fields: { value }, dot: { origin: 'a.1', seq: 1 } };
 }
 
-function many(count: number): readonly Record[] {
+function many(count: number): readonly StoredRecord[] {
   return Array.from({ length: count }, (_, at) => record(`id-${at}`));
 }
 
-function sketch(records: readonly Record[], ...later: readonly Step[]): Cells {
+function sketch(records: readonly StoredRecord[], ...later: readonly Step[]): Cells {
   const steps = records.map((after) => ({ before: undefined, after }));
   return sketchAfter(SCHEMA, emptySketch(EMPTY_DIGEST), HASH, [...steps, ...later])!.cells;
 }

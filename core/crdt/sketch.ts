@@ -7,7 +7,7 @@
 import { fromHex, fromUtf8, toHex, toUtf8 } from '../lib/bytes.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { contribution, type Digest, isCounted, type KeyedHash, type Step } from './digest.ts';
-import { keyText, type Record, type RecordKey } from './record.ts';
+import { keyText, type RecordKey, type StoredRecord } from './record.ts';
 import { isKindName, type Schema } from './schema.ts';
 import { id as isId } from './shape.ts';
 
@@ -98,7 +98,7 @@ function emptyCells(width: number): bigint[] {
 }
 
 /** Identifies a version of a record: its key, followed by 64 bits of its hash. */
-function identify(record: Record, hash: KeyedHash): bigint {
+function identify(record: StoredRecord, hash: KeyedHash): bigint {
   const [high, low] = contribution(record, hash, false);
   const key = BigInt(`0x${toHex(toUtf8(keyText(record)))}`);
   return (key << 64n) | (BigInt(high) << 32n) | BigInt(low);

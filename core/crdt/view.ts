@@ -3,7 +3,7 @@
 // Invariant: callers do all their reads before they change anything, so running again is safe.
 
 import type { Position } from './delta.ts';
-import type { Origin, Record, RecordKey } from './record.ts';
+import type { Origin, RecordKey, StoredRecord } from './record.ts';
 
 /** The records of one origin after a sequence number. */
 export interface Range {
@@ -15,12 +15,12 @@ export interface Range {
 
 export interface View {
   /** The records with these keys, in the same order. */
-  load(keys: readonly RecordKey[]): readonly (Record | undefined)[];
+  load(keys: readonly RecordKey[]): readonly (StoredRecord | undefined)[];
   /**
    * The first `limit` records of each range, in sequence order. All ranges are read at the instant
    * of the replica state that is passed along with this view.
    */
-  ranges(ranges: readonly Range[], limit: number): readonly (readonly Record[])[];
+  ranges(ranges: readonly Range[], limit: number): readonly (readonly StoredRecord[])[];
   /** The first `limit` deletable records after a position, by kind and then ID (code units). */
-  deletables(after: Position, limit: number): readonly Record[];
+  deletables(after: Position, limit: number): readonly StoredRecord[];
 }

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { COMMAND_ERRORS } from '../admin/errors.ts';
 import { matchesSelection, type RangeQuery, type Selection } from '../crdt/columns.ts';
 import { field, kind } from '../crdt/kind.ts';
-import { keyText, type Record } from '../crdt/record.ts';
+import { keyText, type StoredRecord } from '../crdt/record.ts';
 import { emptyReplica, vectorOf } from '../crdt/replica.ts';
 import { coversAll } from '../crdt/version-vector.ts';
 import type { App, RuntimeEffect, RuntimeInput } from '../runtime/contract.ts';
@@ -17,7 +17,7 @@ import { done } from '../runtime/result.ts';
 import type { Transaction } from '../runtime/transaction.ts';
 import { runs } from '../testing/property-runs.ts';
 import type { NetworkInput } from './contract.ts';
-import type { NodeDescriptor } from './descriptor.ts';
+import type { NodeDescriptor } from './members/descriptor.ts';
 
 const INTERVAL_MS = 1000;
 const MAX_DELIVERIES = 10_000;
@@ -52,7 +52,7 @@ function descriptorOf(node: string): NodeDescriptor {
 /** A node with its database. */
 class Member {
   readonly node: Node<Scores, Raise>;
-  readonly records = new Map<string, Record>();
+  readonly records = new Map<string, StoredRecord>();
   /** The peers with which it has a sync in flight. */
   readonly syncing = new Set<string>();
 
@@ -71,7 +71,7 @@ class Member {
     this.node = new Node(REGISTRY, options, seed);
   }
 
-  select(selection: Selection): readonly Record[] {
+  select(selection: Selection): readonly StoredRecord[] {
     const { kind, afterId = '', limit } = selection;
     return [...this.records.values()]
       .filter((row) => row.kind === kind && row.id > afterId)
@@ -80,7 +80,7 @@ class Member {
       .slice(0, limit);
   }
 
-  range({ origin, afterSeq, limit }: RangeQuery): readonly Record[] {
+  range({ origin, afterSeq, limit }: RangeQuery): readonly StoredRecord[] {
     return [...this.records.values()]
       .filter(({ dot }) => dot.origin === origin && dot.seq > afterSeq)
       .sort((a, b) => a.dot.seq - b.dot.seq)

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { claim, type Lease } from '../crdt/lattice.ts';
-import type { Record } from '../crdt/record.ts';
+import type { StoredRecord } from '../crdt/record.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { type LeaseRequest, Leases, leaseOf, mayAct, mayTakeOver } from './leases.ts';
 
@@ -23,7 +23,7 @@ const stamp = (ms: number, node: string): string => {
 };
 
 /** An order that a node has begun to work on. */
-function order(id: string, node = 'a', fields: Record['fields'] = {}): Record {
+function order(id: string, node = 'a', fields: StoredRecord['fields'] = {}): StoredRecord {
   const owner = claim(undefined, stamp(1, node), node);
   const dot = { origin: `${node}.1`, seq: 1 };
   return { kind: 'order', id, fields: { status: 'processing', owner, ...fields }, dot };
@@ -34,7 +34,7 @@ const idsOf = (leases: Leases, monoMs: number, live: readonly string[] = []): re
   return effects.flatMap((effect) => (effect.kind === 'expired' ? [effect.key.id] : []));
 };
 
-function store(leases: Leases, record: Record, monoMs: number): void {
+function store(leases: Leases, record: StoredRecord, monoMs: number): void {
   const isActive = record.fields['status'] === 'processing';
   leases.step(monoMs, { kind: 'stored', record, isActive });
 }
@@ -45,12 +45,12 @@ function written(leases: Leases, request: LeaseRequest, monoMs = 0): Lease | und
   return effect?.kind === 'write' ? leaseOf(effect) : undefined;
 }
 
-function isHeld(leases: Leases, record: Record, monoMs: number): boolean {
+function isHeld(leases: Leases, record: StoredRecord, monoMs: number): boolean {
   return mayAct(leases.stateOf(record, monoMs));
 }
 
 /** For how long an expired lease has been unchanged; undefined if it has not expired. */
-function expiredAgeMs(leases: Leases, record: Record, monoMs: number): number | undefined {
+function expiredAgeMs(leases: Leases, record: StoredRecord, monoMs: number): number | undefined {
   return mayTakeOver(leases.stateOf(record, monoMs)) ? leases.ageMs(record, monoMs) : undefined;
 }
 
@@ -182,6 +182,20 @@ test('a lease beyond the watch limit causes one rescan', () => {
   store(leases, order('z'), 20);
   assert.equal(leases.step(20, { kind: 'sweep' }), []);
   assert.equal(idsOf(leases, 20 + LAPSE_MS), ['y', 'z']);
+});
+
+test("the log's lease expires even when orders fill the watch list", () => {
+  const leases = leasesOf('b');
+  for (let i = 0; i < LIMITS.watchedLeases; i++) store(leases, order(`other-${i}`), 0);
+  const fields = { claim: claim(undefined, stamp(1, 'a'), 'a') };
+  const record: StoredRecord = {
+    kind: 'lease',
+    id: 'log/log',
+    fields,
+    dot: { origin: 'a.1', seq: 1 },
+  };
+  leases.step(0, { kind: 'stored', record, isActive: true });
+  assert.is(leases.stateOf(record, LAPSE_MS), 'expired');
 });
 
 test('a claim moves to the next epoch, and a restart keeps the current one', () => {

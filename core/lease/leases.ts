@@ -128,7 +128,8 @@ export class Leases {
   }
 
   stateOf(record: Draft, monoMs: number): LeaseState {
-    const [lease, watched] = [leaseOf(record), this.#watched.get(keyText(record))];
+    const lease = leaseOf(record);
+    const watched = this.#watched.get(keyText(record));
     const isOwn = this.#isOwn(lease);
     if (watched && isSame(watched.lease, lease) && monoMs >= this.#expiryOf(watched)) {
       return isOwn ? 'abandoned' : 'expired';
@@ -169,7 +170,8 @@ export class Leases {
   #request(request: LeaseRequest, monoMs: number): readonly LeaseEffect[] {
     const { record } = request;
     const row: Transitions = TRANSITIONS[this.stateOf(record, monoMs)];
-    const [action, before] = [row[request.kind], leaseOf(record)];
+    const action = row[request.kind];
+    const before = leaseOf(record);
     if (action === undefined) return NONE;
     assert(action === 'claim' || this.#isOwn(before), 'only the holder renews or releases');
     const lease =
@@ -182,7 +184,8 @@ export class Leases {
   }
 
   #watch(record: Draft, monoMs: number): void {
-    const [text, lease] = [keyText(record), leaseOf(record)];
+    const text = keyText(record);
+    const lease = leaseOf(record);
     const before = this.#watched.get(text);
     if (before !== undefined && isSame(before.lease, lease)) return;
     this.#drop(text);

@@ -112,3 +112,14 @@ function isStorable(value: Json): boolean {
 export function bad(reason: string): { readonly ok: false; readonly reason: string } {
   return { ok: false, reason };
 }
+
+/** Left unescaped by JSON but interpreted by terminals: C1, line separators, bidi controls. */
+const TERMINAL_CONTROLS = /[\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+
+/** Makes JSON text safe to display, without changing its value. */
+export function escapeControls(json: string): string {
+  return json.replace(
+    TERMINAL_CONTROLS,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}

@@ -13,7 +13,8 @@ const MAX_LENGTH = 100;
 export function readSender(json: unknown): Sender | undefined {
   if (!isJsonObject(json as Json)) return undefined;
   const given = json as { readonly from?: unknown; readonly agent?: unknown };
-  const [from, agent] = [shorten(given.from), shorten(given.agent)];
+  const from = shorten(given.from);
+  const agent = shorten(given.agent);
   return from || agent ? { ...(from && { from }), ...(agent && { agent }) } : undefined;
 }
 

@@ -79,7 +79,8 @@ export function parseTime(text: string): number | undefined {
   const days = daysFromCivil(year, month, day);
   const [, realMonth, realDay] = civilFromDays(days);
   if (realMonth !== month || realDay !== day) return undefined;
-  const [offsetHour, offsetMinute] = [Number(match[8] ?? 0), Number(match[9] ?? 0)];
+  const offsetHour = Number(match[8] ?? 0);
+  const offsetMinute = Number(match[9] ?? 0);
   if (hour > 23 || minute > 59 || second > 60) return undefined;
   if (offsetHour > 23 || offsetMinute > 59) return undefined;
   const offset = offsetHour * 60 + offsetMinute;

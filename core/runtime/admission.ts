@@ -4,7 +4,7 @@
 // Invariants: no message is accepted before the members are set, and a handshake never replaces a
 // descriptor with an older one.
 
-import type { NodeDescriptor } from '../gossip/descriptor.ts';
+import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
 
 /** One side of a handshake. */
 export interface Hello {

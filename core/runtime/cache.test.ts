@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record, RecordKey } from '../crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../crdt/record.ts';
 import { AssertionFailure } from '../lib/assert.ts';
 import { Cache } from './cache.ts';
 
 const key = (id: string): RecordKey => ({ kind: 'order', id });
-const version = (id: string, seq: number): Record => {
+const version = (id: string, seq: number): StoredRecord => {
   return { ...key(id), fields: { seq }, dot: { origin: 'a.1', seq } };
 };
 

@@ -4,13 +4,13 @@
 // result never replaces a newer version. Reads evict nothing, so the whole result of a load is
 // readable, however small the cache is.
 
-import { keyText, type Record, type RecordKey } from '../crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
 import { BloomFilter } from '../lib/bloom-filter.ts';
 
 interface CacheEntry {
   /** null: known to be absent. */
-  readonly record: Record | null;
+  readonly record: StoredRecord | null;
   /** The number of the first load issued after this entry was written. */
   readonly nextLoad: number;
 }
@@ -50,7 +50,7 @@ export class Cache {
   }
 
   /** The record; null if it is known to be absent, and undefined on a cache miss. */
-  get(key: RecordKey): Record | null | undefined {
+  get(key: RecordKey): StoredRecord | null | undefined {
     const text = keyText(key);
     const young = this.#young.get(text);
     if (young !== undefined) return young.record;
@@ -62,7 +62,7 @@ export class Cache {
   }
 
   /** Caches a version that this node has just stored. */
-  write(record: Record): void {
+  write(record: StoredRecord): void {
     const text = keyText(record);
     this.know(record);
     this.#old.delete(text);
@@ -81,7 +81,7 @@ export class Cache {
   }
 
   /** Notes a version from a bulk transfer. It is cached only to keep a stale one out. */
-  pass(record: Record): void {
+  pass(record: StoredRecord): void {
     const text = keyText(record);
     const isWarm = this.#young.has(text) || this.#old.has(text);
     if (isWarm || this.#inFlight.size > 0) this.write(record);
@@ -104,7 +104,7 @@ export class Cache {
   }
 
   /** Caches a loaded record in the young generation. An existing entry is newer, and is kept. */
-  fill(key: RecordKey, record: Record | undefined): void {
+  fill(key: RecordKey, record: StoredRecord | undefined): void {
     const text = keyText(key);
     if (this.#young.has(text)) return;
     const old = this.#old.get(text);

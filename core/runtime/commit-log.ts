@@ -4,15 +4,15 @@
 // Invariant: after `halt`, nothing is committed or released.
 
 import type { Metadata } from '../crdt/metadata.ts';
-import { keyText, type Record, type RecordKey } from '../crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../crdt/record.ts';
 
 /** The changes of one step. They become durable together or not at all. */
 export interface Changes {
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   readonly forget: readonly RecordKey[];
   readonly metadata: Metadata;
   /** Records that are not replicated. */
-  readonly local?: readonly Record[];
+  readonly local?: readonly StoredRecord[];
   /** New text for a small file outside the database, which restoring a backup does not rewind. */
   readonly sidecar?: string | undefined;
 }

@@ -4,7 +4,7 @@
 
 import type { RangeQuery, Selection } from '../crdt/columns.ts';
 import type { Metadata } from '../crdt/metadata.ts';
-import type { Record, RecordKey } from '../crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 import type { NetworkEffect, NetworkInput, Release } from '../gossip/contract.ts';
 import type { GossipOptions } from '../gossip/gossip.ts';
@@ -43,9 +43,9 @@ export interface App {
 
 /** The answer to a `load`, in the order of its questions. */
 export interface Loaded {
-  readonly records: readonly (Record | undefined)[];
-  readonly selections: readonly (readonly Record[])[];
-  readonly ranges: readonly (readonly Record[])[];
+  readonly records: readonly (StoredRecord | undefined)[];
+  readonly selections: readonly (readonly StoredRecord[])[];
+  readonly ranges: readonly (readonly StoredRecord[])[];
 }
 
 export type RuntimeInput<A extends App, Command> =
@@ -74,11 +74,11 @@ export type RuntimeInput<A extends App, Command> =
 /** Makes all of this durable in one transaction. */
 export interface Persist {
   readonly kind: 'persist';
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   readonly forget: readonly RecordKey[];
   readonly metadata: Metadata;
   /** Records that are not replicated: see `isLocal`. */
-  readonly local?: readonly Record[];
+  readonly local?: readonly StoredRecord[];
   /** Written to a file outside the database after the commit, and before any later effect. */
   readonly sidecar?: string | undefined;
 }

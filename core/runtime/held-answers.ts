@@ -1,29 +1,31 @@
 // The answers that wait for a peer's disk, and the errors that replace them in strict mode.
-// Never here: when a wait ends (core/gossip/acknowledgements.ts).
+// Never here: when a wait ends (core/gossip/consistency/acknowledgements.ts).
 
 import type { Release } from '../gossip/contract.ts';
 import type { Context } from './context.ts';
 import type { Answer, App } from './contract.ts';
 import type { Registry } from './registry.ts';
+import { throttleOf } from './throttle.ts';
 
 export class HeldAnswers<A extends App> {
   readonly #registry: Registry<A>;
-  /** By request, the input of each answer. A command has none. */
-  readonly #inputs = new Map<number, A['input'] | undefined>();
+  /** By request, since when each answer is held, and its input. A command has none. */
+  readonly #held = new Map<number, { sinceMonoMs: number; input: A['input'] | undefined }>();
 
   constructor(registry: Registry<A>) {
     this.#registry = registry;
   }
 
-  hold(answer: Answer<A>, input: A['input'] | undefined): Answer<A> {
-    this.#inputs.set(answer.request, input);
+  hold(node: Context<A>, answer: Answer<A>, input: A['input'] | undefined): Answer<A> {
+    this.#held.set(answer.request, { sinceMonoMs: node.now.monoMs, input });
     return { ...answer, isHeld: true };
   }
 
   /** Returns the error to send in place of the answer, if it was rejected. */
   release(node: Context<A>, { request, outcome }: Release): readonly Answer<A>[] {
-    const input = this.#inputs.get(request);
-    this.#inputs.delete(request);
+    const { sinceMonoMs, input } = this.#held.get(request)!;
+    this.#held.delete(request);
+    throttleOf(node).noteRelease(node.now.monoMs - sinceMonoMs);
     if (outcome !== 'rejected') return [];
     if (input === undefined)
       return [{ kind: 'result', request, result: this.#registry.errors.notReplicated }];

@@ -4,7 +4,7 @@
 
 import type { Selection } from '../crdt/columns.ts';
 import { type Entry, lostRows } from '../crdt/manifest.ts';
-import { keyOf, keyText, nodeOf, type Record, type RecordKey } from '../crdt/record.ts';
+import { keyOf, keyText, nodeOf, type RecordKey, type StoredRecord } from '../crdt/record.ts';
 import {
   expire,
   expiryWatermarkMs,
@@ -14,7 +14,7 @@ import {
 } from '../crdt/replica.ts';
 import type { Schema } from '../crdt/schema.ts';
 import { beginScrub } from '../crdt/scrub.ts';
-import { viewOf } from '../gossip/view.ts';
+import { viewOf } from '../gossip/sync/view.ts';
 import { leaseOf } from '../lease/leases.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { App } from './contract.ts';
@@ -30,7 +30,7 @@ export function forPage(
   tx: Transaction,
   page: Page,
   selection: Omit<Selection, 'afterId' | 'limit'>,
-  visit: (rows: readonly Record[]) => void,
+  visit: (rows: readonly StoredRecord[]) => void,
   limit: number = LIMITS.selectionPage,
 ): Page | undefined {
   const { afterId } = page;
@@ -99,7 +99,7 @@ export function takeOverWork<A extends App>(
 
 /** After a start, this node's own work continues at once, and that of others is watched. */
 function resumeJob<A extends App>({ kind, needs, prepare, run }: Work<A>): Job<A> {
-  const resume = (tx: Transaction<A>, rows: readonly Record[]): void => {
+  const resume = (tx: Transaction<A>, rows: readonly StoredRecord[]): void => {
     tx.need(rows.flatMap((row) => [keyOf(row), ...(needs?.(row) ?? [])]));
     prepare?.(tx, rows);
     for (const row of rows) {
@@ -131,7 +131,7 @@ function watchJob(kind: string): Job {
 }
 
 /** A row is as old as its load: since then the work may have finished or changed hands. */
-export function stillActive(tx: Transaction, row: Record): Record | undefined {
+export function stillActive(tx: Transaction, row: StoredRecord): StoredRecord | undefined {
   const record = tx.stored(keyOf(row));
   return record && tx.replica.schema.stateOf(record) === ACTIVE ? record : undefined;
 }

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record, RecordKey } from '../crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../crdt/record.ts';
 import { emptyReplica } from '../crdt/replica.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { SCHEMA } from '../modules.ts';
@@ -16,7 +16,7 @@ const keys = (label: string): RecordKey[] => {
   return Array.from({ length: CAPACITY - 1 }, (_, i) => ({ kind: 'order', id: `${label}${i}` }));
 };
 
-const stored = (key: RecordKey): Record => {
+const stored = (key: RecordKey): StoredRecord => {
   return { ...key, fields: { name: key.id }, dot: { origin: 'a.1', seq: 1 } };
 };
 

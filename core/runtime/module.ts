@@ -5,7 +5,7 @@
 
 import type { Kind } from '../crdt/kind.ts';
 import type { Metadata } from '../crdt/metadata.ts';
-import type { Draft, Record, RecordKey } from '../crdt/record.ts';
+import type { Draft, RecordKey, StoredRecord } from '../crdt/record.ts';
 import type { MembershipEvent } from '../gossip/contract.ts';
 import type { Context } from './context.ts';
 import type { App, Options } from './contract.ts';
@@ -66,22 +66,22 @@ export interface Work<A extends App = App> {
   /** Starts the work: after a restart, or after a takeover. */
   readonly run: (tx: Transaction<A>, record: Draft) => void;
   /** After a restart, `needs` and then `prepare` load what `run` reads, for a page at once. */
-  readonly needs?: (record: Record) => readonly RecordKey[];
-  readonly prepare?: (tx: Transaction<A>, page: readonly Record[]) => void;
+  readonly needs?: (record: StoredRecord) => readonly RecordKey[];
+  readonly prepare?: (tx: Transaction<A>, page: readonly StoredRecord[]) => void;
   readonly canTakeOver?: (tx: Transaction<A>, record: Draft) => boolean;
 }
 
 export interface Commit {
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   readonly metadata: Metadata;
   /** It came from replication, not from a handler's writes. */
   readonly isMerge: boolean;
   /** It is too large to be worth caching. */
   readonly isBulk: boolean;
   /** Whether one of the records did not exist here before. */
-  readonly isNew: (record: Record) => boolean;
+  readonly isNew: (record: StoredRecord) => boolean;
   /** The version that one of the records replaces, if the transaction looked it up. */
-  readonly previous: (record: Record) => Record | undefined;
+  readonly previous: (record: StoredRecord) => StoredRecord | undefined;
 }
 
 /**
@@ -117,7 +117,11 @@ export interface Module<A extends App = App> {
   configured?(node: Context<A>): void;
   membershipChanged?(tx: Transaction<A>, event: MembershipEvent): void;
   /** See Validator in core/gossip/contract.ts. */
-  validate?(node: Context<A>, theirs: Record, ours: Record | undefined): string | undefined;
+  validate?(
+    node: Context<A>,
+    theirs: StoredRecord,
+    ours: StoredRecord | undefined,
+  ): string | undefined;
 }
 
 /** Declares a module that adds options, inputs or effects, so that `AppOf` can find them. */

@@ -5,12 +5,13 @@
 
 import type { Dot, RecordKey } from '../crdt/record.ts';
 import { MAX_ID_LENGTH } from '../crdt/schema.ts';
-import type { GossipEffect, MemoryInput, NetworkInput, StoreInput } from '../gossip/contract.ts';
-import { ExpiryClock } from '../gossip/expiry-clock.ts';
+import { ExpiryClock } from '../gossip/clocks/expiry-clock.ts';
+import type { GossipEffect, MemoryInput, NetworkInput, RecordInput } from '../gossip/contract.ts';
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Sender } from '../lib/sender.ts';
 import type { Now } from '../lib/time.ts';
+import { watchClock } from './clock-guard.ts';
 import type { Context } from './context.ts';
 import type { Answer, App, RuntimeEffect, RuntimeInput } from './contract.ts';
 import { HeldAnswers } from './held-answers.ts';
@@ -18,6 +19,7 @@ import { Loads } from './loads.ts';
 import type { Job, Outcome, Page } from './module.ts';
 import type { Registry } from './registry.ts';
 import { type InvalidWrite, State } from './state.ts';
+import { throttleOf } from './throttle.ts';
 import { forgetRows, freshMemory, Miss, NeedsBarrier, Transaction } from './transaction.ts';
 import { type Task, WaitQueue } from './wait-queue.ts';
 
@@ -46,6 +48,7 @@ const NETWORK_INPUTS: ReadonlySet<string> = new Set<NetworkInput['kind']>([
   'unreachable',
   'handshake',
   'handshake-failed',
+  'duplicate',
 ]);
 /** Nothing writes this key, so a wait for it is a plain delay. */
 const pause = () => ({ wait: { key: { kind: 'pause', id: '' }, ms: LIMITS.jobPauseMs } });
@@ -90,7 +93,12 @@ export class Node<A extends App, Command extends Named> {
 
   /** Whether `unready` reports a download. */
   get isDownloading(): boolean {
-    return this.#state.isDownloading;
+    return this.#state.readiness.state === 'downloading';
+  }
+
+  /** Whether it has yielded to a copy of itself. The host must then answer no handshakes. */
+  get isDuplicate(): boolean {
+    return this.#state.readiness.state === 'duplicate';
   }
 
   get ready(): boolean {
@@ -103,14 +111,16 @@ export class Node<A extends App, Command extends Named> {
 
   step(now: Now, input: RuntimeInput<A, Command> | A['input']): readonly RuntimeEffect<A>[] {
     this.#state.now = now;
-    this.#effects = [];
+    this.#effects = watchClock<A>(this.#state);
     if (typeof (input as { from?: unknown }).from === 'string') {
-      this.#gossip({ kind: 'heard', peer: (input as { from: string }).from });
+      this.#gossip({ kind: 'contact', peer: (input as { from: string }).from });
     }
     this.#accept(input as RuntimeInput<A, Command>);
     do {
       for (let task = this.#runnable.shift(); task; task = this.#runnable.shift()) this.#run(task);
       this.#gossip({ kind: 'flush' });
+      for (const key of throttleOf(this.#state).admitQueued())
+        this.#runnable.push(...this.#waiting.leave(key));
       if (!this.#wasReady && this.#state.unready === undefined) {
         this.#wasReady = true;
         this.#trigger('ready');
@@ -134,6 +144,7 @@ export class Node<A extends App, Command extends Named> {
       case 'abandon':
         this.#waiting.abandon(input.request);
         this.#loads.abandon(input.request);
+        throttleOf(this.#state).remove(input.request);
         break;
       case 'configure':
         this.#state.policy = input.policy;
@@ -168,7 +179,7 @@ export class Node<A extends App, Command extends Named> {
       this.#runnable.push(task);
     }
     this.#gossip({ kind: 'tick' });
-    const live = gossip?.rounds.live(now.monoMs) ?? [];
+    const live = gossip?.links.live(now.monoMs) ?? [];
     for (const effect of leases?.step(now.monoMs, { kind: 'tick', live }) ?? []) {
       if (effect.kind !== 'expired') continue;
       this.#start('lease-expired', (tx) => this.#registry.leaseExpired(tx, effect.key));
@@ -205,7 +216,7 @@ export class Node<A extends App, Command extends Named> {
     const run: Runnable<A>['run'] = (tx) => {
       if (job.pauses?.(tx, page)) return pause();
       const after = job.run(tx, page);
-      if (after === undefined) return { next: () => this.#state.starting.delete(name) };
+      if (after === undefined) return { next: () => this.#state.readiness.finishTask(name) };
       const { job: following = name, ...next } = after;
       return { next: () => this.#startJob(following, next) };
     };
@@ -229,7 +240,7 @@ export class Node<A extends App, Command extends Named> {
     this.#start(input.kind, run, { command: request });
   }
 
-  #startGossip(input: StoreInput, isPaced = false): void {
+  #startGossip(input: RecordInput, isPaced = false): void {
     this.#start(input.kind, (tx) => {
       if (isPaced && !tx.memory.waited) return pause();
       tx.gossip(input);
@@ -263,6 +274,7 @@ export class Node<A extends App, Command extends Named> {
   }
 
   #run(task: Runnable<A>): void {
+    this.#gossip({ kind: 'update-readiness' });
     const tx = new Transaction(this.#state, task.memory);
     let outcome: ReturnType<Runnable<A>['run']>;
     try {
@@ -282,13 +294,18 @@ export class Node<A extends App, Command extends Named> {
       next?.();
       return;
     }
-    if (response !== undefined)
-      this.#answer({ kind: 'respond', request: task.request!, response }, tx.acknowledged, task);
+    if (response !== undefined) this.#respond(task, response, tx.acknowledged);
     if (answer !== undefined) this.#answer(answer, tx.acknowledged, task);
     if (wait !== undefined && !this.#turnsAway(task)) {
       this.#waiting.enter(task, wait.key, tx.now.monoMs + wait.ms);
     }
     next?.();
+  }
+
+  #respond(task: Runnable<A>, response: A['response'], dots?: readonly Dot[]): void {
+    const request = task.request!;
+    throttleOf(this.#state).remove(request);
+    this.#answer({ kind: 'respond', request, response }, dots, task);
   }
 
   /** Emits an answer. It is held if it acknowledges writes that no peer is known to have. */
@@ -297,12 +314,13 @@ export class Node<A extends App, Command extends Named> {
       this.#effects.push(answer);
       return;
     }
-    this.#effects.push(this.#held.hold(answer, input));
+    this.#effects.push(this.#held.hold(this.#state, answer, input));
     this.#gossip({ kind: 'hold', request: answer.request, dots });
   }
 
   /** Reports a transaction that was discarded, and fails its request or command. */
-  #refuse({ name, request, command, input }: Runnable<A>, { key, field }: InvalidWrite): void {
+  #refuse(task: Runnable<A>, { key, field }: InvalidWrite): void {
+    const { name, request, command, input } = task;
     this.#effects.push(
       { kind: 'mark', name: 'an invalid write was refused' },
       {
@@ -321,7 +339,7 @@ export class Node<A extends App, Command extends Named> {
       });
     if (request !== undefined) {
       const response = this.#registry.errorResponse(this.#state, input!, 'invalid');
-      this.#effects.push({ kind: 'respond', request, response });
+      this.#respond(task, response);
     }
   }
 
@@ -376,17 +394,18 @@ export class Node<A extends App, Command extends Named> {
     }
     task.memory.barrier = 'partial';
     forgetRows(task.memory);
-    this.#effects.push({ kind: 'mark', name: `the cluster was asked before ${reason.before}` });
+    this.#effects.push({ kind: 'mark', name: `a sync barrier ran before ${reason.before}` });
     this.#gossip({ kind: 'want-barrier' });
     this.#waiting.enter(task, gossip!.nextBarrier, now.monoMs + 2 * LIMITS.barrierMs);
   }
 
   /** Rejects a client request if too many tasks are parked. The node's own work always waits. */
-  #turnsAway({ request, input }: Runnable<A>): boolean {
+  #turnsAway(task: Runnable<A>): boolean {
+    const { request, input } = task;
     const max = this.#state.options.limits?.parkedInputs ?? LIMITS.parkedInputs;
     if (request === undefined || this.#loads.size + this.#waiting.size < max) return false;
     const response = this.#registry.errorResponse(this.#state, input!, 'overloaded');
-    this.#effects.push({ kind: 'respond', request, response });
+    this.#respond(task, response);
     return true;
   }
 

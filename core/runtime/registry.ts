@@ -3,7 +3,7 @@
 
 import type { RecordKey } from '../crdt/record.ts';
 import { Schema } from '../crdt/schema.ts';
-import { NODE } from '../gossip/descriptor.ts';
+import { NODE } from '../gossip/members/descriptor.ts';
 import { LEASE } from '../lease/leases.ts';
 import { assert } from '../lib/assert.ts';
 import type { Context } from './context.ts';

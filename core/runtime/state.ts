@@ -10,8 +10,8 @@ import {
   isLocal,
   keyOf,
   NO_EVENT,
-  type Record,
   type RecordKey,
+  type StoredRecord,
 } from '../crdt/record.ts';
 import {
   type Change,
@@ -23,8 +23,9 @@ import {
 import { beginScrub } from '../crdt/scrub.ts';
 import type { MembershipEvent } from '../gossip/contract.ts';
 import { Gossip } from '../gossip/gossip.ts';
-import { nextIncarnation } from '../gossip/incarnation.ts';
-import { RecordCheck } from '../gossip/record-check.ts';
+import { Readiness } from '../gossip/readiness.ts';
+import { nextIncarnation } from '../gossip/sync/incarnation.ts';
+import { RecordCheck } from '../gossip/sync/record-check.ts';
 import { LEASE, Leases, OWNERSHIP_TTL_MS } from '../lease/leases.ts';
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
@@ -53,8 +54,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
   readonly slots = new Map<object, unknown>();
   readonly cache: Cache;
   readonly recent: Recent | undefined;
-  /** The jobs that must finish before the node serves. */
-  readonly starting: Set<string>;
+  readonly readiness: Readiness;
   readonly #registry: Registry<A>;
   readonly #check: RecordCheck;
   #clock = HLC_ZERO;
@@ -66,9 +66,9 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     this.options = options;
     this.policy = options.policy;
     this.replica = { ...options.replica, schema };
-    this.starting = new Set(
-      [...jobs.keys()].filter((name) => jobs.get(name)!.on?.includes('start')),
-    );
+    const startJobs = [...jobs.keys()].filter((name) => jobs.get(name)!.on?.includes('start'));
+    const readiness = new Readiness(startJobs, gossip !== undefined);
+    this.readiness = readiness;
     const stored = storedVector(this.replica);
     const size = limits?.cacheRecords ?? LIMITS.cacheRecords;
     // In a cluster, the scrub after a start fills the filter for every kind.
@@ -79,7 +79,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     this.recent = gossip && new Recent(Math.ceil(size / LIMITS.cachePerRecent), stored);
     const { sha256 } = options.primitives;
     const validator = this.#validate.bind(this);
-    this.gossip = gossip && new Gossip(gossip, { schema, validator, sha256, seed });
+    this.gossip = gossip && new Gossip(gossip, { schema, validator, sha256, seed, readiness });
     // A single node may become part of a cluster later.
     this.#check = this.gossip?.check ?? new RecordCheck(schema, validator);
     const ttlMs = gossip?.ownershipTtlMs ?? OWNERSHIP_TTL_MS;
@@ -90,22 +90,8 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     return this;
   }
 
-  /** The one definition of readiness. */
   get unready(): string | undefined {
-    return this.#blocker ?? this.gossip?.awaited(this);
-  }
-
-  /** Whether `unready` reports a download. */
-  get isDownloading(): boolean {
-    return this.#blocker === undefined && this.gossip?.isDownloading === true;
-  }
-
-  /** A reason not to serve that takes precedence over the initial sync. */
-  get #blocker(): string | undefined {
-    const { membership } = this.gossip ?? {};
-    if (membership?.isRemoved) return 'this node was removed from its cluster';
-    if (this.starting.size > 0 || membership?.isLoaded === false) return 'starting';
-    return undefined;
+    return this.readiness.reason;
   }
 
   nextTimestamp(): Timestamp {
@@ -149,10 +135,10 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     if (put.length + forget.length + metadata.size + drafts.length === 0) return undefined;
     // A merge has looked up each record, so a new one is known to be absent. Replication also
     // rewrites records that it read by range, which are not cached but are not new either.
-    const isNew = (record: Record): boolean =>
+    const isNew = (record: StoredRecord): boolean =>
       isMerge ? cache.get(record) === null : !cache.get(record);
     const isBulk = put.length > LIMITS.bulkRecords;
-    const previous = (record: Record) => cache.get(record) ?? undefined;
+    const previous = (record: StoredRecord) => cache.get(record) ?? undefined;
     const commit = { records: put, metadata, isMerge, isBulk, isNew, previous };
     // Before the cache is written, which `isNew` and `previous` rely on.
     for (const module of this.#registry.modules)
@@ -175,7 +161,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     return { kind: 'persist', records: put, forget, metadata, ...own };
   }
 
-  #firstInvalid(records: readonly Record[]): InvalidWrite | undefined {
+  #firstInvalid(records: readonly StoredRecord[]): InvalidWrite | undefined {
     for (const record of records) {
       const field = this.#check.invalidPart(record);
       if (field === undefined) continue;
@@ -187,18 +173,18 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     return undefined;
   }
 
-  #isLeased(record: Record): boolean {
+  #isLeased(record: StoredRecord): boolean {
     const { work, schema } = this.#registry;
     return work.has(record.kind) ? schema.stateOf(record) === ACTIVE : record.kind === LEASE.name;
   }
 
   /** Makes the next local write later than everything that was merged. */
-  #follow(records: readonly Record[]): void {
+  #follow(records: readonly StoredRecord[]): void {
     const { clockToleranceMs = LIMITS.clockToleranceMs } = this.options.gossip ?? {};
     this.#clock = follow(this.#clock, records, this.now.wallMs, clockToleranceMs);
   }
 
-  #validate(record: Record, ours: Record | undefined): string | undefined {
+  #validate(record: StoredRecord, ours: StoredRecord | undefined): string | undefined {
     for (const module of this.#registry.modules) {
       const part = module.validate?.(this, record, ours);
       if (part !== undefined) return part;

@@ -63,7 +63,8 @@ export class StorageWatchdog {
   }
 
   #probe(): void {
-    const [beganMs, wasStalled] = [this.#nowMs, this.#isStalled];
+    const beganMs = this.#nowMs;
+    const wasStalled = this.#isStalled;
     this.#isProbing = true;
     const probed = (): void => {
       this.#isProbing = false;

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Recent } from '../crdt/recent.ts';
-import type { Record } from '../crdt/record.ts';
+import type { StoredRecord } from '../crdt/record.ts';
 import { emptyReplica } from '../crdt/replica.ts';
 import { SCHEMA } from '../modules.ts';
 import { PRIMITIVES } from '../testing/rig.ts';
@@ -35,11 +35,11 @@ function transaction(
   return new Transaction({ node, cache, recent, nextTimestamp, membershipChanged: () => {} }, kept);
 }
 
-function answerSelection(kept: Memory, selections: readonly (readonly Record[])[]): void {
+function answerSelection(kept: Memory, selections: readonly (readonly StoredRecord[])[]): void {
   remember(kept, new Miss([], [SELECTION]), { records: [], selections, ranges: [] });
 }
 
-function record(id: string, fields: Record['fields']): Record {
+function record(id: string, fields: StoredRecord['fields']): StoredRecord {
   return { kind: 'order', id, fields, dot: { origin: 'a.1', seq: 1 } };
 }
 

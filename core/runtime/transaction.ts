@@ -12,8 +12,8 @@ import {
   type Draft,
   type Fields,
   keyText,
-  type Record,
   type RecordKey,
+  type StoredRecord,
 } from '../crdt/record.ts';
 import { deletion, type ReplicaState, type ReplicaUpdate } from '../crdt/replica.ts';
 import {
@@ -22,8 +22,8 @@ import {
   type GossipEffect,
   type MembershipEvent,
   type MemoryInput,
-  type Store,
-  type StoreInput,
+  type RecordInput,
+  type RecordReader,
 } from '../gossip/contract.ts';
 import { assert } from '../lib/assert.ts';
 import { toBase64Url } from '../lib/bytes.ts';
@@ -67,7 +67,7 @@ export class Miss {
 /** What survives from one attempt of a task to the next. */
 export interface Memory {
   /** The rows of selections and ranges, by the text of the query. */
-  selections: Map<string, readonly Record[]>;
+  selections: Map<string, readonly StoredRecord[]>;
   /** The replica state when rows were first requested. */
   snapshot: ReplicaState | undefined;
   /** How often rows were discarded because the replica had changed. */
@@ -89,7 +89,7 @@ export interface Memory {
   readonly slots: Map<object, unknown>;
 }
 
-const NO_ROWS: Map<string, readonly Record[]> = new Map();
+const NO_ROWS: Map<string, readonly StoredRecord[]> = new Map();
 const NO_DRAFTS: ReadonlyMap<string, Draft> = new Map();
 
 export function freshMemory({ wallMs }: Now, entropy?: Uint8Array): Memory {
@@ -124,7 +124,7 @@ export interface Backing<A extends App> {
   membershipChanged(tx: Transaction<A>, event: MembershipEvent): void;
 }
 
-export class Transaction<A extends App = App> implements Store {
+export class Transaction<A extends App = App> implements RecordReader {
   readonly node: Context<A>;
   readonly now: Now;
   readonly policy: A['options']['policy'];
@@ -190,12 +190,12 @@ export class Transaction<A extends App = App> implements Store {
   }
 
   /** The cached stored version: null if there is no record, undefined if it is not cached. */
-  peek(key: RecordKey): Record | null | undefined {
+  peek(key: RecordKey): StoredRecord | null | undefined {
     return this.#cache.get(key);
   }
 
   /** The stored version, without this transaction's writes. Throws Miss if not cached. */
-  stored(key: RecordKey): Record | undefined {
+  stored(key: RecordKey): StoredRecord | undefined {
     const found = this.#cache.get(key);
     if (found === undefined) throw new Miss([key], []);
     if (this.#acknowledgesReads && found !== null) this.acknowledged!.push(found.dot);
@@ -204,7 +204,7 @@ export class Transaction<A extends App = App> implements Store {
 
   /**
    * Holds the answer until a peer has these records, and all that this transaction writes
-   * (core/gossip/acknowledgements.ts). Throws Miss if a record is not cached.
+   * (core/gossip/consistency/acknowledgements.ts). Throws Miss if a record is not cached.
    */
   acknowledge(...keys: readonly RecordKey[]): void {
     if (this.isSingleNode) return;
@@ -223,7 +223,7 @@ export class Transaction<A extends App = App> implements Store {
   }
 
   /** The stored versions of all these keys. */
-  records(keys: readonly RecordKey[]): readonly (Record | undefined)[] {
+  records(keys: readonly RecordKey[]): readonly (StoredRecord | undefined)[] {
     this.need(keys);
     return keys.map((key) => this.stored(key));
   }
@@ -234,9 +234,9 @@ export class Transaction<A extends App = App> implements Store {
   }
 
   /** The rows in these ranges of dots, all as of `snapshot`. */
-  ranges(ranges: readonly RangeQuery[]): readonly (readonly Record[])[] {
+  ranges(ranges: readonly RangeQuery[]): readonly (readonly StoredRecord[])[] {
     const { memory } = this;
-    const found: (readonly Record[])[] = [];
+    const found: (readonly StoredRecord[])[] = [];
     for (const range of ranges) {
       const { origin, afterSeq, limit } = range;
       const rows =
@@ -274,7 +274,7 @@ export class Transaction<A extends App = App> implements Store {
   }
 
   /** Steps the gossip state machine within this transaction. Returns its `piggyback` body, if any. */
-  gossip(input: MemoryInput | StoreInput): Json | undefined {
+  gossip(input: MemoryInput | RecordInput): Json | undefined {
     let body: Json | undefined;
     for (const effect of this.node.gossip?.step(this, input) ?? []) {
       if (effect.kind === 'commit') this.update = effect.update;
@@ -342,7 +342,7 @@ export class Transaction<A extends App = App> implements Store {
   }
 
   /** Rows from the database, as of the first attempt that asked. Each is cached afterwards. */
-  select(selection: Selection): readonly Record[] {
+  select(selection: Selection): readonly StoredRecord[] {
     const found = this.memory.selections.get(selectionText(selection));
     if (found === undefined) throw new Miss([], [selection]);
     if (this.#acknowledgesReads) for (const { dot } of found) this.acknowledged!.push(dot);

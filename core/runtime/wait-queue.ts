@@ -41,7 +41,8 @@ export class WaitQueue<T extends Task> {
    * again does not extend the timeout, or one that keeps changing would hold the task forever.
    */
   enter(task: T, key: RecordKey, monoMs: number): void {
-    const [text, before] = [keyText(key), this.#latest.get(task)];
+    const text = keyText(key);
+    const before = this.#latest.get(task);
     const limitMonoMs = before?.key === text ? before.untilMonoMs : task.memory.deadlineMonoMs;
     const waiting = { task, key: text, untilMonoMs: Math.min(monoMs, limitMonoMs) };
     this.#latest.set(task, waiting);

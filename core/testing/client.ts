@@ -3,7 +3,7 @@
 
 import { createHmac, type KeyObject, sign } from 'node:crypto';
 import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
-import { accountIdsFor } from '../features/acme/account.ts';
+import { accountIdsFor } from '../features/acme/accounts/key-holder.ts';
 import type { ChallengeType } from '../features/acme/contract/validation.ts';
 import { toBase64Url, toUtf8 } from '../lib/bytes.ts';
 import { MAC_ALGORITHMS, type MacAlgorithm } from '../lib/jws-algorithm.ts';

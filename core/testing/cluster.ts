@@ -3,8 +3,8 @@
 // has them.
 
 import type { RelayCall } from '../features/acme/app.ts';
-import type { NodeDescriptor } from '../gossip/descriptor.ts';
-import { PROTOCOL } from '../gossip/protocol.ts';
+import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
+import { PROTOCOL } from '../gossip/versions/protocol.ts';
 import type { Input } from '../modules.ts';
 import { inputOf as hostInputOf } from '../runtime/host/peer-calls.ts';
 import type { CallOutcome } from '../runtime/peer-call.ts';
@@ -66,7 +66,7 @@ export class Cluster {
   /** Restarts a node from a database. */
   restart(
     node: string,
-    from: Pick<RigOptions, 'database' | 'metadata' | 'policy' | 'validator'>,
+    from: Pick<RigOptions, 'database' | 'metadata' | 'policy' | 'validator' | 'holds'>,
   ): void {
     this.rigs.set(node, this.#open(node, { ...this.#options, ...from }));
   }

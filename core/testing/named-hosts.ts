@@ -1,7 +1,7 @@
 // A cluster whose nodes list each other by their full names, and advertise short hostnames that no
 // other host can resolve.
 
-import { PROTOCOL } from '../gossip/protocol.ts';
+import { PROTOCOL } from '../gossip/versions/protocol.ts';
 import type { ValueOf } from '../modules.ts';
 import { Cluster, urlOf } from './cluster.ts';
 
@@ -36,7 +36,8 @@ export class NamedHosts extends Cluster {
   }
 
   reload(node: string, peers: readonly string[]): void {
-    const [rig, urls] = [this.rig(node), peers.map(fullUrl)];
+    const rig = this.rig(node);
+    const urls = peers.map(fullUrl);
     this.peers.set(node, urls);
     rig.submit({ kind: 'configure', policy: rig.policy, peers: urls });
   }

@@ -8,13 +8,13 @@ import { toResponse } from '../admin/response.ts';
 import type { RangeQuery } from '../crdt/columns.ts';
 import { matchesSelection, type Selection } from '../crdt/columns.ts';
 import { changedMetadata, replicaFrom } from '../crdt/metadata.ts';
-import { keyText, type Record } from '../crdt/record.ts';
+import { keyText, type StoredRecord } from '../crdt/record.ts';
 import { emptyReplica, type ReplicaState } from '../crdt/replica.ts';
 import { effectHandlers, type FeaturePorts } from '../effects.ts';
 import type { ValidationRequest, ValidationResult } from '../features/acme/contract/validation.ts';
 import type { Policy } from '../features/acme/policy.ts';
 import type { IssueAnswer, IssueRequest, IssueResult } from '../features/ca/issuance.ts';
-import { nonceIssuerId } from '../gossip/descriptor.ts';
+import { nonceIssuerId } from '../gossip/members/descriptor.ts';
 import { fromBase64Url, fromUtf8, toBase64, toBase64Url, toHex, toUtf8 } from '../lib/bytes.ts';
 import type { Reading } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
@@ -126,7 +126,7 @@ export interface RigOptions {
   /** For `Cluster` nodes. The default is `local`, so a test decides when records replicate. */
   readonly durability?: ClusterOptions['durability'];
   /** The database of an earlier rig, to start from. */
-  readonly database?: Map<string, Record>;
+  readonly database?: Map<string, StoredRecord>;
   /** Its metadata. Without it, only the position is inferred from the records. */
   readonly metadata?: ReadonlyMap<string, string>;
   readonly loadMs?: number;
@@ -143,7 +143,7 @@ export type ListOrder = Extract<Effect, { kind: 'build-crl' }>;
 export class Rig {
   now: Now = { wallMs: 1_800_000_000_000, monoMs: 5_000 };
   policy: Policy;
-  readonly database: Map<string, Record>;
+  readonly database: Map<string, StoredRecord>;
   readonly metadata: Map<string, string> = new Map();
   readonly logs: Extract<Effect, { kind: 'log' }>[] = [];
   readonly effects: Effect[] = [];
@@ -249,6 +249,12 @@ export class Rig {
   advance(ms: number): void {
     this.now = later(this.now, ms);
     this.submit({ kind: 'tick' });
+  }
+
+  /** Moves only the wall clock, and sends the node a tick. */
+  jumpClock(ms: number): void {
+    this.now = { ...this.now, wallMs: this.now.wallMs + ms };
+    this.advance(0);
   }
 
   /** Advances time, plus the delay before a sweep trusts the clock. */
@@ -391,7 +397,7 @@ export class Rig {
     };
   }
 
-  select(selection: Selection): readonly Record[] {
+  select(selection: Selection): readonly StoredRecord[] {
     const found = [...this.database.values()].filter(
       (record) =>
         record.kind === selection.kind && matchesSelection(SCHEMA.columnsOf(record), selection),
@@ -407,7 +413,7 @@ export class Rig {
     return toUtf8(JSON.stringify(revoked.map(({ id }) => id)));
   }
 
-  range({ origin, afterSeq, limit }: RangeQuery): readonly Record[] {
+  range({ origin, afterSeq, limit }: RangeQuery): readonly StoredRecord[] {
     const found = [...this.database.values()].filter(({ dot }) => {
       return dot.origin === origin && dot.seq > afterSeq;
     });
@@ -415,7 +421,7 @@ export class Rig {
   }
 
   /** Returns a record that must exist in the database. */
-  record(kind: string, id: string): Record {
+  record(kind: string, id: string): StoredRecord {
     const record = this.database.get(`${kind}/${id}`);
     if (record === undefined) throw new Error(`no ${kind} ${id}`);
     return record;
@@ -432,7 +438,7 @@ function later({ wallMs, monoMs }: Now, ms: number): Now {
 
 /** Each start gets its own boot ID, as in production. */
 let boots = 0;
-function bootOf(database: Map<string, Record>): Uint8Array {
+function bootOf(database: Map<string, StoredRecord>): Uint8Array {
   boots = (boots + 1 + database.size) & 0xffff;
   return Uint8Array.of(0, 0, boots >> 8, boots & 0xff);
 }

@@ -1,6 +1,6 @@
 // Turns the changes of a group commit into one batch for the store.
 
-import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { Batch } from '../store/store.ts';
 
@@ -15,7 +15,7 @@ export function batchOf({ records, forget, metadata, local }: Changes): Batch {
 /** One batch with the same result as `batches` in order: the last change to each key wins. */
 export function joinBatches(batches: readonly Batch[]): Batch {
   if (batches.length === 1) return batches[0]!;
-  const records = new Map<string, Record>();
+  const records = new Map<string, StoredRecord>();
   const forget = new Map<string, RecordKey>();
   const meta = new Map<string, string | null>();
   for (const batch of batches) {

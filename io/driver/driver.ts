@@ -2,7 +2,7 @@
 // callback ports of core/runtime/host, and offers promises to the server.
 // Ordering and durability rules belong in core/runtime, which the simulator runs too.
 
-import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { LogEffect } from '../../core/lib/log.ts';
@@ -16,7 +16,7 @@ import type { PeerCall, PeerRequest, SyncCall } from '../../core/runtime/host/pe
 import type { HostPorts, Members } from '../../core/runtime/host/ports.ts';
 import type { Call, CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Result } from '../../core/runtime/result.ts';
-import type { Store } from '../store/store.ts';
+import type { Batch, Store } from '../store/store.ts';
 import { batchOf, joinBatches } from './batch.ts';
 
 type Input<A extends App, Command> = RuntimeInput<A, Command> | A['input'];
@@ -36,6 +36,8 @@ export interface DriverPorts<A extends App, Command>
     'now' | 'effects' | 'sidecarFailed' | 'stalled' | 'recovered' | 'fail'
   > {
   readonly store: Store;
+  /** Sees each batch once it is durable. */
+  readonly onCommit?: (batch: Batch) => void;
   /** Resolves when the text is durable. */
   readonly writeSidecar: (text: string) => Promise<void>;
   /** Absent in single-node mode. */
@@ -64,6 +66,7 @@ const PROBE_KEY = 'probed-at';
 export class RuntimeDriver<A extends App, Command extends { readonly kind: string }> {
   protected readonly host: Host<A, Command>;
   readonly #ports: DriverPorts<A, Command>;
+  readonly #changeCounts = new Map<string, number>();
   #alarm: NodeJS.Timeout | undefined;
   /** Ends the wait in `close` if the node fails meanwhile. */
   #drained = (): void => {};
@@ -90,6 +93,11 @@ export class RuntimeDriver<A extends App, Command extends { readonly kind: strin
 
   get isStalled(): boolean {
     return this.host.isStalled;
+  }
+
+  /** How many writes and deletions of this kind of record have been committed since the boot. */
+  changeCount(kind: string): number {
+    return this.#changeCounts.get(kind) ?? 0;
   }
 
   /** Answers a peer's request. Rejects with an ExchangeError. */
@@ -142,7 +150,12 @@ export class RuntimeDriver<A extends App, Command extends { readonly kind: strin
       wake: (monoMs) => this.#wake(monoMs),
       commit: (changes, committed, failed) => {
         const startMs = performance.now();
-        store.commit(joinBatches(changes.map(batchOf))).then(() => {
+        const batch = joinBatches(changes.map(batchOf));
+        store.commit(batch).then(() => {
+          for (const { kind } of [...batch.records, ...batch.forget]) {
+            this.#changeCounts.set(kind, this.changeCount(kind) + 1);
+          }
+          ports.onCommit?.(batch);
           watch.commit((performance.now() - startMs) / 1000);
           committed();
         }, failed);

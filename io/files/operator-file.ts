@@ -81,17 +81,17 @@ function openedAt(path: string, flags: number): number {
   }
 }
 
-/**
- * Decodes UTF-8 or UTF-16, detected by the byte order mark or else by the zero bytes of ASCII
- * characters. Returns undefined if it is neither.
- */
-export function decodeText(bytes: Uint8Array): string | undefined {
-  const [first, second] = bytes;
+/** UTF-8 or UTF-16, by the byte order mark or else by the zero bytes of ASCII characters. */
+export function detectEncoding([first, second]: Uint8Array): string {
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
   const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
-  const encoding = isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8';
+  return isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8';
+}
+
+/** Decodes UTF-8 or UTF-16. Returns undefined if it is neither. */
+export function decodeText(bytes: Uint8Array): string | undefined {
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return new TextDecoder(detectEncoding(bytes), { fatal: true }).decode(bytes);
   } catch {
     return undefined;
   }

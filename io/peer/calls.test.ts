@@ -117,7 +117,7 @@ async function meetAndRun(
   });
   const metrics = createMetrics();
   const calls = new Calls(own, new PeerLog(log), metrics);
-  calls.members({ kind: 'members', members: [theirs.descriptor], removed: [], farewells: [] });
+  calls.members({ kind: 'members', members: [theirs.descriptor], removed: [], leaving: [] });
   const to = { peer: theirs.node, url, ask: 1 } as const;
   const send = (isBrief: boolean): Promise<Json> => {
     return calls.sync({ kind: 'send-sync', ...to, push: null, isBrief });

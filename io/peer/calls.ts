@@ -2,7 +2,8 @@
 // operators. Every call has a timeout, and a response is used only if the channel verifies it. The
 // core decides which peer to call and when.
 
-import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
+import { supersedes } from '../../core/gossip/members/duplicates.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { SyncCall } from '../../core/runtime/host/peer-calls.ts';
@@ -42,9 +43,9 @@ import type { PeerLog } from './peer-log.ts';
 const BOOT_STATUSES: readonly number[] = [REFUSALS.boot.status, REFUSALS['no-fast-key'].status];
 
 /** Fast-channel rejections after which a sealed request may still succeed. */
-const UNFIT: readonly RefusalName[] = ['no-fast-key', 'size', 'replay'];
+const RETRY_SEALED: readonly RefusalName[] = ['no-fast-key', 'size', 'replay'];
 
-const MAX_MET = 256;
+const MAX_NEW_BOOTS = 256;
 /** Each peer gets a sealed sync at least this often, which also measures clock skew. */
 const SEALED_EVERY_MS = 60_000;
 /** After a fast sync gets no response, syncs with that peer are sealed for this long. */
@@ -55,36 +56,36 @@ const URGENT_TIMEOUT_MS = LIMITS.peerCallMs - 500;
 const FAST_CONNECTIONS = 256;
 const OWN_URL_EVERY_MS = 60_000;
 /** How much of a peer's error text is quoted, in bytes. */
-const MAX_WORDS = 200;
+const MAX_QUOTED_BYTES = 200;
 
 export class Calls implements PeerPort {
   readonly #channel: Channel;
-  readonly #notices: PeerLog;
+  readonly #peerLog: PeerLog;
   readonly #metrics: Metrics;
   readonly #skew: ClockSkew;
-  readonly #absences: Outages;
-  readonly #unmet = new ContactErrors();
+  readonly #outages: Outages;
+  readonly #contactErrors = new ContactErrors();
   #ownUrlDueMs = 0;
   /** Fast calls have their own connections, so that clients do not wait behind large sealed deltas. */
   readonly #client: PeerClient;
   readonly #fastClient: MuxClient;
   /** Boot ids of nodes that have completed a handshake but are not members yet. */
-  readonly #met = new Map<string, string | undefined>();
+  readonly #newBoots = new Map<string, string | undefined>();
   /** Sealed syncs in flight to fetch a session key for waiting clients, by peer. */
-  readonly #meetings = new Map<string, Promise<void>>();
+  readonly #keyFetches = new Map<string, Promise<void>>();
   /** The latest sync request sent to each peer. */
   readonly #syncRequests = new Map<string, Json>();
   /** Per peer, the monotonic time window in which brief syncs may use the fast channel. */
   readonly #fastTimes = new Map<string, { readonly fromMs: number; readonly untilMs: number }>();
 
-  constructor(channel: Channel, notices: PeerLog, metrics: Metrics, tls?: ClientTls) {
+  constructor(channel: Channel, peerLog: PeerLog, metrics: Metrics, tls?: ClientTls) {
     this.#client = new PeerClient(tls);
     this.#fastClient = new MuxClient(new PeerClient(tls, FAST_CONNECTIONS));
     this.#channel = channel;
-    this.#notices = notices;
+    this.#peerLog = peerLog;
     this.#metrics = metrics;
-    this.#skew = new ClockSkew(metrics, notices);
-    this.#absences = new Outages(notices);
+    this.#skew = new ClockSkew(metrics, peerLog);
+    this.#outages = new Outages(peerLog);
   }
 
   /** For reporting what the requests of peers show about their clocks. */
@@ -97,6 +98,10 @@ export class Calls implements PeerPort {
     return this.#skew.secs;
   }
 
+  get skewedPeers(): readonly string[] {
+    return this.#skew.skewedPeers;
+  }
+
   /** Why this node should not serve clients, judging by its peers' clocks. */
   get clockError(): string | undefined {
     return this.#skew.clockError;
@@ -104,7 +109,7 @@ export class Calls implements PeerPort {
 
   /** Why the expected node cannot be contacted, by URL. */
   get reasons(): ReadonlyMap<string, string> {
-    return this.#unmet.reasons;
+    return this.#contactErrors.reasons;
   }
 
   readonly sync = async ({ peer, url, ask, push, isBrief }: SyncCall): Promise<Json> => {
@@ -117,24 +122,24 @@ export class Calls implements PeerPort {
         return (await this.#fast(peer, url, { kind: 'sync', ask, push })).json;
       } catch (error) {
         // Only a sealed sync measures the clocks, so the retry after the back-off must be one.
-        if (isAboutClocks(error)) this.#fastTimes.delete(peer);
+        if (isClockRejection(error)) this.#fastTimes.delete(peer);
         // Repeating a sync is harmless, but pointless if the peer would reject it again.
-        if (!mayBeSealed(error)) throw error;
+        if (!mayRetrySealed(error)) throw error;
         this.#metrics.increment('akamu_gossip_sealed_instead_total', { peer });
         if (!(error instanceof ChannelRefusal)) nextFromMs = performance.now() + FAST_PAUSE_MS;
       }
     }
     const page = await this.#sealedSync(peer, url, ask, push).catch((error: Error) => {
-      if (isAboutClocks(error)) this.#skew.peers.checked(peer, 'outgoing', false);
-      if (error instanceof Answered || error instanceof ChannelRefusal) throw error;
+      if (isClockRejection(error)) this.#skew.peers.checked(peer, 'outgoing', false);
+      if (error instanceof ErrorResponse || error instanceof ChannelRefusal) throw error;
       this.#skew.peers.unreachable(peer);
-      this.#absences.failed(peer, url, error.message);
-      this.#unmet.missed(url, error.message);
+      this.#outages.failed(peer, url, error.message);
+      this.#contactErrors.noteFailure(url, error.message);
       throw error;
     });
     this.#skew.peers.checked(peer, 'outgoing', true);
-    this.#absences.answered(peer, url);
-    this.#unmet.found(url);
+    this.#outages.answered(peer, url);
+    this.#contactErrors.clear(url);
     const sealedMs = performance.now();
     this.#fastTimes.set(peer, { fromMs: nextFromMs, untilMs: sealedMs + SEALED_EVERY_MS });
     return page;
@@ -145,7 +150,7 @@ export class Calls implements PeerPort {
     const { method, peer, url, body } = call;
     if ('ask' in body) this.#syncRequests.set(peer, body.ask as Json);
     try {
-      const content = await this.#hurry(peer, url, { kind: method, ...body } as FastCall);
+      const content = await this.#callUrgently(peer, url, { kind: method, ...body } as FastCall);
       if (method === 'poll') return { answer: content.json };
       const answer =
         method === 'relay' ? await this.#opened(url, async () => readOutcome(content)) : undefined;
@@ -162,10 +167,13 @@ export class Calls implements PeerPort {
   readonly handshake = async (url: string): Promise<NodeDescriptor> => {
     try {
       const descriptor = await this.identify(url);
-      this.#unmet.found(url);
+      this.#contactErrors.clear(url);
       return descriptor;
     } catch (error) {
-      this.#unmet.missed(url, (error as Error).message);
+      this.#contactErrors.noteFailure(url, (error as Error).message);
+      // The core yields to it.
+      if (error instanceof DuplicateNodeError && supersedes(error.copy, this.#channel.descriptor))
+        return error.copy;
       throw error;
     }
   };
@@ -176,54 +184,59 @@ export class Calls implements PeerPort {
     const answer = await this.#post('identity', url, introduction.body);
     const isForeign = answer.status === REFUSALS.identity.status && senderOf(answer) !== undefined;
     if (isForeign) throw new Error(OTHER_CA);
-    if (answer.status !== 200) throw new Error(wordsOf(answer));
+    if (answer.status !== 200) throw new Error(describeResponse(answer));
     const descriptor = await this.#opened(url, async () => {
       return this.#channel.concludeHandshake(introduction, answer.body);
     });
-    const isClone = descriptor.node === this.#channel.node && bootOf(answer) !== this.#channel.boot;
-    if (isClone)
-      throw new DuplicateNodeError(
-        "a node with a copy of this node's database and keys is running there",
-      );
-    this.met(descriptor.node, bootOf(answer));
+    if (descriptor.node === this.#channel.node && this.#channel.wasAnsweredElsewhere(introduction))
+      throw new DuplicateNodeError(descriptor);
+    this.noteHandshake(descriptor.node, bootOf(answer));
     return descriptor;
   };
 
-  /** Warns if another node responds at our URL. No response is fine: peers may still reach it. */
-  async checkOwnUrl(): Promise<void> {
+  /**
+   * Warns if another node responds at our URL, and yields if a copy of this node does. No response
+   * is fine: peers may still reach it.
+   */
+  async checkOwnUrl(yieldTo: (url: string) => void): Promise<void> {
     if (performance.now() < this.#ownUrlDueMs) return;
     this.#ownUrlDueMs = performance.now() + OWN_URL_EVERY_MS;
     const { url, node } = this.#channel.descriptor;
-    const found = await this.identify(url).catch(() => undefined);
+    const found = await this.identify(url).catch((error: unknown) => {
+      const copy = error instanceof DuplicateNodeError ? error.copy : undefined;
+      if (copy?.url === url && copy.madeMs >= this.#channel.descriptor.madeMs) yieldTo(url);
+      return undefined;
+    });
     const isTaken = found !== undefined && found.node !== node;
-    if (!this.#unmet.taken(isTaken ? url : undefined)) return;
-    this.#notices.log('warn', 'other nodes cannot reach this node', url, { reason: OWN_URL });
+    if (!this.#contactErrors.taken(isTaken ? url : undefined)) return;
+    this.#peerLog.log('warn', 'other nodes cannot reach this node', url, { reason: OWN_URL });
   }
 
   /** Notes an authenticated sync request from a member. */
   calledBy(peer: string): void {
-    this.#absences.called(peer);
+    this.#outages.called(peer);
   }
 
   /** Records a node's boot id from its handshake, for use in our first message to it. */
-  met(node: string, boot: string | undefined): void {
-    this.#met.delete(node);
-    this.#met.set(node, boot);
-    if (this.#met.size > MAX_MET) this.#met.delete(this.#met.keys().next().value!);
+  noteHandshake(node: string, boot: string | undefined): void {
+    this.#newBoots.delete(node);
+    this.#newBoots.set(node, boot);
+    if (this.#newBoots.size > MAX_NEW_BOOTS)
+      this.#newBoots.delete(this.#newBoots.keys().next().value!);
     this.#channel.noteBoot(node, boot);
   }
 
-  readonly members = ({ members, removed, farewells }: Members): void => {
-    for (const { node, fault } of this.#channel.members(members, removed, farewells)) {
-      this.#notices.log('warn', 'ignoring a peer whose descriptor is not authentic', node, {
-        fault,
+  readonly members = ({ members, removed, leaving }: Members): void => {
+    for (const { node, error } of this.#channel.members(members, removed, leaving)) {
+      this.#peerLog.log('warn', 'ignoring a peer whose descriptor is not authentic', node, {
+        fault: error,
       });
     }
-    for (const { node } of members) this.#channel.noteBoot(node, this.#met.get(node));
+    for (const { node } of members) this.#channel.noteBoot(node, this.#newBoots.get(node));
     const ids = new Set(members.map(({ node }) => node));
     this.#skew.keep(members);
-    this.#absences.keep(ids);
-    this.#met.clear();
+    this.#outages.keep(ids);
+    this.#newBoots.clear();
     for (const node of removed) this.#fastTimes.delete(node);
     for (const peer of this.#syncRequests.keys())
       if (!ids.has(peer)) this.#syncRequests.delete(peer);
@@ -244,14 +257,14 @@ export class Calls implements PeerPort {
   }
 
   /** A call that a client waits on. It is retried only if the peer says that it lacks the key. */
-  async #hurry(peer: string, url: string, call: FastCall): Promise<Content> {
+  async #callUrgently(peer: string, url: string, call: FastCall): Promise<Content> {
     const endMs = performance.now() + URGENT_TIMEOUT_MS;
     try {
       return await this.#fast(peer, url, call, URGENT_TIMEOUT_MS);
     } catch (error) {
-      if (!lacksKey(error)) throw error;
+      if (!isKeyMissing(error)) throw error;
     }
-    await this.#meet(peer, url);
+    await this.#fetchSessionKey(peer, url);
     return await this.#fast(peer, url, call, Math.max(1, endMs - performance.now()));
   }
 
@@ -260,18 +273,18 @@ export class Calls implements PeerPort {
    * next round because a node has just started. It repeats the last sync request and drops the
    * delta, as if the response were lost. Concurrent callers share one sync.
    */
-  #meet(peer: string, url: string): Promise<void> {
-    const known = this.#meetings.get(peer);
+  #fetchSessionKey(peer: string, url: string): Promise<void> {
+    const known = this.#keyFetches.get(peer);
     if (known !== undefined) return known;
     const request = this.#syncRequests.get(peer);
     if (request === undefined)
       return refuse('no-fast-key', 'no message has been sent to this peer yet');
-    const meeting = this.#sealedSync(peer, url, request, null, GOSSIP_PATHS.fast.timeoutMs)
+    const fetching = this.#sealedSync(peer, url, request, null, GOSSIP_PATHS.fast.timeoutMs)
       .then(() => {})
       .catch((error: Error) => refuse('no-fast-key', error.message))
-      .finally(() => this.#meetings.delete(peer));
-    this.#meetings.set(peer, meeting);
-    return meeting;
+      .finally(() => this.#keyFetches.delete(peer));
+    this.#keyFetches.set(peer, fetching);
+    return fetching;
   }
 
   async #sealedSync(
@@ -306,28 +319,28 @@ export class Calls implements PeerPort {
       }
       if (answer.status === 200) return { sent, answer };
       // Regardless of this status, the peer may have accepted the first attempt.
-      if (answer.isRepeated && path === 'fast') refuse('replay', wordsOf(answer));
+      if (answer.isRepeated && path === 'fast') refuse('replay', describeResponse(answer));
       if (BOOT_STATUSES.includes(answer.status)) {
-        const isNews = this.#channel.noteBoot(peer, bootOf(answer));
+        const isNew = this.#channel.noteBoot(peer, bootOf(answer));
         // A concurrent call may already have recorded the new boot id.
-        const isOutdated = isNews || answer.status === REFUSALS.boot.status;
+        const isOutdated = isNew || answer.status === REFUSALS.boot.status;
         if (isOutdated && !isSecond) continue;
       }
       if (answer.status === REFUSALS.removed.status) {
-        this.#notices.log('error', 'gossip: a peer reports that this node was removed', url);
+        this.#peerLog.log('error', 'gossip: a peer reports that this node was removed', url);
       }
       if (answer.status === REFUSALS.sender.status) {
-        const level = this.#fastTimes.has(peer) ? 'warn' : this.#notices.firstContactLevel(peer);
-        this.#notices.log(level, SENDER_REJECTED, url);
+        const level = this.#fastTimes.has(peer) ? 'warn' : this.#peerLog.firstContactLevel(peer);
+        this.#peerLog.log(level, SENDER_REJECTED, url);
       }
       if (answer.status === REFUSALS.freshness.status) {
-        this.#notices.log('warn', ANSWER_REFUSED, url, { reason: wordsOf(answer) });
+        this.#peerLog.log('warn', ANSWER_REFUSED, url, { reason: describeResponse(answer) });
       }
       // A different node at the peer's URL cannot open messages sealed to that peer.
       if (isOtherNode) throw new Error(OTHER_NODE);
-      const unfit = UNFIT.find((name) => REFUSALS[name].status === answer.status);
-      if (unfit !== undefined) throw new ChannelRefusal(unfit, wordsOf(answer));
-      throw new Answered(answer);
+      const refusal = RETRY_SEALED.find((name) => REFUSALS[name].status === answer.status);
+      if (refusal !== undefined) throw new ChannelRefusal(refusal, describeResponse(answer));
+      throw new ErrorResponse(answer);
     }
   }
 
@@ -336,7 +349,7 @@ export class Calls implements PeerPort {
       return await seal();
     } catch (error) {
       if (error instanceof ChannelRefusal && error.refusal === 'no-kem-key') {
-        this.#notices.log('warn', REFUSALS['no-kem-key'].line, url);
+        this.#peerLog.log('warn', REFUSALS['no-kem-key'].line, url);
       }
       throw error;
     }
@@ -348,7 +361,7 @@ export class Calls implements PeerPort {
     } catch (error) {
       if (error instanceof ChannelRefusal) {
         this.#metrics.increment('akamu_gossip_refusals_total', { reason: error.refusal });
-        this.#notices.log('warn', ANSWER_REFUSED, url, { reason: error.message });
+        this.#peerLog.log('warn', ANSWER_REFUSED, url, { reason: error.message });
       }
       throw error;
     }
@@ -369,16 +382,23 @@ export class Calls implements PeerPort {
 }
 
 /** Another process is running with this node's identity. */
-export class DuplicateNodeError extends Error {}
+export class DuplicateNodeError extends Error {
+  readonly copy: NodeDescriptor;
+
+  constructor(copy: NodeDescriptor) {
+    super("a node with a copy of this node's database and keys is running there");
+    this.copy = copy;
+  }
+}
 
 /** The peer returned an error response. */
-class Answered extends Error {
+class ErrorResponse extends Error {
   /** The outcome to report if the call was a forwarded request. */
   readonly why: Unanswered;
   readonly status: number;
 
   constructor(answer: PeerResponse) {
-    super(wordsOf(answer));
+    super(describeResponse(answer));
     const { status, headers } = answer;
     this.status = status;
     const isTransient = status === 503 && headers['retry-after'] !== undefined;
@@ -389,25 +409,25 @@ class Answered extends Error {
 
 /** Classifies the failure of a forwarded request. */
 function whyOf(error: unknown): Unanswered {
-  if (error instanceof Answered) return error.why;
+  if (error instanceof ErrorResponse) return error.why;
   const isUnsent = error instanceof NoAnswer && !error.isSent;
-  return isUnsent || lacksKey(error) ? 'not taken' : 'lost';
+  return isUnsent || isKeyMissing(error) ? 'not taken' : 'lost';
 }
 
 /** Whether the peer rejected the timestamp of our request, or we that of its response. */
-function isAboutClocks(error: unknown): boolean {
+function isClockRejection(error: unknown): boolean {
   if (error instanceof ChannelRefusal) return error.refusal === 'freshness';
-  return error instanceof Answered && error.status === REFUSALS.freshness.status;
+  return error instanceof ErrorResponse && error.status === REFUSALS.freshness.status;
 }
 
-function lacksKey(error: unknown): boolean {
+function isKeyMissing(error: unknown): boolean {
   return error instanceof ChannelRefusal && error.refusal === 'no-fast-key';
 }
 
 /** Whether a failed fast call is worth retrying as a sealed one. */
-function mayBeSealed(error: unknown): boolean {
-  if (error instanceof ChannelRefusal) return UNFIT.includes(error.refusal);
-  return !(error instanceof Answered);
+function mayRetrySealed(error: unknown): boolean {
+  if (error instanceof ChannelRefusal) return RETRY_SEALED.includes(error.refusal);
+  return !(error instanceof ErrorResponse);
 }
 
 function senderOf({ headers }: PeerResponse): string | undefined {
@@ -421,7 +441,7 @@ function bootOf({ headers }: PeerResponse): string | undefined {
 }
 
 /** Describes an error response for the log. */
-function wordsOf({ status, body }: PeerResponse): string {
-  const words = body.toString('utf8', 0, MAX_WORDS).split('\n', 1)[0]!.trim();
-  return `the peer returned HTTP ${status}${words === '' ? '' : `: ${words}`}`;
+function describeResponse({ status, body }: PeerResponse): string {
+  const text = body.toString('utf8', 0, MAX_QUOTED_BYTES).split('\n', 1)[0]!.trim();
+  return `the peer returned HTTP ${status}${text === '' ? '' : `: ${text}`}`;
 }

@@ -48,8 +48,11 @@ test('a clock that is ten seconds off in either direction is logged', () => {
 /** A node whose peers show these times, in minutes from noon, and whose clock `now` gives. */
 function among(minutes: readonly number[], now: () => number): ClockSkew {
   const log = createLog({
-    ...{ level: 'error', format: 'text', timestamps: false },
-    ...{ now: () => 0, write: () => {} },
+    level: 'error',
+    format: 'text',
+    timestamps: false,
+    now: () => 0,
+    write: () => {},
   });
   const skew = new ClockSkew(createMetrics(), new PeerLog(log), () => ({
     wallMs: now(),

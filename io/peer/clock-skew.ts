@@ -1,10 +1,11 @@
-// Passes what syncs show about peers' clocks to core/runtime/host/peer-clocks.ts, and reports clock skew in
-// the log and as a metric. For a response this is the Date header, which is unauthenticated and has
-// whole seconds only, but which every release sends even when it rejects our request.
+// Passes what syncs show about peers' clocks to core/gossip/clocks/peer-clocks.ts, and reports
+// clock skew in the log and as a metric. For a response this is the Date header, which is
+// unauthenticated and has whole seconds only, but which every release sends even when it rejects
+// our request.
 
+import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { formatOffset } from '../../core/lib/time.ts';
-import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import { hostNow } from '../host.ts';
 import type { Metrics } from '../metrics.ts';
 import type { PeerLog } from './peer-log.ts';
@@ -13,20 +14,24 @@ const WARN_SECS = 10;
 
 export class ClockSkew {
   readonly #metrics: Metrics;
-  readonly #notices: PeerLog;
+  readonly #peerLog: PeerLog;
   readonly #now: () => Now;
   readonly peers = new PeerClocks();
   /** The advertised URLs, by node ID. */
   #urls: ReadonlyMap<string, string> = new Map();
 
-  constructor(metrics: Metrics, notices: PeerLog, now: () => Now = hostNow) {
+  constructor(metrics: Metrics, peerLog: PeerLog, now: () => Now = hostNow) {
     this.#metrics = metrics;
-    this.#notices = notices;
+    this.#peerLog = peerLog;
     this.#now = now;
   }
 
   get secs(): ReadonlyMap<string, number> {
     return this.peers.skewSecs(this.#now());
+  }
+
+  get skewedPeers(): readonly string[] {
+    return this.peers.skewedPeers(this.#now());
   }
 
   get clockError(): string | undefined {
@@ -46,7 +51,7 @@ export class ClockSkew {
     const secs = this.#measure(peer, theirMs + 500);
     if (Math.abs(secs) < WARN_SECS) return;
     const fields = { peer_is_ahead_secs: secs, offset: formatOffset(secs * 1000) };
-    this.#notices.log('warn', 'clock skew detected between this node and a peer', url, fields);
+    this.#peerLog.log('warn', 'clock skew detected between this node and a peer', url, fields);
   }
 
   /** A peer's authentic request has just arrived. A passive node has no other measurement. */

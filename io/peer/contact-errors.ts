@@ -30,18 +30,18 @@ export class ContactErrors {
 
   /** Sets our URL if another node responds there, or clears it. True if the conflict is new. */
   taken(own: string | undefined): boolean {
-    const isNews = own !== undefined && own !== this.#own;
+    const isNew = own !== undefined && own !== this.#own;
     this.#own = own;
-    return isNews;
+    return isNew;
   }
 
-  missed(url: string, reason: string): void {
+  noteFailure(url: string, reason: string): void {
     this.#reasons.delete(url);
     this.#reasons.set(url, reason);
     if (this.#reasons.size > MAX_URLS) this.#reasons.delete(this.#reasons.keys().next().value!);
   }
 
-  found(url: string): void {
+  clear(url: string): void {
     this.#reasons.delete(url);
   }
 }

@@ -109,8 +109,8 @@ export class NoAnswer extends Error {
   /** Whether the peer may have received the request. */
   readonly isSent: boolean;
 
-  constructor(words: string, isSent: boolean) {
-    super(words);
+  constructor(message: string, isSent: boolean) {
+    super(message);
     this.isSent = isSent;
   }
 }
@@ -189,7 +189,9 @@ class Post implements Dispatcher.DispatchHandler {
 
   onResponseEnd(): void {
     if (!this.#end()) return;
-    const [status, headers, isRepeated] = [this.#status, this.#headers, this.#isRepeated];
+    const status = this.#status;
+    const headers = this.#headers;
+    const isRepeated = this.#isRepeated;
     const body = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks);
     this.#resolve({ status, headers, body, isRepeated });
   }
@@ -211,13 +213,13 @@ class Post implements Dispatcher.DispatchHandler {
     return this.#isRepeated || this.#controller !== undefined;
   }
 
-  #giveUp(words: string): void {
-    this.#fail(words);
-    this.#controller?.abort(new Error(words));
+  #giveUp(message: string): void {
+    this.#fail(message);
+    this.#controller?.abort(new Error(message));
   }
 
-  #fail(words: string): void {
-    if (this.#end()) this.#reject(new NoAnswer(words, this.#isSent));
+  #fail(message: string): void {
+    if (this.#end()) this.#reject(new NoAnswer(message, this.#isSent));
   }
 
   /** Returns false if the call has already ended. */

@@ -29,8 +29,10 @@ test('one caller cannot use up all the capacity', async () => {
 
 test('all callers together stay within the limit, and finished work frees its capacity', async () => {
   const intake = new Intake(LIMITS);
-  const [a, b] = [message('a'), message('b')];
-  const [first, second] = [intake.take(a, 100, same), intake.take(b, 100, same)];
+  const a = message('a');
+  const b = message('b');
+  const first = intake.take(a, 100, same);
+  const second = intake.take(b, 100, same);
   a.emit('data', Buffer.alloc(55));
   b.emit('data', Buffer.alloc(55));
   assert.is(await second, 'busy');
@@ -63,7 +65,7 @@ test('a caller that disconnects leaves nothing behind', async () => {
     const taken = intake.take(gone, 100, same);
     gone.emit('data', Buffer.alloc(50));
     gone.emit('close');
-    assert.is(await taken, 'gone');
+    assert.is(await taken, 'disconnected');
   }
 });
 

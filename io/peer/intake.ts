@@ -3,7 +3,7 @@
 
 import type { IncomingMessage } from 'node:http';
 
-export type BodyError = 'too large' | 'busy' | 'gone';
+export type BodyError = 'too large' | 'busy' | 'disconnected';
 
 export interface IntakeLimits {
   /** Bytes of bodies being received or processed, in total and per address. */
@@ -118,7 +118,7 @@ function collect(
     };
     message.on('data', take);
     message.on('end', () => resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)));
-    message.on('error', () => resolve('gone'));
-    message.on('close', () => resolve('gone'));
+    message.on('error', () => resolve('disconnected'));
+    message.on('close', () => resolve('disconnected'));
   });
 }

@@ -2,15 +2,15 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Link, OneWayLinks } from './one-way-links.ts';
+import { type LinkReport, OneWayLinks } from './one-way-links.ts';
 
-const OPEN: Link = { url: 'http://b', blocked: undefined, canCall: true };
-const ONE_WAY: Link = { ...OPEN, blocked: 'incoming' };
-const DOWN: Link = { ...OPEN, canCall: false };
+const OPEN: LinkReport = { url: 'http://b', blocked: undefined, canCall: true };
+const ONE_WAY: LinkReport = { ...OPEN, blocked: 'incoming' };
+const DOWN: LinkReport = { ...OPEN, canCall: false };
 const WARNING = 'http://b cannot call this node, but this node can call it';
 
 /** The log of a link that stays in each state for 10 seconds. */
-function logOf(...states: readonly Link[]): readonly unknown[] {
+function logOf(...states: readonly LinkReport[]): readonly unknown[] {
   const lines: unknown[] = [];
   const links = new OneWayLinks({
     warn: (_target, _message, fields) => void lines.push(fields?.['reason']),

@@ -2,7 +2,7 @@
 // Invariant: a link whose state keeps changing is logged once, not at every change.
 
 import type { Gossip } from '../../core/gossip/gossip.ts';
-import type { Blocked } from '../../core/gossip/peers.ts';
+import type { Blocked } from '../../core/gossip/links/link.ts';
 import type { Log } from '../log.ts';
 
 export const ONE_WAY_FIX = 'check the peer URLs, and open the gossip port in both directions';
@@ -11,7 +11,7 @@ export const ONE_WAY_FIX = 'check the peer URLs, and open the gossip port in bot
 const WARN_AFTER_MS = 10_000;
 const CLEAR_AFTER_MS = 60_000;
 
-export interface Link {
+export interface LinkReport {
   readonly url: string;
   readonly blocked: Blocked | undefined;
   readonly canCall: boolean;
@@ -30,11 +30,11 @@ export function oneWayText(url: string, blocked: Blocked, reason: string | undef
   return `this node cannot call ${url}${why}, but it can call this node`;
 }
 
-export function listLinks({ membership, peers }: Gossip, monoMs: number): readonly Link[] {
+export function listLinks({ membership, links }: Gossip, monoMs: number): readonly LinkReport[] {
   return [...membership.present].map(({ node }) => ({
     url: membership.urlOf(node),
-    blocked: peers.blocked(node, monoMs),
-    canCall: peers.canCall(node),
+    blocked: links.blocked(node, monoMs),
+    canCall: links.to(node).canCall(),
   }));
 }
 
@@ -48,7 +48,7 @@ export class OneWayLinks {
   }
 
   /** Must be called every few seconds, with the links to all members. */
-  check(links: readonly Link[], monoMs: number): void {
+  check(links: readonly LinkReport[], monoMs: number): void {
     for (const url of this.#episodes.keys())
       if (!links.some((link) => link.url === url)) this.#episodes.delete(url);
     for (const { url, blocked, canCall } of links) {

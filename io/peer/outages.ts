@@ -16,37 +16,37 @@ interface Outage {
 }
 
 export class Outages {
-  readonly #notices: PeerLog;
-  readonly #absent = new Map<string, Outage>();
+  readonly #peerLog: PeerLog;
+  readonly #outages = new Map<string, Outage>();
 
-  constructor(notices: PeerLog) {
-    this.#notices = notices;
+  constructor(peerLog: PeerLog) {
+    this.#peerLog = peerLog;
   }
 
   failed(peer: string, url: string, reason: string): void {
-    const before = this.#absent.get(peer) ?? { failures: 0, logged: undefined, isRunning: false };
+    const before = this.#outages.get(peer) ?? { failures: 0, logged: undefined, isRunning: false };
     const failures = before.failures + 1;
     // A silent member whose URL has passed to another node was rebuilt, and will be replaced.
     const isRebuilt = reason === OTHER_NODE && !before.isRunning;
-    const isNews = failures >= FAILURES && reason !== before.logged && !isRebuilt;
-    this.#absent.set(peer, { ...before, failures, logged: isNews ? reason : before.logged });
-    if (isNews) this.#notices.log('warn', 'peer is unreachable', url, { reason });
+    const isNew = failures >= FAILURES && reason !== before.logged && !isRebuilt;
+    this.#outages.set(peer, { ...before, failures, logged: isNew ? reason : before.logged });
+    if (isNew) this.#peerLog.log('warn', 'peer is unreachable', url, { reason });
   }
 
   /** Notes an authenticated request from a member. */
   called(peer: string): void {
-    const outage = this.#absent.get(peer);
-    if (outage !== undefined) this.#absent.set(peer, { ...outage, isRunning: true });
+    const outage = this.#outages.get(peer);
+    if (outage !== undefined) this.#outages.set(peer, { ...outage, isRunning: true });
   }
 
   answered(peer: string, url: string): void {
-    const logged = this.#absent.get(peer)?.logged;
-    this.#absent.delete(peer);
-    if (logged !== undefined) this.#notices.log('info', 'peer is reachable again', url);
+    const logged = this.#outages.get(peer)?.logged;
+    this.#outages.delete(peer);
+    if (logged !== undefined) this.#peerLog.log('info', 'peer is reachable again', url);
   }
 
   /** Forgets peers that are not in `members`. */
   keep(members: ReadonlySet<string>): void {
-    for (const peer of this.#absent.keys()) if (!members.has(peer)) this.#absent.delete(peer);
+    for (const peer of this.#outages.keys()) if (!members.has(peer)) this.#outages.delete(peer);
   }
 }

@@ -59,12 +59,12 @@ export class PeerLog {
 /** Logs a line from the core. Lines about a peer are rate-limited, as it could flood the log. */
 export function writeLogEffect(
   log: Log,
-  notices: PeerLog,
+  peerLog: PeerLog,
   line: Omit<LogEffect<string>, 'kind'>,
 ): void {
   const { level, target, message, fields } = line;
   const { peer, ...rest } = fields as LogFields;
   if (target !== 'gossip' || level === 'debug' || typeof peer !== 'string') {
     log[level](target, message, fields as LogFields);
-  } else notices.log(level, message, peer, rest);
+  } else peerLog.log(level, message, peer, rest);
 }

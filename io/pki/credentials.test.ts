@@ -8,9 +8,14 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skipIf } from '../../core/testing/skip.ts';
+import { NO_OPENSSL } from '../../tools/rig/requirements.ts';
+import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { FileError } from '../files/operator-file.ts';
 import { readCertificates, readPrivateKey } from './credentials.ts';
 import { knownDer, splitDerValues } from './der-kind.ts';
+
+const opensslTest = skipIf(test, NO_OPENSSL);
 
 const directory = mkdtempSync(join(tmpdir(), "akamu's files-"));
 const at = (name: string): string => join(directory, name);
@@ -18,13 +23,15 @@ const openssl = (line: string): Buffer => {
   return execFileSync('openssl', line.split(' '), { cwd: directory, stdio: 'pipe' });
 };
 
-openssl(
-  'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=One -keyout key.pem -out one.pem',
-);
-openssl('req -x509 -key key.pem -subj /CN=Two -out two.pem');
-const [key, one, two] = ['key.pem', 'one.pem', 'two.pem'].map((name) => {
-  return readFileSync(at(name), 'latin1');
-}) as [string, string, string];
+const { key, certificate: one } = makeIdentity();
+const two = makeIdentity().certificate;
+put('key.pem', key);
+put('one.pem', one);
+
+function makeIdentity(): { key: string; certificate: string } {
+  const { keyFile, certificateFile } = makeTlsIdentity(directory, Date.now());
+  return { key: readFileSync(keyFile, 'utf8'), certificate: readFileSync(certificateFile, 'utf8') };
+}
 
 function put(name: string, content: string | Uint8Array): string {
   writeFileSync(at(name), content);
@@ -65,12 +72,12 @@ test('key and certificates in one file are both found, in either order', () => {
   }
 });
 
-test('an OpenSSL trusted certificate is read without its trust settings', () => {
+opensslTest('an OpenSSL trusted certificate is read without its trust settings', () => {
   openssl('x509 -in one.pem -addtrust serverAuth -trustout -out trusted.pem');
   assert.is(readCertificates(at('trusted.pem')), one);
 });
 
-test('keys are accepted in every form that OpenSSL writes', () => {
+opensslTest('keys are accepted in every form that OpenSSL writes', () => {
   openssl('genrsa -out rsa.pem 2048');
   for (const [form, source] of [
     ['sec1', 'key.pem'],
@@ -102,7 +109,7 @@ const CONVERTED: readonly (readonly [name: string, made: string, known: string, 
   ];
 
 for (const [name, created, known, typed] of CONVERTED) {
-  test(`openssl ${created}: the error names the format, and a command that converts it`, () => {
+  opensslTest(`openssl ${created}: the error names the format, and how to convert it`, () => {
     openssl(`${created} -out ${name}`);
     const isKey = known === 'encrypted';
     const read = isKey ? readPrivateKey : readCertificates;
@@ -140,7 +147,7 @@ for (const [what, content, pattern] of REFUSED) {
   });
 }
 
-test('a CSR, a Java keystore, an OpenSSH key and a directory are recognized and rejected', () => {
+opensslTest('a CSR, a Java keystore, an OpenSSH key and a directory are rejected by name', () => {
   openssl('req -new -key key.pem -subj /CN=x -out request.pem');
   assert.match(refusalOf(() => readCertificates(at('request.pem'))).message, /contains a CSR; use/);
   const keystore = put('store.jks', Buffer.from('feedfeed00000002', 'hex'));

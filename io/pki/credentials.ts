@@ -4,7 +4,7 @@
 // if it can be converted, the command to do so.
 
 import { X509Certificate } from 'node:crypto';
-import { scanPem } from '../../core/lib/pem.ts';
+import { CRL_LABEL, scanPem } from '../../core/lib/pem.ts';
 import { decodeText, FileError, readFileBytes } from '../files/operator-file.ts';
 import { shellWord } from '../printable.ts';
 import { type DerKind, type Known, knownDer, splitDerValues } from './der-kind.ts';
@@ -68,8 +68,8 @@ const REFUSED: ReadonlyMap<DerKind, readonly [complaint: string, conversion: Con
 ]);
 
 /** All certificates and CRLs in a file as PEM, without duplicates. Throws FileError. */
-export function readCertificates(file: string): string {
-  const blocks = itemsIn(file, 'certificate')
+export function readCertificates(file: string, bytes?: Uint8Array): string {
+  const blocks = itemsIn(file, 'certificate', bytes)
     .filter(isCertificateOrCrl)
     .map(({ label, der }) => toPem(label, der));
   return [...new Set(blocks)].join('');
@@ -86,6 +86,11 @@ export function certificatesOnly(file: string, content: string): string {
     .filter(isCertificateOrCrl)
     .map(({ label, der }) => toPem(label, der))
     .join('');
+}
+
+/** The certificates and CRLs in a file or a part of one, if any. Throws FileError. */
+export function certificatesAndCrls(file: string, bytes: Uint8Array): readonly Item[] {
+  return contentsOf(file, bytes).items.filter(isCertificateOrCrl);
 }
 
 function isCertificateOrCrl({ kind }: Item): boolean {
@@ -109,11 +114,14 @@ export function readPrivateKey(file: string): string {
 }
 
 /** Like `readPrivateKey`, but also accepts an encrypted key. */
-export function readAnyPrivateKey(file: string): {
+export function readAnyPrivateKey(
+  file: string,
+  bytes?: Uint8Array,
+): {
   readonly pem: string;
   readonly isEncrypted: boolean;
 } {
-  const { text, items, isPem } = contentsOf(file);
+  const { text, items, isPem } = contentsOf(file, bytes);
   const plain = items.find(({ kind }) => kind === 'private key');
   if (plain !== undefined) return { pem: toPem(plain.label, plain.der), isEncrypted: false };
   const item = items.find(({ kind }) => kind === 'encrypted key');
@@ -125,8 +133,8 @@ export function readAnyPrivateKey(file: string): {
 }
 
 /** All recognized items in a file, including at least one of the wanted kind. */
-function itemsIn(file: string, wanted: Wanted): readonly Item[] {
-  const { text, items, isPem } = contentsOf(file);
+function itemsIn(file: string, wanted: Wanted, bytes?: Uint8Array): readonly Item[] {
+  const { text, items, isPem } = contentsOf(file, bytes);
   if (items.some(({ kind }) => kind === wanted)) return items;
   throw withoutWanted(file, wanted, text, items, isPem);
 }
@@ -163,6 +171,7 @@ function itemOf({ label, der, encrypted }: PemBlock): readonly Item[] {
   if (known.length > 0) return known;
   // Pass on an unrecognized block with the right label, so that its parser can report the error.
   if (label === 'CERTIFICATE') return [{ kind: 'certificate', label, der }];
+  if (label === CRL_LABEL) return [{ kind: 'CRL', label, der }];
   return label.endsWith('PRIVATE KEY') ? [{ kind: 'private key', label, der }] : [];
 }
 

@@ -2,7 +2,7 @@
 // of `read`.
 
 import type { Selection } from '../../core/crdt/columns.ts';
-import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
@@ -33,7 +33,7 @@ export abstract class BaseStore {
   async read(query: Query): Promise<Loaded> {
     for (const { limit } of [...query.selections, ...query.ranges]) requireLimit(limit);
     const { rows, selections, ranges } = await this.readRows(query);
-    const parse = (row: FoundRow): Record => {
+    const parse = (row: FoundRow): StoredRecord => {
       this.totals.recordsRead++;
       return rowToRecord(...row);
     };
@@ -45,15 +45,15 @@ export abstract class BaseStore {
     };
   }
 
-  async load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]> {
+  async load(keys: readonly RecordKey[]): Promise<(StoredRecord | undefined)[]> {
     return [...(await this.read({ ...EMPTY, keys })).records];
   }
 
-  async select(selection: Selection): Promise<Record[]> {
+  async select(selection: Selection): Promise<StoredRecord[]> {
     return (await this.read({ ...EMPTY, selections: [selection] })).selections.flat();
   }
 
-  async after(origin: string, afterSeq: number, limit: number): Promise<Record[]> {
+  async after(origin: string, afterSeq: number, limit: number): Promise<StoredRecord[]> {
     return (await this.read({ ...EMPTY, ranges: [{ origin, afterSeq, limit }] })).ranges.flat();
   }
 

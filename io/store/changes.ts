@@ -3,7 +3,7 @@
 
 import { takeFieldsText } from '../../core/crdt/canonical.ts';
 import type { SearchTerm } from '../../core/crdt/columns.ts';
-import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import {
   type FoundRow,
@@ -85,12 +85,12 @@ export function withStaleTerms(
   return { ...changes, stale: previous.filter((term) => !kept.has(term.join('\0'))) };
 }
 
-export function termRowsOf(schema: Schema, record: Record): readonly TermRow[] {
+export function termRowsOf(schema: Schema, record: StoredRecord): readonly TermRow[] {
   return storableTerms(schema, record).map(({ term, atMs }) => [term, atMs, record.id]);
 }
 
 /** Converts a record to a row. Throws `refused` if its key could not be stored. */
-export function recordToRow(schema: Schema, record: Record): Row {
+export function recordToRow(schema: Schema, record: StoredRecord): Row {
   const { kind, id, dot, fields } = record;
   requireKey(record);
   requireText('origin', dot.origin, KEY_LIMITS.originBytes);
@@ -119,7 +119,7 @@ function columnText(text: string | undefined): string | null {
   return text === undefined || !isStorable(text) ? null : text;
 }
 
-function storableTerms(schema: Schema, { kind, fields }: Record): readonly SearchTerm[] {
+function storableTerms(schema: Schema, { kind, fields }: StoredRecord): readonly SearchTerm[] {
   const terms = schema.kind(kind)?.terms?.(fields) ?? [];
   return terms.filter(({ term }) => isStorable(term));
 }

@@ -50,7 +50,8 @@ export async function copyAll(
     kind = await source.kindAfter(kind);
   }
   // Metadata goes last: until it is written, the copied records do not belong to any node.
-  const meta = new Map<string, string | null>([...(await source.meta()), [UNFINISHED, null]]);
+  // The copy of an unfinished source stays unfinished.
+  const meta = new Map<string, string | null>([[UNFINISHED, null], ...(await source.meta())]);
   await target.commit({ records: [], forget: [], meta });
   return count;
 }

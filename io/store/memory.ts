@@ -4,7 +4,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { matchesSelection, type Selection } from '../../core/crdt/columns.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { BaseStore } from './base-store.ts';
 import { changesOf } from './changes.ts';
@@ -20,7 +20,7 @@ export interface MemoryDisk {
 /** A row, and a private copy of its record to compare with. */
 interface StoredEntry {
   readonly row: FoundRow;
-  readonly record: Record;
+  readonly record: StoredRecord;
 }
 
 export function memoryDisk(): MemoryDisk {
@@ -107,7 +107,7 @@ export class MemoryStore extends BaseStore implements Store {
   #select(selection: Selection): FoundRow[] {
     if (!isSatisfiable(selection)) return [];
     const { kind, afterId, limit } = selection;
-    const isWanted = (record: Record): boolean => {
+    const isWanted = (record: StoredRecord): boolean => {
       const isBeyond = afterId === undefined || compareBytes(record.id, afterId) > 0;
       return (
         isBeyond &&
@@ -124,8 +124,8 @@ export class MemoryStore extends BaseStore implements Store {
 
   #page(
     limit: number,
-    wanted: (record: Record) => boolean,
-    order: (a: Record, b: Record) => number = byId,
+    wanted: (record: StoredRecord) => boolean,
+    order: (a: StoredRecord, b: StoredRecord) => number = byId,
   ): FoundRow[] {
     const entries = [...this.#disk.rows.values()].filter(({ record }) => wanted(record));
     const page = entries.sort((a, b) => order(a.record, b.record)).slice(0, limit);
@@ -133,11 +133,11 @@ export class MemoryStore extends BaseStore implements Store {
   }
 }
 
-function byId(a: Record, b: Record): number {
+function byId(a: StoredRecord, b: StoredRecord): number {
   return compareBytes(a.id, b.id);
 }
 
-function bySeq(a: Record, b: Record): number {
+function bySeq(a: StoredRecord, b: StoredRecord): number {
   return a.dot.seq - b.dot.seq || compareBytes(a.kind, b.kind) || byId(a, b);
 }
 

@@ -2,7 +2,7 @@
 // select by, and its fields as JSON text.
 
 import type { Selection } from '../../core/crdt/columns.ts';
-import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import { StoreError } from './store.ts';
 
 export type Cell = string | number | null;
@@ -64,8 +64,8 @@ export function rowToRecord(
   origin: string,
   seq: number,
   fields: string,
-): Record {
-  return { kind, id, fields: JSON.parse(fields) as Record['fields'], dot: { origin, seq } };
+): StoredRecord {
+  return { kind, id, fields: JSON.parse(fields) as StoredRecord['fields'], dot: { origin, seq } };
 }
 
 /** Storable text never contains a NUL, so two record keys never map to the same string. */

@@ -4,7 +4,7 @@
 // Never here: SQL, or the meaning of any record kind.
 
 import type { Selection } from '../../core/crdt/columns.ts';
-import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Load, Loaded } from '../../core/runtime/contract.ts';
@@ -13,7 +13,7 @@ import { OperatorError } from '../operator-error.ts';
 /** Changes that become durable together. Applied in this order: records, forget, meta. */
 export interface Batch {
   /** Upserts. If a key appears more than once, the last one wins. */
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   /** Rows to delete permanently: expired, or covered by a tombstone. Missing rows are ignored. */
   readonly forget: readonly RecordKey[];
   /** Metadata: version vector entries, incarnation, CRL numbers. Null deletes the entry. */
@@ -63,17 +63,19 @@ export interface Store {
    */
   commit(batch: Batch): Promise<void>;
   /** The records of these keys, in the order asked. */
-  load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]>;
+  load(keys: readonly RecordKey[]): Promise<(StoredRecord | undefined)[]>;
   /** Whole records, ordered by id, at most `selection.limit` of them. */
-  select(selection: Selection): Promise<Record[]>;
+  select(selection: Selection): Promise<StoredRecord[]>;
   /** One origin's records after `seq`, ordered by seq and then key: those a peer is missing. */
-  after(origin: string, seq: number, limit: number): Promise<Record[]>;
+  after(origin: string, seq: number, limit: number): Promise<StoredRecord[]>;
   /** Runs all of a query's reads on one snapshot. It takes one queue slot, whatever its size. */
   read(query: Query): Promise<Loaded>;
   /** All metadata. */
   meta(): Promise<Map<string, string>>;
   /** Resolves if the database responds; otherwise rejects with the reason. */
   check(): Promise<void>;
+  /** SQLite only: rewrites the files without deleted data. A failure leaves the store usable. */
+  vacuum?(): Promise<void>;
   stats(): StoreStats;
   /** Finishes pending requests, then releases the database. Idempotent. */
   close(): Promise<void>;

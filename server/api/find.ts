@@ -1,7 +1,7 @@
 // Shared by all searches: cursor pagination, and loading the records that a search found.
 // Invariant: every value is a bound parameter, because readers cache each prepared statement.
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Reader, Rows } from '../../io/store/reader.ts';
 import { type Cell, rowToRecord } from '../../io/store/row.ts';
 
@@ -119,7 +119,7 @@ export async function recordsWhere(
   kind: string,
   condition = 'TRUE',
   values: readonly Cell[] = [],
-): Promise<readonly Record[]> {
+): Promise<readonly StoredRecord[]> {
   const sql = `SELECT id, origin, seq, fields FROM records WHERE kind = ? AND ${condition}`;
   return (await reader.rows(sql, [kind, ...values])).map(([id, origin, seq, fields]) => {
     return rowToRecord(kind, String(id), String(origin), Number(seq), String(fields));
@@ -131,8 +131,8 @@ export async function loadRecords(
   reader: Reader,
   kind: string,
   ids: readonly string[],
-): Promise<ReadonlyMap<string, Record>> {
-  const found = new Map<string, Record>();
+): Promise<ReadonlyMap<string, StoredRecord>> {
+  const found = new Map<string, StoredRecord>();
   for (const part of paddedChunks([...new Set(ids)])) {
     const records = await recordsWhere(reader, kind, `id IN (${placeholders(part)})`, part);
     for (const record of records) found.set(record.id, record);

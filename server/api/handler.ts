@@ -113,7 +113,7 @@ export class OperatorRoutes {
       return cookie === undefined ? response : withCookie(response, cookie);
     });
     if (typeof answer !== 'string') return answer;
-    if (answer === 'gone') return undefined;
+    if (answer === 'disconnected') return undefined;
     if (answer === 'busy')
       return refusal('unavailable', 'too many requests in progress', 'retry in a moment');
     return refusal('too_large', 'the request body is too large', `send at most ${maxBytes} bytes`);

@@ -140,7 +140,9 @@ function objectOf(shape: Shape): object {
     return [name, { ...schemaOf(member), description: member.doc, examples: [member.example] }];
   });
   return {
-    ...{ type: 'object', additionalProperties: false, required },
+    type: 'object',
+    additionalProperties: false,
+    required,
     properties: Object.fromEntries(properties),
   };
 }

@@ -9,6 +9,7 @@ import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
 import type { Config } from '../config/config.ts';
+import type { HealthMonitor } from '../health/monitor.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import type { Answer } from './answer.ts';
@@ -66,6 +67,7 @@ export interface ServerSide {
   /** Reads the node's database directly, bypassing the core. */
   readonly reader: Reader;
   readonly secret: () => ClusterSecret;
+  readonly health: HealthMonitor;
   /** The Akamu version. */
   readonly version: string;
   /** Absent unless the node's database is SQLite. */

@@ -1,5 +1,5 @@
 // Builders for the JSON Schemas of admin API responses. `Infer` gives a schema's TypeScript type.
-// Invariant: they only describe responses. Nothing is validated at run time; responses.test.ts checks
+// Invariant: they only describe responses. Nothing is validated at run time; responses.slow.test.ts checks
 // real responses against them. Never here: request bodies and queries (shape.ts).
 
 type JsonType = 'string' | 'integer' | 'number' | 'boolean' | 'array' | 'object' | 'null';

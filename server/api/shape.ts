@@ -19,7 +19,7 @@ export type Member = Common &
     | { readonly type: 'text'; readonly choices?: readonly string[]; readonly maxLength?: number }
     | { readonly type: 'integer'; readonly min?: number; readonly max?: number }
     | { readonly type: 'flag' }
-    | { readonly type: 'texts'; readonly max: number }
+    | { readonly type: 'texts'; readonly max: number; readonly maxLength?: number }
   );
 
 export type Shape = { readonly [member: string]: Member };
@@ -136,8 +136,9 @@ function memberError(member: Member, value: unknown): string | undefined {
     case 'texts': {
       const isList = Array.isArray(value) && value.every((each) => typeof each === 'string');
       if (!isList) return 'must be an array of strings';
-      const isLong = value.some((each: string) => each.length > MAX_LENGTH);
-      if (isLong) return `has an item longer than ${MAX_LENGTH} characters`;
+      const { maxLength = MAX_LENGTH } = member;
+      const isLong = value.some((each: string) => each.length > maxLength);
+      if (isLong) return `has an item longer than ${maxLength} characters`;
       return value.length > member.max ? `must have at most ${member.max} items` : undefined;
     }
   }

@@ -169,10 +169,10 @@ class Reader {
     this.#add(wanted.name, argument);
   }
 
-  /** The values of a list are joined with commas. */
+  /** The values of a list are joined with NUL, which no argument can contain. */
   #add(name: string, value: string): void {
     const before = this.#values.get(name);
-    this.#values.set(name, before === undefined ? value : `${before},${value}`);
+    this.#values.set(name, before === undefined ? value : `${before}\0${value}`);
   }
 
   /** Returns how many following arguments were consumed as the value. */

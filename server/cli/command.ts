@@ -2,10 +2,11 @@
 // table of these.
 // Invariant: a handler does I/O only through its `Context`, and never exits the process.
 
+import { isAbsolute, join } from 'node:path';
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Config, Schema } from '../config/config.ts';
-import type { LoadResult } from '../config/load.ts';
+import type { LoadedConfig, LoadResult } from '../config/load.ts';
 import type { Prompt } from './terminal.ts';
 
 /** Exit codes that scripts can rely on. The simulator has its own. */
@@ -93,8 +94,17 @@ export interface Context {
   readonly version: string;
   /** The environment of the process. */
   readonly env: { readonly [name: string]: string | undefined };
-  /** Where an installed service has its config file. */
-  readonly serviceConfig?: string;
+  /** Points a command at the installed service, unless it is meant for another node. */
+  readonly findNode?: (invocation: Invocation) => Promise<Invocation>;
+  /** Where the command was started, if `findNode` has changed the working directory. */
+  readonly startDirectory?: string;
+  /** What an installed service needs to start with this config. Rejects if that is not enough. */
+  readonly planServiceAccess?: (loaded: LoadedConfig) => Promise<readonly AccessGrant[]>;
+  /** Runs `akamu` as an installed service's user. Resolves to the error if that fails. */
+  readonly tryAsService?: (
+    loaded: LoadedConfig,
+    args: readonly string[],
+  ) => Promise<string | undefined>;
   /** Loads the settings of all features. */
   readonly schema: () => Promise<Schema>;
   /** Runs the server until it is told to stop. `reload` reads the configuration again. */
@@ -102,6 +112,20 @@ export interface Context {
   readonly simulator: () => Promise<Simulator>;
   /** An Authorization header for the local server; undefined if this user cannot read its secret. */
   readonly hostProof: (config: Config, request: SignedRequest) => Promise<string | undefined>;
+}
+
+export interface Invocation {
+  readonly command: Command;
+  readonly values: OptionValues;
+  readonly context: Context;
+}
+
+/** A planned change that lets the service read a file. */
+export interface AccessGrant {
+  readonly file: string;
+  /** Describes it, in a plan and once it is done. */
+  readonly step: string;
+  readonly apply: () => void;
 }
 
 /** The parts of an admin request that a host proof covers. */
@@ -117,9 +141,25 @@ export function textOption(values: OptionValues, name: string): string | undefin
   return typeof value === 'string' ? value : undefined;
 }
 
-/** All values of a repeatable option or argument. One of them may hold several, with commas. */
+/** A path as the operator's shell means it. Options are resolved already, but their defaults are not. */
+export function operatorPath(
+  { startDirectory }: Pick<Context, 'startDirectory'>,
+  path: string,
+): string {
+  const isRelative = !isAbsolute(path) && !/^(?:-?$|pkcs11:|\w+:\/\/)/i.test(path);
+  return startDirectory !== undefined && isRelative ? join(startDirectory, path) : path;
+}
+
+/** All values of a repeatable option or argument, as they were given. */
+export function repeatedOption(values: OptionValues, name: string): readonly string[] {
+  return textOption(values, name)?.split('\0') ?? [];
+}
+
+/** The same, where one value may hold several, with commas. */
 export function listOption(values: OptionValues, name: string): readonly string[] {
-  return (textOption(values, name) ?? '').split(',').flatMap((value) => value.trim() || []);
+  return repeatedOption(values, name)
+    .flatMap((value) => value.split(','))
+    .flatMap((value) => value.trim() || []);
 }
 
 /** Loads a handler lazily, since its imports take longer than most commands take to run. */

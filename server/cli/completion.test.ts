@@ -52,7 +52,7 @@ words=(akamu ${words.map(quoted).join(' ')}); CURRENT=$#words; PREFIX=$words[-1]
 
 for (const shell of Object.keys(SHELLS) as Shell[]) {
   if (spawnSync(shell, ['-c', 'true']).status !== 0) {
-    skip(test, `completion in ${shell}`, 'it is not installed');
+    skip(test, `completion in ${shell}`, `${shell} is not installed`);
     continue;
   }
   test(`${shell} offers commands, options, values and files`, async () => {

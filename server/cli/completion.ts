@@ -40,7 +40,7 @@ export function completionPoints(commands: readonly Command[]): readonly Complet
   });
   const full = commands.map(({ words, options, argument }): CompletionPoint => {
     const next = (argument?.choices ?? []).map((word) => ({ word, doc: '' }));
-    const takesFile = argument?.name === 'FILE' || argument?.name === 'CSR';
+    const takesFile = ['FILE', 'CSR', 'PATH'].includes(argument?.name ?? '');
     return { called: words.join(' '), next, takesFile, options: [...options, ...GLOBAL_OPTIONS] };
   });
   return [...groups, ...full];

@@ -34,9 +34,26 @@ export function paragraphs(...texts: readonly string[]): string {
   return texts.flatMap((text) => wrap(text, WIDTH).map((line) => `${line}\n`)).join('');
 }
 
-/** Wraps a long line, or a list of words, for a terminal, indenting the continuation lines. */
+/** Wraps a long line, or a list of phrases, for a terminal, indenting the continuation lines. */
 export function wrapLine(line: string | readonly string[], isTerminal: boolean): string {
-  return isTerminal ? wrap(line, WIDTH - 2).join('\n  ') : [line].flat().join(' ');
+  if (!isTerminal) return [line].flat().join(' ');
+  const width = WIDTH - 2;
+  const words = typeof line === 'string' ? line : line.flatMap((part) => splitPhrase(part, width));
+  return wrap(words, width).join('\n  ');
+}
+
+/** Breaks a phrase that is wider than a line after its commas and spaces. */
+function splitPhrase(phrase: string, width: number): readonly string[] {
+  const lines: string[] = [];
+  let line = '';
+  for (const piece of phrase.split(/(?<=[, ])/)) {
+    if (line !== '' && line.length + piece.length > width) {
+      lines.push(line.trimEnd());
+      line = '';
+    }
+    line += piece;
+  }
+  return [...lines, line];
 }
 
 /** Ends a message with a newline. A terminal gets it wrapped, except for a command to copy. */

@@ -52,6 +52,8 @@ export const SERVER_OPTIONS: readonly Option[] = [
 
 export const JSON_OPTION: Option = { name: 'json', doc: 'Print the result as JSON.' };
 
+export const DRY_RUN: Option = { name: 'dry-run', doc: 'Show the plan, and change nothing.' };
+
 export const YES: Option = { name: 'yes', short: 'y', doc: 'Skip the confirmation prompt.' };
 
 export const LIMIT: Option = {

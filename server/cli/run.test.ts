@@ -44,7 +44,7 @@ function calledAs({ words, argument }: (typeof COMMANDS)[number]): string {
 
 test('errors are wrapped on a terminal only, and a command to copy stays on one line', async () => {
   const missing = ['cert', 'sign', 'a rather long name of a file that does not exist.csr'];
-  for (const args of [missing, ['revoke', 'a.crt'], ['cert', 'list', 'ab'.repeat(16)]]) {
+  for (const args of [missing, ['revoke', 'xyz'], ['cert', 'list', 'ab'.repeat(16)]]) {
     const [piped, shown] = [await runCommand(args), await runCommand(args, { isTerminal: true })];
     assert.match(piped.err, /.{81}/);
     assert.not.match(shown.err, /.{81}/);

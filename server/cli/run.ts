@@ -15,7 +15,7 @@ import {
 import { type CommandLine, findCommand, parseCommandLine } from './command-line.ts';
 import { helpText, usageOf } from './help.ts';
 import { messageText, painter } from './layout.ts';
-import { withServiceConfig } from './service-config.ts';
+import { SERVER_CONFIG } from './options.ts';
 
 /** `args` without the interpreter and the program. */
 export async function runCommandLine(
@@ -58,7 +58,10 @@ async function runCommand(
   context: Context,
 ): Promise<ExitCode> {
   try {
-    const code = await command.run(withServiceConfig(command, values, context), context, rest);
+    const given = { command, values, context };
+    const needsNode = command.options.includes(SERVER_CONFIG);
+    const found = needsNode && context.findNode ? await context.findNode(given) : given;
+    const code = await command.run(found.values, found.context, rest);
     return code ?? EXIT.ok;
   } catch (error) {
     reportFailure(command.words, error, context);

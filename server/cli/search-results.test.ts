@@ -9,7 +9,10 @@ import { listedSerial } from '../features/acme/cli/serial.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import type { Context } from './command.ts';
+import { wrapLine } from './layout.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
+
+const LONG_NAME = `${'long-'.repeat(11)}c.example.com`;
 
 let directory = '';
 let member: Member;
@@ -25,8 +28,8 @@ test.before(async () => {
   const client = new AcmeClient();
   await client.register(member, { contact: ['mailto:\u202e&ops;@a.example'] });
   account = client.kid.split('/').at(-1)!;
-  for (const name of ['a', 'b', `${'long-'.repeat(12)}c`]) {
-    await client.certificate([member], `${name}.example.com`);
+  for (const name of ['a.example.com', 'b.example.com', LONG_NAME]) {
+    await client.certificate([member], name);
   }
 });
 test.after(async () => {
@@ -43,7 +46,10 @@ test('invalid search input is a usage error that suggests a fix', async () => {
   const wrong: [args: string[], said: RegExp][] = [
     [['cert', 'list', '--limit', '0'], /--limit must be a number from 1 to 10000/],
     [['cert', 'list', '--within', 'soon'], /--within must be a number of days/],
-    [['cert', 'list', '--state', 'good'], /--state must be one of valid, expired, revoked/],
+    [
+      ['cert', 'list', '--state', 'good'],
+      /--state must be one of valid, untrusted, expired, revoked/,
+    ],
     [
       ['account', 'list', '--state', 'expired'],
       /--state must be one of valid, deactivated, revoked/,
@@ -59,12 +65,11 @@ test('invalid search input is a usage error that suggests a fix', async () => {
   }
 });
 
-test('certificates are listed within 80 columns, and can be shown by serial prefix', async () => {
+test('certificates are listed one per line, and can be shown by serial prefix', async () => {
   const { out } = await akamu('cert', 'list');
   const [titles, ...rows] = out.trimEnd().split('\n');
   assert.match(titles!, /^SERIAL +EXPIRES +STATE +NAMES$/);
   assert.is(rows.length, 3);
-  assert.ok(rows.every((row) => [...row].length <= 80));
   const found = await akamu('cert', 'list', '--name', 'a.ex*', '--limit', '1');
   const [serial = ''] = found.out.split('\n')[1]!.split(' ');
   const shown = await akamu('cert', 'show', serial.toUpperCase());
@@ -77,6 +82,17 @@ test('certificates are listed within 80 columns, and can be shown by serial pref
     /showing the first 2 results; use --limit/,
   );
   assert.is((await akamu('cert', 'list', '--name', 'nobody')).err, 'no results\n');
+});
+
+test('lists fit a terminal of 80 columns, and never cut off a name', async () => {
+  for (const noun of ['cert', 'order', 'audit']) {
+    const { out } = await runCommand([noun, 'list', '--config', config], { isTerminal: true });
+    assert.not.match(out, /.{81}/);
+    assert.match(out, LONG_NAME);
+    assert.match((await akamu(noun, 'list')).out, LONG_NAME);
+  }
+  const names = `names="${Array(9).fill(LONG_NAME).join(',')}"`;
+  assert.not.match(wrapLine(['issued', names], true), /.{81}/);
 });
 
 test('client-supplied text is escaped in accounts and orders', async () => {

@@ -1,4 +1,4 @@
-// Fetches search results page by page, and prints them as a table 80 characters wide.
+// Fetches search results page by page, and prints them as a table.
 // Invariant: it fetches no more than it shows.
 
 import type { Page } from '../api/find.ts';
@@ -6,7 +6,7 @@ import type { Api } from '../api/route.ts';
 import { parseTimeParameter } from '../api/search.ts';
 import { type AdminServer, callRoute } from './admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from './command.ts';
-import { columns, definitions, WIDTH } from './layout.ts';
+import { columns, definitions, WIDTH, wrapLine } from './layout.ts';
 import { findServer, show } from './server-command.ts';
 
 /** The server's maximum page size. */
@@ -63,7 +63,7 @@ export async function* fetchPages<Name extends Search>(
   } while (after !== undefined && left > 0);
 }
 
-/** Prints the results, truncating the last column at the end of the line. `moreOf` adds lines to it. */
+/** Prints the results. `moreOf` adds lines to the last column. */
 export function showFound<T>(
   values: OptionValues,
   context: Context,
@@ -75,7 +75,8 @@ export function showFound<T>(
   const blanks = titles.slice(1).map(() => '');
   const rowsOf = (item: T) => [rowOf(item), ...moreOf(item).map((line) => [...blanks, line])];
   show(values, context, found, ({ items }) => {
-    return items.length === 0 ? '' : `${table([titles, ...items.flatMap(rowsOf)]).join('\n')}\n`;
+    if (items.length === 0) return '';
+    return `${table([titles, ...items.flatMap(rowsOf)], context.isTerminal).join('\n')}\n`;
   });
   if (values.has('json')) return;
   if (found.items.length === 0) context.stderr('no results\n');
@@ -84,11 +85,19 @@ export function showFound<T>(
   }
 }
 
-/** Truncates rows to the terminal's width, but only within the last column. */
-export function table(rows: readonly (readonly string[])[]): readonly string[] {
+/**
+ * One string per row, and nothing is cut off. On a terminal, a last cell that does not fit goes below
+ * its row. A pipe gets one line per row, for grep.
+ */
+export function table(
+  rows: readonly (readonly string[])[],
+  isTerminal: boolean,
+): readonly string[] {
   return columns(rows).map((line, index) => {
-    const last = rows[index]!.at(-1)!;
-    return cut(line, Math.max(WIDTH, [...line].length - [...last].length));
+    const last = rows[index]!.at(-1)!.trimEnd();
+    if (!isTerminal || line.length <= WIDTH || last === '') return line;
+    const start = line.slice(0, -last.length).trimEnd();
+    return `${start && `${start}\n`}  ${wrapLine(last, true)}`;
   });
 }
 
@@ -118,9 +127,4 @@ export function formatDetails(
 
 export function formatTimestamp(ms: number): string {
   return new Date(ms).toISOString().replace('T', ' ').slice(0, 16);
-}
-
-function cut(line: string, width: number): string {
-  const characters = [...line];
-  return characters.length <= width ? line : `${characters.slice(0, width - 1).join('')}…`;
 }

@@ -11,9 +11,13 @@ export type Prompt = (
   how?: { readonly isSecret: boolean },
 ) => Promise<string | undefined>;
 
-const [STDIN, STDERR] = [0, 2];
+const STDIN = 0;
+const STDERR = 2;
 /** The raw bytes of Ctrl-C, Ctrl-D and Enter, as they arrive in type-ahead from the shell. */
-const [CTRL_C, CTRL_D, LINE_FEED, CARRIAGE_RETURN] = [3, 4, 10, 13];
+const CTRL_C = 3;
+const CTRL_D = 4;
+const LINE_FEED = 10;
+const CARRIAGE_RETURN = 13;
 /** Backspace and Ctrl-U, which the terminal passes on while it does not echo. */
 const ERASE_KEYS: readonly number[] = [8, 127];
 const CTRL_U = 21;

@@ -56,7 +56,7 @@ test('the example lists every setting, with its default in the comment above', (
 test('a setting in an enabled section appears with its default', () => {
   const written: unknown = parse(EXAMPLE);
   for (const { path, setting } of leaves(SCHEMA.keys)) {
-    const optional = ['gossip', 'client_auth', 'signing_key', 'cosigners', 'providers'];
+    const optional = ['gossip', 'client_auth', 'signing_key', 'cosigners', 'providers', 'oidc'];
     const maps = ['bindings', 'accounts'];
     if (path.some((part) => [...optional, ...maps].includes(part))) continue;
     if (setting.default === undefined) continue;

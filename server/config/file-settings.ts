@@ -17,12 +17,17 @@ export interface FileSetting {
   readonly use: 'state' | 'input' | 'output';
 }
 
+export interface FileWarning extends Omit<Violation, 'paths'> {
+  /** The server would start, but clients could not use it. */
+  readonly blocksClients?: boolean;
+}
+
 /** Reads some of those files as the server would. */
 export interface FileCheck {
   /** The settings, and the files they name. */
   readonly settings: readonly (readonly [path: Path, file: string])[];
   /** Returns warnings, and throws if a file is unusable. */
-  readonly run: () => readonly Omit<Violation, 'paths'>[] | undefined;
+  readonly run: () => readonly FileWarning[] | undefined;
 }
 
 /** Includes defaults, secret files, and the SQLite database, whose setting is a URL. */

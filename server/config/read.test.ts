@@ -44,6 +44,14 @@ test('a key in the wrong section points to the right one', () => {
   assert.match(complaints('is_default = true\n')[0] ?? '', /move it to \[\[ca\]\]$/);
 });
 
+test('a key is not mistaken for a section of the same name', () => {
+  assert.match(
+    complaints('[oidc.roles]\nadmin = ["a"]\n').join('\n'),
+    /valid here: .*administrator/,
+  );
+  assert.match(complaints('[log]\nadmin.listen_addr = "a"\n')[0]!, 'move it to the top');
+});
+
 test('an unknown key with no close match lists the known keys', () => {
   assert.match(
     complaints('[log]\nzzzzzz = 1\n')[0] ?? '',

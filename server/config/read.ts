@@ -112,7 +112,8 @@ class SectionReader {
   ): Readonly<Record<string, unknown>> {
     for (const key of Object.keys(table)) {
       if (Object.hasOwn(keys, key)) continue;
-      this.#report([...path, key], 'key', describeUnknownKey(this.#root, key, keys, label));
+      const unknown = describeUnknownKey(this.#root, key, table[key], keys, label);
+      this.#report([...path, key], 'key', unknown);
     }
     const fields: Record<string, unknown> = {};
     for (const [key, setting] of Object.entries(keys)) {

@@ -3,6 +3,7 @@
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
+import { isTable } from './check.ts';
 import { isSection, type SettingTable } from './setting/setting.ts';
 
 const MAX_LISTED = 8;
@@ -10,13 +11,18 @@ const MAX_LISTED = 8;
 export function describeUnknownKey(
   root: SettingTable,
   key: string,
+  value: unknown,
   siblings: SettingTable,
   label: string,
 ): { readonly message: string; readonly fix: string } {
   const where = label === '' ? '' : ` in ${label}`;
   const message = `unknown ${label === '' ? 'key or section' : 'key'} ${quote(key)}${where}`;
   const close = nearest(key, Object.keys(siblings));
-  const homes = sectionsWith(key, root, '').filter((home) => home !== label);
+  const namesSection = Object.hasOwn(root, key) && isSection(root[key]!);
+  const fitsTopLevel = !namesSection || [value].flat().some(isTable);
+  const homes = sectionsWith(key, root, '').filter(
+    (home) => home !== label && (home !== '' || fitsTopLevel),
+  );
   if (homes.length > 0) {
     const homeNames = homes.slice(0, MAX_LISTED).map((home) => home || 'the top of the file');
     return { message, fix: `move it to ${homeNames.join(' or ')}` };

@@ -1,17 +1,14 @@
 // Configs that load but are inconsistent, and similar ones that are fine.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConfig, SCHEMA } from '../testing/config.ts';
 import { exampleConfig } from './example.ts';
-import { HOUSE_CA } from './testing/house-ca.ts';
 import { collectWarnings } from './warnings.ts';
 
 const HOST = 'base_url = "https://ca.test:8443"\nlisten_addr = "0.0.0.0:8443"\n';
 const PROXIED = 'listen_addr = "127.0.0.1:8080"\nbase_url = "https://ca.test"\n';
+const LOG = 'enabled = true\ntrust_anchor_id = "32473.1"\n';
 
 const DOUBTFUL: readonly (readonly [text: string, warning: RegExp])[] = [
   [
@@ -20,11 +17,11 @@ const DOUBTFUL: readonly (readonly [text: string, warning: RegExp])[] = [
   ],
   ['base_url = "https://ca.test"\nlisten_addr = "0.0.0.0:8443"\n', /^1:12 .*port 443, but.*8443 →/],
   ['listen_addr = "127.0.0.1:9443"\n', /^1:15 .*port 8443, but.* set base_url = "https:.*:9443"/],
-  ['[[mtc.cosigners]]\nurl = "https://c"\n', /^2:7 this cosigner is ignored/],
+  [`[[mtc.cosigners]]\nurl = "https://c"\n[mtc]\n${LOG}`, /^2:7 this cosigner is ignored/],
   ['[debug]\nunlimited_starts = true\n', /^2:20 unlimited_starts is on/],
-  ['[mtc]\nlandmark_interval_secs = 60\n', /^2:26 .*this log has no landmarks/],
+  [`[mtc]\nlandmark_interval_secs = 60\n${LOG}`, /^2:26 .*this log has no landmarks/],
   [
-    '[mtc.signing_key]\nkey_file = "k"\nkey_type = "ed25519"\n',
+    `[mtc.signing_key]\nkey_file = "k"\nkey_type = "ed25519"\n[mtc]\n${LOG}`,
     /^3:12 the log key is always ml-dsa-44, not ed25519 → remove it/,
   ],
   [
@@ -133,24 +130,12 @@ test('settings that agree, or could agree through a proxy or another host, give 
   for (const text of FINE) assert.equal(warnings(text), [], text);
 });
 
-test('a CA keeps its original name, and a different name in the file gives a warning', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-names-'));
-  const file = join(directory, 'cert.pem');
-  const named = (name: string): string => `[ca]\ncert_file = "${file}"\ncommon_name = "${name}"\n`;
-  try {
-    assert.equal(warnings(named('New CA')), [], 'before the CA is made');
-    writeFileSync(file, HOUSE_CA);
-    assert.match(
-      warnings(named('New CA')).join(),
-      /^3:15 .*common_name = "House CA".*use "House CA"/,
-    );
-    assert.equal(warnings(named('House CA')), [], 'the organization is not in the file');
-    assert.match(warnings(`${named('House CA')}organization = "Flat"\n`).join(), /^4:16 .*"House"/);
-    writeFileSync(file, 'no certificate');
-    assert.equal(warnings(named('New CA')), []);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+test('the settings of a retired CA or a disabled log give no warning', () => {
+  const cas =
+    '[[ca]]\nis_default = true\n[[ca]]\nid = "old"\nkey_file = "k"\ncert_file = "c"\nvalidity_days = 900\nrequire_profile = ';
+  assert.match(warnings(`${cas}false`).join(), 'macOS');
+  assert.equal(warnings(`${cas}true`), []);
+  assert.equal(warnings('[mtc]\nenabled = false\nlandmark_interval_secs = 77'), []);
 });
 
 test.run();

@@ -5,7 +5,7 @@ import { DiagnosticLocator } from './diagnostic-locator.ts';
 import type { ConfigError } from './error.ts';
 import type { LoadedConfig } from './load.ts';
 
-/** The warnings in file order. Reads the CA certificates that exist. */
+/** The warnings in file order. */
 export function collectWarnings(loaded: LoadedConfig): readonly ConfigError[] {
   const emptied = withoutSettings(loaded);
   if (emptied !== undefined) return [emptied];

@@ -62,7 +62,10 @@ dd:last-child { margin-bottom: 0; }
 }
 .buttons a:first-child { background: var(--accent); color: var(--on-accent); }
 .buttons a:hover { text-decoration: underline; }
-.choices { margin: .8rem 0; border: 1px solid var(--line); border-radius: .75rem; background: var(--card); }
+.choices, .profile { margin: .8rem 0; border: 1px solid var(--line); border-radius: .75rem; background: var(--card); }
+.profile { padding: .8rem 1.1rem .5rem; overflow-wrap: anywhere; scroll-margin-top: 1rem; }
+.profile h3 { margin: 0; }
+.profile:target { outline: 2px solid var(--accent); }
 details + details { border-top: 1px solid var(--line); }
 summary { padding: .65rem 1.1rem; font-weight: 600; cursor: pointer; border-radius: .75rem; }
 summary:hover { color: var(--accent); }

@@ -28,11 +28,12 @@ export type ApiFetcher = (
   targetsFor: (caller: Caller) => readonly string[],
 ) => Promise<Answers>;
 
-/** Handles a browser's GET; undefined if there is no such page. */
+/** Handles a browser's GET; undefined if there is no such page. `ssoUrl` starts single sign-on. */
 export type Console = (
   path: string,
   message: IncomingMessage,
   fetchApi: ApiFetcher,
+  ssoUrl?: string,
 ) => Promise<WebResponse> | undefined;
 
 const SCRIPT = new URL('./script/main.js', import.meta.url);
@@ -48,7 +49,7 @@ export function openConsole(site: () => Site): Console {
     ['/console.js', file('text/javascript', readFileSync(SCRIPT, 'utf8'))],
     ['/console.svg', file('image/svg+xml', iconOf(LOGO))],
   ]);
-  return (fullPath, message, fetchApi) => {
+  return (fullPath, message, fetchApi, ssoUrl) => {
     if (fullPath === '/' || fullPath === UI) return Promise.resolve(goTo(`${UI}/`));
     const path = fullPath.startsWith(`${UI}/`)
       ? fullPath.slice(UI.length)
@@ -58,20 +59,21 @@ export function openConsole(site: () => Site): Console {
     const known = files.get(path);
     if (known !== undefined) return Promise.resolve(known);
     const query = new URLSearchParams(queryString(message));
-    if (path === LOGIN) return Promise.resolve(login(message, backOf(query.get('back'))));
+    if (path === LOGIN) return Promise.resolve(login(message, backOf(query.get('back')), ssoUrl));
     const page = pageAt(site().pages, path)?.page;
     const text = query.get('find');
     if (page?.search !== undefined && text !== null) {
       const search = new URLSearchParams(page.search.query(text.trim()));
       return Promise.resolve(goTo(`${UI}${path}?${search.toString()}`));
     }
-    return page && render(path, query, message, fetchApi, site());
+    return page && render(path, query, message, fetchApi, site(), ssoUrl);
   };
 }
 
 /** No login form over cleartext: by the time we rejected the token, it would be exposed. */
-function login(message: IncomingMessage, back: string): WebResponse {
-  if (isLocalConnection(message) || isEncrypted(message)) return document(200, loginPage(back));
+function login(message: IncomingMessage, back: string, ssoUrl: string | undefined): WebResponse {
+  if (isLocalConnection(message) || isEncrypted(message))
+    return document(200, loginPage(back, ssoUrl));
   return refusal(HTTPS_REQUIRED, message);
 }
 
@@ -81,6 +83,7 @@ async function render(
   message: IncomingMessage,
   fetchApi: ApiFetcher,
   site: Site,
+  ssoUrl: string | undefined,
 ): Promise<WebResponse> {
   const { page, id } = pageAt(site.pages, path)!;
   const params = page.query?.(query) ?? query;
@@ -95,7 +98,7 @@ async function render(
   const answers = await fetchApi(message, (caller) =>
     destination(caller) === path ? targets : [],
   );
-  if ('refused' in answers) return refusal(answers.refused, message);
+  if ('refused' in answers) return refusal(answers.refused, message, ssoUrl);
   if (destination(answers.caller) !== path) return goTo(UI + destination(answers.caller));
   const [data, ...others] = answers.results.map((result) => {
     if (!result.ok && result.code === 'not_enabled' && page.allowsDisabled) return null;
@@ -111,28 +114,28 @@ async function render(
 }
 
 /** Renders an error response as a page. */
-function refusal(refused: Refusal, message: IncomingMessage): WebResponse {
+function refusal(refused: Refusal, message: IncomingMessage, ssoUrl?: string): WebResponse {
   const path = backOf(message.url ?? '/');
   const { error, fix } = refused;
   const status = httpStatus(refused);
   if (status === 401) {
     const isNew = message.headers.cookie === undefined;
-    return document(401, loginPage(path, isNew ? undefined : error));
+    return document(401, loginPage(path, ssoUrl, isNew ? undefined : error));
   }
   const title = status === 404 ? 'Not found' : status === 403 ? 'Access denied' : 'Request failed';
   return document(status, refusalPage(title, error, fix, path));
 }
 
-function goTo(to: string): WebResponse {
+export function goTo(to: string): WebResponse {
   return { status: 303, headers: [['Location', to]], body: '', route: 'admin' };
 }
 
 /** Allows only local paths, to prevent an open redirect. */
-function backOf(path: string | null): string {
+export function backOf(path: string | null): string {
   return path !== null && /^\/(?![/\\])[\x21-\x7e]*$/.test(path) ? path : `${UI}/`;
 }
 
-function document(status: number, page: Html): WebResponse {
+export function document(status: number, page: Html): WebResponse {
   const headers = [
     ['Content-Type', 'text/html; charset=utf-8'],
     ['Cache-Control', 'no-store'],

@@ -72,7 +72,7 @@ export type Tone = 'good' | 'warn' | 'bad' | 'plain';
 
 const TONES: ReadonlyMap<string, Tone> = new Map([
   ...['active', 'valid', 'ready', 'yes'].map((state) => [state, 'good'] as const),
-  ...['revoked', 'invalid', 'deactivated', 'disabled', 'no'].map(
+  ...['revoked', 'untrusted', 'invalid', 'deactivated', 'disabled', 'no'].map(
     (state) => [state, 'bad'] as const,
   ),
 ]);

@@ -8,34 +8,43 @@ import { LOGO } from './logo.ts';
 import { UI } from './paths.ts';
 
 /** `back`: where to go after login. The first-login secret is in the URL fragment, out of logs. */
-export function loginPage(back: string, reason?: string): Html {
-  return renderDocument(
+export function loginPage(back: string, ssoUrl: string | undefined, reason?: string): Html {
+  // A link, because the Content-Security-Policy stops a form from redirecting to the provider.
+  const sso =
+    ssoUrl &&
+    html`<p class="sso"><a class="button strong" href="${ssoUrl}?back=${encodeURIComponent(back)}" autofocus>Log in with single sign-on</a></p>`;
+  return entryPage(
     'Log in',
-    html`<main id="main"><div class="entry">
-<div class="brand">${LOGO} Akamu</div>
-<h1>Log in</h1>
-${reason === undefined ? undefined : html`<p class="notice sentence">${reason}</p>`}
+    html`${reason === undefined ? undefined : html`<p class="notice sentence">${reason}</p>`}
+${sso}
 <form data-call="POST /admin/session" data-go="${back}" id="login">
 <label>Operator token <input name="token" type="password" autocomplete="current-password" required autofocus placeholder="akamu_…"></label>
 <div role="alert"></div>
 <output></output>
-<p><button class="strong">Log in</button></p>
+<p>${sso ? html`<button>Log in with a token</button>` : html`<button class="strong">Log in</button>`}</p>
 </form>
 <p class="note">Need a token? Run <code>akamu operator create NAME</code> on any node. To replace a lost one, run <code>akamu operator token NAME</code>.</p>
-<noscript><p class="notice">Turn on JavaScript to log in. The console loads scripts only from this server.</p></noscript>
-</div></main>`,
+<noscript><p class="notice">Turn on JavaScript to log in. The console loads scripts only from this server.</p></noscript>`,
   );
 }
 
 export function refusalPage(title: string, error: string, fix: string, path: string): Html {
+  return entryPage(
+    title,
+    html`<p class="notice sentence">${error}</p>
+<p class="sentence">${fix}</p>
+<p><a href="${path}">Try again</a> · <a href="${UI}/">Back to the console</a></p>`,
+  );
+}
+
+/** A page with a single card, and no navigation. */
+export function entryPage(title: string, content: Html): Html {
   return renderDocument(
     title,
     html`<main id="main"><div class="entry">
 <div class="brand">${LOGO} Akamu</div>
 <h1>${title}</h1>
-<p class="notice sentence">${error}</p>
-<p class="sentence">${fix}</p>
-<p><a href="${path}">Try again</a> · <a href="${UI}/">Back to the console</a></p>
+${content}
 </div></main>`,
   );
 }

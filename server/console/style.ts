@@ -63,6 +63,7 @@ nav span { margin: 1rem .6rem .2rem; font-size: .75rem; font-weight: 600; color:
 .parent::before { content: "‹ "; }
 .entry { max-width: 28rem; margin: 4rem auto; padding: 1.8rem; border: 1px solid var(--line); border-radius: .6rem; background: var(--card); overflow-wrap: anywhere; }
 .entry h1 { margin: .8rem 0; }
+.sso { display: grid; margin: 1.2rem 0; padding-bottom: 1.4rem; border-bottom: 1px solid var(--line); }
 `;
 
 const CONTROLS = `
@@ -74,7 +75,7 @@ input[type=checkbox] { width: 1rem; height: 1rem; margin: 0 .2rem 0 0; padding: 
 button, .button { display: inline-flex; align-items: center; justify-content: center; cursor: pointer; font-weight: 500; white-space: nowrap; }
 button:hover, .button:hover { background: var(--hover); text-decoration: none; }
 button.plain { padding: 0 .4rem; border: 0; color: var(--accent); }
-button.strong { border-color: var(--accent); background: var(--accent); color: var(--on-accent); }
+button.strong, .button.strong { border-color: var(--accent); background: var(--accent); color: var(--on-accent); }
 button.grave { color: var(--alarm); }
 dialog button.grave { border-color: var(--alarm); background: var(--alarm); color: var(--paper); }
 button.small, td > div > button, td > div > .acts > button { height: 1.5rem; padding: 0 .5rem; border-color: var(--line); font-size: .8rem; }
@@ -129,7 +130,12 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .health { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: .6rem 2rem; }
 .health h2 { display: flex; flex-wrap: wrap; align-items: center; gap: 0 .5rem; }
 .health h2 .note { font-size: .875rem; }
-.health .notice { width: 100%; margin: 0; }
+.findings { margin-bottom: 1rem; overflow-wrap: anywhere; }
+.findings ul { margin: 0; padding: 0; list-style: none; }
+.findings li { display: flex; flex-wrap: wrap; gap: .2rem .5rem; margin-top: .6rem; padding-top: .6rem; border-top: 1px solid var(--line); }
+.findings li > span { width: 4.5rem; }
+.findings li > div { flex: 1 1 20rem; min-width: 0; }
+.findings p { max-width: none; margin: 0; }
 .nodes { display: flex; flex-wrap: wrap; gap: .2rem 1.3rem; margin: 0; padding: 0; list-style: none; overflow-wrap: anywhere; }
 .nodes i { display: inline-block; width: .5rem; height: .5rem; margin-right: .4rem; border-radius: 50%; background: var(--calm); }
 .nodes .warn { background: var(--warn); }
@@ -152,7 +158,6 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 }
 .stale::before { content: "Updating failed, so this page may be out of date. Retrying…"; display: block; }
 .detail { display: block; color: var(--soft); }
-.notice.advice { background: var(--warn-soft); color: var(--warn); }
 .notice .detail { color: var(--ink); }
 .total { margin: 0 0 .5rem; color: var(--soft); }
 .total b { color: var(--ink); font-weight: 600; }

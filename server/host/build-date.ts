@@ -1,6 +1,6 @@
 // A sanity check of the system clock: it cannot be earlier than this program's build date.
 // Invariant: a wrong clock blocks only a start that would create a CA.
-// Never here: other nodes' clocks (core/gossip/expiry-clock.ts).
+// Never here: other nodes' clocks (core/gossip/clocks/expiry-clock.ts).
 
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

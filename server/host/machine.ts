@@ -7,9 +7,10 @@ import { readDnsName } from '../../core/lib/names/identifier.ts';
 import { networkText, parseNetwork, withoutHost } from '../../core/lib/names/ip-network.ts';
 import { checkAddress } from '../../io/http/address-policy.ts';
 import { type Interfaces, isLoopbackHost, ownAddresses } from '../../io/own-addresses.ts';
+import { stableAddress } from '../../io/stable-address.ts';
 
 export interface Machine {
-  /** The addresses at which other machines can reach it. */
+  /** The addresses at which other machines can reach it, except temporary ones. */
   readonly addresses: readonly string[];
   /** The networks of its private addresses. */
   readonly privateNetworks: readonly string[];
@@ -24,7 +25,7 @@ const NAME_MS = 2_000;
 export function thisMachine(interfaces?: Interfaces): Machine {
   const outer = ownAddresses(interfaces);
   return {
-    addresses: outer.map(({ address }) => address),
+    addresses: [...new Set(outer.map(({ address }) => stableAddress(address)))],
     privateNetworks: [...new Set(outer.flatMap(privateNetwork))],
     isRoot: process.getuid?.() === 0,
     program: isRunByNpm() ? 'npm run akamu --' : 'akamu',

@@ -58,6 +58,7 @@ test('a restricted operator works with certificates of its CAs, and nothing else
       '/admin/revoke',
       '/admin/ca',
       '/admin/ca/{ca}',
+      '/admin/findings',
     ]);
     const closed = ROUTES.filter(({ path, minRole }) => {
       return minRole !== 'nobody' && path !== '/admin/session' && !open.has(path);

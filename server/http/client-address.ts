@@ -13,14 +13,18 @@ import {
 } from '../../core/lib/names/ip-network.ts';
 import { readSender, type Sender } from '../../core/lib/sender.ts';
 import type { Log } from '../../io/log.ts';
-import { PeerLog } from '../../io/peer/peer-log.ts';
 import type { Config } from '../config/config.ts';
-import { intercept } from './intercept.ts';
+import { intercept, rejectWithWarning } from './intercept.ts';
 import { MAX_SIGNATURE_LENGTH, parseProxyHeader } from './proxy-header.ts';
 
 /** Rate limits group IPv6 clients by prefix, since one customer has at least a /64. */
 const IPV6_BITS = 64;
 const MAX_HOPS = 16;
+/**
+ * How many connections are checked for a header while `proxy_protocol` is off. A check costs CPU
+ * time, and a few are enough, because a load balancer sends the header on every connection.
+ */
+const SAMPLES_PER_SECOND = 10;
 
 /** The address that each connection's PROXY protocol header reported. */
 const SOURCES = new WeakMap<Socket, Uint8Array>();
@@ -67,20 +71,24 @@ export function rateLimitKey(address: string): string {
   return networkText({ prefix, bits: IPV6_BITS });
 }
 
-/** While `proxy_protocol` is on, a connection from a trusted proxy may start with a PROXY header. */
+/**
+ * While `proxy_protocol` is on, a connection from a trusted proxy may start with a PROXY header.
+ * Any other header closes its connection, with a warning.
+ */
 export function acceptProxyProtocol(
   server: Server,
   settings: () => Pick<Config['server'], 'proxyProtocol' | 'trustedProxies'>,
   log: Log,
 ): void {
-  const warnings = new PeerLog(log, undefined, 'node');
-  const reject = (socket: Socket, message: string, fix: string): void => {
-    warnings.log('warn', message, undefined, { from: socket.remoteAddress, fix });
-    socket.destroy();
-  };
+  const reject = rejectWithWarning(log);
+  const takeSample = sampler();
   intercept(server, ({ socket, serve, peek }) => {
     const { proxyProtocol, trustedProxies } = settings();
-    if (!proxyProtocol) return serve(socket);
+    if (!proxyProtocol && !takeSample()) return serve(socket);
+    // A TCP connection that is already reset has no address. HAProxy's health checks end that way.
+    if (socket.remoteAddress === undefined && socket.localPort !== undefined) {
+      return void socket.destroy();
+    }
     const isProxy = isFromProxy(socket, trustedProxies);
     // A header can announce 64 KiB, which is buffered only for a trusted proxy.
     const isEnough = (start: Buffer): boolean =>
@@ -89,6 +97,12 @@ export function acceptProxyProtocol(
     peek(isEnough, (start) => {
       const header = parseProxyHeader(start);
       if (header === 'absent') return serve(socket);
+      if (!proxyProtocol) {
+        const fix = isProxy
+          ? 'set [server] proxy_protocol = true, or stop the load balancer from sending the header'
+          : 'if this is your load balancer, add it to [server] trusted_proxies and set proxy_protocol = true';
+        return reject(socket, 'unexpected PROXY protocol header', fix);
+      }
       if (!isProxy) {
         const fix = 'if this is your load balancer, add it to [server] trusted_proxies';
         return reject(socket, 'PROXY protocol header from an untrusted address', fix);
@@ -101,6 +115,18 @@ export function acceptProxyProtocol(
       serve(socket);
     });
   });
+}
+
+/** Returns a function that is true for the first `SAMPLES_PER_SECOND` calls of each second. */
+function sampler(): () => boolean {
+  let second = 0;
+  let count = 0;
+  return () => {
+    const now = Math.floor(performance.now() / 1000);
+    count = now === second ? count + 1 : 1;
+    second = now;
+    return count <= SAMPLES_PER_SECOND;
+  };
 }
 
 function isFromProxy({ remoteAddress, localPort }: Socket, trusted: readonly string[]): boolean {

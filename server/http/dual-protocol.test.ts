@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get, request, type Server } from 'node:http';
 import { request as requestTls } from 'node:https';
@@ -8,6 +9,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../io/http/listen.ts';
+import type { Log } from '../../io/log.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { acceptTlsOnSamePort } from './dual-protocol.ts';
 import { createServer } from './server.ts';
@@ -17,7 +19,9 @@ const files = makeTlsIdentity(directory, Date.now());
 const IDENTITY = { cert: readFileSync(files.certificateFile), key: readFileSync(files.keyFile) };
 rmSync(directory, { recursive: true });
 
-async function start(): Promise<{ readonly server: Server; readonly port: number }> {
+async function start(
+  warnings: string[] = [],
+): Promise<{ readonly server: Server; readonly port: number }> {
   const server = createServer((message, reply) => {
     let length = 0;
     message.on('data', (chunk: Buffer) => {
@@ -25,7 +29,8 @@ async function start(): Promise<{ readonly server: Server; readonly port: number
     });
     message.on('end', () => reply.end(`${'encrypted' in message.socket} ${length}`));
   });
-  acceptTlsOnSamePort(server, () => createTlsServer(IDENTITY));
+  const log = { warn: (_: string, message: string): unknown => warnings.push(message) };
+  acceptTlsOnSamePort(server, () => createTlsServer(IDENTITY), log as Log);
   const address = await listen(server, '127.0.0.1:0', 'port');
   return { server, port: Number(address.split(':')[1]) };
 }
@@ -74,6 +79,14 @@ test('closing the server also closes silent and half-handshaken connections', as
   await new Promise((done) => get({ port, host: '127.0.0.1', agent: false }, done));
   await drain(server, 100);
   await closed;
+});
+
+test('a PROXY protocol header is logged', async () => {
+  const warnings: string[] = [];
+  const { server, port } = await start(warnings);
+  await once(connect(port, '127.0.0.1').end('PROXY UNKNOWN\r\n').resume(), 'close');
+  await drain(server, 1_000);
+  assert.equal(warnings, ['unexpected PROXY protocol header']);
 });
 
 test.run();

@@ -6,18 +6,29 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Server as TlsServer } from 'node:tls';
-import { closeToo, intercept } from './intercept.ts';
+import type { Log } from '../../io/log.ts';
+import { closeToo, intercept, rejectWithWarning } from './intercept.ts';
+import { parseProxyHeader } from './proxy-header.ts';
 
 /** The TLS handshake record type (RFC 8446 §5.1). No HTTP method starts with this byte. */
 const HANDSHAKE = 0x16;
 
 /** `secure` creates the TLS server on first use; undefined while there is no certificate. */
-export function acceptTlsOnSamePort(server: Server, secure: () => TlsServer | undefined): void {
+export function acceptTlsOnSamePort(
+  server: Server,
+  secure: () => TlsServer | undefined,
+  log: Log,
+): void {
+  const reject = rejectWithWarning(log);
   const known = new WeakSet<TlsServer>();
   /** The raw sockets under TLS connections. */
   const outer = new Set<Socket>();
   intercept(server, ({ socket, serve, peek }) => {
     const dispatch = (start: Buffer): void => {
+      if (typeof parseProxyHeader(start) === 'object') {
+        const fix = 'stop the load balancer from sending the header to the admin port';
+        return void reject(socket, 'unexpected PROXY protocol header', fix);
+      }
       if (start[0] !== HANDSHAKE) return void serve(socket);
       const tls = secure();
       if (tls === undefined) return void socket.destroy();
@@ -29,5 +40,5 @@ export function acceptTlsOnSamePort(server: Server, secure: () => TlsServer | un
     };
     peek(() => true, dispatch);
   });
-  closeToo(server, 'closeAllConnections', outer);
+  closeToo(server, 'closeAllConnections', () => outer);
 }

@@ -3,7 +3,13 @@
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
+import { Server as TlsServer } from 'node:tls';
+import type { Log } from '../../io/log.ts';
+import { PeerLog } from '../../io/peer/peer-log.ts';
 import { HTTP_LIMITS } from './server.ts';
+
+/** Until then, a new connection is not idle: its first bytes are probably on their way. */
+const FIRST_BYTES_MS = 1_000;
 
 export interface Intercepted {
   readonly socket: Socket;
@@ -17,13 +23,15 @@ export interface Intercepted {
 export function intercept(server: Server, handle: (connection: Intercepted) => void): void {
   const listener = server.listeners('connection')[0] as (socket: Socket) => void;
   const serve = (socket: Socket): void => listener.call(server, socket);
-  const held = new Set<Socket>();
+  /** When each held connection arrived. */
+  const held = new Map<Socket, number>();
+  const timeoutMs = server instanceof TlsServer ? HTTP_LIMITS.handshakeMs : HTTP_LIMITS.silenceMs;
   server.removeListener('connection', listener);
   server.on('connection', (socket: Socket) => {
     const peek: Intercepted['peek'] = (isEnough, then) => {
       let start = Buffer.alloc(0);
       const drop = (): void => void socket.destroy();
-      const timer = setTimeout(drop, HTTP_LIMITS.silenceMs).unref();
+      const timer = setTimeout(drop, timeoutMs).unref();
       const release = (): void => {
         clearTimeout(timer);
         held.delete(socket);
@@ -38,23 +46,37 @@ export function intercept(server: Server, handle: (connection: Intercepted) => v
         socket.unshift(start);
         then(start);
       };
-      held.add(socket);
+      held.set(socket, performance.now());
       socket.on('readable', read).on('close', release).on('end', drop).on('error', drop);
     };
     handle({ socket, serve, peek });
   });
-  closeToo(server, 'closeIdleConnections', held);
+  const isIdle = (socket: Socket): boolean =>
+    performance.now() - held.get(socket)! >= FIRST_BYTES_MS;
+  closeToo(server, 'closeIdleConnections', () => [...held.keys()].filter(isIdle));
+  closeToo(server, 'closeAllConnections', () => held.keys());
+}
+
+/** Returns a function that closes a connection and logs why. All senders share one rate limit. */
+export function rejectWithWarning(
+  log: Log,
+): (socket: Socket, message: string, fix: string) => void {
+  const warnings = new PeerLog(log, undefined, 'node');
+  return (socket, message, fix) => {
+    warnings.log('warn', message, undefined, { from: socket.remoteAddress, fix });
+    socket.destroy();
+  };
 }
 
 /** The HTTP server knows only the connections that were handed to it. */
 export function closeToo(
   server: Server,
   method: 'closeIdleConnections' | 'closeAllConnections',
-  sockets: ReadonlySet<Socket>,
+  sockets: () => Iterable<Socket>,
 ): void {
   const close = server[method].bind(server);
   server[method] = () => {
-    for (const socket of sockets) socket.destroy();
+    for (const socket of sockets()) socket.destroy();
     close();
   };
 }

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -9,6 +10,7 @@ import * as assert from 'uvu/assert';
 import { bytesToIp } from '../../core/lib/names/ip-address.ts';
 import { drain, listen } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
+import { LOG_RATE } from '../../io/peer/peer-log.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { readConfig } from '../testing/config.ts';
 import { acceptProxyProtocol, clientAddress } from './client-address.ts';
@@ -27,21 +29,31 @@ const TEXT = v1('TCP4 192.0.2.1 192.0.2.2 5000 443');
 const BINARY = v2('21 11 0010 c0000201 c0000202 1388 01bb 04000100');
 const NONE = Buffer.alloc(0);
 
-/** Returns the address that the server saw, or else what it logged. */
-async function send(header: Buffer, { isTls = false, trusted = '127.0.0.1/32', extra = '' } = {}) {
-  const settings = { proxyProtocol: true, trustedProxies: [trusted] };
+async function startServer({ isTls = false, trusted = '127.0.0.1/32', proxyProtocol = true } = {}) {
+  const settings = { proxyProtocol, trustedProxies: [trusted] };
   const server = createServer(
     (message, reply) => reply.end(clientAddress(message, settings.trustedProxies)),
     undefined,
     isTls ? IDENTITY : undefined,
   );
+  const warnings: string[] = [];
+  const warn: Log['warn'] = (_, message, fields) => warnings.push(`${message}; ${fields?.['fix']}`);
+  acceptProxyProtocol(server, () => settings, { warn } as Log);
+  const port = Number((await listen(server, '127.0.0.1:0', 'port')).split(':')[1]);
+  return { server, port, warnings };
+}
+
+/** Returns the address that the server saw, or else what it logged. */
+async function send(
+  header: Buffer,
+  options: Parameters<typeof startServer>[0] & { extra?: string } = {},
+) {
+  const { isTls, extra = '' } = options;
+  const { server, port, warnings } = await startServer(options);
   let text = '';
   const append = (part: unknown) => {
     text += part;
   };
-  const log = { warn: (_: string, message: string) => append(message) };
-  acceptProxyProtocol(server, () => settings, log as Log);
-  const port = Number((await listen(server, '127.0.0.1:0', 'port')).split(':')[1]);
   let socket: Socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.write(header);
@@ -50,7 +62,7 @@ async function send(header: Buffer, { isTls = false, trusted = '127.0.0.1/32', e
   socket.write(`GET / HTTP/1.0\r\n${extra}\r\n`);
   await new Promise((done) => socket.once('close', done));
   await drain(server, 1_000);
-  return text.split('\r\n').at(-1);
+  return warnings[0] ?? text.split('\r\n').at(-1)!;
 }
 
 test('both versions are parsed, and a header that arrives in pieces is awaited', () => {
@@ -95,15 +107,55 @@ test('a trusted balancer reports the client, and direct connections keep working
 });
 
 test('an untrusted or invalid header closes the connection, and is logged', async () => {
-  assert.is(
+  assert.match(
     await send(TEXT, { trusted: '10.0.0.0/8' }),
     'PROXY protocol header from an untrusted address',
   );
-  assert.is(await send(v1('TCP4')), 'invalid PROXY protocol header');
+  assert.match(await send(v1('TCP4')), 'invalid PROXY protocol header');
 });
 
 test('the rest of an untrusted header is not awaited', async () => {
-  assert.match((await send(v2('21 11 ffff'), { trusted: '10.0.0.0/8' }))!, 'untrusted address');
+  assert.match(await send(v2('21 11 ffff'), { trusted: '10.0.0.0/8' }), 'untrusted address');
+});
+
+test('while proxy_protocol is off, a header is logged with the missing settings', async () => {
+  for (const isTls of [false, true]) {
+    const off = { isTls, proxyProtocol: false };
+    assert.match(await send(TEXT, off), /^unexpected .*; set \[server\] proxy_protocol = true/);
+    assert.match(
+      await send(BINARY, { ...off, trusted: '10.0.0.0/8' }),
+      'trusted_proxies and set proxy_protocol = true',
+    );
+    assert.is(await send(NONE, off), '127.0.0.1');
+  }
+});
+
+test('warnings about headers are rate-limited', async () => {
+  const startMs = performance.now();
+  const { server, port, warnings } = await startServer({ proxyProtocol: false });
+  for (let count = 0; count < 50; count++)
+    await once(connect(port, '127.0.0.1').end(TEXT).resume(), 'close');
+  await drain(server, 1_000);
+  const earned = (performance.now() - startMs) / LOG_RATE.pauseMs;
+  assert.ok(warnings.length >= LOG_RATE.burst && warnings.length <= LOG_RATE.burst + earned);
+});
+
+test('a health check that is reset before it is accepted is not logged', async () => {
+  const { server, port, warnings } = await startServer();
+  const check = `const socket = net.connect(${port}, '127.0.0.1');
+    socket.write('PROXY UNKNOWN\\r\\n', () => socket.resetAndDestroy());`;
+  // This blocks the server until the check is over.
+  execFileSync(process.execPath, ['--eval', check]);
+  assert.is(await (await fetch(`http://127.0.0.1:${port}`)).text(), '127.0.0.1');
+  await drain(server, 1_000);
+  assert.equal(warnings, []);
+});
+
+test('a connection that has only just arrived is not closed as idle', async () => {
+  const { server, port } = await startServer();
+  server.on('connection', () => server.closeIdleConnections());
+  assert.is(await (await fetch(`http://127.0.0.1:${port}`)).text(), '127.0.0.1');
+  await drain(server, 1_000);
 });
 
 test('proxy_protocol needs a trusted proxy', () => {

@@ -15,7 +15,8 @@ const V1 = { signature: Buffer.from('PROXY '), maxLength: 107 };
 const V2 = { signature: Buffer.from('\r\n\r\n\0\r\nQUIT\n'), fixedLength: 16 };
 export const MAX_SIGNATURE_LENGTH = V2.signature.length;
 /** Version 2: the byte with the version and the command. */
-const [LOCAL, PROXY] = [0x20, 0x21];
+const LOCAL = 0x20;
+const PROXY = 0x21;
 /** Version 2: the length of an address, by family. */
 const ADDRESS_LENGTHS = new Map([
   [1, 4],

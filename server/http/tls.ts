@@ -10,7 +10,9 @@ import type { Log, LogFields } from '../../io/log.ts';
 import { describeError, OperatorError } from '../../io/operator-error.ts';
 import { readCertificates, readPrivateKey } from '../../io/pki/credentials.ts';
 import { fromPem, toPem } from '../../io/pki/pem.ts';
+import { OID } from '../../io/pki/x509/oids.ts';
 import type { Config } from '../config/config.ts';
+import type { FileWarning } from '../config/file-settings.ts';
 import type { TlsConfig } from '../config/node/settings.ts';
 
 /** A certificate chain and its key, in PEM. */
@@ -27,13 +29,16 @@ export type IdentitySource = (nowMs: number, isWithdrawn?: boolean) => TlsIdenti
 /** Whether the certificate with this serial number was revoked or recalled. */
 export type Withdrawn = (serial: string) => Promise<boolean>;
 
+type OwnUrls = Pick<Config, 'baseUrl' | 'formerBaseUrls'>;
+
+const EXPIRES_SOON = 'expires soon';
 const CHECK_MS = 60_000;
 /** With less than this fraction of its lifetime left, a certificate is long overdue. */
 const OVERDUE_FRACTION = 0.1;
 
 /** Manages a listener's TLS settings and certificate for as long as it runs. */
 export class ListenerTls {
-  readonly #config: Pick<Config, 'tls' | 'baseUrl'>;
+  readonly #config: OwnUrls & Pick<Config, 'tls'>;
   readonly #source: IdentitySource;
   readonly #log: Log;
   readonly #trust: () => ServerOptions;
@@ -47,7 +52,7 @@ export class ListenerTls {
 
   /** Throws if there is no initial certificate. `trust`: options for client authentication. */
   constructor(
-    config: Pick<Config, 'tls' | 'baseUrl'>,
+    config: OwnUrls & Pick<Config, 'tls'>,
     source: IdentitySource,
     log: Log,
     trust: () => ServerOptions = () => ({}),
@@ -61,6 +66,11 @@ export class ListenerTls {
     this.#log = log;
     this.#identity = source(Date.now())!;
     this.#warnIfRejectable(Date.now());
+  }
+
+  /** The certificate in use, in PEM. */
+  get certificate(): string {
+    return this.#identity.cert;
   }
 
   get options(): ServerOptions {
@@ -121,10 +131,9 @@ export class ListenerTls {
   }
 
   #warnIfRejectable(nowMs: number): void {
-    const { baseUrl, tls } = this.#config;
-    const file = tls.certFile;
+    const file = this.#config.tls.certFile;
     const certificate = new X509Certificate(this.#identity.cert);
-    for (const [warning, fields] of warningsFor(certificate, baseUrl, nowMs)) {
+    for (const [warning, fields] of warningsFor(certificate, this.#config, nowMs)) {
       this.#logOnce('warn', `the server certificate ${warning}`, { file, ...fields });
     }
   }
@@ -141,14 +150,25 @@ export class ListenerTls {
 export function certificateFileWarnings(
   certFile: string,
   keyFile: string,
-  baseUrl: string,
+  urls: OwnUrls,
   nowMs: number,
-): readonly { readonly message: string; readonly fix: string }[] {
-  const { cert } = fromFiles(certFile, keyFile)(nowMs)!;
-  return warningsFor(new X509Certificate(cert), baseUrl, nowMs).map(([warning, fields]) => {
-    const details = Object.entries(fields).map(([name, value]) => `${name} ${value}`);
-    const message = `the server certificate ${warning} (${details.join(', ')})`;
-    return { message, fix: 'replace the certificate, or correct base_url if that is wrong' };
+): readonly FileWarning[] {
+  return certificateWarnings(fromFiles(certFile, keyFile)(nowMs)!.cert, urls, nowMs);
+}
+
+/** Why clients would reject this PEM certificate, or soon will. */
+export function certificateWarnings(
+  cert: string,
+  urls: OwnUrls,
+  nowMs: number,
+): readonly FileWarning[] {
+  return warningsFor(new X509Certificate(cert), urls, nowMs).map(([warning, fields]) => {
+    const details = Object.entries(fields).map(([name, value]) => `${name} ${value ?? 'none'}`);
+    return {
+      message: `the server certificate ${warning} (${details.join(', ')})`,
+      fix: `replace the certificate${'host' in fields ? ', or correct that URL' : ''}`,
+      blocksClients: warning !== EXPIRES_SOON,
+    };
   });
 }
 
@@ -199,22 +219,29 @@ function versions({ protocols }: TlsConfig): Pick<ServerOptions, 'minVersion' | 
 /** Why clients reject a certificate, or soon will. */
 function warningsFor(
   certificate: X509Certificate,
-  baseUrl: string,
+  { baseUrl, formerBaseUrls }: OwnUrls,
   nowMs: number,
 ): readonly (readonly [message: string, fields: LogFields])[] {
   const { validFrom, validTo, subjectAltName } = certificate;
-  const [beginsMs, endsMs] = [Date.parse(validFrom), Date.parse(validTo)];
-  const host = new URL(baseUrl).hostname.replace(/^\[|\]$/g, '');
-  // Clients only check SANs (RFC 9525 §6.3).
-  const isForHost = isIP(host)
-    ? certificate.checkIP(host)
-    : certificate.checkHost(host, { subject: 'never' });
+  const beginsMs = Date.parse(validFrom);
+  const endsMs = Date.parse(validTo);
   const warnings: (readonly [string, LogFields])[] = [];
-  if (!isForHost)
-    warnings.push(['does not match the host in base_url', { host, names: subjectAltName }]);
+  for (const [index, url] of [baseUrl, ...formerBaseUrls].entries()) {
+    const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
+    // Clients only check SANs (RFC 9525 §6.3).
+    const isForHost = isIP(host)
+      ? certificate.checkIP(host)
+      : certificate.checkHost(host, { subject: 'never' });
+    const setting = index === 0 ? 'base_url' : 'former_base_urls';
+    if (!isForHost)
+      warnings.push([`does not match the host in ${setting}`, { host, names: subjectAltName }]);
+  }
+  // Despite its name, `keyUsage` lists the extended key usages.
+  if (certificate.keyUsage?.includes(OID.serverAuth) === false)
+    warnings.push(['does not allow serverAuth', { eku: certificate.keyUsage.join(' ') }]);
   if (nowMs < beginsMs) warnings.push(['is not valid yet', { begins: validFrom }]);
   if (nowMs >= endsMs) warnings.push(['has expired', { ended: validTo }]);
   else if (endsMs - nowMs < (endsMs - beginsMs) * OVERDUE_FRACTION)
-    warnings.push(['expires soon', { ends: validTo }]);
+    warnings.push([EXPIRES_SOON, { ends: validTo }]);
   return warnings;
 }

@@ -8,6 +8,8 @@ import type { Store } from '../../io/store/store.ts';
 /** The interface of a running node for operators and jobs. Features declare further members. */
 export interface OperatorSide {
   readonly records: Pick<Store, 'load' | 'select'>;
+  /** Grows whenever a record of this kind changes in `records`. A restart replaces both. */
+  readonly changeCount: (kind: string) => number;
 }
 
 export type OperatorView = OperatorSide | 'stopped';
@@ -22,8 +24,14 @@ export interface Engine {
   readonly operator: (caller?: string, sender?: Sender) => OperatorView;
   /** Undefined when the node is ready, else why it is not. */
   readonly unreadyReason: string | undefined;
-  /** Whether `unreadyReason` reports a new node's download. */
+  /** Whether `unreadyReason` reports a download or a catch-up. */
   readonly isDownloading: boolean;
+  /** Whether `unreadyReason` reports a database that has failed or hangs. */
+  readonly isDatabaseDown: boolean;
+  /** The latest error, while the node keeps failing and recovering. */
+  readonly repeatedFailure: string | undefined;
+  /** Why irreversible jobs wait, if the clock cannot be trusted. */
+  readonly clockDoubt: string | undefined;
   /** Error details from the database or peers. They name hosts, so only operators may see them. */
   readonly reason: string | undefined;
 }

@@ -28,7 +28,7 @@ test('only the lease holder runs cluster-wide jobs, and a failing job does not b
     [
       { what: 'try', isWanted, run: () => Promise.reject(new Error('no luck')) },
       { what: 'do it', isWanted, run: async () => void done.push('once') },
-      { what: 'do it', isWanted, isOfEach: true, run: async () => void done.push('each') },
+      { what: 'do it', runsOnEveryNode: true, run: async () => void done.push('each') },
     ],
     createLog({
       ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
@@ -170,6 +170,12 @@ test('the jobs lease is not requested while there is nothing to do', async () =>
   await until(() => looked > 4, String);
   stop();
   assert.is(requestCount, 0);
+});
+
+test('a node whose clock is outvoted does not renew the jobs lease', async () => {
+  const node = nodeOf(() => assert.unreachable() as never);
+  const cluster = { calls: { clockError: "this node's clock is wrong" } };
+  assert.not(await holdsJobsLease({ ...node, cluster } as OperatorSide));
 });
 
 test.run();

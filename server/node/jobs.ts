@@ -5,10 +5,8 @@
 
 import { errorMessage } from '../../core/lib/errors.ts';
 import type { Log } from '../../io/log.ts';
-import type { Metrics } from '../../io/metrics.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
-import type { DiskSpace } from '../host/disk.ts';
 import type { OperatorSide, OperatorView } from './engine.ts';
 
 /** What a feature's jobs are created from. Features declare further members. */
@@ -17,21 +15,25 @@ export interface JobContext {
   readonly config: () => Config;
   /** Reads the node's database directly, bypassing the core. */
   readonly reader: Reader;
-  /** Free space on the database's disk; undefined if the database is on another host. */
-  readonly diskSpace: () => Promise<DiskSpace> | undefined;
   readonly log: Log;
-  readonly metrics: Metrics;
 }
 
-export interface Task {
+export interface ClusterTask {
   /** Completes the log message `cannot …` when the job fails. */
   readonly what: string;
-  /** Runs on every node, without the lease. */
-  readonly isOfEach?: true;
   /** False if there is no work. Then no lease is taken, so an idle cluster writes nothing. */
   readonly isWanted: () => Promise<boolean>;
   readonly run: (node: OperatorSide) => Promise<void>;
 }
+
+/** It needs no lease, and also runs while the database is unavailable. */
+interface NodeTask {
+  readonly what: string;
+  readonly runsOnEveryNode: true;
+  readonly run: (node: OperatorView) => Promise<void>;
+}
+
+export type Task = ClusterTask | NodeTask;
 
 const EVERY_MS = 30_000;
 
@@ -46,27 +48,28 @@ export function runSingletonJobs(
   let isPolling = false;
   let isStopped = false;
   const running = new Set<Task>();
+  const nodeTasks = tasks.filter((task) => 'runsOnEveryNode' in task);
+  const clusterTasks = tasks.filter((task) => 'isWanted' in task);
+  const start = (task: Task, run: () => Promise<void>): void => {
+    if (isStopped || running.has(task)) return;
+    running.add(task);
+    void run()
+      .catch((error: unknown) => {
+        // Shutdown closes the database under jobs that are still running.
+        if (!isStopped)
+          log.warn('node', `cannot ${task.what}; retrying`, { reason: errorMessage(error) });
+      })
+      .finally(() => running.delete(task));
+  };
   const poll = async (): Promise<void> => {
     const node = view();
+    for (const task of nodeTasks) start(task, () => task.run(node));
     if (isPolling || node === 'stopped') return;
     isPolling = true;
     try {
-      const wanted = await wantedOf(tasks);
-      if (isStopped) return;
-      const isOurs = wanted.some(({ isOfEach }) => !isOfEach) && (await holdsLease(node));
-      if (isStopped) return;
-      const due = wanted.filter((task) => (isOurs || task.isOfEach) && !running.has(task));
-      for (const task of due) {
-        running.add(task);
-        void task
-          .run(node)
-          .catch((error: unknown) => {
-            // Shutdown closes the database under jobs that are still running.
-            if (!isStopped)
-              log.warn('node', `cannot ${task.what}; retrying`, { reason: errorMessage(error) });
-          })
-          .finally(() => running.delete(task));
-      }
+      const wanted = await wantedOf(clusterTasks);
+      if (isStopped || wanted.length === 0 || !(await holdsLease(node))) return;
+      for (const task of wanted) start(task, () => task.run(node));
     } finally {
       isPolling = false;
     }
@@ -79,7 +82,7 @@ export function runSingletonJobs(
 }
 
 /** Ignores database errors, which the node reports itself. */
-async function wantedOf(tasks: readonly Task[]): Promise<readonly Task[]> {
+async function wantedOf(tasks: readonly ClusterTask[]): Promise<readonly ClusterTask[]> {
   const wanted = await Promise.all(tasks.map(({ isWanted }) => isWanted().catch(() => false)));
   return tasks.filter((_, at) => wanted[at]);
 }

@@ -2,7 +2,7 @@
 // the same way. Invariant: an invalid or truncated file changes nothing. Never here: which settings
 // can be reloaded (reload.ts).
 
-import type { Drift } from '../../core/gossip/settings-drift.ts';
+import type { Drift } from '../../core/gossip/versions/settings-drift.ts';
 import type { Report } from '../../core/lib/event.ts';
 import type { Log } from '../../io/log.ts';
 import type { Config } from '../config/config.ts';

@@ -1,7 +1,7 @@
 // Reads all records of a kind from the database, a page at a time.
 // Invariant: the page size bounds each query, and never the result.
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Store } from '../../io/store/store.ts';
 
@@ -10,7 +10,7 @@ export async function* scanRecords(
   store: Pick<Store, 'select'>,
   kind: string,
   prefix = '',
-): AsyncGenerator<Record> {
+): AsyncGenerator<StoredRecord> {
   const limit = LIMITS.selectionPage;
   for (let afterId = prefix; ; ) {
     const page = await store.select({ kind, afterId, limit });

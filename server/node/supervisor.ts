@@ -44,10 +44,17 @@ export interface SupervisorOptions<R extends Run> {
   readonly log: Log;
 }
 
+interface Outage {
+  readonly summary: string;
+  readonly reason?: string;
+  readonly isDatabase?: boolean;
+}
+
 /** Delays between attempts to reopen the database. The last one repeats. */
 const RETRY_MS = [100, 500, 1000, 2000, 5000] as const;
 /** A node that has run for this long since its recovery is stable. */
 const STABLE_MS = 10_000;
+const REPEATED = { times: 3, withinMs: 10 * 60_000 };
 
 const STALLS: { readonly [operation in StorageOperation]: string } = {
   commit: 'a database commit',
@@ -59,9 +66,9 @@ export class Supervisor<R extends Run> {
   readonly #options: SupervisorOptions<R>;
   readonly #closed = new AbortController();
   #current: { readonly run: R; readonly release: () => Promise<void> } | undefined;
-  #outage: { readonly summary: string; readonly reason?: string | undefined } = {
-    summary: 'starting',
-  };
+  #outage: Outage = { summary: 'starting' };
+  /** The last few failures, newest first. */
+  #failures: readonly { readonly atMs: number; readonly reason: string }[] = [];
   /** Attempts to reopen the database, since the node last ran stably. */
   #attempts = 0;
   #recoveredMs = 0;
@@ -85,8 +92,16 @@ export class Supervisor<R extends Run> {
   }
 
   /** Why there is no usable node. */
-  get outage(): { readonly summary: string; readonly reason?: string | undefined } {
+  get outage(): Outage {
     return this.#outage;
+  }
+
+  /** The latest error, while the node keeps failing. A disk that is nearly full can cause this. */
+  get repeatedFailure(): string | undefined {
+    const recent = this.#failures.filter(
+      ({ atMs }) => performance.now() - atMs < REPEATED.withinMs,
+    );
+    return recent.length < REPEATED.times ? undefined : recent[0]?.reason;
   }
 
   /** Boots for the first time. Rejects without retrying: an operator is watching. */
@@ -154,7 +169,7 @@ export class Supervisor<R extends Run> {
   #reportStall(operation: StorageOperation): void {
     const summary = 'storage is not responding';
     const reason = `${STALLS[operation]} has not finished in ${LIMITS.storageDeadlineMs / 1000} s`;
-    this.#outage = { summary, reason };
+    this.#outage = { summary, reason, isDatabase: true };
     const fix = 'check the disk or the database server; the node resumes by itself';
     this.#options.log.error('node', `${summary}; returning 503 until it does`, { reason, fix });
   }
@@ -162,8 +177,14 @@ export class Supervisor<R extends Run> {
   async #recover(error: unknown): Promise<void> {
     const failed = this.#current;
     this.#current = undefined;
-    const part = error instanceof StoreError ? 'the database' : 'an internal component';
-    this.#outage = { summary: `${part} failed; recovering`, reason: errorMessage(error) };
+    const isDatabase = error instanceof StoreError;
+    const reason = errorMessage(error);
+    const part = isDatabase ? 'the database' : 'an internal component';
+    this.#outage = { summary: `${part} failed; recovering`, reason, isDatabase };
+    this.#failures = [{ atMs: performance.now(), reason }, ...this.#failures].slice(
+      0,
+      REPEATED.times,
+    );
     const message = 'request processing failed; restarting from the last committed state';
     this.#options.log.error('node', message, { reason: describeError(error) });
     await failed?.release().catch(() => {});
@@ -188,7 +209,7 @@ export class Supervisor<R extends Run> {
       } catch (error) {
         if (signal.aborted) return;
         const reason = errorMessage(error);
-        this.#outage = { summary: 'cannot open the database; retrying', reason };
+        this.#outage = { summary: 'cannot open the database; retrying', reason, isDatabase: true };
         if (reason !== logged) log.error('node', 'cannot open the database', { reason });
         logged = reason;
       }

@@ -12,7 +12,7 @@ import type { Fingerprints } from '../../core/gossip/contract.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { listen } from '../../io/http/listen.ts';
 import { createLog, type Log } from '../../io/log.ts';
-import { createMetrics, type Metrics } from '../../io/metrics.ts';
+import { createMetrics } from '../../io/metrics.ts';
 import { createPrimitives } from '../../io/pki/crypto/primitives.ts';
 import { readCertificate } from '../../io/pki/x509/certificate.ts';
 import { readCsr } from '../../io/pki/x509/csr.ts';
@@ -23,6 +23,7 @@ import { until } from '../../tools/rig/until.ts';
 import { Refusals } from '../api/refusals.ts';
 import type { GossipConfig } from '../config/node/gossip.ts';
 import { openConsole } from '../console/console.ts';
+import { RefusedClients } from '../features/acme/http/refused-clients.ts';
 import { AdminTls } from '../features/acme/own-certificates/admin-tls.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
 import { certificateSource } from '../features/acme/queries/issued.ts';
@@ -37,10 +38,12 @@ import { NextKeys } from '../features/ca/next-keys.ts';
 import { CaWatch } from '../features/ca/watch.ts';
 import { NodeSecret } from '../features/cluster/node-secret.ts';
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
+import { Marker } from '../features/installation/marker/marker.ts';
 import type { LogKey } from '../features/issuance-log/log-signer.ts';
 import { VoteFile } from '../features/issuance-log/vote-file.ts';
 import { FirstLogin } from '../features/operators/first-login.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
+import type { HealthMonitor } from '../health/monitor.ts';
 import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';
 import { ALL_METRICS } from '../metrics.ts';
 import type { Reloaded } from '../node/live-config.ts';
@@ -48,6 +51,7 @@ import { openReader, openStore } from '../node/store.ts';
 import { PAGES, ROUTES } from '../routes.ts';
 import { adminHandler, adminServer } from '../serve-admin.ts';
 import { ServerEngine } from '../serve-engine.ts';
+import { createMonitor } from '../serve-health.ts';
 import { exposition, watchCore } from '../serve-metrics.ts';
 import { readConfig } from './config.ts';
 
@@ -94,7 +98,6 @@ const ALWAYS_PROVEN: Validator = {
   validate: async () => ({ ok: true }),
   close: () => {},
 } as unknown as Validator;
-/** Only a hang takes this long, however busy the machine is. */
 
 export class Member {
   readonly url: string;
@@ -105,6 +108,7 @@ export class Member {
   readonly authority: CertificateAuthority;
   readonly secret: NodeSecret;
   readonly metrics: () => string;
+  readonly health: HealthMonitor;
   readonly #server: Server;
   readonly #reader: Reader;
   readonly #statistics: StatisticsService;
@@ -116,7 +120,8 @@ export class Member {
     url: string,
     parts: {
       engine: ServerEngine;
-      metrics: Metrics;
+      render: () => string;
+      health: HealthMonitor;
       server: Server;
       lines: readonly string[];
       first: FirstLogin;
@@ -143,7 +148,8 @@ export class Member {
     this.authorities = parts.authorities;
     this.caWatch = parts.caWatch;
     this.#policy = policy;
-    this.metrics = exposition(parts.metrics, parts.engine);
+    this.metrics = parts.render;
+    this.health = parts.health;
   }
 
   /** Reloads the node with these fingerprints of its shared settings. */
@@ -197,6 +203,7 @@ export class Member {
       metrics,
       settings: () => sharedSettings(config),
     };
+    const marker = new Marker(undefined, log);
     const engine = new ServerEngine(
       {
         open: (how) => openStore(SCHEMA, database, how),
@@ -205,6 +212,7 @@ export class Member {
         ),
         authorities,
         secret,
+        marker,
         validator: options.validator ?? ALWAYS_PROVEN,
         log,
         audited: audit.audited,
@@ -215,7 +223,6 @@ export class Member {
       policy,
     );
     audit.view = engine.operator;
-    const render = exposition(metrics, engine);
     const { gossip: peers, operator } = engine;
     const reload = (): Reloaded => ({ ok: true, file: null, changed: {}, needRestart: [] });
     const first = new FirstLogin();
@@ -227,20 +234,54 @@ export class Member {
         config: () => config,
         secret: () => secret.current,
         node: operator,
-        changed() {},
+        async changed() {},
         authorities,
         log,
         metrics,
       },
       { files: [], records: NO_CA_RECORDS, nextKeys: new NextKeys(log), secret: secret.current },
     );
+    const self = { name, host: new URL(url).host };
+    const refusedClients = new RefusedClients(audit.report);
+    const tlsFor = () => () => ({ secureContext: createSecureContext() });
+    const services = () => ({
+      tlsFor,
+      self,
+      authorities,
+      caWatch,
+      reader,
+      refusedClients,
+      marker,
+      metrics,
+    });
+    // Without a path, the tests do not depend on this machine's free disk space.
+    const checked = {
+      ...config,
+      database: { ...config.database, url: 'postgres://db.test/akamu' },
+    };
+    const health = createMonitor(engine, () => checked, services, log);
+    const render = exposition(metrics, engine, health);
     const views = {
-      ...{ gossip: peers, operator, first, names: [], refusals: new Refusals(audit.report) },
+      gossip: peers,
+      operator,
+      first,
+      names: [],
+      refusals: new Refusals(audit.report),
       server: {
-        ...{ reload, audit, config: () => config, reader, statistics, cosigners: () => [] },
-        ...{ authorities, caWatch, version: '1.2.3', secret: () => secret.current },
+        reload,
+        audit,
+        config: () => config,
+        reader,
+        statistics,
+        cosigners: () => [],
+        authorities,
+        caWatch,
+        version: '1.2.3',
+        secret: () => secret.current,
+        health,
+        marker,
         unreadyReason: () => engine.unreadyReason,
-        tlsFor: () => () => ({ secureContext: createSecureContext() }),
+        tlsFor,
         certificates: certificateSource(reader),
         caIds: () => [...authorities.keys()],
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
@@ -252,14 +293,19 @@ export class Member {
     const gossipPaths = adminHandler(views, log, metrics);
     const server = adminServer(engine, render, gossipPaths, log);
     const tls = new AdminTls({
-      ...{ config, hosts: [host], issuing: () => authority, issued: engine.record, log },
+      config,
+      hosts: [host],
+      issuing: () => authority,
+      issued: engine.record,
+      log,
     });
-    acceptTlsOnSamePort(server, tls.server);
+    acceptTlsOnSamePort(server, tls.server, log);
     await engine.start();
     await listen(server, `${host}:${port}`, 'port');
     const parts = {
       engine,
-      metrics,
+      render,
+      health,
       server,
       lines,
       first,

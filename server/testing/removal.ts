@@ -10,7 +10,8 @@ import type { Member } from './member.ts';
 export const INTERVAL_SECS = 1;
 
 export async function remove(at: Member, node: string): Promise<void> {
-  const [path, body] = ['/admin/gossip/remove', JSON.stringify({ node })];
+  const path = '/admin/gossip/remove';
+  const body = JSON.stringify({ node });
   const response = await fetch(at.url + path, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json', ...at.asHost('POST', path, body) },

@@ -2,7 +2,7 @@
 
 import { effectHandlers } from '../../core/effects.ts';
 import { Rotation } from '../../core/features/cluster/key-rotator.ts';
-import { nonceIssuerId } from '../../core/gossip/descriptor.ts';
+import { nonceIssuerId } from '../../core/gossip/members/descriptor.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
 import { fillArchive } from '../features/acme/archive.ts';
@@ -23,12 +23,14 @@ import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
 import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
 import { buildCrl } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';
+import { WINDOWS } from '../races/windows.ts';
 import { registryOf } from '../release/modules.ts';
 import { supportedPolicy } from '../release/policy.ts';
 import { RELEASES } from '../release/releases.ts';
 import { BOOT, runtimeOptions } from '../world/build.ts';
 import type { Environment, SimNode } from '../world/environment.ts';
 import type { Application, Machine } from '../world/machine.ts';
+import { hasFeature } from '../world/release.ts';
 
 const NONCE_KEY = new Uint8Array(32).fill(7);
 
@@ -37,6 +39,7 @@ export const APPLICATION: Application = {
   limits: FEATURE_LIMITS,
   releases: RELEASES,
   pollLies: LOG_LIES,
+  windows: new Map(Object.entries(WINDOWS)),
   crypto: cheapCrypto,
   build: (crypto) => ({
     createNode,
@@ -44,7 +47,8 @@ export const APPLICATION: Application = {
     buildCrl: (order, disk, options) => buildCrl(crypto, order, disk, options),
   }),
   services: (running, machine, env) => {
-    if (env.options.secretsPerHour > 0 && !machine.release) followSecret(running, machine, env);
+    if (env.options.secretsPerHour > 0 && hasFeature(machine, 'cluster-rekey'))
+      followSecret(running, machine, env);
     if (hasCaChanges(env.options)) watchCa(running, machine);
     return {
       effects: effectHandlers({ ...acmePorts(running, machine, env), signLog, audited: () => {} }),

@@ -2,19 +2,27 @@
 // created for each run, keeps its state incrementally, and explains each violation it reports.
 // Invariant: a checker never changes the simulation or draws random numbers.
 
+import type { Dot } from '../../core/crdt/record.ts';
 import type { RowChange, Volume } from '../world/ledger-view.ts';
 import type { DiskView, Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
+import type { Invariant } from './invariants.ts';
 
 export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K }>;
 
 /** A violation as a checker reports it. */
 export interface Finding {
-  /** The violated invariant as a sentence: "nothing acknowledged is lost". */
-  readonly invariant: string;
+  /** A new invariant needs an entry in invariants.ts. */
+  readonly invariant: Invariant;
+  /** Replaces the invariant's general symptom with a more specific one. */
+  readonly symptom?: string;
   readonly nodes: readonly number[];
   /** The record concerned, as `kind/id`. */
   readonly record?: string;
+  /** The version of that record, if one in particular was lost or is wrong. */
+  readonly write?: Dot;
+  /** Set if the final check found it, so that the last event is not to blame. */
+  readonly isFinal?: true;
   /** A short explanation of how it happened, oldest event first. */
   readonly explanation: readonly string[];
   /** Set if the liveness deadline passed, in which case no single event caused the violation. */

@@ -1,19 +1,24 @@
 // Reads the records out of the delta that an input carries, without the core's decoder.
 // Invariant: a malformed delta never throws, because a Byzantine node may have sent it.
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { Input } from '../world/types.ts';
 
-const NONE: readonly Record[] = [];
+const NONE: readonly StoredRecord[] = [];
 
 /** The records of the delta, including those of its key scan. */
-export function recordsIn(input: Input): readonly Record[] {
+export function recordsIn(input: Input): readonly StoredRecord[] {
   const delta = deltaIn(input);
   if (!isJsonObject(delta)) return NONE;
   const scan = delta['listing'];
   const records = decode(delta['records']);
   return isJsonObject(scan) ? [...records, ...decode(scan['records'])] : records;
+}
+
+export function isCompleteDelta(input: Input): boolean {
+  const delta = deltaIn(input);
+  return isJsonObject(delta) && Boolean(delta['complete']);
 }
 
 function deltaIn(input: Input): Json | undefined {
@@ -23,9 +28,9 @@ function deltaIn(input: Input): Json | undefined {
   return isJsonObject(input.answer) ? input.answer['page'] : undefined;
 }
 
-function decode(entries: Json | undefined): readonly Record[] {
+function decode(entries: Json | undefined): readonly StoredRecord[] {
   if (!Array.isArray(entries) || entries.length === 0) return NONE;
-  const records: Record[] = [];
+  const records: StoredRecord[] = [];
   for (const entry of entries as readonly Json[]) {
     const [kind, id, origin, seq, fields] = Array.isArray(entry) ? (entry as readonly Json[]) : [];
     if (!isJsonObject(fields)) continue;

@@ -4,7 +4,7 @@
 
 import { canonical, sameJson } from '../../core/crdt/canonical.ts';
 import type { Sum } from '../../core/crdt/digest.ts';
-import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
@@ -17,7 +17,7 @@ const WORD = 2 ** 32;
 
 /** What a live record adds to the digest. */
 export interface Term {
-  readonly record: Record;
+  readonly record: StoredRecord;
   readonly day: number;
   readonly sum: Sum;
 }
@@ -47,7 +47,8 @@ export class DigestModel {
   /** Reads a record from the disk again, and adds the days that this affects to `days`. */
   refresh(key: RecordKey, days?: Set<number>): void {
     const name = keyText(key);
-    const [before, record] = [this.terms.get(name), this.#disk.get(key.kind, key.id)];
+    const before = this.terms.get(name);
+    const record = this.#disk.get(key.kind, key.id);
     if (before !== undefined) this.#add(before, -1, days);
     if (record === undefined || this.#world.schema.isTombstone(record)) {
       this.terms.delete(name);
@@ -69,7 +70,7 @@ export class DigestModel {
     return text;
   }
 
-  #termOf(name: string, record: Record): Term {
+  #termOf(name: string, record: StoredRecord): Term {
     const known = this.#latest.get(name);
     if (known !== undefined && sameJson(known.record.fields, record.fields)) return known;
     const expiresMs = this.#world.schema.expiresMsOf(record);

@@ -3,13 +3,15 @@
 // Invariant: explanations cost nothing until an invariant is violated.
 
 import { entryFromText } from '../../core/crdt/manifest.ts';
-import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
+import { pluralize } from '../../core/lib/time.ts';
 import { AHEAD, HORIZON, SEEN } from '../world/disk.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Finding, Observed } from './checker.ts';
-import { storedBy } from './writes.ts';
+import type { Invariant } from './invariants.ts';
+import { isMergeAt, storedBy } from './writes.ts';
 
 const LINES = 12;
 const MAX_NAMES = 4096;
@@ -17,7 +19,7 @@ const MAX_NAMES = 4096;
 /** Seconds since the run began, to the millisecond. */
 export function timeText(atUs: number): string {
   const ms = Math.floor(atUs / 1000);
-  return `${Math.floor(ms / 1000)}.${String(ms % 1000).padStart(3, '0')} s`;
+  return `${Math.floor(ms / 1000)}.${String(ms % 1000).padStart(3, '0')}s`;
 }
 
 /**
@@ -26,31 +28,51 @@ export function timeText(atUs: number): string {
  */
 export function explainRecord(
   world: WorldView,
-  subject: RecordKey | string,
+  subject: StoredRecord | RecordKey | string,
   end: string,
-): Pick<Finding, 'record' | 'explanation'> {
+): Pick<Finding, 'record' | 'write' | 'explanation'> {
   const isId = typeof subject === 'string';
   const id = isId ? subject : subject.id;
-  const explanation = [
-    ...world.recent((seen) => concerns(seen, id), LINES).map((seen) => lineOf(seen, id)),
-    end,
-  ];
   const key = isId ? storedWithId(world, subject) : subject;
-  return key === undefined ? { explanation } : { record: keyText(key), explanation };
+  // A record's history is its writes. A nonce has only the requests that carried it.
+  const concerns = key === undefined ? carries : changes;
+  const history = world.recent((seen) => isDisruption(seen) || concerns(seen, id), LINES);
+  return {
+    ...(key !== undefined && { record: keyText(key) }),
+    ...(!isId && 'dot' in subject && { write: subject.dot }),
+    explanation: [...history.map((seen) => lineOf(seen, id)), end],
+  };
 }
 
 /** A finding that a node does `what` with a record. */
 export function recordFinding(
   world: WorldView,
-  invariant: string,
+  invariant: Invariant,
   node: number,
-  subject: RecordKey | string,
+  subject: StoredRecord | RecordKey | string,
   what: string,
 ): Finding {
   return { invariant, nodes: [node], ...explainRecord(world, subject, `n${node} ${what}`) };
 }
 
-function storedWithId({ nodes, schema }: WorldView, id: string): Record | undefined {
+/** Says in the symptom what clients would see, if `held` is missing or has the wrong status. */
+export function withStaleSymptom(
+  finding: Finding,
+  expected: StoredRecord,
+  held: StoredRecord | undefined,
+): Finding {
+  const [right, shown] = [expected, held].map((record) => {
+    if (record === undefined) return 'missing';
+    return 'deleted' in record.fields ? 'deleted' : record.fields['status'];
+  });
+  if (typeof right !== 'string' || typeof shown !== 'string' || right === shown) return finding;
+  return {
+    ...finding,
+    symptom: `Clients of {node} would see {record} as ${shown}, although it is ${right}.`,
+  };
+}
+
+function storedWithId({ nodes, schema }: WorldView, id: string): StoredRecord | undefined {
   const found = nodes.flatMap(({ disk }) => schema.kinds.map(({ name }) => disk.get(name, id)));
   return found.find((record) => record !== undefined);
 }
@@ -58,7 +80,7 @@ function storedWithId({ nodes, schema }: WorldView, id: string): Record | undefi
 /** Recent events of a node's process and disk, then `end`. */
 export function nodeHistory(world: WorldView, node: number, end: string): readonly string[] {
   const found = world.recent((observation) => {
-    return isOfProcess(observation) && observation.node === node;
+    return isDisruption(observation) && observation.node === node;
   }, LINES);
   return [...found.map((observation) => lineOf(observation, '')), end];
 }
@@ -66,7 +88,7 @@ export function nodeHistory(world: WorldView, node: number, end: string): readon
 /** A finding that a node does `what`. */
 export function nodeFinding(
   world: WorldView,
-  invariant: string,
+  invariant: Invariant,
   node: number,
   what: string,
 ): Finding {
@@ -74,11 +96,16 @@ export function nodeFinding(
 }
 
 /** A summary of a record: key, dot and statuses. */
-export function recordText(record: Record): string {
-  const fields = Object.entries(record.fields).flatMap(([field, value]) => {
-    return typeof value === 'string' ? [`${field}=${value}`] : [field];
+export function recordText(record: StoredRecord): string {
+  return `${keyText(record)} ${versionText(record)}`;
+}
+
+export function versionText({ dot, fields }: StoredRecord): string {
+  const states = Object.entries(fields).flatMap(([field, value]) => {
+    if (field === 'deleted') return [field];
+    return typeof value === 'string' && /^[a-z]+$/.test(value) ? [`${field}=${value}`] : [];
   });
-  return `${keyText(record)} at ${record.dot.origin}:${record.dot.seq} (${fields.join(' ')})`;
+  return `version ${dot.origin}:${dot.seq}${states.length === 0 ? '' : ` (${states.join(' ')})`}`;
 }
 
 /** The origin of the node that writes to this disk. */
@@ -133,31 +160,27 @@ export function vectorOfDisk({ metadata }: DiskView): ReadonlyMap<string, number
   return vector;
 }
 
-function concerns(observation: Observation, id: string): boolean {
-  const isIt = (key: RecordKey): boolean => key.id === id;
-  switch (observation.kind) {
-    case 'durable':
-      return observation.changes.some(({ records, forget }) => {
-        return records.some(isIt) || forget.some(isIt);
-      });
-    case 'step':
-      return storedBy(observation).some(isIt);
-    case 'call':
-      return observation.web.target.includes(id) || textOf(observation.web.body).includes(id);
-    case 'reply':
-      return (
-        observation.reply.kind === 'response' &&
-        (textOf(observation.reply.response.body).includes(id) ||
-          observation.reply.response.headers.some(([, value]) => value.includes(id)))
-      );
-    default:
-      return isOfProcess(observation);
-  }
+function changes(seen: Observation, id: string): boolean {
+  if (seen.kind !== 'step' && seen.kind !== 'durable') return false;
+  const removed = seen.kind === 'durable' ? seen.changes.flatMap(({ forget }) => forget) : [];
+  return [...storedBy(seen), ...removed].some((key) => key.id === id);
 }
 
-function isOfProcess(seen: Observation): seen is Observed<'start' | 'crash' | 'stop' | 'disk'> {
+/** An empty ID or a path would match unrelated requests. */
+function carries(seen: Observation, id: string): boolean {
+  if (id === '' || id.startsWith('/')) return false;
+  if (seen.kind === 'call')
+    return seen.web.target.includes(id) || textOf(seen.web.body).includes(id);
+  if (seen.kind !== 'reply' || seen.reply.kind !== 'response') return changes(seen, id);
+  const { body, headers } = seen.reply.response;
+  return textOf(body).includes(id) || headers.some(([, value]) => value.includes(id));
+}
+
+function isDisruption(seen: Observation): seen is Observed<'start' | 'crash' | 'stop' | 'disk'> {
   const { kind } = seen;
-  return kind === 'crash' || kind === 'stop' || kind === 'disk' || kind === 'start';
+  return (
+    kind === 'crash' || kind === 'stop' || kind === 'disk' || (kind === 'start' && seen.atUs > 0)
+  );
 }
 
 function lineOf(observation: Observation, id: string): string {
@@ -166,24 +189,35 @@ function lineOf(observation: Observation, id: string): string {
   switch (observation.kind) {
     case 'durable':
     case 'step': {
-      const records = storedBy(observation).filter((record) => record.id === id);
-      if (records.length === 0) return `${time}${node} deletes it from disk`;
-      const what = observation.kind === 'durable' ? 'has on disk' : 'writes';
-      return `${time}${node} ${what} ${records.map(recordText).join(', ')}`;
+      const record = storedBy(observation).findLast((one) => one.id === id);
+      if (record === undefined) return `${time}${node} deletes the record`;
+      if (observation.kind === 'durable') return `${time}${node} commits ${versionText(record)}`;
+      const verb = observation.effects.some((one, at) => {
+        return (
+          one.kind === 'persist' &&
+          one.records.includes(record) &&
+          isMergeAt(observation.effects, at)
+        );
+      })
+        ? 'merges'
+        : 'writes';
+      return `${time}${node} ${verb} ${versionText(record)}`;
     }
-    case 'call':
-      return `${time} c${observation.client} asks${node} ${observation.web.target}`;
+    case 'call': {
+      const { client, web } = observation;
+      return `${time} c${client} sends ${web.method} ${web.target} to${node}`;
+    }
     case 'reply': {
       const { reply } = observation;
-      const answer = reply.kind === 'response' ? String(reply.response.status) : reply.kind;
-      return `${time} c${observation.client} gets ${answer} from${node}`;
+      const status = reply.kind === 'response' ? String(reply.response.status) : reply.kind;
+      return `${time} c${observation.client} gets ${status} from${node}`;
     }
     case 'start':
-      return `${time}${node} starts (process ${observation.boot})`;
+      return `${time}${node} ${observation.boot === 1 ? 'starts' : 'restarts'}`;
     case 'disk':
-      return `${time}${node} gets another disk (${observation.how})`;
+      return `${time}${node} has its disk ${observation.how}`;
     case 'crash':
-      return `${time}${node} crashes (${observation.point.at}), losing ${observation.lost.length}`;
+      return `${time}${node} crashes with ${pluralize(observation.lost.length, 'commit')} pending`;
     case 'stop':
       return `${time}${node} stops: ${observation.reason}`;
     default:
@@ -196,7 +230,11 @@ function textOf(body: unknown): string {
 }
 
 /** A tombstone whose row was lost is still durable in the manifest. */
-export function lostTombstone(disk: DiskView, schema: Schema, key: string): Record | undefined {
+export function lostTombstone(
+  disk: DiskView,
+  schema: Schema,
+  key: string,
+): StoredRecord | undefined {
   const text = disk.metadata.get(`manifest/${key}`);
   const entry = text === undefined ? undefined : entryFromText(schema, key, text);
   return entry && schema.isTombstone(entry) ? entry : undefined;

@@ -6,7 +6,7 @@
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { WATERMARK_KEY, watermarkOf } from '../../core/crdt/pruning.ts';
 import { DAYS_AHEAD } from '../../core/crdt/receive.ts';
-import { type Dot, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { type Dot, keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.ts';
@@ -64,7 +64,7 @@ export class Ledger implements LedgerView {
     return this.#byDot.get(origin)?.get(seq);
   }
 
-  holders(record: Record, atUs: number = this.#world.nowUs): readonly Volume[] {
+  holders(record: StoredRecord, atUs: number = this.#world.nowUs): readonly Volume[] {
     const volumes = new Set<Volume>();
     for (const write of this.writesOf(record)) {
       if (!includes(this.#world.schema, write.record, record)) continue;
@@ -81,11 +81,11 @@ export class Ledger implements LedgerView {
     return this.#displacedIds.has(id);
   }
 
-  sweepDueMs(record: Record): number {
+  sweepDueMs(record: StoredRecord): number {
     return (this.#world.schema.expiresMsOf(record) ?? Infinity) + LIMITS.expiredRetentionMs;
   }
 
-  wasPruned(record: Record): boolean {
+  wasPruned(record: StoredRecord): boolean {
     const { schema } = this.#world;
     if (this.#prunedBeforeMs === 0) return false;
     return [{ record }, ...this.writesOf(record)].some(({ record: version }) => {
@@ -95,7 +95,7 @@ export class Ledger implements LedgerView {
     });
   }
 
-  mayLack(node: number, record: Record, { isOnDisk = false } = {}): boolean {
+  mayLack(node: number, record: StoredRecord, { isOnDisk = false } = {}): boolean {
     const world = this.#world;
     const { disk } = world.nodes[node]!;
     const nowMs = Math.max(trueMs(world.nowUs), this.#clocks.latestMs);
@@ -117,7 +117,7 @@ export class Ledger implements LedgerView {
   }
 
   /** Only a digest shows that a row is missing if it never arrived, or a restart ended its repair. */
-  #needsDigest(node: number, record: Record): boolean {
+  #needsDigest(node: number, record: StoredRecord): boolean {
     const finder = this.#finders.get(`${node} ${keyText(record)}`);
     if (finder !== undefined) return finder !== this.#world.nodes[node]!.boot;
     // A damaged database is still the same one.
@@ -148,8 +148,9 @@ export class Ledger implements LedgerView {
     if (this.#horizonDay >= today + DAYS_AHEAD) this.ignoredDay = this.#horizonDay;
   }
 
-  #store(volume: Volume, record: Record): RowChange {
-    const [key, { origin, seq }] = [keyText(record), record.dot];
+  #store(volume: Volume, record: StoredRecord): RowChange {
+    const key = keyText(record);
+    const { origin, seq } = record.dot;
     if (record.kind === WATERMARK_KEY.kind)
       this.#prunedBeforeMs = Math.max(this.#prunedBeforeMs, watermarkOf(record).beforeMs);
     const known = this.writeAt(record.dot);
@@ -193,7 +194,7 @@ export class Ledger implements LedgerView {
         this.damagedKeys.add(key);
         this.#finders.set(`${node} ${key}`, nodes[node]!.boot + 1);
       }
-      const survives = (record: Record): boolean => {
+      const survives = (record: StoredRecord): boolean => {
         return this.#volumes.some((volume) => includes(schema, volume.rows.get(key), record));
       };
       if (survives(row)) continue;
@@ -215,6 +216,6 @@ function isPruning({ cluster, schema }: WorldView): boolean {
   });
 }
 
-function isSame({ record: a }: Write, b: Record): boolean {
+function isSame({ record: a }: Write, b: StoredRecord): boolean {
   return a === b || (a.id === b.id && a.kind === b.kind && sameJson(a.fields, b.fields));
 }

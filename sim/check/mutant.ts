@@ -4,13 +4,13 @@
 // Invariant: a mutant's state lasts for one run, so two runs of one seed are identical. The mutants
 // themselves are in sim/mutants and in the folders of the features.
 
-import type { Draft, Record } from '../../core/crdt/record.ts';
+import type { Draft, StoredRecord } from '../../core/crdt/record.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
 import type { Options } from '../plan/options.ts';
-import type { WorkloadName } from '../plan/plan.ts';
+import type { Decision, WorkloadName } from '../plan/plan.ts';
 import type { Disk } from '../world/disk.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Build, Machine } from '../world/machine.ts';
@@ -28,6 +28,8 @@ export interface Mutant {
   readonly seeds: number;
   /** Overrides of `WORLD` that make the defect likely to show. */
   readonly options?: Partial<Options>;
+  /** Decisions to add to those of each seed, for a defect that needs exact faults. */
+  readonly script?: readonly Decision[];
   /** The number of the known failure in our users' earlier system that this mutant reproduces. */
   readonly failure?: number;
   /** A change that applies to both the correct and the mutated build. */
@@ -96,7 +98,7 @@ export function onEffect(
 
 /** Replaces records on their way to the disk; undefined leaves one out. */
 export function onRecord(
-  edit: (record: Record, input: Input, context: ProcessContext) => Record | undefined,
+  edit: (record: StoredRecord, input: Input, context: ProcessContext) => StoredRecord | undefined,
 ): Mutation {
   return onEffect((context) => (effect, input) => {
     if (effect.kind !== 'persist') return [effect];
@@ -209,7 +211,10 @@ export function incomingDelta(input: Input): Members | undefined {
 }
 
 /** Edits each record of a delta; undefined leaves one out. */
-export function editRecords(page: Members, edit: (record: Record) => Record | undefined): Members {
+export function editRecords(
+  page: Members,
+  edit: (record: StoredRecord) => StoredRecord | undefined,
+): Members {
   const records = (page['records'] as readonly Json[]).flatMap((entry): readonly Json[] => {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
     const record = edit({ kind, id, dot: { origin, seq }, fields });

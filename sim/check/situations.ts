@@ -34,20 +34,20 @@ function see(observation: Observation, count: Count): void {
       if (observation.input.kind === 'abandon') count('a request was abandoned');
       if (observation.input.kind !== 'request') return;
       for (const { kind } of observation.effects)
-        if (kind === 'load') count('a request was parked for rows');
+        if (kind === 'load') count('a request waited for a disk read');
       return;
     case 'crash':
       if (observation.lost.length > 0) count('a crash lost changes');
-      if (observation.point.at === 'effect') count('a crash fell in the middle of a step');
-      if (observation.point.at === 'durable') count('a crash fell between commit and answer');
+      if (observation.point.at === 'effect') count('a node crashed in the middle of a step');
+      if (observation.point.at === 'durable') count('a node crashed between commit and response');
       return;
     case 'stop':
       count('a commit failed');
       return;
     case 'disk':
-      if (observation.how === 'restored') count('a backup was put back');
+      if (observation.how === 'restored') count('a backup was restored');
       if (observation.how === 'damaged') count('a disk lost a record');
-      if (observation.how === 'emptied') count('a node came back empty');
+      if (observation.how === 'emptied') count('a node restarted with an empty disk');
       return;
     case 'dropped':
       count('a message was lost');

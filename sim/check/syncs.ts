@@ -9,7 +9,7 @@ import type { Observed } from './checker.ts';
 import { peersIn } from './peers.ts';
 
 /** Marks a response that carries no delta, because one side lacked a base vector. */
-const UNKNOWN_BASE = 'a vector had to be said in full again';
+const UNKNOWN_BASE = 'a version vector was resent in full';
 const REJECTED = 'rejected invalid data from peer';
 
 export class Link {

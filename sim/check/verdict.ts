@@ -48,3 +48,10 @@ export interface Result {
   readonly failure?: string;
   readonly crash?: CrashSite | undefined;
 }
+
+/** A state from which the cluster cannot recover, by design. */
+export interface DeadEnd {
+  readonly reason: string;
+  /** `actors`: clients and operators cannot finish, but the nodes must still settle. */
+  readonly blocks: 'actors' | 'everything';
+}

@@ -1,6 +1,6 @@
 // The frame of a checker that judges each write and response in the step that makes it.
 
-import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { Effect, Input } from '../world/types.ts';
@@ -9,13 +9,13 @@ import { type Finding, type Hooks, type Observed, perProcess } from './checker.t
 
 /** The records that one transaction stores. */
 export interface Write {
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   /** They result from a peer's delta. */
   readonly isMerge: boolean;
 }
 
 /** The records as a process sees them, including writes that are not durable yet. */
-export type Held = (key: RecordKey) => Record | undefined;
+export type Held = (key: RecordKey) => StoredRecord | undefined;
 
 /** The first response to a request or command. */
 export interface Reply {
@@ -75,16 +75,19 @@ export function perWrite(start: (node: number, world: WorldView) => WriteJudge):
 }
 
 /** The records that a step or a commit stores. */
-export function storedBy(seen: Observed<'step' | 'durable'>): readonly Record[] {
+export function storedBy(seen: Observed<'step' | 'durable'>): readonly StoredRecord[] {
   if (seen.kind === 'durable') return seen.changes.flatMap(({ records }) => records);
-  const stored: Record[] = [];
+  const stored: StoredRecord[] = [];
   for (const effect of seen.effects) if (effect.kind === 'persist') stored.push(...effect.records);
   return stored;
 }
 
 /** `written` takes each version that a process emits, and null for a removal. */
-export function overlayOn(disk: DiskView): { written: Map<string, Record | null>; held: Held } {
-  const written = new Map<string, Record | null>();
+export function overlayOn(disk: DiskView): {
+  written: Map<string, StoredRecord | null>;
+  held: Held;
+} {
+  const written = new Map<string, StoredRecord | null>();
   const held: Held = (key) => {
     const record = written.get(keyText(key));
     return record === undefined ? disk.get(key.kind, key.id) : (record ?? undefined);
@@ -93,7 +96,7 @@ export function overlayOn(disk: DiskView): { written: Map<string, Record | null>
 }
 
 /** The marks of a transaction follow its `persist` effect. */
-function isMergeAt(effects: Observed<'step'>['effects'], persistAt: number): boolean {
+export function isMergeAt(effects: Observed<'step'>['effects'], persistAt: number): boolean {
   for (let at = persistAt + 1; at < effects.length; at++) {
     const effect = effects[at]!;
     if (effect.kind === 'persist') break;

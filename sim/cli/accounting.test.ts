@@ -12,7 +12,7 @@ import { ALLOWANCES } from '../world/allowances.ts';
 import { coverageGaps } from './swarm.ts';
 import { Totals } from './totals.ts';
 
-const FILE = 'scenarios/bugs/ordinary-orders-do-not-wait-for-a-stalled-log.toml';
+const FILE = 'scenarios/issuance-log/ordinary-orders-do-not-wait-for-a-stalled-log.toml';
 const { plan } = readScenario(readFileSync(FILE, 'utf8'), FILE);
 const result = run(plan, workloadOf(plan));
 

@@ -13,6 +13,9 @@ test('an error names the flag as it was typed', () => {
     errorOf('--durability strict'),
     /^--durability must be a number, not "strict"\. .* 1 is strict/,
   );
+  assert.is(errorOf('--verbos'), 'unknown option --verbos; did you mean --verbose?');
+  assert.is(errorOf('--trace=1'), '--trace takes no value');
+  assert.is(errorOf('--seeds 0'), '--seeds must be at least 1');
   assert.match(errorOf('--nonce-window 9'), /^--nonce-window must be a multiple of 8$/);
   assert.match(errorOf('--workload kv --log-secs 2'), /does not support the option --log-secs$/);
 });

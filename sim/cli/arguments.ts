@@ -7,6 +7,7 @@ import { LIMIT_NAMES, LIMIT_OPTIONS } from '../options/limits.ts';
 import { OPTION_NAMES, optionSpec, refuseOptions } from '../options/table.ts';
 import { type WorkloadChoice, workloadError } from '../options/workload.ts';
 import { flagOf, type OptionName, type Options } from '../plan/options.ts';
+import { suggestion } from '../scenario/notation.ts';
 
 /** Flags that take a value, with its placeholder. */
 const VALUED = {
@@ -19,6 +20,7 @@ const VALUED = {
   html: 'FILE',
   play: 'FILE',
   replay: 'FILE',
+  keep: 'FILE',
   out: 'FILE',
   'seeds-per': 'NUMBER',
   only: 'NAME',
@@ -32,6 +34,7 @@ const BARE = [
   'trace',
   'verbose',
   'shrink',
+  'undo',
   'mutants',
   'exhaustive',
   'hunt',
@@ -62,13 +65,19 @@ const EXAMPLES = [
   ['--jobs 4', 'Use 4 cores for --seeds, --mutants or --exhaustive. Default: 1.'],
   ['--check', 'Run each seed twice and report the first difference.'],
   ['--trace', 'Print one line per event.'],
-  ['--verbose', 'Also print every option, count, coverage mark and violation.'],
+  ['--verbose', 'Also print every option, count, probe and violation.'],
   ['--plan', "Print the seed's faults and client actions without running them."],
   ['--max-events 5000', 'Stop after 5000 events.'],
   ['--html FILE', 'Save the run as a space-time diagram.'],
   ['--play FILE.html', 'Write a page that runs an interactive cluster in the browser.'],
   ['--shrink [--out FILE]', 'Reduce a failing run to a small scenario file.'],
   ['--replay FILE', 'Run a scenario file.'],
+  ['--replay FILE --undo', "Show a kept bug again, by running the code in the file's [undo]."],
+  [
+    '--keep FILE [--seed 7]',
+    'Turn a seed or scenario that failed before your uncommitted fix into a kept bug. If FILE ' +
+      'is one already, find a new run for it.',
+  ],
   [
     '--hunt [--minutes 10]',
     'Search fresh seeds on all cores, favouring those that reach rare probes. Also takes ' +
@@ -139,9 +148,9 @@ export function readArguments(argv: readonly string[]): Arguments | string {
     const isBareSwitch = isSwitch && inline === undefined && (next ?? '--').startsWith('--');
     const value = inline ?? (isBareSwitch ? '1' : next);
     if (inline === undefined && !isBareSwitch) at++;
+    if (option === undefined && !Object.hasOwn(VALUED, name)) return flagError(name);
     if (value === undefined) return `--${name} needs a value`;
-    if (Object.hasOwn(VALUED, name)) values[name as Valued] = value;
-    else if (option === undefined) return `unknown option --${name}`;
+    if (option === undefined) values[name as Valued] = value;
     else if (value.trim() !== '' && !Number.isNaN(Number(value))) overrides[option] = Number(value);
     else return `--${name} must be a number, not "${value}". ${optionSpec(option).about}`;
   }
@@ -179,9 +188,16 @@ function refuseNumbers(values: { readonly [name in Valued]?: string }): string |
     const isGood = /^\d+$/.test(text) && Number.isSafeInteger(Number(text));
     if (!isGood) return `--${name} must be a whole number, not ${text}`;
   }
+  if (Number(values.seeds) === 0) return '--seeds must be at least 1';
   const jobs = threadCount(values);
   if (jobs < 1 || jobs > MAX_JOBS) return `--jobs must be from 1 to ${MAX_JOBS}, not ${jobs}`;
   return undefined;
+}
+
+function flagError(name: string): string {
+  const flags = OPTIONS.map((option) => `--${option.name}`);
+  if (flags.includes(`--${name}`)) return `--${name} takes no value`;
+  return `unknown option --${name}${suggestion(`--${name}`, flags)}`;
 }
 
 function splitFlag(text: string): readonly [name: string | undefined, inline?: string] {

@@ -11,13 +11,16 @@ export function replayLines(session: Session): readonly string[] {
 
 /** `event` is the number of the failing event, and `events` is the length of the run. */
 export function debugLines(session: Session, event: number, events: number): readonly string[] {
-  const [run, limit] = [sameRun(session), limitOf(session)];
+  const run = sameRun(session);
+  const limit = limitOf(session);
   // One more event than the failing one lets the run reach a check that follows it.
   const traceLimit = events > event + 1 ? [`--max-events ${event + 1}`] : limit;
   return [
     ...commandRow('Trace', [...run, '--trace', ...traceLimit]),
     ...commandRow('Draw', [...run, ...limit, '--html run.html']),
-    ...commandRow('Shrink', [...run, '--shrink', '--out failure.toml']),
+    ...(session.arguments.flags.has('undo')
+      ? []
+      : commandRow('Shrink', [...run, '--shrink', '--out failure.toml'])),
   ];
 }
 
@@ -25,10 +28,18 @@ export function replayFile(called: string, file: string): readonly string[] {
   return [called, `--replay ${shellWord(file)}`];
 }
 
-function sameRun({ called, arguments: given }: Session): readonly string[] {
-  const { replay, seed = '1' } = given.values;
-  if (replay !== undefined) return replayFile(called, replay);
+/** Runs one seed with the options of this session. */
+export function seedCommand(
+  { called, arguments: given }: Session,
+  seed: number,
+): readonly string[] {
   return [called, ...`--seed ${seed}${flagsText(given)}`.split(/ (?=--)/)];
+}
+
+function sameRun(session: Session): readonly string[] {
+  const { values, flags } = session.arguments;
+  if (values.replay === undefined) return seedCommand(session, Number(values.seed ?? 1));
+  return [...replayFile(session.called, values.replay), ...(flags.has('undo') ? ['--undo'] : [])];
 }
 
 function limitOf({ arguments: { values } }: Session): readonly string[] {

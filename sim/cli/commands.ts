@@ -4,6 +4,7 @@ import { flagOf } from '../plan/options.ts';
 import type { Arguments } from './arguments.ts';
 import { runExhaustive } from './exhaustive.ts';
 import { runHunt } from './hunt.ts';
+import { keep } from './keep.ts';
 import { runMutants } from './mutants.ts';
 import { writePlayground } from './play.ts';
 import { runRecording } from './recording.ts';
@@ -13,6 +14,7 @@ import { shrinkSeed } from './shrink.ts';
 import { shrinkMutants } from './shrink-mutants.ts';
 import { runOne } from './single-run.ts';
 import { runSwarm } from './swarm.ts';
+import { replayUndone } from './undo.ts';
 
 /** A command, and the flags that it reads. `options` stands for `--workload` and all overrides. */
 type Mode = readonly [command: Command, reads: string];
@@ -43,7 +45,9 @@ function modeOf({ flags, values }: Arguments): Mode {
   if (flags.has('mutants') && isShrinking) return [shrinkMutants, 'mutants shrink only jobs'];
   if (flags.has('mutants')) return [runMutants, 'mutants seeds-per only jobs'];
   if (values.capsule !== undefined) return [runRecording, 'capsule trace'];
-  if (values.seeds !== undefined) return [runSwarm, 'seeds from jobs check options'];
+  if (values.keep !== undefined) return [keep, 'keep shrink seed seeds from options'];
+  if (flags.has('undo')) return [replayUndone, `replay undo ${ONE_RUN}`];
+  if (values.seeds !== undefined) return [runSwarm, 'seeds from jobs check verbose options'];
   if (values.replay !== undefined)
     return [replay, `replay ${isShrinking ? 'shrink out verbose' : ONE_RUN}`];
   if (isShrinking) return [shrinkSeed, 'seed shrink out options'];

@@ -15,10 +15,10 @@ export const runExhaustive: Command = async (session) => {
   const { only = '' } = values;
   const chosen = ALL_MODELS.filter(({ name }) => name.includes(only));
   if (chosen.length === 0) {
-    session.print(`no small world has "${only}" in its name`);
+    session.print(`no model has "${only}" in its name`);
     return USAGE_CODE;
   }
-  session.print(`${'states'.padStart(9)} ${'steps'.padStart(9)} depth  small world`);
+  session.print(`${'states'.padStart(9)} ${'steps'.padStart(9)} depth  model`);
   let code = 0;
   let total = 0;
   const startMs = performance.now();
@@ -43,7 +43,7 @@ export const runExhaustive: Command = async (session) => {
   }
   session.progress('');
   const secs = ((performance.now() - startMs) / 1000).toFixed(1);
-  session.print(`${chosen.length} small worlds, ${total} distinct states in ${secs} s`);
+  session.print(`${chosen.length} models, ${total} distinct states in ${secs} s`);
   session.print(code === 0 ? 'verdict pass' : 'verdict safety');
   return code;
 };

@@ -37,8 +37,7 @@ export function huntSettings({ values, flags }: Arguments): HuntSettings | strin
   if (minutes !== undefined && !(/^\d*\.?\d+$/.test(minutes) && Number(minutes) > 0)) {
     return `--minutes must be a number above 0, such as 30 or 0.5, not ${minutes}`;
   }
-  const zero = (['seeds', 'max-events'] as const).find((name) => Number(values[name]) === 0);
-  if (zero !== undefined) return `--${zero} must be at least 1`;
+  if (Number(values['max-events']) === 0) return '--max-events must be at least 1';
   if (Number(values.from) > MAX_FROM) return `--from must be at most ${MAX_FROM}`;
   const directory = values.out ?? DEFAULT_DIRECTORY;
   const error = directoryError(directory);

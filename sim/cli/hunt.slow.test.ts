@@ -49,7 +49,6 @@ test('invalid arguments are usage errors that name the flag', async () => {
   for (const [line, message] of [
     ['--hunt --minutes soon', /--minutes must be a number above 0/],
     ['--hunt --minutes 0', /--minutes must be a number above 0/],
-    ['--hunt --seeds 0', /--seeds must be at least 1/],
     ['--hunt --seed 3', /use --from/],
     ['--hunt --mutants', /--mutants does not work with --hunt/],
     [`--hunt --from ${Number.MAX_SAFE_INTEGER}`, /--from must be at most/],
@@ -114,10 +113,20 @@ test('errors of the core that differ only in numbers have one cause', () => {
 
 test('a safety violation is named even if a liveness violation came first', () => {
   const violations = ['liveness: nodes', 'liveness: clients', 'dots'].map((checker) => {
-    return { checker, invariant: 'x', nodes: [], explanation: [], atUs: 0, event: 0 };
+    return {
+      checker,
+      invariant: 'no dot is used twice' as const,
+      nodes: [],
+      explanation: [],
+      atUs: 0,
+      event: 0,
+    };
   });
-  assert.is(causeOf({ violations }), 'liveness: nodes: x; then dots: x');
-  assert.is(causeOf({ violations: violations.slice(2) }), 'dots: x');
+  assert.is(
+    causeOf({ violations }),
+    'liveness: nodes: no dot is used twice; then dots: no dot is used twice',
+  );
+  assert.is(causeOf({ violations: violations.slice(2) }), 'dots: no dot is used twice');
 });
 
 test('a thread that throws, exits, runs out of memory or hangs is reported with its seed', async () => {

@@ -48,9 +48,10 @@ async function all<K extends keyof Work>(
 }
 
 test('seeds give the same output on several threads as sequentially', () => {
-  const { code, lines } = alike('--seeds', '4', '--from', '3', '--check', ...SMALL);
+  const { code, lines } = alike('--seeds', '4', '--from', '3', '--check', '--verbose', ...SMALL);
   assert.is(code, 0);
-  assert.match(lines[1]!, /^pass +4$/);
+  assert.ok(lines.includes('Seeds     4 passed'));
+  assert.match(lines.join('\n'), /^ +\d+ +\d+ {2}judged by durability$/m);
 });
 
 test('a seed that fails on a thread is reported with the command that repeats it', () => {
@@ -59,9 +60,12 @@ test('a seed that fails on a thread is reported with the command that repeats it
   const overrides = { nodes: 2, clients: 2, safetySecs: 10, livenessSecs: 1 };
   assert.is(code, trySeed({ seed: 1, overrides, isChecked: false }).code);
   assert.is.not(code, 0);
-  const failures = lines.filter((line) => line.startsWith('npm run sim -- --seed '));
-  assert.is(lines.at(-2), `verdict: ${failures.length} failed`);
-  assert.ok(failures.length > 0);
+  assert.match(
+    lines.join('\n'),
+    /^Failure .*^Violated .*^Replay +npm run sim -- --seed 1 --nodes 2/ms,
+  );
+  assert.match(lines.at(-2)!, /^verdict: [1-3] failed$/);
+  assert.ok(lines.length <= 24 && lines.every((line) => line.length <= 80), 'it fits one screen');
 });
 
 test('mutants and exhaustive searches give the same results on several threads', async () => {

@@ -65,7 +65,8 @@ export const runMutants: Command = async (session) => {
 function printRow(session: Session, mutant: Mutant, proofs: readonly Proof[]): boolean {
   const counts = proofs.map(({ seeds }) => seeds ?? Number.POSITIVE_INFINITY);
   const sorted = [...counts].sort((a, b) => a - b);
-  const [median, worst] = [sorted[sorted.length >> 1]!, sorted.at(-1)!];
+  const median = sorted[sorted.length >> 1]!;
+  const worst = sorted.at(-1)!;
   const columns = [median, worst, mutant.seeds].map((count) => {
     return (Number.isFinite(count) ? String(count) : 'never').padStart(6);
   });

@@ -27,7 +27,9 @@ const ROOT_TO_MS = 4_000_000_000_000;
 export function realCrypto(): SimCrypto {
   const primitives = createPrimitives(
     {
-      ...{ readCsr, readCertificate, readAttestation: readToken },
+      readCsr,
+      readCertificate,
+      readAttestation: readToken,
     },
     () => [SEALING_KEY],
   );

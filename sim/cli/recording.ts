@@ -37,7 +37,9 @@ export const runRecording: Command = (session) => {
   if (flags.has('trace')) for (const line of TRACE_LEGEND) session.print(line);
   const hash = new RunningHash();
   const primitives = createPrimitives({
-    ...{ readCsr, readCertificate, readAttestation },
+    readCsr,
+    readCertificate,
+    readAttestation,
     checkSpki: readPublicKey,
   });
   let index = 0;
@@ -78,7 +80,7 @@ function readRecording(file: string): Recording | string {
     if (first?.line !== 'node') return 'this is not a capsule: it does not begin with a node';
     const notes: string[] = [];
     if (lines.some(({ line }) => line === 'full')) {
-      notes.push('the recording ended at its greatest size; the node went on');
+      notes.push('the recording reached its size limit before the node stopped');
     }
     if (cut !== '') notes.push('the last line is cut off');
     return { making: first.making, steps: stepsOf(lines.slice(1)), notes };

@@ -13,13 +13,17 @@ import { NOT_DETERMINISTIC, printOptions, runAndReport } from './single-run.ts';
 
 export const replay: Command = (session) => {
   const file = session.arguments.values.replay!;
-  const scenario = read(session, file);
+  const scenario = loadScenario(session, file);
   if (scenario === undefined) return USAGE_CODE;
   const { plan } = scenario;
   printOptions(session, plan, `scenario=${file} `);
   if (session.arguments.flags.has('shrink')) return shrinkPlan(session, plan);
+  return replayScenario(session, scenario);
+};
+
+export function replayScenario(session: Session, scenario: Scenario): number {
   let isAsExpected: boolean | undefined;
-  const code = runAndReport(session, plan, (setup) => {
+  const code = runAndReport(session, scenario.plan, (setup) => {
     const { result, complaint } = judge(scenario, setup);
     // Only the first run counts: a rerun for a report may stop early.
     isAsExpected ??= complaint === undefined;
@@ -28,12 +32,13 @@ export const replay: Command = (session) => {
   });
   if (code === NOT_DETERMINISTIC) return code;
   return isAsExpected ? 0 : code || EXIT_UNEXPECTED;
-};
+}
 
 /** The run passed, but the scenario expected a violation or a different trace. */
 const EXIT_UNEXPECTED = 3;
 
-function read(session: Session, file: string): Scenario | undefined {
+/** Prints the error and returns undefined if the file is unreadable or invalid. */
+export function loadScenario(session: Session, file: string): Scenario | undefined {
   try {
     return readScenario(readTextFile(file), file);
   } catch (error) {

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const GIT_TIMEOUT_MS = 10_000;
 
 /** `commit 1a2b3c4d`, `commit 1a2b3c4d-dirty`, or `version 1.2.3` outside a git checkout. */
@@ -21,7 +21,7 @@ export function revisionText(root: string = ROOT): string {
 }
 
 /** Undefined if git is missing or fails. */
-function git(cwd: string, ...args: readonly string[]): string | undefined {
+export function git(cwd: string, ...args: readonly string[]): string | undefined {
   const how = { cwd, encoding: 'utf8', timeout: GIT_TIMEOUT_MS } as const;
   const { status, stdout } = spawnSync('git', ['--no-optional-locks', ...args], how);
   return status === 0 ? stdout.trim() : undefined;

@@ -1,21 +1,30 @@
-// `npm run scenarios`: replays every scenario file and every seed that once found a bug, and prints
-// one line for each. `--rewrite` updates golden traces. Other arguments select by part of a path or
-// of the printed name, in which dashes are spaces.
+// `npm run scenarios`: replays every scenario file, and the seeds in SEEDS_FILE if there is one. A
+// kept bug must also fail with its fix undone. `--rewrite` updates golden traces. Other arguments
+// select by part of a path or of the printed name, in which dashes are spaces.
 // Invariant: the exit code is 0 only when everything selected ends as expected.
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { wrap } from '../../io/printable.ts';
 import { EXIT_CODES, type Result, USAGE_CODE } from '../check/verdict.ts';
+import { WIDTH } from '../report/layout.ts';
 import { judge, type ScenarioOutcome } from '../scenario/run.ts';
-import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
+import { readScenario, type Scenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
+import { UNDO_SEEDS } from '../scenario/undo.ts';
 import { workloadOf } from '../workloads.ts';
 import { readArguments } from './arguments.ts';
+import { withBrokenBuild } from './broken-build.ts';
 import { printLine } from './output.ts';
+import { UsageError } from './output-file.ts';
 import { trySeed } from './seed.ts';
 import { Totals } from './totals.ts';
+import { driftText, reproduces, withSeeds } from './undo.ts';
 
 const FOLDER = 'scenarios';
 const SEEDS_FILE = 'scenarios/bugs/seeds.txt';
+const MARK_WIDTH = 5;
+const TIME_WIDTH = 7;
+const ERROR_INDENT = ' '.repeat(MARK_WIDTH + 2);
 const FLAGS = ['--rewrite', '--verbose'];
 const USAGE = `Usage: npm run scenarios -- [WORDS...] [--rewrite] [--verbose]
 
@@ -27,17 +36,18 @@ interface Case {
   /** The text that command-line words are matched against. */
   readonly searchText: string;
   readonly name: string;
-  readonly replay: () => Outcome;
+  readonly replay: () => Outcome | Promise<Outcome>;
 }
 
 interface Outcome {
   readonly mark: 'ok' | 'FAIL' | 'new' | 'bad';
+  /** The time that a successful case took, or the error. */
   readonly text: string;
   readonly code: number;
   readonly excused?: Result['excused'];
 }
 
-function main(argv: readonly string[]): number {
+async function main(argv: readonly string[]): Promise<number> {
   if (argv.includes('--help')) {
     printLine(USAGE);
     return 0;
@@ -57,16 +67,30 @@ function main(argv: readonly string[]): number {
     return USAGE_CODE;
   }
   const allowances = new Totals();
-  const codes = cases.map(({ name, replay }) => {
-    const { mark, text, code, excused = {} } = replay();
-    allowances.add(excused);
-    printLine(`${mark.padEnd(5)}${name.padEnd(76)} ${text}`);
-    return code;
-  });
+  const codes: number[] = [];
+  for (const { name, replay } of cases) {
+    const outcome = await replay();
+    allowances.add(outcome.excused ?? {});
+    for (const line of outcomeLines(name, outcome)) printLine(line);
+    codes.push(outcome.code);
+  }
   if (argv.includes('--verbose')) for (const row of allowances.rows('excused by ')) printLine(row);
   const good = codes.filter((code) => code === 0).length;
   printLine(`${good} of ${codes.length} as expected`);
   return codes.find((code) => code !== 0) ?? 0;
+}
+
+function outcomeLines(name: string, { mark, text, code }: Outcome): readonly string[] {
+  const [first = '', ...rest] = wrap(name, WIDTH - MARK_WIDTH - TIME_WIDTH).map((line, index) => {
+    return (index === 0 ? mark : '').padEnd(MARK_WIDTH) + line;
+  });
+  if (code === 0) return [first.padEnd(WIDTH - TIME_WIDTH) + text.padStart(TIME_WIDTH), ...rest];
+  const width = WIDTH - ERROR_INDENT.length;
+  const error = text.split('\n').flatMap((line) => {
+    // Wrapping would move a syntax error's caret, and break a command that is meant to be copied.
+    return line.length <= width || line.includes('npm run ') ? line : wrap(line, width);
+  });
+  return [first, ...rest, ...error.map((line) => ERROR_INDENT + line)];
 }
 
 function scenarioCases(isRewriting: boolean): readonly Case[] {
@@ -110,17 +134,17 @@ function replaySeed(args: readonly string[], where: string): Outcome {
     return bad('expected --seed NUMBER, and otherwise only options such as --nodes');
   }
   const startMs = performance.now();
-  const { code, events, why } = trySeed({
+  const { code, why } = trySeed({
     seed: Number(values.seed),
     overrides,
     workload,
     isChecked: false,
   });
   if (code !== 0) return { mark: 'FAIL', text: why, code };
-  return { mark: 'ok', text: figuresText(events, performance.now() - startMs), code };
+  return { mark: 'ok', text: timeText(performance.now() - startMs), code };
 }
 
-function replayScenario(file: string, isRewriting: boolean): Outcome {
+async function replayScenario(file: string, isRewriting: boolean): Promise<Outcome> {
   const text = readFileSync(file, 'utf8');
   const startMs = performance.now();
   try {
@@ -134,11 +158,22 @@ function replayScenario(file: string, isRewriting: boolean): Outcome {
       if (isNew) writeFileSync(file, renewed);
       judged = judge(readScenario(renewed, file), setup);
     }
+    const drift = judged.complaint === undefined ? await checkUndo(file, scenario) : undefined;
+    if (drift !== undefined) return { mark: 'FAIL', text: drift, code: EXIT_CODES.safety };
     return outcomeOf(judged, isNew, performance.now() - startMs);
   } catch (error) {
-    if (!(error instanceof ScenarioError)) throw error;
+    if (!(error instanceof ScenarioError || error instanceof UsageError)) throw error;
     return { mark: 'bad', text: error.message, code: USAGE_CODE };
   }
+}
+
+/** Returns an error message if the scenario is a kept bug that no longer reproduces. */
+async function checkUndo(file: string, { plan, undo }: Scenario): Promise<string | undefined> {
+  if (undo === undefined) return undefined;
+  const isReproduced = await withBrokenBuild(undo.edits, (broken) => {
+    return withSeeds(plan, UNDO_SEEDS).some((one) => reproduces(broken, one, undo.violates));
+  });
+  return isReproduced ? undefined : driftText(file, undo);
 }
 
 function outcomeOf(
@@ -146,15 +181,14 @@ function outcomeOf(
   isNew: boolean,
   hostMs: number,
 ): Outcome {
-  const figures = figuresText(result.events, hostMs);
   if (complaint === undefined)
-    return { mark: isNew ? 'new' : 'ok', text: figures, code: 0, excused: result.excused };
+    return { mark: isNew ? 'new' : 'ok', text: timeText(hostMs), code: 0, excused: result.excused };
   const code = EXIT_CODES[result.verdict] || EXIT_CODES.safety;
   return { mark: 'FAIL', text: complaint, code };
 }
 
-function figuresText(events: number, hostMs: number): string {
-  return `${String(events).padStart(7)} events ${Math.round(hostMs)} ms`;
+function timeText(hostMs: number): string {
+  return `${(hostMs / 1000).toFixed(1)}s`;
 }
 
 /** A scenario's path under FOLDER, without the extension and with spaces for dashes. */
@@ -174,4 +208,4 @@ function filesUnder(folder: string): readonly string[] {
     .map((name) => join(folder, name));
 }
 
-process.exitCode = main(process.argv.slice(2));
+process.exitCode = await main(process.argv.slice(2));

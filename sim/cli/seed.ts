@@ -5,6 +5,8 @@ import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
 import type { WorkloadChoice } from '../options/workload.ts';
 import type { Options } from '../plan/options.ts';
 import { run } from '../run.ts';
+import { symptomOf } from '../trace/diagnosis.ts';
+import { failuresOf } from '../trace/failure.ts';
 import { defaultPlan } from '../workloads.ts';
 import { setupOf } from './setup.ts';
 import { check, NOT_DETERMINISTIC } from './single-run.ts';
@@ -24,6 +26,8 @@ export interface SeedOutcome
   readonly code: number;
   /** A one-line reason for the failure, or just the verdict if it passed. */
   readonly why: string;
+  /** What a client or an operator would have seen. Empty if it passed. */
+  readonly symptom: string;
 }
 
 export function trySeed({ seed, overrides, workload, isChecked }: SeedTask): SeedOutcome {
@@ -38,13 +42,16 @@ export function trySeed({ seed, overrides, workload, isChecked }: SeedTask): See
       verdict: 'nondeterministic',
       code: NOT_DETERMINISTIC,
       why: divergence[0] ?? 'nondeterministic',
+      symptom: 'Two runs of one seed differ. Replay it with --check.',
     };
   }
-  return { ...seen, verdict, code: EXIT_CODES[verdict], why: whyOf(result) };
+  const [first] = failuresOf(result);
+  const symptom = first === undefined ? '' : symptomOf(first);
+  return { ...seen, verdict, code: EXIT_CODES[verdict], why: whyOf(result), symptom };
 }
 
 function whyOf(result: Result): string {
   if (result.failure !== undefined) return result.failure.split('\n')[0]!;
   const [first] = result.violations;
-  return first === undefined ? result.verdict : `${first.checker}: ${first.invariant}`;
+  return first === undefined ? result.verdict : `${first.invariant} (checker ${first.checker})`;
 }

@@ -1,11 +1,16 @@
 // The setup for command-line runs: all actors and checkers, plus real cryptography for the runs
 // that ask for it.
 
+import type { Result } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Setup } from '../run.ts';
+import { run, type Setup } from '../run.ts';
 import { workloadOf } from '../workloads.ts';
 import { realCrypto } from './real-crypto.ts';
 
 export function setupOf(plan: Plan): Setup {
   return { ...workloadOf(plan), realCrypto };
+}
+
+export function runPlan(plan: Plan, maxEvents: number = Number.POSITIVE_INFINITY): Result {
+  return run(plan, { ...setupOf(plan), maxEvents });
 }

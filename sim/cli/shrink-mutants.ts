@@ -33,7 +33,7 @@ export const shrinkMutants: Command = async (session) => {
   const average = percents.reduce((sum, each) => sum + each, 0) / Math.max(1, percents.length);
   const isGood = percents.length === chosen.length && average <= MAX_PERCENT;
   session.print(
-    `${percents.length} of ${chosen.length} runs shrunk, and their files break the same promises; ` +
+    `${percents.length} of ${chosen.length} runs shrunk, with the same violations, ` +
       `on average to ${average.toFixed(1)} % of their steps`,
   );
   return isGood ? 0 : EXIT_CODES.safety;

@@ -5,15 +5,14 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { EXIT_CODES } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
 import { commandRow, row } from '../report/layout.ts';
-import { run } from '../run.ts';
 import { outcomeOf } from '../scenario/run.ts';
 import { shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
-import type { Attempt } from '../scenario/shrink-search.ts';
+import type { Attempt, ShrinkOptions } from '../scenario/shrink-search.ts';
 import { defaultPlan } from '../workloads.ts';
 import { replayFile } from './command-lines.ts';
 import { UsageError, writeOutput } from './output-file.ts';
 import type { Command, Session } from './session.ts';
-import { setupOf } from './setup.ts';
+import { runPlan } from './setup.ts';
 import { headline, printOptions } from './single-run.ts';
 
 const MAX_RUNS = 600;
@@ -32,13 +31,8 @@ export function shrinkPlan(session: Session, plan: Plan): number {
   };
   checkOutput(session);
   print(headline(plan));
-  const attempt: Attempt = (candidate, maxEvents) => {
-    return outcomeOf(run(candidate, { ...setupOf(plan), maxEvents }));
-  };
-  const shrunk = shrink(plan, attempt, {
-    maxRuns: MAX_RUNS,
-    progress: ({ runs, events }) => session.progress(`${runs} runs, ${events} events`),
-  });
+  const attempt: Attempt = (candidate, maxEvents) => outcomeOf(runPlan(candidate, maxEvents));
+  const shrunk = shrink(plan, attempt, shrinkOptions(session));
   session.progress('');
   if (shrunk === undefined) {
     print(row('Shrunk', 'nothing: the run passes'));
@@ -49,11 +43,18 @@ export function shrinkPlan(session: Session, plan: Plan): number {
   if (out === undefined) session.print(`\n${text}`);
   print([...row('Violated', shrunk.invariant), ...row('Shrunk', shrunkText(shrunk))]);
   if (out !== undefined) {
-    save(session, out, text);
+    saveScenario(session, '--out', out, text);
     print(row('Scenario', `saved to ${out}; describe the bug in its "why"`));
     print(commandRow('Replay', replayFile(session.called, out)));
   }
-  return EXIT_CODES[run(shrunk.plan, setupOf(plan)).verdict];
+  return EXIT_CODES[runPlan(shrunk.plan).verdict];
+}
+
+export function shrinkOptions(session: Session): ShrinkOptions {
+  return {
+    maxRuns: MAX_RUNS,
+    progress: ({ runs, events }) => session.progress(`${runs} runs, ${events} events`),
+  };
 }
 
 /** Only the scenario that is being shrunk may be replaced, or an empty file such as mktemp's. */
@@ -65,9 +66,9 @@ function checkOutput(session: Session): void {
 }
 
 /** Shrinking is slow, so a scenario that cannot be saved is printed instead of being lost. */
-function save(session: Session, file: string, text: string): void {
+export function saveScenario(session: Session, flag: string, file: string, text: string): void {
   try {
-    writeOutput('--out', file, text);
+    writeOutput(flag, file, text);
   } catch (error) {
     session.print(`\n${text}`);
     throw error;

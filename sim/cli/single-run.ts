@@ -1,5 +1,5 @@
 // Runs one seed and prints its story, followed by a report if it failed. The last two lines are
-// always the trace hash and the verdict. `--verbose` adds every option, count and coverage mark.
+// always the trace hash and the verdict. `--verbose` adds every option, count and probe.
 
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
 import { TRACERS } from '../features.ts';
@@ -11,7 +11,6 @@ import { failureLines } from '../report/failure-report.ts';
 import { bulletRow, row } from '../report/layout.ts';
 import { run } from '../run.ts';
 import { checkDeterminism } from '../trace/compare.ts';
-import { failuresOf } from '../trace/failure.ts';
 import { timeText } from '../trace/line.ts';
 import { defaultPlan } from '../workloads.ts';
 import { debugLines, replayLines } from './command-lines.ts';
@@ -57,12 +56,17 @@ export function runAndReport(
   const { values, flags } = session.arguments;
   const maxEvents = Number(values['max-events'] ?? Number.POSITIVE_INFINITY);
   const setup = { ...setupOf(plan), maxEvents };
-  const { result, notes, story, traceLines, hostMs } = watch(session, plan, setup, execute);
-  const failures = failuresOf(result);
+  const { result, notes, story, failures, traceLines, hostMs } = watch(
+    session,
+    plan,
+    setup,
+    execute,
+  );
   const isComplete = values['max-events'] === undefined;
   const divergence = flags.has('check') ? check(plan, result, isComplete) : undefined;
 
-  const [head, replay] = [headline(plan), replayLines(session)];
+  const head = headline(plan);
+  const replay = replayLines(session);
   const closing = [
     ...(values.html === undefined ? [] : row('Diagram', `saved to ${values.html}`)),
     ...(flags.has('check') ? determinismLines(divergence) : []),

@@ -6,6 +6,11 @@ export class Totals {
   readonly #runs = new Map<string, number>();
   readonly #times = new Map<string, number>();
 
+  /** The number of distinct names. */
+  get size(): number {
+    return this.#runs.size;
+  }
+
   /** Adds the counts of one run. */
   add(counts: { readonly [name: string]: number }): void {
     for (const [name, times] of Object.entries(counts)) {
@@ -22,8 +27,11 @@ export class Totals {
   /** For each name: the number of runs, the total count, and the name after `prefix`. */
   rows(prefix = ''): readonly string[] {
     return [...this.#runs.keys()].sort().map((name) => {
-      const [runs, times] = [this.#runs.get(name), this.#times.get(name)];
-      return `${String(runs).padStart(6)}${String(times).padStart(9)}  ${prefix}${name}`;
+      return Totals.row(this.#runs.get(name)!, this.#times.get(name)!, prefix + name);
     });
+  }
+
+  static row(runs: number | string, times: number | string, name: string): string {
+    return `${String(runs).padStart(6)}${String(times).padStart(9)}  ${name}`;
   }
 }

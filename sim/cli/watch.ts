@@ -6,10 +6,12 @@ import type { Plan } from '../plan/plan.ts';
 import { RecentEvents } from '../report/failure-report.ts';
 import { Story } from '../report/story.ts';
 import type { Setup } from '../run.ts';
+import { type Diagnosis, diagnose } from '../trace/diagnosis.ts';
 import { DiagramBuilder } from '../trace/diagram.ts';
 import { failuresOf, quotedEvent } from '../trace/failure.ts';
 import { formatLine, TRACE_LEGEND } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
+import { Requests } from '../trace/requests.ts';
 import { writePage } from './page.ts';
 import type { Session } from './session.ts';
 
@@ -21,6 +23,7 @@ export type Execute = (setup: Setup) => {
 
 export interface Watched extends Required<ReturnType<Execute>> {
   readonly story: Story;
+  readonly failures: readonly Diagnosis[];
   /** The trace line of each failure, by its event number. */
   readonly traceLines: ReadonlyMap<number, string | undefined>;
   readonly hostMs: number;
@@ -28,9 +31,16 @@ export interface Watched extends Required<ReturnType<Execute>> {
 
 export function watch(session: Session, plan: Plan, setup: Setup, execute: Execute): Watched {
   const { values, flags } = session.arguments;
-  const [story, recent] = [new Story(plan), new RecentEvents()];
+  const story = new Story(plan);
+  const recent = new RecentEvents();
   const diagram = values.html === undefined ? undefined : new DiagramBuilder(plan, TRACERS);
-  const sinks = [story.sink, recent.sink, ...(diagram === undefined ? [] : [diagram.sink])];
+  const requests = new Requests(TRACERS);
+  const sinks = [
+    story.sink,
+    recent.sink,
+    requests.sink,
+    ...(diagram === undefined ? [] : [diagram.sink]),
+  ];
   if (flags.has('trace')) {
     for (const line of TRACE_LEGEND) session.print(line);
     sinks.push((seen, index) => session.print(formatLine(seen, index, TRACERS)));
@@ -38,7 +48,8 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
   const startMs = performance.now();
   const { result, notes = [] } = execute({ ...setup, traceSink: together(sinks) });
   const hostMs = performance.now() - startMs;
-  const events = failuresOf(result).map(quotedEvent);
+  const failures = failuresOf(result).map((failure) => diagnose(failure, requests));
+  const events = failures.map(quotedEvent);
   const traceLines = new Map(events.map((event) => [event, recent.line(event)]));
   // Neither a diagram nor the recent events hold all of a long run, so a report may need a second.
   const isDrawn = diagram === undefined || diagram.covers(events[0] ?? 1);
@@ -50,8 +61,8 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
     };
     execute({ ...setup, traceSink: collect, ...(isDrawn && { maxEvents: Math.max(...events) }) });
   }
-  if (diagram !== undefined) writePage(values.html!, (focused ?? diagram).finish(result));
-  return { result, notes, story, traceLines, hostMs };
+  if (diagram !== undefined) writePage(values.html!, (focused ?? diagram).finish(result, failures));
+  return { result, notes, story, failures, traceLines, hostMs };
 }
 
 function together(sinks: readonly TraceSink[]): TraceSink {

@@ -16,7 +16,7 @@ import { leqFields } from '../../core/crdt/merge.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { adoptOrphans } from '../../core/crdt/orphans.ts';
 import { receive, syncRequest } from '../../core/crdt/receive.ts';
-import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import {
   type Change,
   emptyReplica,
@@ -29,7 +29,7 @@ import {
 } from '../../core/crdt/replica.ts';
 import { serve } from '../../core/crdt/serve.ts';
 import type { View } from '../../core/crdt/view.ts';
-import { nextIncarnation } from '../../core/gossip/incarnation.ts';
+import { nextIncarnation } from '../../core/gossip/sync/incarnation.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { fakeSha256 } from '../lib/hash.ts';
@@ -38,7 +38,7 @@ export interface SmallNode {
   /** Equal nodes have equal ids. */
   readonly id: number;
   readonly replica: ReplicaState;
-  readonly records: ReadonlyMap<string, Record>;
+  readonly records: ReadonlyMap<string, StoredRecord>;
 }
 
 /** A message in flight. Equal messages are the same object. */
@@ -54,7 +54,7 @@ export interface Message {
 export interface StepResult {
   readonly node: SmallNode;
   /** The events that this node originated in the step. */
-  readonly events: readonly Record[];
+  readonly events: readonly StoredRecord[];
   /** A violation caused by the step itself. */
   readonly wrong?: string;
 }
@@ -131,7 +131,7 @@ export class Nodes {
     return this.#letter('page', to, from, encodeDelta(page));
   }
 
-  /** Merges a delta, as core/gossip/session.ts does. */
+  /** Merges a delta, as core/gossip/sync/session.ts does. */
   take(node: SmallNode, letter: Message): StepResult {
     let known = this.#taken.get(node.id);
     if (known === undefined) this.#taken.set(node.id, (known = new Map()));
@@ -145,7 +145,7 @@ export class Nodes {
     const page = this.#pageOf(letter);
     const receipt = this.#engine.receive(node.replica, viewOf(node), HASH, peer, page, 0);
     if (receipt.result === 'forgotten') {
-      const wrong = 'a peer has seen own events that this process never made';
+      const wrong = 'a peer has seen writes of this node that it never made';
       return { node, events: [], wrong };
     }
     const taken = this.#after(node, receipt);
@@ -180,7 +180,7 @@ export class Nodes {
     return { node: after, events, ...(wrong !== undefined && { wrong }) };
   }
 
-  #node(replica: ReplicaState, records: ReadonlyMap<string, Record>): SmallNode {
+  #node(replica: ReplicaState, records: ReadonlyMap<string, StoredRecord>): SmallNode {
     const key = nodeText(replica, records);
     let node = this.#nodes.get(key);
     if (node === undefined) {
@@ -202,7 +202,7 @@ export class Nodes {
 }
 
 function viewOf({ records }: SmallNode): View {
-  const sorted = (): Record[] => [...records.values()];
+  const sorted = (): StoredRecord[] => [...records.values()];
   return {
     load: (keys: readonly RecordKey[]) => keys.map((key) => records.get(keyText(key))),
     ranges: (ranges, limit) => {
@@ -225,7 +225,7 @@ function order(a: RecordKey, b: RecordKey): number {
 }
 
 /** A key that covers all state that can affect the node's next step. */
-function nodeText(replica: ReplicaState, records: ReadonlyMap<string, Record>): string {
+function nodeText(replica: ReplicaState, records: ReadonlyMap<string, StoredRecord>): string {
   const { origin, seq, seen, gcWatermark, ahead, digest, peerDay, boot, generation, chains } =
     replica;
   const rows = [...records.values()].sort(order).map((record) => {

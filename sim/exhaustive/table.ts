@@ -2,7 +2,7 @@
 // Names must be unique.
 
 import { first, last } from '../../core/crdt/lattice.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { deletion } from '../../core/crdt/replica.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { SmallModel } from './exhaustive.ts';
@@ -71,7 +71,7 @@ function register(node: number, id: string): SmallWrite {
 }
 
 function contact(node: number, id: string, value: number): SmallWrite {
-  const fields = (before: Record): Record['fields'] => {
+  const fields = (before: StoredRecord): StoredRecord['fields'] => {
     return { contact: last(before.fields['contact'], stamp(value), value) };
   };
   return { node, kind: 'account', id, fields: (before) => before && fields(before) };
@@ -93,7 +93,7 @@ function setting(node: number, id: string): SmallWrite {
 }
 
 function change(node: number, id: string, value: number): SmallWrite {
-  const fields = (before: Record): Record['fields'] => {
+  const fields = (before: StoredRecord): StoredRecord['fields'] => {
     return { value: last(before.fields['value'], stamp(value), value) };
   };
   return { node, kind: 'policy', id, fields: (before) => live(before) && fields(live(before)!) };
@@ -103,6 +103,6 @@ function remove(node: number, id: string): SmallWrite {
   return { node, kind: 'policy', id, fields: (before) => live(before) && deletion(stamp(9)) };
 }
 
-function live(record: Record | undefined): Record | undefined {
+function live(record: StoredRecord | undefined): StoredRecord | undefined {
   return record === undefined || SCHEMA.isTombstone(record) ? undefined : record;
 }

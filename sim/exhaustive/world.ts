@@ -3,7 +3,7 @@
 // in exhaustive.ts and the models in table.ts.
 
 import { leqFields } from '../../core/crdt/merge.ts';
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Message, Nodes, SmallNode, StepResult } from './node.ts';
@@ -27,12 +27,12 @@ export interface SmallWrite {
   readonly kind: string;
   readonly id: string;
   /** The fields after the write, or undefined if it is not possible in this state. */
-  readonly fields: (before: Record | undefined) => Record['fields'] | undefined;
+  readonly fields: (before: StoredRecord | undefined) => StoredRecord['fields'] | undefined;
 }
 
 /** A write that all nodes must eventually reflect. */
 export interface Event {
-  readonly record: Record;
+  readonly record: StoredRecord;
   /** False once a restore has erased its only copy. */
   readonly mustLast: boolean;
 }
@@ -129,7 +129,7 @@ function travelling(
   const actions = [arrival(nodes, without, letter, 'reaches')];
   if (budget.copies > 0) {
     const again = { ...world, budget: { ...budget, copies: budget.copies - 1 } };
-    actions.push(arrival(nodes, again, letter, 'reaches, not for the last time,'));
+    actions.push(arrival(nodes, again, letter, 'is duplicated and reaches'));
   }
   if (budget.losses > 0) {
     const to = { ...without, budget: { ...budget, losses: budget.losses - 1 } };
@@ -176,7 +176,7 @@ function faultSteps(nodes: Nodes, world: SmallWorld, at: number): readonly Actio
   if (budget.restores > 0) {
     const next = { ...world, budget: { ...budget, restores: budget.restores - 1 } };
     const to = forgotten(restarted(nodes, next, at, nodes.fresh(at)), at);
-    actions.push({ name: `n${at} comes back empty`, to, at });
+    actions.push({ name: `n${at} restarts with an empty disk`, to, at });
   }
   const purged = budget.purges > 0 ? nodes.purge(node) : node;
   if (purged !== node) {
@@ -237,5 +237,5 @@ function withLetter(letters: readonly Message[], letter: Message): readonly Mess
 }
 
 function letterName({ kind, from, to }: Message): string {
-  return kind === 'ask' ? `ask of n${from}` : `page of n${from} for n${to}`;
+  return kind === 'ask' ? `sync request from n${from}` : `sync response from n${from} to n${to}`;
 }

@@ -106,7 +106,8 @@ export class Operator implements Actor {
     this.command(index, command, (reply) => {
       const status = statusIn(reply) ?? 503;
       if (status === 503 && mayRetry) this.later(() => this.commandAny(at + 1, command));
-      else if (status === 200) this.world.mark(`an operator was obeyed: ${command.kind}`, index);
+      else if (status === 200)
+        this.world.mark(`an operator command succeeded: ${command.kind}`, index);
     });
   }
 

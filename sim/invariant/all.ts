@@ -6,6 +6,7 @@ import { convergence } from './convergence.ts';
 import { deletions } from './deletions.ts';
 import { digests } from './digests.ts';
 import { dots } from './dots.ts';
+import { downloadCost } from './download-cost.ts';
 import { durability } from './durability.ts';
 import { expiryVotes } from './expiry-votes.ts';
 import { firstContact } from './first-contact.ts';
@@ -14,7 +15,9 @@ import { leaseEpochs } from './lease-epochs.ts';
 import { members } from './members.ts';
 import { merges } from './merges.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
+import { readiness } from './readiness.ts';
 import { succession } from './rebuilt-nodes.ts';
+import { repairCost } from './repair-cost.ts';
 import { resurrection } from './resurrection.ts';
 import { reverseSyncs } from './reverse-syncs.ts';
 import { selfRepair } from './self-repair.ts';
@@ -49,4 +52,7 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   announcements,
   hungDisk,
   reverseSyncs,
+  readiness,
+  repairCost,
+  downloadCost,
 ];

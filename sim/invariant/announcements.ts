@@ -4,9 +4,9 @@
 // Misses: a stale announcement while faults last.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import { readAnnouncement } from '../../core/gossip/announcements.ts';
-import { PROTOCOL } from '../../core/gossip/protocol.ts';
+import { readAnnouncement } from '../../core/gossip/versions/announcements.ts';
 import { type Checker, on } from '../check/checker.ts';
+import { hasFeature, protocolOf } from '../world/release.ts';
 import type { NodeView } from '../world/world.ts';
 
 export function announcements(): Checker {
@@ -16,8 +16,8 @@ export function announcements(): Checker {
     ...on({}),
     unsettled: (world) => {
       const { cluster, options } = world;
-      // Earlier releases neither read announcements nor correct them.
-      if (options.nodes === 1 || cluster.every(({ release }) => release)) return undefined;
+      if (options.nodes === 1 || !cluster.some((node) => hasFeature(node, 'announcements')))
+        return undefined;
       world.judged();
       for (const node of cluster) {
         const misled = cluster.find((other) => !isKnownTo(other, node));
@@ -32,6 +32,6 @@ function isKnownTo({ disk }: NodeView, { id, release, policy }: NodeView): boole
   const { protocol, settings, label } = readAnnouncement(
     disk.get('node', id)?.fields['announcement'],
   );
-  if (!release && label?.name !== policy.label?.name) return false;
-  return protocol === (release ? 0 : PROTOCOL) && sameJson(settings, policy.fingerprints ?? {});
+  if (policy.label && label?.name !== policy.label.name) return false;
+  return protocol === protocolOf({ release }) && sameJson(settings, policy.fingerprints ?? {});
 }

@@ -16,7 +16,7 @@ test('different contents with equal vectors are caught', () => {
   history.commit(0, [RECORD]);
   history.commit(1, [], { 'replica/seen/n0.1': '1' });
   assert.is(history.unsettled(), undefined);
-  assert.is(history.end()[0]?.invariant, 'everybody ends up the same');
+  assert.is(history.end()[0]?.invariant, 'all nodes converge on the same records');
 });
 
 test('equal nodes have settled', () => {

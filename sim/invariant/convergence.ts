@@ -4,14 +4,14 @@
 // times in tombstones if a node is Byzantine, since digests exclude them.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import { type Checker, type Finding, on } from '../check/checker.ts';
 import { deletedMs, trueMs } from '../check/content.ts';
 import { explainRecord, recordText, vectorOfDisk } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
-const INVARIANT = 'everybody ends up the same';
+const INVARIANT = 'all nodes converge on the same records';
 
 export function convergence(): Checker {
   return {
@@ -44,7 +44,8 @@ function waitsFor(world: WorldView): string | undefined {
 }
 
 function difference(a: NodeView, b: NodeView): string {
-  const [left, right] = [vectorOfDisk(a.disk), vectorOfDisk(b.disk)];
+  const left = vectorOfDisk(a.disk);
+  const right = vectorOfDisk(b.disk);
   const origins = [...new Set([...left.keys(), ...right.keys()])].sort();
   const parts = origins.flatMap((origin) => {
     const [x = 0, y = 0] = [left.get(origin), right.get(origin)];
@@ -73,7 +74,7 @@ function different(world: WorldView, node: NodeView, isLiveOnly = false): Findin
 }
 
 /** Of two concurrent tombstones, a node may purge the earlier one and then store the later one. */
-function mayDiffer(world: WorldView, a: Record, b: Record): boolean {
+function mayDiffer(world: WorldView, a: StoredRecord, b: StoredRecord): boolean {
   const { schema, options, nowUs } = world;
   if (!schema.isTombstone(a) || !schema.isTombstone(b)) return false;
   const ageMs = trueMs(nowUs) - Math.min(deletedMs(a), deletedMs(b));

@@ -1,16 +1,19 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { advance, EMPTY_DIGEST, sumText } from '../../core/crdt/digest.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { History, status } from '../testing/history.ts';
 import { digests } from './digests.ts';
 
-const WRONG = 'the digest is that of the contents';
+const WRONG = 'the stored digest matches the stored records';
 const VALID = status('certificate/a', 'valid');
 const REVOKED = status('certificate/a', 'revoked', 'n0.1', 2);
 
 /** The metadata of a disk that holds exactly these records, as the core computes it. */
-function digestOf({ world }: History, records: readonly Record[]): { [name: string]: string } {
+function digestOf(
+  { world }: History,
+  records: readonly StoredRecord[],
+): { [name: string]: string } {
   const steps = records.map((after) => ({ before: undefined, after }));
   const { sums } = advance(world.schema, EMPTY_DIGEST, world.hash, steps);
   return Object.fromEntries([...sums].map(([day, sum]) => [`replica/digest/${day}`, sumText(sum)]));

@@ -116,7 +116,8 @@ function miscounted(
   { node, changes }: Observed<'durable'>,
   world: WorldView,
 ): Finding | undefined {
-  const [wrong, wasWrong] = [wrongDay(replica, days), replica.isWrong];
+  const wrong = wrongDay(replica, days);
+  const wasWrong = replica.isWrong;
   replica.isWrong = wrong !== undefined;
   if (wrong === undefined || wasWrong) return undefined;
   const { day, stored, expected } = wrong;
@@ -126,7 +127,10 @@ function miscounted(
   );
   const which = day === NEVER ? 'never expire' : `expire on day ${day}`;
   const sums = `n${node} stores the digest ${stored} for the records that ${which}, but they sum to ${expected}`;
-  const finding = { invariant: 'the digest is that of the contents', nodes: [node] };
+  const finding = {
+    invariant: 'the stored digest matches the stored records',
+    nodes: [node],
+  } as const;
   if (suspects.length === 0) return { ...finding, explanation: nodeHistory(world, node, sums) };
   const changed = [...new Set(suspects.map(keyText))];
   const more = changed.length > 3 ? ` and ${changed.length - 3} more` : '';

@@ -23,7 +23,7 @@ test('a skipped sequence number is caught', () => {
   const history = new History(dots());
   history.commit(0, [status('order/a', 'pending')]);
   history.commit(0, [status('order/b', 'pending', 'n0.1', 3)]);
-  assert.equal(history.invariants, ['events have no gaps']);
+  assert.equal(history.invariants, ['sequence numbers have no gaps']);
 });
 
 test('copies are allowed, and sequence numbers that no peer has seen may be reused', () => {

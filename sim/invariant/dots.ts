@@ -2,7 +2,7 @@
 // Detects: a restored, emptied or cloned node that reuses sequence numbers already seen elsewhere;
 // skipped or repeated numbers. Ignores dots that never became durable, which may be reused.
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { originOf, recordFinding, recordText, seenSeq } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
@@ -39,7 +39,7 @@ export function dots(): Checker {
 function reused(world: WorldView, node: number): Finding | undefined {
   const { after, clash } = world.ledger.lastCommit.find(({ clash }) => clash) ?? {};
   if (after === undefined || clash === undefined) return undefined;
-  const what = `has ${recordText(after)}, but that event was ${recordText(clash)}`;
+  const what = `has ${recordText(after)}, but that dot already belongs to ${recordText(clash)}`;
   return recordFinding(world, 'no dot is used twice', node, after, what);
 }
 
@@ -48,15 +48,16 @@ function uncounted(
   counter: { origin: string | undefined; seq: number },
   world: WorldView,
   node: number,
-  record: Record,
+  record: StoredRecord,
 ): Finding | undefined {
   const own = counter.origin ?? originOf(world.nodes[node]!.disk);
   counter.origin = own;
-  const [{ origin, seq }, last] = [record.dot, counter.seq];
+  const { origin, seq } = record.dot;
+  const last = counter.seq;
   // A local record that comes back from a peer is not a new event.
   if (origin !== own || seq <= last) return undefined;
   counter.seq = seq;
   if (seq === last + 1) return undefined;
-  const what = `writes event ${seq} of ${own}, but the last one was ${last}`;
-  return recordFinding(world, 'events have no gaps', node, record, what);
+  const what = `writes sequence number ${seq} of ${own}, but the last one was ${last}`;
+  return recordFinding(world, 'sequence numbers have no gaps', node, record, what);
 }

@@ -11,7 +11,7 @@ test('a durable record that is missing after a restart is a loss', () => {
   history.disks[0] = new Disk(SCHEMA);
   history.start(0);
   assert.equal(history.invariants, ['nothing acknowledged is lost']);
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it is gone/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /but lacks it/);
 });
 
 test('a record that has regressed after a restart is a loss', () => {
@@ -23,7 +23,7 @@ test('a record that has regressed after a restart is a loss', () => {
     metadata: new Map(),
   });
   history.start(0);
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /status is lower/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /older status/);
 });
 
 test('at the end every node has to hold what any disk holds', () => {

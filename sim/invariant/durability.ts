@@ -3,10 +3,10 @@
 // Detects: lost, torn or reordered commits; records that vanish or regress, on one node or all.
 // Misses: responses ahead of the disk (durable-before-visible.ts); deletable kinds (deletions.ts).
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { type Checker, type Finding, perRow } from '../check/checker.ts';
 import { includes, regressedField } from '../check/content.ts';
-import { recordFinding, recordText } from '../check/explanation.ts';
+import { recordFinding, recordText, versionText, withStaleSymptom } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nothing acknowledged is lost';
@@ -41,7 +41,7 @@ export function durability(): Checker {
 }
 
 /** The records that `holder` has committed, and that the disk of `node` wrongly lacks. */
-function lacking(world: WorldView, node: number, holder: number): readonly Record[] {
+function lacking(world: WorldView, node: number, holder: number): readonly StoredRecord[] {
   const { schema, ledger } = world;
   const { disk } = world.nodes[node]!;
   return [...ledger.volume(holder).rows.values()].filter((record) => {
@@ -54,9 +54,10 @@ function lacking(world: WorldView, node: number, holder: number): readonly Recor
   });
 }
 
-function loss(world: WorldView, node: number, record: Record): Finding {
+function loss(world: WorldView, node: number, record: StoredRecord): Finding {
   const now = world.nodes[node]!.disk.get(record.kind, record.id);
   const field = now && regressedField(world.schema, record.kind, record.fields, now.fields);
-  const end = now === undefined ? 'it is gone' : `its ${field} is lower: ${recordText(now)}`;
-  return recordFinding(world, INVARIANT, node, record, `had ${recordText(record)}; ${end}`);
+  const end = now === undefined ? 'lacks it' : `has an older ${field} in ${versionText(now)}`;
+  const what = `must have ${recordText(record)}, but ${end}`;
+  return withStaleSymptom(recordFinding(world, INVARIANT, node, record, what), record, now);
 }

@@ -5,17 +5,19 @@
 // vector ahead of the disk.
 
 import { keyText } from '../../core/crdt/record.ts';
-import { originalVector, wantsInFull } from '../../core/gossip/vector-codec.ts';
+import { originalVector, wantsInFull } from '../../core/gossip/sync/vector-codec.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import { pluralize } from '../../core/lib/time.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
 import { lostTombstone, nodeFinding, recordFinding, seenSeq } from '../check/explanation.ts';
+import { nameOf } from '../trace/line.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { Effect } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
-const INVARIANT = 'what is shown is durable';
+const INVARIANT = 'nothing leaves a node before it is durable';
 
 interface AtNode {
   /** How many persists the core has emitted, and how many are durable. */
@@ -88,7 +90,7 @@ function shows(
   const needed = at.waits.get(effect) ?? 0;
   at.waits.delete(effect);
   if (at.durable < needed) {
-    const what = `shows a ${effect.kind} before ${needed - at.durable} changes are durable`;
+    const what = `performs "${nameOf(effect.kind)}" with ${pluralize(needed - at.durable, 'earlier commit')} not yet durable`;
     return nodeFinding(world, INVARIANT, node, what);
   }
   const seen = { at, disk: world.nodes[node]!.disk, world };
@@ -97,7 +99,7 @@ function shows(
       ? rules?.responseAhead(effect.response, seen)
       : effectAhead(effect, seen);
   if (ahead === undefined) return undefined;
-  const what = `shows ${ahead.what}, which its disk does not have`;
+  const what = `sends ${ahead.what}, which its disk does not have`;
   return recordFinding(world, INVARIANT, node, ahead.id, what);
 }
 
@@ -141,7 +143,7 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
     // It was durable when the delta was built.
     if (!held && at.forgotten.has(keyText({ kind, id }))) continue;
     if (!includes(world.schema, held, { kind, id, fields, dot: { origin, seq } }))
-      return { id, what: `${kind}/${id} at ${origin}:${seq}` };
+      return { id, what: `${kind}/${id} version ${origin}:${seq}` };
   }
   return complete === null ? undefined : vectorAhead((complete as Members)['vector'], seen);
 }
@@ -151,7 +153,8 @@ function vectorAhead(json: Json | undefined, { at, disk }: Seen): Ahead | undefi
   const vector = entriesOf(json);
   if (at.lastChecked?.vector === vector && at.lastChecked.durable === at.durable) return undefined;
   for (const [origin, seq] of vector) {
-    if (seq > seenSeq(disk, origin)) return { id: origin, what: `${origin} up to ${seq} as seen` };
+    if (seq > seenSeq(disk, origin))
+      return { id: origin, what: `a vector that covers ${origin}:${seq}` };
   }
   at.lastChecked = { vector, durable: at.durable };
   return undefined;

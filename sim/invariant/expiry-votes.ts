@@ -3,7 +3,7 @@
 // Detects: GC that goes by the local clock, by the latest clock, or that leaves out a live member.
 // Misses: a member that has been unreachable at any time in the last few sweeps.
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { isJsonObject } from '../../core/lib/json.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { deletedMs } from '../check/content.ts';
@@ -48,7 +48,7 @@ function note(streaks: Map<string, Streak>, step: Observed<'step'>, world: World
     if (effect.kind !== 'members') continue;
     // A node that has itself been removed has no members left.
     if (effect.members.length === 0) streaks.clear();
-    for (const id of [...effect.removed, ...effect.farewells]) streaks.delete(id);
+    for (const id of [...effect.removed, ...effect.leaving]) streaks.delete(id);
   }
 }
 
@@ -83,7 +83,7 @@ function judge(
 }
 
 /** Undefined for a malformed, prunable or live deletable record, which no expiry clock removes. */
-function dueMsOf(record: Record, world: WorldView): number | undefined {
+function dueMsOf(record: StoredRecord, world: WorldView): number | undefined {
   const { schema, options } = world;
   if (schema.malformed(record.kind, record.id, record.fields) !== undefined) return undefined;
   if (schema.kind(record.kind)?.prunableMs) return undefined;

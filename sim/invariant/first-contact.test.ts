@@ -16,7 +16,7 @@ function joined(seen: number): History {
 test('a new node that serves before catching up is caught', () => {
   const history = joined(9);
   history.commit(1, [], { 'replica/established': '1' });
-  assert.equal(history.invariants, ['a new node serves when it knows what others knew']);
+  assert.equal(history.invariants, ['a new node serves only after its initial sync']);
 });
 
 test('a new node that has caught up with one peer may serve', () => {

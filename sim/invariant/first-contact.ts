@@ -11,7 +11,7 @@ import type { Volume } from '../world/ledger-view.ts';
 import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
 
-const INVARIANT = 'a new node serves when it knows what others knew';
+const INVARIANT = 'a new node serves only after its initial sync';
 
 type Vector = ReadonlyMap<string, number>;
 

@@ -3,8 +3,8 @@
 // what the answer acknowledges. durability.ts then sees to it that the write reaches every node.
 // The workload says what an answer acknowledges, and adds the rules for what it reads.
 
-import { keyText, nodeOf, type Record, type RecordKey } from '../../core/crdt/record.ts';
-import { replacedBy } from '../../core/gossip/replacement.ts';
+import { keyText, nodeOf, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
+import { replacedBy } from '../../core/gossip/members/replacement.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -30,12 +30,12 @@ export interface Answer extends Request {
   readonly monoMs: number;
   readonly response: WebResponse;
   /** The records of the last commit before it, in the same step. */
-  readonly written: readonly Record[];
+  readonly written: readonly StoredRecord[];
 }
 
 /** An answer that has not left its node yet. */
 interface Unsent {
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   readonly monoMs: number;
   mayBeOnOneDisk: boolean;
 }
@@ -50,7 +50,7 @@ interface Process extends ReturnType<typeof overlayOn> {
 /** The run so far. */
 export interface Past {
   /** By key: each version that an answer has acknowledged, and when that first left a node. */
-  readonly acknowledged: Map<string, Map<Record, number>>;
+  readonly acknowledged: Map<string, Map<StoredRecord, number>>;
   hadFault: boolean;
 }
 
@@ -104,7 +104,7 @@ function follow(
     'why' in input && input.method === 'relay' && input.why === 'yours' && open.get(input.request);
   if (returned) returned.call = 'handed back';
   let finding: Finding | undefined;
-  let written: readonly Record[] = [];
+  let written: readonly StoredRecord[] = [];
   for (const effect of step.effects) {
     if (effect.kind === 'persist') {
       written = effect.records;
@@ -160,7 +160,7 @@ function send(
   if (nodes.length < 2 || options.liars > 0) return undefined;
   const durability = durabilityOf(nodes[node]!, options);
   for (const record of answer.records) {
-    const versions = acknowledged.get(keyText(record)) ?? new Map<Record, number>();
+    const versions = acknowledged.get(keyText(record)) ?? new Map<StoredRecord, number>();
     if (!versions.has(record)) acknowledged.set(keyText(record), versions.set(record, atUs));
     if (durability === 'local') continue;
     world.judged();

@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { recordToJson } from '../../core/crdt/delta.ts';
 import type { Lease } from '../../core/crdt/lattice.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Input } from '../../core/modules.ts';
 import { redeemed } from '../../core/testing/calls.ts';
@@ -19,7 +19,7 @@ function lease(node: string, epoch: number): Lease {
   };
 }
 
-function order(owner: Lease, origin: string, seq: number): Record {
+function order(owner: Lease, origin: string, seq: number): StoredRecord {
   const fields = { status: 'processing', owner };
   return { kind: 'order', id: 'o', fields, dot: { origin, seq } };
 }
@@ -28,7 +28,7 @@ const takeDuty = { kind: 'command', request: 1, command: { kind: 'take-duty' } }
 const holdsJobsLease = response('take-duty', 200, { isOurs: true });
 const onDuty = { kind: 'respond', request: 1, response: holdsJobsLease } as const;
 
-function duty(node: string): Record {
+function duty(node: string): StoredRecord {
   const fields = { claim: lease(node, 1) };
   return { kind: 'lease', id: 'duty', fields, dot: { origin: `${node}.1`, seq: 1 } };
 }
@@ -46,7 +46,7 @@ function takeOver(afterMs: number): { history: History; figures: ReadonlyMap<str
 
 test('taking over an unexpired lease is caught', () => {
   const { history } = takeOver(149_999);
-  assert.equal(history.invariants, ['nobody takes over work before its lease has lapsed']);
+  assert.equal(history.invariants, ['no node takes over work before its lease expires']);
 });
 
 test('taking over a lease that has lapsed is allowed, and its gap is measured', () => {
@@ -56,7 +56,7 @@ test('taking over a lease that has lapsed is allowed, and its gap is measured', 
 });
 
 /** Every input that carries a delta, each with this record. */
-function deliveries(record: Record): readonly Input[] {
+function deliveries(record: StoredRecord): readonly Input[] {
   const page: Json = { records: [recordToJson(record)] };
   return [
     { kind: 'sync-response', from: 'n0', page },
@@ -85,7 +85,7 @@ test('an early takeover is caught even in a step that merges another lease of th
     const persist = { kind: 'persist', records, forget: [], metadata: new Map() } as const;
     const joined = { kind: 'mark', name: 'concurrent versions were joined' } as const;
     history.step(1, input, [persist, joined], 2000);
-    assert.equal(history.invariants, ['nobody takes over work before its lease has lapsed']);
+    assert.equal(history.invariants, ['no node takes over work before its lease expires']);
   }
 });
 
@@ -101,7 +101,7 @@ test('a lease on disk at startup ages from then, whatever else is merged', () =>
 
 test('accepting a result after its lease has expired is caught', () => {
   const history = takeOver(151_000).history;
-  const done: Record = { ...order(lease('n1', 2), 'n0.1', 2), fields: { status: 'valid' } };
+  const done: StoredRecord = { ...order(lease('n1', 2), 'n0.1', 2), fields: { status: 'valid' } };
   history.writes(0, [order(lease('n1', 2), 'n1.1', 1)], 160_000);
   const result = { ok: false, problem: 'serverInternal', detail: '' } as const;
   history.step(0, { kind: 'issued', order: 'o', csr: 'c', result }, [
@@ -112,7 +112,7 @@ test('accepting a result after its lease has expired is caught', () => {
       metadata: new Map(),
     },
   ]);
-  assert.equal(history.invariants, ['only who holds the lease writes what came of the work']);
+  assert.equal(history.invariants, ['only the lease holder writes the result']);
 });
 
 test('starting work that another node holds is caught', () => {
@@ -123,7 +123,7 @@ test('starting work that another node holds is caught', () => {
   history.step(0, { kind: 'tick' }, [issue]);
   assert.equal(history.invariants, []);
   history.step(1, { kind: 'tick' }, [issue]);
-  assert.equal(history.invariants, ['only who holds the lease begins the work']);
+  assert.equal(history.invariants, ['only the lease holder starts the work']);
 });
 
 test('a node that claims to hold the jobs lease while another holds it is caught', () => {

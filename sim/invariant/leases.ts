@@ -5,7 +5,7 @@
 // Also reports the run's smallest gap between lease expiry, on the owner's clock, and takeover.
 
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
-import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
@@ -15,14 +15,14 @@ import { asSeenBy } from '../world/release.ts';
 import type { Effect, Input } from '../world/types.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
-const INVARIANT = 'nobody takes over work before its lease has lapsed';
-const BEGUN = 'only who holds the lease begins the work';
-const RESULT = 'only who holds the lease writes what came of the work';
+const INVARIANT = 'no node takes over work before its lease expires';
+const BEGUN = 'only the lease holder starts the work';
+const RESULT = 'only the lease holder writes the result';
 
 /** What a workload does under leases. */
 export interface LeaseUse {
   /** Whether the lease on this record is checked. */
-  isLeased(record: Record): boolean;
+  isLeased(record: StoredRecord): boolean;
   /** The record whose lease an effect needs, if it starts work. */
   workOf?(effect: Effect): RecordKey | undefined;
   /** Whether an input brings the result of such work. */
@@ -78,7 +78,8 @@ export function leaseChecker(use: LeaseUse): Checker {
 
 /** A process sees the leases on its disk when it starts. */
 function knownAtStart(use: LeaseUse, view: NodeView): Map<string, Known> {
-  const [{ disk, release }, sinceMonoMs] = [view, view.now().monoMs];
+  const { disk, release } = view;
+  const sinceMonoMs = view.now().monoMs;
   const known = new Map<string, Known>();
   for (const record of disk.records()) {
     const lease = leaseOn(use, asSeenBy(release, record));
@@ -95,7 +96,7 @@ function follow(
   claims: Claims,
   world: WorldView,
   { node, now, input }: Observed<'step'>,
-  record: Record,
+  record: StoredRecord,
 ): Finding | undefined {
   const { written, received } = claims;
   const view = world.nodes[node]!;
@@ -160,12 +161,12 @@ function begun(
   return recordFinding(world, BEGUN, node, key, `starts work on ${key.kind} ${key.id}, but ${why}`);
 }
 
-function leaseOn(use: LeaseUse, record: Record): Lease | undefined {
+function leaseOn(use: LeaseUse, record: StoredRecord): Lease | undefined {
   return use.isLeased(record) ? leaseOf(record) : undefined;
 }
 
 /** Whether a record was merged from a peer rather than written locally. */
-function isForeign({ dot }: Record, { nodes }: WorldView, node: number): boolean {
+function isForeign({ dot }: StoredRecord, { nodes }: WorldView, node: number): boolean {
   return !dot.origin.startsWith(`${nodes[node]!.id}.`);
 }
 

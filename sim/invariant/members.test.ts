@@ -14,7 +14,7 @@ function request(from: string): Input {
 test('a call from an unknown node is caught', () => {
   const history = new History(members());
   history.step(0, request('n7'));
-  assert.equal(history.invariants, ['nobody listens to a node that is not a member']);
+  assert.equal(history.invariants, ['nodes accept messages only from members']);
 });
 
 test('an answer to a removed node is caught', () => {

@@ -4,14 +4,14 @@
 // Detects: a call from an unknown peer that reaches the core; data merged from, or a reply sent to,
 // a removed node. Misses: forged descriptors.
 
-import { NODE } from '../../core/gossip/descriptor.ts';
+import { NODE } from '../../core/gossip/members/descriptor.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { originOf, recordFinding } from '../check/explanation.ts';
 import { readField } from '../check/read-field.ts';
 import { type Held, perWrite } from '../check/writes.ts';
 import type { WorldView } from '../world/world.ts';
 
-const INVARIANT = 'nobody listens to a node that is not a member';
+const INVARIANT = 'nodes accept messages only from members';
 
 export function members(): Checker {
   const hooks = perWrite((_, world) => ({ step: (seen, held) => judge(seen, held, world) }));

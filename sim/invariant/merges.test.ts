@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { History, record, stamp } from '../testing/history.ts';
 import { merges } from './merges.ts';
 
@@ -9,7 +9,7 @@ const OURS = { status: 'valid', csr: LATE! };
 const THEIRS = { status: 'pending', csr: EARLY! };
 
 /** The last line of each finding, when node 0 merges `theirs` into `ours` and stores `result`. */
-function merge(key: string, ...[ours, theirs, result]: readonly Record['fields'][]): string {
+function merge(key: string, ...[ours, theirs, result]: readonly StoredRecord['fields'][]): string {
   const history = new History(merges());
   history.commit(0, [record(key, ours!)]);
   const page = { records: [[...key.split('/'), 'n1.1', 1, theirs!]] };

@@ -5,13 +5,13 @@
 // version (monotonicity-stored.ts); new records (dots.ts).
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { missingField } from '../check/content.ts';
 import { recordsIn } from '../check/deltas.ts';
-import { recordFinding, recordText } from '../check/explanation.ts';
+import { recordFinding, recordText, versionText } from '../check/explanation.ts';
 import { perWrite, type WriteJudge } from '../check/writes.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -24,7 +24,7 @@ export function merges(): Checker {
 function judgeOf(node: number, world: WorldView): WriteJudge {
   const { schema } = world;
   /** By key: versions that have arrived and that the node does not include yet. */
-  const offered = new Map<string, readonly Record[]>();
+  const offered = new Map<string, readonly StoredRecord[]>();
   return {
     step: ({ input }, held) => {
       for (const theirs of recordsIn(input)) {
@@ -51,8 +51,8 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
         world.judged();
         const wrong = errorIn(schema, stored, ours, versions, left);
         if (!wrong) continue;
-        const inputs = `${recordText(versions.at(-1)!)} into ${recordText(ours)}`;
-        const what = `merges ${inputs} and stores ${recordText(stored)}, ${wrong}`;
+        const inputs = `${recordText(versions.at(-1)!)} into ${versionText(ours)}`;
+        const what = `merges ${inputs} and stores ${versionText(stored)}, ${wrong}`;
         finding ??= recordFinding(world, INVARIANT, node, stored, what);
       }
       return finding;
@@ -63,10 +63,10 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
 /** `left` are those of the offered `versions` that `stored` does not include. */
 function errorIn(
   schema: Schema,
-  stored: Record,
-  ours: Record,
-  versions: readonly Record[],
-  left: readonly Record[],
+  stored: StoredRecord,
+  ours: StoredRecord,
+  versions: readonly StoredRecord[],
+  left: readonly StoredRecord[],
 ): string | undefined {
   if (left.length === versions.length) {
     return `which loses the peer's ${missingField(schema, stored, left.at(-1)!)}`;
@@ -89,10 +89,10 @@ function isDerivedFrom(value: Json, sources: readonly (Json | undefined)[]): boo
   return Array.isArray(value) && value.every((member) => members.includes(member));
 }
 
-function includes(schema: Schema, upper: Record, lower: Record): boolean {
+function includes(schema: Schema, upper: StoredRecord, lower: StoredRecord): boolean {
   return upper.fields === lower.fields || missingField(schema, upper, lower) === undefined;
 }
 
-function isSameWrite({ dot: a }: Record, { dot: b }: Record): boolean {
+function isSameWrite({ dot: a }: StoredRecord, { dot: b }: StoredRecord): boolean {
   return a.seq === b.seq && a.origin === b.origin;
 }

@@ -7,7 +7,7 @@ test('a status that regresses on disk is caught', () => {
   const history = new History(monotonicityStored());
   history.commit(0, [status('certificate/a', 'revoked')]);
   history.commit(0, [status('certificate/a', 'valid', 'n0.1', 2)]);
-  assert.equal(history.invariants, ['nothing goes back']);
+  assert.equal(history.invariants, ['a stored record never regresses']);
 });
 
 test('a field that is dropped and a decision that is replaced by a later one are caught', () => {
@@ -26,7 +26,7 @@ test('a record that is stored and immediately dropped is caught, but not one dro
   history.commit(0, [status('order/b', 'pending', 'n0.1', 2)], {}, [{ kind: 'order', id: 'a' }]);
   assert.equal(history.findings, []);
   history.commit(0, [status('order/b', 'valid', 'n0.1', 3)], {}, [{ kind: 'order', id: 'b' }]);
-  assert.equal(history.invariants, ['nothing goes back']);
+  assert.equal(history.invariants, ['a stored record never regresses']);
 });
 
 test('moving forward is allowed, and so is starting over on a swapped disk', () => {

@@ -3,10 +3,10 @@
 // dropped field, a tombstone replaced by a later one, a record stored and removed in the same commit.
 // Misses: what clients are shown (history.ts).
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { type Checker, perRow } from '../check/checker.ts';
 import { missingField } from '../check/content.ts';
-import { recordFinding, recordText } from '../check/explanation.ts';
+import { recordFinding, recordText, versionText, withStaleSymptom } from '../check/explanation.ts';
 
 export function monotonicityStored(): Checker {
   return {
@@ -14,13 +14,25 @@ export function monotonicityStored(): Checker {
     ...perRow(({ key, before, after }, { node, changes }, world) => {
       if (before === undefined) return undefined;
       world.judged();
-      const found = (stored: Record, what: string) =>
-        recordFinding(world, 'nothing goes back', node, key, `stores ${recordText(stored)}${what}`);
+      const found = (stored: StoredRecord, what: string) =>
+        recordFinding(
+          world,
+          'a stored record never regresses',
+          node,
+          key,
+          `stores ${recordText(stored)}${what}`,
+        );
       const field = after && missingField(world.schema, after, before);
-      if (field) return found(after, `, in which ${field} of ${recordText(before)} went back`);
+      if (field) {
+        const finding = found(
+          after,
+          `, which undoes the field "${field}" of ${versionText(before)}`,
+        );
+        return withStaleSymptom(finding, before, after);
+      }
       const commit = after ? undefined : changes.find(({ forget }) => forget.includes(key));
       if (!commit?.records.includes(before)) return undefined;
-      return found(before, ' and forgets it in the same commit');
+      return found(before, ' and deletes it in the same commit');
     }),
   };
 }

@@ -3,8 +3,8 @@
 // Misses: runs without `rebuilds`, in which an emptied node keeps its ID; URLs where no node runs;
 // old identities in runs with `shortNames` or clones, once a machine has left.
 
-import { descriptorFromRecord, NODE } from '../../core/gossip/descriptor.ts';
-import { replacedBy } from '../../core/gossip/replacement.ts';
+import { descriptorFromRecord, NODE } from '../../core/gossip/members/descriptor.ts';
+import { replacedBy } from '../../core/gossip/members/replacement.ts';
 import { type Checker, on } from '../check/checker.ts';
 import { areRebuildsAmbiguous } from '../world/rebuilds.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
@@ -15,7 +15,8 @@ export function succession(): Checker {
     assumesHonestPeers: true,
     ...on({}),
     unsettled: (world) => {
-      if (world.options.rebuilds === 0) return undefined;
+      // Only a peer can notice that another node answers at a member's URL.
+      if (world.options.rebuilds === 0 || world.cluster.length < 2) return undefined;
       world.judged();
       return world.cluster.map((node) => faultOf(node, world)).find((fault) => fault !== undefined);
     },

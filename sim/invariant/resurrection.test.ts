@@ -17,7 +17,7 @@ test('an expired order that was removed and is stored again is caught', () => {
   history.commit(0, [order(expired, 1)]);
   history.commit(0, [], {}, [KEY]);
   history.commit(0, [order(expired, 2)]);
-  assert.equal(history.invariants, ['what is removed never comes back']);
+  assert.equal(history.invariants, ['a deleted record never comes back']);
 });
 
 test('a deleted record that loses its tombstone and comes back is caught', () => {
@@ -34,9 +34,21 @@ test('records may come back if a fast clock removed them or the disk was swapped
   history.commit(0, [order(EPOCH_MS + DAY_MS, 1)]);
   history.commit(0, [], {}, [KEY]);
   history.commit(0, [order(EPOCH_MS + DAY_MS, 1)]);
+  history.commit(1, [order(EPOCH_MS - 2 * DAY_MS, 1)]);
   history.commit(1, [], {}, [KEY]);
   history.exchange(1);
   history.commit(1, [order(EPOCH_MS - 2 * DAY_MS, 1)]);
+  assert.equal(history.findings, []);
+});
+
+test('a lost row may be repaired, although another node has deleted the record', () => {
+  const history = new History(resurrection());
+  const live = record('operator/o', { status: 'active' }, 'n1.1', 1);
+  history.commit(0, [live]);
+  history.exchange(0, [], 'damaged');
+  history.commit(1, [record('operator/o', { deleted: { at: 'x', value: true } }, 'n1.1', 2)]);
+  history.commit(0, [], {}, [live]);
+  history.commit(0, [live]);
   assert.equal(history.findings, []);
 });
 

@@ -10,8 +10,10 @@ export function resurrection(): Checker {
   const removedFrom = perDisk(() => new Set<string>());
   return {
     name: 'resurrection',
-    ...perRow(({ key, after }, { node }, world) => {
+    ...perRow(({ key, before, after }, { node }, world) => {
       const { schema, ledger } = world;
+      // A node also deletes the key of a row that its disk has lost, before a repair restores it.
+      if (before === undefined && after === undefined) return undefined;
       const removed = removedFrom(node, world);
       if (after === undefined || schema.isTombstone(after)) {
         world.judged();
@@ -21,8 +23,8 @@ export function resurrection(): Checker {
       if (!removed.has(keyText(key))) return undefined;
       const isExpired = ledger.sweepDueMs(after) <= trueMs(world.nowUs);
       if (!isExpired && ledger.tombstonesOf(key).length === 0) return undefined;
-      const what = `had removed it and stores ${recordText(after)}`;
-      return recordFinding(world, 'what is removed never comes back', node, key, what);
+      const what = `stores ${recordText(after)} after having deleted that record`;
+      return recordFinding(world, 'a deleted record never comes back', node, key, what);
     }),
   };
 }

@@ -5,6 +5,7 @@
 import { isJsonObject } from '../../core/lib/json.ts';
 import { type Checker, on } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
+import { hasFeature } from '../world/release.ts';
 
 const INVARIANT = 'a node that cannot call a peer invites reverse syncs';
 
@@ -30,9 +31,10 @@ export function reverseSyncs(): Checker {
       if (content.kind === 'page') link(to, senderId).failures = 0;
     },
     sent: ({ message: { from, to, content } }, world) => {
-      // Only a sync response between two current releases names a protocol.
+      // Only a sync response names a protocol, and only if both nodes have one.
       if (content.kind !== 'page' || !isJsonObject(content.page) || !content.page['protocol'])
         return;
+      if (!hasFeature(world.nodes[from]!, 'reverse-syncs')) return;
       const caller = world.nodes[to]!;
       if (!caller.isUp || caller.boot !== content.boot) return;
       // A single failure may be that of a sync from before the last response.

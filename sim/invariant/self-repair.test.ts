@@ -14,7 +14,7 @@ function isReported(name: string, after?: DiskExchange): boolean {
 
 test('any repair without an injected fault is a violation', () => {
   for (const name of REPAIRS.keys()) assert.ok(isReported(name), name);
-  assert.not(isReported('records were counted'));
+  assert.not(isReported('a scrub finished'));
 });
 
 test('only damage explains a divergence, and any disk swap explains lost writes', () => {

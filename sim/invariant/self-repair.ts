@@ -2,18 +2,24 @@
 // sync, a new incarnation and the check of each write also hide the effects of bugs.
 
 import { WATERMARK_KEY, watermarkOf } from '../../core/crdt/pruning.ts';
-import type { Checker, Finding } from '../check/checker.ts';
-import { nodeFinding, timeText } from '../check/explanation.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { includes } from '../check/content.ts';
+import { recordsIn } from '../check/deltas.ts';
+import { nodeFinding, recordFinding, recordText, timeText } from '../check/explanation.ts';
+import { storedBy } from '../check/writes.ts';
+import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'a healthy replica never needs repair';
 const VALID = 'handlers write only valid records';
+const RECENT_STEPS = 20;
 
 type Cause = 'damage' | 'damage of its own' | 'replacement';
 
 /** By coverage mark. */
 export const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]> = new Map([
   [
-    'a count found other records',
+    'the scrub found a digest mismatch',
     ['damage of its own', 'finds in a scrub that its digest was wrong'],
   ],
   ['a divergence was noticed', ['damage', 'finds that a peer with its vector has another digest']],
@@ -46,8 +52,10 @@ export function selfRepair(): Checker {
         return nodeFinding(world, VALID, seen.node, 'refuses a write of one of its handlers');
       const repair = REPAIRS.get(seen.name);
       if (repair === undefined) return undefined;
-      const [{ node }, [cause, what]] = [seen, repair];
-      const [{ replacements }, { past }] = [world.ledger, world.ledger.volume(node)];
+      const { node } = seen;
+      const [cause, what] = repair;
+      const { replacements } = world.ledger;
+      const { past } = world.ledger.volume(node);
       const damage = replacements.has('damaged');
       const hasCause = {
         damage,
@@ -63,8 +71,33 @@ export function selfRepair(): Checker {
       if (world.excused('swept', cause === 'damage' && world.ledger.ignoredDay > 0))
         return undefined;
       const text = `${what} at ${timeText(seen.atUs)}, without any disk ${cause}`;
-      pending ??= nodeFinding(world, INVARIANT, node, text);
+      const ignored = cause === 'damage' ? ignoredRecord(world, node) : undefined;
+      pending ??= ignored
+        ? recordFinding(
+            world,
+            INVARIANT,
+            node,
+            ignored,
+            `${text}; it has received but not stored ${recordText(ignored)}`,
+          )
+        : nodeFinding(world, INVARIANT, node, text);
       return undefined;
     },
   };
+}
+
+/** A record of a recent delta that the node has not merged, which would explain a divergence. */
+function ignoredRecord(world: WorldView, node: number): StoredRecord | undefined {
+  const steps = world.recent(
+    (seen) => seen.kind === 'step' && seen.node === node,
+    RECENT_STEPS,
+  ) as readonly Observed<'step'>[];
+  const written = steps.flatMap(storedBy);
+  return steps
+    .flatMap(({ input }) => recordsIn(input))
+    .find((record) => {
+      const { kind, id } = record;
+      const latest = written.findLast((one) => one.kind === kind && one.id === id);
+      return !includes(world.schema, latest ?? world.nodes[node]!.disk.get(kind, id), record);
+    });
 }

@@ -27,7 +27,10 @@ function flood(gapUs: number, between: (history: History, sent: number) => void 
 test('a storm is reported with its link and the kind of message', () => {
   const [finding] = flood(2000);
   assert.equal(finding?.nodes, [0, 1]);
-  assert.match(finding!.explanation.at(-1)!, /^n0 sends \d+ "ask" messages to n1 in 2\.\d+ s/);
+  assert.match(
+    finding!.explanation.at(-1)!,
+    /^n0 sends \d+ sync-request messages to n1 in 2\.\d+s/,
+  );
   assert.match(flood(0)[0]!.explanation.at(-1)!, 'at one instant');
 });
 

@@ -8,6 +8,7 @@ import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeFinding, nodeHistory, timeText } from '../check/explanation.ts';
 import { SECOND } from '../lib/clock.ts';
 import { CLIENTS } from '../plan/plan.ts';
+import { nameOf } from '../trace/line.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nodes do not exchange messages or take steps without progress';
@@ -84,7 +85,7 @@ export function storms(): Checker {
     const rate = LINK.perSecond + LINK.perRound * roundsPerSecond(world);
     const level = bucket.add(atUs, rate, commits + at(to).commits, fromClients);
     if (level <= LINK.burst || isScan(level - LINK.burst, [from, to], world)) return undefined;
-    const end = `n${from} sends ${bucket.count} "${content.kind}" messages to n${to} ${bucket.take()}`;
+    const end = `n${from} sends ${bucket.count} ${nameOf(content.kind)} messages to n${to} ${bucket.take()}`;
     return { invariant: INVARIANT, nodes: [from, to], explanation: nodeHistory(world, from, end) };
   };
 

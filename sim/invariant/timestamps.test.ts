@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { History, record, stamp } from '../testing/history.ts';
 import { timestamps } from './timestamps.ts';
 
-const EARLY = ['a write is stamped later than all that its process has seen'];
+const EARLY = ['the hybrid logical clock never goes back'];
 
 function stamped(ms: number, node = 'n0') {
   return [record(`order/at${ms}`, { csr: { at: stamp(ms, node), value: 0 } })];

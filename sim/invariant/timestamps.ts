@@ -9,7 +9,7 @@ import type { Checker, Finding } from '../check/checker.ts';
 import { recordFinding, recordText } from '../check/explanation.ts';
 import { perWrite } from '../check/writes.ts';
 
-const INVARIANT = 'a write is stamped later than all that its process has seen';
+const INVARIANT = 'the hybrid logical clock never goes back';
 
 export function timestamps(): Checker {
   /** Every timestamp that was written. Later writes may copy one. */

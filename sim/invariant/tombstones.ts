@@ -4,11 +4,12 @@
 // after which the record would look new. Misses: a clock that is ahead on this node only; the
 // removal of live records (deletions.ts).
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { dotFromText } from '../../core/crdt/version-vector.ts';
 import { type Checker, type Finding, perRow } from '../check/checker.ts';
 import { deletedMs } from '../check/content.ts';
 import { recordFinding, recordText, seenSeq, watermarkSeq } from '../check/explanation.ts';
+import type { Invariant } from '../check/invariants.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function tombstones(): Checker {
@@ -30,12 +31,12 @@ export function tombstones(): Checker {
 }
 
 function judge(
-  tombstone: Record,
+  tombstone: StoredRecord,
   node: number,
   nowMs: number,
   world: WorldView,
 ): Finding | undefined {
-  const found = (invariant: string, why: string): Finding => {
+  const found = (invariant: Invariant, why: string): Finding => {
     const what = `purges ${recordText(tombstone)} ${why}`;
     return recordFinding(world, invariant, node, tombstone, what);
   };

@@ -6,7 +6,13 @@
 import type { Dot } from '../../core/crdt/record.ts';
 import { type Checker, type Finding, perDisk } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
-import { recordFinding, recordText, vectorOfDisk } from '../check/explanation.ts';
+import {
+  recordFinding,
+  recordText,
+  vectorOfDisk,
+  versionText,
+  withStaleSymptom,
+} from '../check/explanation.ts';
 import { SEEN } from '../world/disk.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -41,7 +47,8 @@ function judge(world: WorldView, node: number, dot: Dot): Finding | undefined {
   world.judged();
   const held = world.nodes[node]!.disk.get(record.kind, record.id);
   if (includes(world.schema, held, record) || world.ledger.mayLack(node, record)) return undefined;
-  const has = held === undefined ? 'no such record' : recordText(held);
-  const what = `has a vector that covers ${recordText(record)}, but it has ${has}`;
-  return recordFinding(world, 'what a vector covers is held', node, record, what);
+  const has = held === undefined ? 'no such record' : versionText(held);
+  const what = `has a vector that covers ${recordText(record)}, but its disk has ${has}`;
+  const invariant = 'a node has every write that its version vector covers';
+  return withStaleSymptom(recordFinding(world, invariant, node, record, what), record, held);
 }

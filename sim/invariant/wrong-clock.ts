@@ -5,11 +5,14 @@
 
 import type { Checker } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
+import type { Invariant } from '../check/invariants.ts';
 import { WRONG_CLOCK } from '../world/shell.ts';
 import type { WorldView } from '../world/world.ts';
 
-/** The gap from which a clock is wrong, and the time that a response may spend on the network. */
-const [LIMIT_MS, TRANSIT_MS] = [600_000, 30_000];
+/** The gap from which a clock is wrong. */
+const LIMIT_MS = 600_000;
+/** The time that a response may spend on the network. */
+const TRANSIT_MS = 30_000;
 /** Clocks this close agree, and a gap must exceed the tolerance by this much to count. */
 const SLACK_MS = 5_000;
 /** A verdict may take this many gossip intervals. */
@@ -19,7 +22,9 @@ export function wrongClock(): Checker {
   /** The peers that each process has synced with. */
   const synced: Set<string>[] = [];
   const jumped = new Set<number>();
-  let [steadyFromUs, hasFault, isHidden] = [0, false, false];
+  let steadyFromUs = 0;
+  let hasFault = false;
+  let isHidden = false;
   return {
     name: 'wrong-clock',
     watches: ['start', 'step', 'note', 'fault'],
@@ -40,7 +45,7 @@ export function wrongClock(): Checker {
         const { input } = seen;
         if (input.kind === 'sync-response') synced[seen.node]!.add(input.from);
         isHidden = seen.effects.some(
-          (one) => one.kind === 'members' && one.removed.length + one.farewells.length > 0,
+          (one) => one.kind === 'members' && one.removed.length + one.leaving.length > 0,
         );
         if (input.kind !== 'request' || input.via !== undefined) return;
       } else if (seen.kind !== 'note' || seen.text !== WRONG_CLOCK) return;
@@ -54,14 +59,14 @@ export function wrongClock(): Checker {
       const cutOff = isSteady ? isCutOff(node, gaps, jumped, world) : undefined;
       if (gaps.length > 0 && (outvoted ?? cutOff) !== undefined) world.judged();
       if (outvoted !== isServed && cutOff !== isServed) return;
-      const [ifServed, ifRejected] =
+      const [ifServed, ifRejected]: [Invariant, Invariant] =
         outvoted === isServed
           ? [
               'a node with a wrong clock serves no clients',
               'one peer cannot take a node out of service',
             ]
           : [
-              'a node that its clock has cut off serves no clients',
+              'a node isolated by its clock serves no clients',
               'a node with the right clock keeps serving',
             ];
       const what = `${isServed ? 'serves' : 'rejects'} a client; peers are ${gaps} ms ahead`;

@@ -133,9 +133,11 @@ function exponentialOf(word: number, mean: number): number {
   const medians = Math.clz32(~word);
   const rest = medians >= 31 ? 0 : mix(word) >>> 10;
   const slot = rest >>> 16;
-  const [from, to] = [UP_TO_MEDIAN[slot]!, UP_TO_MEDIAN[slot + 1]!];
+  const from = UP_TO_MEDIAN[slot]!;
+  const to = UP_TO_MEDIAN[slot + 1]!;
   const value = medians * MEDIAN + from + (((to - from) * (rest & 0xffff)) >>> 16);
-  const [high, low] = [Math.floor(mean / 65_536), mean % 65_536];
+  const high = Math.floor(mean / 65_536);
+  const low = mean % 65_536;
   return value * high + Math.floor((value * low) / 65_536);
 }
 

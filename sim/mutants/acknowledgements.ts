@@ -1,6 +1,6 @@
 // Mutants that acknowledge a write before a second disk has it. The rules in sim/check/mutant.ts apply.
 
-import { Acknowledgements } from '../../core/gossip/acknowledgements.ts';
+import { Acknowledgements } from '../../core/gossip/consistency/acknowledgements.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
 import { type Mutant, onEffect, onStep, patch, UNCHANGED } from '../check/mutant.ts';
 

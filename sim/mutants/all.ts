@@ -9,6 +9,7 @@ import type { Options } from '../plan/options.ts';
 import { ACKNOWLEDGEMENTS } from './acknowledgements.ts';
 import { CLOCK } from './clock.ts';
 import { COMMITS } from './commits.ts';
+import { COST } from './cost.ts';
 import { EXCHANGE } from './exchange.ts';
 import { LEASES } from './leases.ts';
 import { MEMBERS } from './members.ts';
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RELEASES,
   ...ACKNOWLEDGEMENTS,
   ...LEASES,
+  ...COST,
   ...FEATURES.flatMap(({ mutants = [] }) => mutants),
   ...KV_MUTANTS,
 ];

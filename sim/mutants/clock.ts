@@ -1,6 +1,6 @@
 // Mutants of the check that takes a node with a wrong clock out of service.
 
-import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
+import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
 import { type Mutant, patch, UNCHANGED } from '../check/mutant.ts';
 
 const JUMPS = {

@@ -4,9 +4,10 @@
 
 import { HLC_ZERO, nextTimestamp } from '../../core/crdt/hlc.ts';
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
-import { Barrier } from '../../core/gossip/barrier.ts';
-import { ClockVotes, ExpiryClock } from '../../core/gossip/expiry-clock.ts';
-import { Peers } from '../../core/gossip/peers.ts';
+import { ExpiryClock } from '../../core/gossip/clocks/expiry-clock.ts';
+import { ReportedClocks } from '../../core/gossip/clocks/reported-clocks.ts';
+import { Barrier } from '../../core/gossip/consistency/barrier.ts';
+import { Peers } from '../../core/gossip/links/peers.ts';
 import { Leases } from '../../core/lease/leases.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
@@ -93,7 +94,7 @@ export const COMMITS: readonly Mutant[] = [
       sweepCautionMs: 9000,
     },
     build: UNCHANGED,
-    patches: [patch(ClockVotes, 'agreedMs', () => (ownMs) => ownMs)],
+    patches: [patch(ReportedClocks, 'agreedMs', () => (ownMs) => ownMs)],
   },
   {
     name: 'a merge keeps the local status',
@@ -231,7 +232,8 @@ function laterClaimWins(): () => void {
   const { lease } = LATTICES;
   const real = { ...lease };
   lease.leq = (a: Json, b: Json) => {
-    const [x, y] = [a as Lease, b as Lease];
+    const x = a as Lease;
+    const y = b as Lease;
     const areRivals = x.epoch === y.epoch && x.claimedAt !== y.claimedAt;
     return areRivals ? x.claimedAt < y.claimedAt : real.leq(a, b);
   };

@@ -3,14 +3,14 @@
 // The rules in sim/check/mutant.ts apply.
 
 import { HLC_ZERO, nextTimestamp, timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import {
   covers,
   joinVectors,
   type VersionVector,
   vectorToJson,
 } from '../../core/crdt/version-vector.ts';
-import { originalVector } from '../../core/gossip/vector-codec.ts';
+import { originalVector } from '../../core/gossip/sync/vector-codec.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
@@ -270,8 +270,9 @@ function persistsLate(step: Step): Step {
   };
 }
 
-function keepsFirst(record: Record, held: Record | undefined): Record {
-  const [theirs, ours] = [record.fields['contact'], held?.fields['contact']];
+function keepsFirst(record: StoredRecord, held: StoredRecord | undefined): StoredRecord {
+  const theirs = record.fields['contact'];
+  const ours = held?.fields['contact'];
   if (record.kind !== 'account' || theirs === undefined || ours === undefined) return record;
   if (hourOf(theirs) !== hourOf(ours)) return record;
   return { ...record, fields: { ...record.fields, contact: ours } };
@@ -281,7 +282,7 @@ function hourOf(register: Json): number {
   return Math.floor(timestampMs(String(asObject(register)?.['at'])) / (HOUR / MS));
 }
 
-function clamped(record: Record, now: Now): Record {
+function clamped(record: StoredRecord, now: Now): StoredRecord {
   const fields = Object.entries(record.fields).map(([name, value]) => {
     const at = asObject(value)?.['at'];
     if (typeof at !== 'string' || timestampMs(at) <= now.wallMs) return [name, value];
@@ -291,7 +292,7 @@ function clamped(record: Record, now: Now): Record {
   return { ...record, fields: Object.fromEntries(fields) as Members };
 }
 
-function withoutDer(record: Record): Record {
+function withoutDer(record: StoredRecord): StoredRecord {
   const register = asObject(record.fields['made']);
   const value = asObject(register?.['value']);
   if (record.kind !== 'certificate' || value === undefined) return record;

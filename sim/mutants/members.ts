@@ -3,9 +3,9 @@
 // The rules in sim/check/mutant.ts apply.
 
 import { Rotation } from '../../core/features/cluster/key-rotator.ts';
-import { Bootstrap } from '../../core/gossip/bootstrap.ts';
-import { Download } from '../../core/gossip/download.ts';
-import { Membership } from '../../core/gossip/membership.ts';
+import { Bootstrap } from '../../core/gossip/bootstrap/bootstrap.ts';
+import { Download } from '../../core/gossip/bootstrap/download.ts';
+import { Membership } from '../../core/gossip/members/membership.ts';
 import {
   type Mutant,
   type Mutation,
@@ -107,6 +107,14 @@ export const MEMBERS: readonly Mutant[] = [
 
 function servesEarly(): readonly Patch[] {
   const notified = new WeakSet<Bootstrap>();
+  const alone = {
+    peers: [],
+    unidentified: [],
+    unanswered: [],
+    unknownUrls: [],
+    isPassive: true,
+    isLoaded: true,
+  };
   return [
     patch(Download, 'received', () => () => {}),
     patch(Bootstrap, 'noteReceived', (real) => {
@@ -115,9 +123,9 @@ function servesEarly(): readonly Patch[] {
         real.call(this, kinds);
       };
     }),
-    patch(Bootstrap, 'knowsEnough', (real) => {
-      return function (this: Bootstrap, ...args) {
-        return real.call(this, ...args) || notified.has(this);
+    patch(Bootstrap, 'advance', (real) => {
+      return function (this: Bootstrap, isEstablished, membership, ...rest) {
+        return real.call(this, isEstablished, notified.has(this) ? alone : membership, ...rest);
       };
     }),
   ];

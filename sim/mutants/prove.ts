@@ -4,7 +4,7 @@
 
 import type { Mutant, Mutation } from '../check/mutant.ts';
 import type { Result } from '../check/verdict.ts';
-import type { Plan } from '../plan/plan.ts';
+import { type Plan, sorted } from '../plan/plan.ts';
 import { run, type Setup } from '../run.ts';
 import { defaultPlan, workloadOf } from '../workloads.ts';
 import { WORLD } from './all.ts';
@@ -54,8 +54,9 @@ export function prove(
 }
 
 /** The plan in which a mutant runs for a seed. */
-export function mutantPlan({ options, workload }: Mutant, seed: number): Plan {
-  return defaultPlan(seed, { ...WORLD, ...options }, workload);
+export function mutantPlan({ options, workload, script = [] }: Mutant, seed: number): Plan {
+  const plan = defaultPlan(seed, { ...WORLD, ...options }, workload);
+  return { ...plan, decisions: sorted([...plan.decisions, ...script]) };
 }
 
 function runCorrect({ basis }: Mutant, plan: Plan): Result {

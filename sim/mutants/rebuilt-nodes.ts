@@ -1,7 +1,7 @@
 // Mutants of how a rebuilt node replaces its former self. The rules in sim/check/mutant.ts apply.
 
 import { Gossip } from '../../core/gossip/gossip.ts';
-import { RebuildDetector } from '../../core/gossip/rebuild-detector.ts';
+import { RebuildDetector } from '../../core/gossip/members/rebuild-detector.ts';
 import { type Mutant, patch, UNCHANGED } from '../check/mutant.ts';
 
 const REBUILDS = { nodes: 3, clients: 2, rebuilds: 1, emptiesPerHour: 120, faultSecs: 1 };

@@ -1,7 +1,7 @@
 // Mutants of storage: acknowledged writes that are lost, state that a restart forgets or reuses,
 // and stale reads. The rules in sim/check/mutant.ts apply.
 
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { CommitLog } from '../../core/runtime/commit-log.ts';
 import { type StorageOperation, StorageWatchdog } from '../../core/runtime/storage-watchdog.ts';
 import {
@@ -252,9 +252,9 @@ function ignoresFailure(base: Parameters<Mutation>[0]): ReturnType<Mutation> {
 }
 
 function readsStale(step: Step): Step {
-  const current = new Map<string, Record>();
-  const before = new Map<string, Record>();
-  const stale = <T extends Record | undefined>(record: T): T => {
+  const current = new Map<string, StoredRecord>();
+  const before = new Map<string, StoredRecord>();
+  const stale = <T extends StoredRecord | undefined>(record: T): T => {
     return record === undefined ? record : ((before.get(keyText(record)) as T) ?? record);
   };
   return (now, input) => {

@@ -21,6 +21,14 @@ const CLUSTER: Swarm = { nodes: [3, 3, 4, 5] };
 const LIGHT: Swarm = { safetySecs: [150], clients: [3, 4], gossipIntervalMs: [2000, 5000] };
 const PRUNING: Swarm = { retentionHours: [0, 36, 36, 36] };
 
+/** With a single token, even a few clients have to queue. The other runs never do. */
+const THROTTLING: Swarm = {
+  throttleBurst: [1, 10_000],
+  throttleRefillMs: [1500],
+  throttleSlowRefillMs: [3000],
+  throttleQueue: [1, 4],
+};
+
 const MIXED: Focus = { name: 'mixed faults', swarm: {} };
 
 /** Clocks differ by more than the TTL, so GC has to wait for the slowest. */
@@ -57,11 +65,12 @@ const DAYS: Focus = {
     caChangesPerHour: [0],
     activeSecs: [600],
     clients: [2, 4],
-    flowsPerHour: [120, 240],
+    flowsPerHour: [60, 120],
+    resumesPerHour: [180],
     // A drifting clock would exceed a small tolerance within the first hour.
     clockToleranceSecs: [604_800],
     operatorsPerHour: [60],
-    gossipIntervalMs: [900_000, 1_800_000],
+    gossipIntervalMs: [1_800_000],
     ownershipTtlSecs: [5400],
     tombstoneTtlSecs: [DAY_SECS, 7 * DAY_SECS],
     logSecs: [0],
@@ -79,6 +88,7 @@ const RESTORES: Focus = {
     ...CLUSTER,
     ...LIGHT,
     restoresPerHour: [50, 100],
+    importsPerHour: [480],
     pageRecords: [1000, 50, 3, 3],
   },
 };
@@ -90,6 +100,7 @@ const EMPTY_DISKS: Focus = {
     ...CLUSTER,
     ...LIGHT,
     emptiesPerHour: [30, 60],
+    importsPerHour: [0, 480],
     rebuilds: [0, 1, 1],
     damagesPerHour: [0, 40, 40],
     sketchWidth: [4096, 1],
@@ -126,6 +137,7 @@ const WRONG_CLOCKS: Focus = {
 const POLICY_CHANGES: Focus = {
   name: 'policy changes',
   swarm: {
+    ...THROTTLING,
     ...LIGHT,
     nodes: [2, 3],
     clients: [8],
@@ -135,13 +147,24 @@ const POLICY_CHANGES: Focus = {
     grants: [1],
     manualPerHour: [600],
     reloadsPerHour: [240],
+    racesPerHour: [240],
+    caaLookupMs: [500],
   },
 };
 
 /** Operators try to use a gated feature before, during and after the upgrade. */
 const UPGRADES: Focus = {
   name: 'rolling upgrade',
-  swarm: { ...PRUNING, ...CLUSTER, ...LIGHT, older: [1, 2], upgradeSecs: [45], grants: [1] },
+  swarm: {
+    ...PRUNING,
+    ...CLUSTER,
+    ...LIGHT,
+    older: [1, 2],
+    upgradeSecs: [45],
+    ssoPerHour: [360],
+    importsPerHour: [0, 480],
+    grants: [1],
+  },
 };
 
 /** Nothing excuses an error here, so the checkers are at their strictest. */
@@ -162,6 +185,33 @@ const NO_FAULTS: Focus = {
   },
 };
 
+/** Little else happens, so that each race finds the cluster in the state that it expects. */
+const RACES: Focus = {
+  name: 'races',
+  isQuiet: true,
+  swarm: {
+    racesPerHour: [360],
+    safetySecs: [280],
+    clients: [3],
+    flowsPerHour: [20],
+    resumesPerHour: [60],
+    sticky: [0],
+    caaLookupMs: [200],
+    gossipIntervalMs: [2000],
+    exchangeTimeoutMs: [3000],
+    ownershipTtlSecs: [4],
+    pageRecords: [20],
+    sketchWidth: [4096, 1],
+    rebuilds: [0, 1],
+    logSecs: [2],
+    rules: [0, 1],
+    grants: [0, 1, 1],
+    retentionHours: [36],
+    caChangesPerHour: [1],
+    secretsPerHour: [1],
+  },
+};
+
 /** Long transfers that overlap, so that records arrive below the cursors of other transfers. */
 const REORDERING: Focus = {
   name: 'reordering',
@@ -173,6 +223,7 @@ const REORDERING: Focus = {
     delayUs: [20_000, 150_000],
     linkFaultsPerHour: [240],
     partitionsPerHour: [80],
+    ssoPerHour: [360],
     pageRecords: [1, 2, 3],
     fanOut: [0, 1],
   },
@@ -257,7 +308,7 @@ const LARGE_CLUSTER: Focus = {
 const LARGE_FROM_NODES = 12;
 
 const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
-  [LOG_WRITERS, 'acme'],
+  [RACES, 'acme'],
   [GC, 'kv'],
   [MIXED, 'acme'],
   [RESTORES, 'acme'],
@@ -269,7 +320,7 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [RESTORES, 'kv'],
   [POLICY_CHANGES, 'acme'],
   [TAKEOVERS, 'acme'],
-  [GC, 'kv'],
+  [RACES, 'acme'],
   [EMPTY_DISKS, 'acme'],
   [UPGRADES, 'acme'],
   [NO_FAULTS, 'acme'],

@@ -5,7 +5,7 @@ import { ACME_VARIANTS } from '../features/acme/limits.ts';
 import { AUDIT_VARIANTS } from '../features/audit/limits.ts';
 import { LOG_VARIANTS } from '../features/issuance-log/options.ts';
 import { RETENTION_VARIANTS } from '../features/retention/options.ts';
-import { type Limits, RUNTIME_LIMITS, varyLimits } from '../plan/limits.ts';
+import { type Limits, RUNTIME_LIMITS, THROTTLE_LIMITS, varyLimits } from '../plan/limits.ts';
 
 const SHUTDOWN_VARIANTS = varyLimits(SHUTDOWN_LIMITS, { leftAtOnce: [1] });
 
@@ -15,6 +15,7 @@ export const FEATURE_LIMITS = [
   LOG_VARIANTS,
   RETENTION_VARIANTS,
   SHUTDOWN_VARIANTS,
+  THROTTLE_LIMITS,
 ] as const;
 
 type NameIn<L> = L extends { readonly options: infer Table } ? keyof Table : never;

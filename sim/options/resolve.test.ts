@@ -29,10 +29,15 @@ test('seeds vary every internal limit, unless buggifyPpm is 0', () => {
   };
   assert.equal(varied({}), LIMIT_NAMES);
   assert.equal(varied({ buggifyPpm: 0 }), [
+    'sketchWidth',
     'sweepIntervalMs',
     'sweepCautionMs',
     'pruneStepMs',
     'pruneCheckMs',
+    'throttleBurst',
+    'throttleRefillMs',
+    'throttleSlowRefillMs',
+    'throttleQueue',
   ]);
 });
 

@@ -246,7 +246,8 @@ function makeLink(draw: Sequence, atUs: number, _: number, options: Options): Fa
   };
 }
 
-function shuffled(draw: Sequence, count: number): number[] {
+/** The numbers below `count`, in a random order. */
+export function shuffled(draw: Sequence, count: number): number[] {
   const order = Array.from({ length: count }, (_, index) => index);
   for (let i = count - 1; i > 0; i--) {
     const j = draw.below(i + 1);

@@ -25,7 +25,8 @@ export function inBursts(planner: Planner): Planner {
   };
 }
 
-function retimed(decision: Decision, spread: (atUs: number) => number): Decision {
+/** Maps every time in a decision, including its end. */
+export function retimed(decision: Decision, spread: (atUs: number) => number): Decision {
   const atUs = spread(decision.atUs);
   const lasting = (forUs: number): number => spread(decision.atUs + forUs) - atUs;
   return {

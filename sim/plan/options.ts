@@ -5,7 +5,7 @@
 // Switches are 0 or 1, probabilities are in parts per million (Ppm), and rates are per hour of
 // virtual time.
 
-import { RUNTIME_LIMITS } from './limits.ts';
+import { RETIRED_LIMITS, RUNTIME_LIMITS } from './limits.ts';
 
 export const RUN_OPTIONS = {
   nodes: { default: 3, min: 1, max: 32, swarm: [1, 2, 3, 3, 4, 5], about: 'Number of nodes.' },
@@ -78,6 +78,18 @@ export const RUN_OPTIONS = {
     swarm: [0, 0, 0, 360],
     about: 'Rate of manual issuance by operators, who also revoke some certificates.',
   },
+  ssoPerHour: {
+    default: 0,
+    min: 0,
+    max: 36_000,
+    about: 'Rate of logins with single sign-on. Operators also disable some of those people.',
+  },
+  importsPerHour: {
+    default: 0,
+    min: 0,
+    max: 36_000,
+    about: 'Imports of certificates and CRLs by operators, per cluster.',
+  },
   lookupsPerHour: {
     default: 0,
     min: 0,
@@ -91,6 +103,25 @@ export const RUN_OPTIONS = {
     max: 36_000,
     swarm: [0, 240],
     about: 'Invalid ACME requests, per cluster.',
+  },
+  resumesPerHour: {
+    default: 0,
+    min: 0,
+    max: 36_000,
+    about: 'Returns of a client to an old or abandoned order, per cluster.',
+  },
+  racesPerHour: {
+    default: 0,
+    min: 0,
+    max: 3600,
+    about:
+      'Scripts that aim faults and requests at a narrow window. They need two nodes and a client.',
+  },
+  caaLookupMs: {
+    default: 0,
+    min: 0,
+    max: 5000,
+    about: 'Duration of the CAA lookup before an order is signed.',
   },
   everyMistake: {
     default: 0,
@@ -259,9 +290,9 @@ export const RUN_OPTIONS = {
   olderRelease: {
     default: 1,
     min: 1,
-    max: 2,
-    swarm: [1, 1, 2],
-    about: 'Their release: 1 has database format 2, and 2 has format 6.',
+    max: 4,
+    swarm: [1, 1, 4, 3, 4, 2],
+    about: 'Their release, from 1 for 0.1 to 4 for 0.4.',
   },
   upgradeSecs: {
     default: 0,
@@ -523,6 +554,7 @@ export const RUN_OPTIONS = {
     about: 'Chance that the seed replaces an internal limit with an extreme value.',
   },
   ...RUNTIME_LIMITS.options,
+  ...RETIRED_LIMITS,
 } as const;
 
 // biome-ignore lint/suspicious/noEmptyInterface: applications add their options by declaration merging

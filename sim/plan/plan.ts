@@ -29,6 +29,10 @@ export function endpointName(endpoint: Endpoint): string {
 interface At {
   readonly atUs: number;
 }
+interface Aimed {
+  /** From `atUs` on, the decision waits for this window (races/windows.ts) to open at its node. */
+  readonly when?: string;
+}
 interface On extends At {
   readonly node: number;
 }
@@ -38,7 +42,7 @@ interface Span extends At {
 }
 
 /** The process crashes at the `boundary`-th effect or sync boundary after `atUs`. */
-export interface CrashDecision extends On {
+export interface CrashDecision extends On, Aimed {
   readonly kind: 'crash';
   readonly boundary: number;
   /** Count only boundaries where a change is not yet durable or its effects not yet visible. */
@@ -113,7 +117,7 @@ export const FIREWALLS = ['none', 'drop', 'reject'] as const;
 export type Firewall = (typeof FIREWALLS)[number];
 
 /** Blocks messages from `from` to `to`, and also the reverse if `bothWays` is set. */
-export interface PartitionDecision extends Span {
+export interface PartitionDecision extends Span, Aimed {
   readonly kind: 'partition';
   readonly from: readonly number[];
   readonly to: readonly number[];
@@ -157,7 +161,7 @@ export const PEER_LISTS = ['all', 'one'] as const;
 export type PeerList = (typeof PEER_LISTS)[number];
 
 /** Reloads the configuration with these members of the policy changed. */
-export interface ReloadDecision extends On {
+export interface ReloadDecision extends On, Aimed {
   readonly kind: 'reload';
   /** Lasts until the next reload or restart. */
   readonly peers: PeerList;
@@ -192,7 +196,7 @@ export type Fault =
   | ReloadDecision;
 
 /** An ACME client's action. `with` holds the arguments of `operation`. */
-export interface ClientDecision extends At {
+export interface ClientDecision extends At, Aimed {
   readonly kind: 'client';
   readonly client: number;
   readonly operation: string;
@@ -200,7 +204,7 @@ export interface ClientDecision extends At {
 }
 
 /** An operator's action at a node. */
-export interface OperatorDecision extends On {
+export interface OperatorDecision extends On, Aimed {
   readonly kind: 'operator';
   readonly operation: string;
   readonly with: { readonly [member: string]: Json };

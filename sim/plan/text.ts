@@ -52,7 +52,8 @@ export function describeDecision(decision: Decision): DecisionText {
       : decision.kind === 'client'
         ? `c${decision.client}`
         : '';
-  return { who, what: verbText(decision), details: detailsText(decision) };
+  const window = 'when' in decision ? `, when ${decision.when}` : '';
+  return { who, what: verbText(decision), details: detailsText(decision) + window };
 }
 
 function verbText(decision: Decision): string {

@@ -3,7 +3,7 @@
 // Invariant: it only reads, so watching a run never changes it.
 
 import { type Lease, registerValue } from '../../core/crdt/lattice.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../core/features/acme/records/kinds.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
@@ -128,7 +128,7 @@ export class Activity {
   }
 
   /** Logs each change once, at the node that made it. */
-  #stored(seen: Observation & { readonly node: number }, record: Record): void {
+  #stored(seen: Observation & { readonly node: number }, record: StoredRecord): void {
     const actor = `n${seen.node}`;
     const name = nameOf(record);
     if (record.kind === 'order') {
@@ -136,7 +136,8 @@ export class Activity {
         this.#orders.add(record.id);
         this.#note(seen, 'plain', `${actor} accepted an order for ${name}`);
       }
-      const [lease, before] = [leaseOf(record), this.#leases.get(record.id)];
+      const lease = leaseOf(record);
+      const before = this.#leases.get(record.id);
       if (lease === undefined || lease.epoch <= (before?.epoch ?? 0)) return;
       this.#leases.set(record.id, lease);
       if (before !== undefined && before.node !== lease.node) {
@@ -170,7 +171,7 @@ export class Activity {
 }
 
 /** The first identifier of a certificate, order or authorization; empty for other records. */
-export function nameOf({ fields }: Record): string {
+export function nameOf({ fields }: StoredRecord): string {
   const spec = registerValue(fields['made']);
   if (!isJsonObject(spec)) return '';
   const { identifiers, identifier } = spec;

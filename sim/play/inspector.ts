@@ -2,7 +2,7 @@
 // records on its disk.
 
 import { compareText } from '../../core/crdt/canonical.ts';
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
 import { vectorOfDisk } from '../check/explanation.ts';
 import { escapeHtml } from '../trace/html.ts';
@@ -56,7 +56,7 @@ function vector({ play }: View, { disk }: Machine): string {
   return `<p class="muted">Writes seen from each node incarnation.</p>${table(['Origin', 'Seen', 'Missing'], rows)}`;
 }
 
-function leases(records: readonly Record[]): string {
+function leases(records: readonly StoredRecord[]): string {
   const rows = records.flatMap((record) => {
     const lease = leaseOf(record);
     if (lease === undefined) return [];
@@ -69,7 +69,7 @@ function leases(records: readonly Record[]): string {
   return about + table(['Work', 'Holder', 'Epoch', 'Status'], rows.slice(-MAX_ROWS));
 }
 
-function recordTable(records: readonly Record[]): string {
+function recordTable(records: readonly StoredRecord[]): string {
   const rows = records.slice(-MAX_ROWS).map((record) => {
     const { dot, fields } = record;
     const status = typeof fields['status'] === 'string' ? fields['status'] : '';

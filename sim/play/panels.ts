@@ -3,9 +3,9 @@
 
 import { pluralize } from '../../core/lib/time.ts';
 import { BUGS } from '../bugs.ts';
-import type { Violation } from '../check/checker.ts';
 import { TRACERS } from '../features.ts';
 import { endpointName } from '../plan/plan.ts';
+import { type Diagnosis, symptomOf } from '../trace/diagnosis.ts';
 import { escapeHtml } from '../trace/html.ts';
 import { contentText } from '../trace/line.ts';
 import { countRecords } from './activity.ts';
@@ -39,7 +39,11 @@ export function renderHint({ play }: View): string {
   const { activity, plan, nowUs } = play;
   const past = plan.decisions.filter(({ atUs }) => atUs <= nowUs);
   const has = (kind: string): boolean => past.some((one) => one.kind === kind);
-  if (!play.run.canContinue()) return 'The run has failed. <b>Finish</b> to see why.';
+  if (!play.run.canContinue()) {
+    const [violation] = play.run.recorder.violations;
+    const symptom = violation ? escapeHtml(symptomOf(violation)) : 'A node has crashed.';
+    return `<span class="bad">The run has failed. ${symptom}</span> <b>Finish</b> to see why.`;
+  }
   if (play.isOver) return 'The run has reached its time limit. <b>Finish</b> or start over.';
   if (plan.bug !== undefined)
     return `<b>Make a checker catch the bug.</b> ${BUGS.get(plan.bug)!.hint}`;
@@ -95,22 +99,33 @@ export function renderLog({ play }: View): string {
 }
 
 /** `command` replays the downloaded file. */
-export function renderOutcome({ result }: Outcome, command: string): string {
-  const { verdict, violations, failure, events, virtualUs, traceHash } = result;
-  const summary =
-    verdict === 'pass'
-      ? '<p>The simulator ended all faults, started any spare nodes and placed a last round of orders. The cluster converged, and every invariant held.</p>'
-      : `${failure === undefined ? '' : `<pre>${escapeHtml(failure)}</pre>`}${violations.map(renderViolation).join('')}`;
-  return `<h2 id="outcome-title">Verdict: <span id="verdict" class="${verdict === 'pass' ? 'good' : 'bad'}">${verdict}</span></h2>
+export function renderOutcome({ result, failures: [failure] }: Outcome, command: string): string {
+  const { events, virtualUs, traceHash } = result;
+  const summary = failure
+    ? renderFailure(failure)
+    : '<p>The simulator ended all faults, started any spare nodes and placed a last round of orders. The cluster converged, and every invariant held.</p>';
+  return `<h2 id="outcome-title" class="${failure ? 'bad' : 'good'}">The run ${failure ? 'failed' : 'passed'}</h2>
 ${summary}
 <dl><dt>Trace hash</dt><dd><code id="hash">${traceHash}</code></dd><dt>Events</dt><dd>${events}</dd><dt>Virtual time</dt><dd>${clockText(virtualUs)}</dd></dl>
 <p>Download the scenario and replay it in Node.js to get the same trace hash:</p>
 <pre tabindex="0">${escapeHtml(command)}</pre>`;
 }
 
-function renderViolation({ invariant, checker, atUs, explanation }: Violation): string {
-  const history = explanation.slice(0, -1).join('\n');
-  return `<p><b>${escapeHtml(invariant)}</b> <span class="muted">(${escapeHtml(checker)}, at ${clockText(atUs)})</span></p>
-<p class="reason">${escapeHtml(explanation.at(-1) ?? '')}</p>
-${history && `<details><summary>What led to it</summary><pre>${escapeHtml(history)}</pre></details>`}`;
+function renderFailure({
+  symptom,
+  invariant,
+  checker,
+  request,
+  cause,
+  history,
+}: Diagnosis): string {
+  const rows = Object.entries({
+    Violated: `${invariant} (checker ${checker})`,
+    Request: request?.summary,
+    Cause: cause,
+  }).map(([name, text]) => (text ? `<dt>${name}</dt><dd>${escapeHtml(text)}</dd>` : ''));
+  const lines = escapeHtml(history.join('\n'));
+  return `<p><b>${escapeHtml(symptom)}</b></p>
+<dl class="diagnosis">${rows.join('')}</dl>
+${lines && `<details><summary>History</summary><pre>${lines}</pre></details>`}`;
 }

@@ -13,6 +13,9 @@ import { type Decision, happens, type Plan, sorted } from '../plan/plan.ts';
 import { Run, type Setup } from '../run.ts';
 import { violated } from '../scenario/run.ts';
 import { readScenario, writeScenario } from '../scenario/scenario.ts';
+import { type Diagnosis, diagnose } from '../trace/diagnosis.ts';
+import { failuresOf } from '../trace/failure.ts';
+import { Requests } from '../trace/requests.ts';
 import { workloadOf } from '../workloads.ts';
 import { withLimits } from '../world/limits.ts';
 import { Activity } from './activity.ts';
@@ -24,6 +27,7 @@ export type Action = {
 
 export interface Outcome {
   readonly result: Result;
+  readonly failures: readonly Diagnosis[];
   /** A scenario file that expects this verdict and this trace hash. */
   readonly scenario: string;
 }
@@ -31,6 +35,7 @@ export interface Outcome {
 interface Watched {
   readonly run: Run;
   readonly activity: Activity;
+  readonly requests: Requests;
 }
 
 /** A second run, which is catching up with the one on display. */
@@ -69,6 +74,12 @@ export class Playground {
 
   get nowUs(): number {
     return this.run.world.nowUs;
+  }
+
+  /** The nodes at which the run has failed. */
+  get faultyNodes(): readonly number[] {
+    const { world, recorder } = this.run;
+    return recorder.violations[0]?.nodes ?? (world.failure ? [world.failure.node] : []);
   }
 
   get isReplaying(): boolean {
@@ -158,10 +169,12 @@ export class Playground {
 
   #start(plan: Plan): Watched {
     const activity = new Activity(plan.options);
+    const requests = new Requests(this.#setup.tracers ?? []);
     const setup: Setup = {
       ...this.#setup,
       traceSink: (seen, index, hash) => {
         activity.observe(seen);
+        requests.sink(seen, index, hash);
         this.#setup.traceSink?.(seen, index, hash);
       },
     };
@@ -169,14 +182,14 @@ export class Playground {
     run.world.network.onTravel = (message, arrivalUs) => {
       activity.travel(message, run.world.nowUs, arrivalUs);
     };
-    return { run, activity };
+    return { run, activity, requests };
   }
 
   #beginReplay(plan: Plan, isFinal: boolean): void {
     this.#replay = { ...this.#start(plan), plan, isFinal };
   }
 
-  #catchUp({ run, activity, plan, isFinal }: Replay, maxSteps: number): void {
+  #catchUp({ run, activity, requests, plan, isFinal }: Replay, maxSteps: number): void {
     if (!stepUntil(run, this.nowUs, maxSteps)) return;
     this.#replay = undefined;
     assert(run.recorder.events === this.run.recorder.events, 'a replay repeats the live run');
@@ -185,11 +198,12 @@ export class Playground {
       this.outcome = outcomeOf(
         plan,
         withLimits(APPLICATION, plan.options, () => run.finish()),
+        requests,
       );
       return;
     }
     this.#plan = plan;
-    this.#live = { run, activity };
+    this.#live = { run, activity, requests };
     stepUntil(run, this.nowUs + 1);
   }
 }
@@ -211,7 +225,7 @@ export function writePlan(plan: Plan): string {
   return writeScenario({ why: WHY, plan, expectation: { kind: 'pass' }, shows: [] });
 }
 
-function outcomeOf(plan: Plan, result: Result): Outcome {
+function outcomeOf(plan: Plan, result: Result, requests: Requests): Outcome {
   const [invariant] = violated(result);
   const scenario = writeScenario({
     why: WHY,
@@ -220,5 +234,6 @@ function outcomeOf(plan: Plan, result: Result): Outcome {
     shows: [],
     golden: { hash: result.traceHash },
   });
-  return { result, scenario };
+  const failures = failuresOf(result).map((failure) => diagnose(failure, requests));
+  return { result, failures, scenario };
 }

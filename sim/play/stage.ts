@@ -27,7 +27,8 @@ export function renderWires({ play }: View, layout: Layout): string {
   const members = startedMachines(play);
   const links = members.flatMap((a, at) => {
     return members.slice(at + 1).map((b) => {
-      const [from, to] = [layout.get(a.index)!, layout.get(b.index)!];
+      const from = layout.get(a.index)!;
+      const to = layout.get(b.index)!;
       if (isCut(play, a.index, b.index)) return cutLink(from, to);
       return line(`link ${a.isUp && b.isUp ? 'open' : 'idle'}`, from, to);
     });
@@ -75,6 +76,7 @@ export function newestVector(play: Playground): ReadonlyMap<string, number> {
 }
 
 export function statusOf(play: Playground, machine: Machine): readonly [tone: string, string] {
+  if (play.faultyNodes.includes(machine.index)) return ['faulty', '✕ at fault'];
   if (!machine.isUp) return ['bad', 'down'];
   if (play.activity.crashes.has(machine.index)) return ['bad', 'crashing'];
   if (machine.isPaused) return ['warn', 'paused'];
@@ -112,9 +114,11 @@ function cutLink(from: Point, to: Point): string {
 
 /** The control point of a quadratic curve that keeps clear of the center. */
 export function controlPoint([x1, y1]: Point, [x2, y2]: Point): Point {
-  const [x, y] = [(x1 + x2) / 2, (y1 + y2) / 2];
+  const x = (x1 + x2) / 2;
+  const y = (y1 + y2) / 2;
   const length = Math.hypot(x2 - x1, y2 - y1) || 1;
-  const [normalX, normalY] = [(y1 - y2) / length, (x2 - x1) / length];
+  const normalX = (y1 - y2) / length;
+  const normalY = (x2 - x1) / length;
   const distance = (x - CENTER[0]) * normalX + (y - CENTER[1]) * normalY;
   // The curve moves half as far as its control point. The margin keeps a diameter from flickering.
   const side = distance < -1 ? -1 : 1;

@@ -25,7 +25,7 @@ time, td, code, pre { font-variant-numeric: tabular-nums; }
 code, pre { font: 13px/1.4 ui-monospace, monospace; }
 pre { margin: 0; padding: 10px; border-radius: 8px; background: var(--page); white-space: pre-wrap; overflow-wrap: anywhere; }
 .muted { color: var(--muted); } .good { color: var(--good); }
-.warn { color: var(--warn); } .bad { color: var(--bad); }
+.warn { color: var(--warn); } .bad, .faulty { color: var(--bad); }
 .row { display: flex; flex-wrap: wrap; align-items: center; gap: 8px; }
 .card { background: var(--surface); border: 1px solid var(--line); border-radius: 12px; padding: 14px; min-width: 0; }
 #bug { max-width: 260px; }
@@ -77,6 +77,10 @@ main { flex: 1; min-height: 0; display: grid; gap: 12px; grid-template: minmax(0
 .node.bad { border-style: dashed; box-shadow: none; } .node.bad .chips { opacity: .45; }
 .node[aria-pressed="true"] { border-color: var(--accent); box-shadow: 0 0 0 4px color-mix(in srgb, var(--accent) 25%, transparent); }
 .node.bad, .node.bad[aria-pressed="true"] { border-color: var(--bad); }
+#nodes .faulty {
+  border-color: var(--bad); background: color-mix(in srgb, var(--bad) 12%, var(--raised));
+  box-shadow: 0 0 0 6px color-mix(in srgb, var(--bad) 35%, transparent);
+}
 .chips { display: flex; align-items: center; gap: 3px; height: 22px; color: var(--muted); }
 .chips:empty::before { content: "no certificates"; font-size: 11px; }
 .skew { position: absolute; top: -12px; padding: 0 7px; border-radius: 9px; font-size: 11px; font-weight: 600; white-space: nowrap; background: var(--warn); color: var(--surface); }
@@ -107,7 +111,7 @@ td .warn { font-weight: 700; }
 dialog { width: min(560px, 100% - 24px); max-width: none; padding: 22px; border: 1px solid var(--line); border-radius: 14px; background: var(--surface); color: inherit; }
 dialog::backdrop { background: #0008; }
 dialog h2 { font-size: 22px; }
-.reason { overflow-wrap: anywhere; }
+.diagnosis { overflow-wrap: anywhere; row-gap: 8px; } .diagnosis dt { white-space: nowrap; }
 #outcome details { border: 0; padding: 0; }
 #outcome summary { font-weight: 400; color: var(--muted); }
 #outcome { outline: none; scroll-margin: 22px; display: grid; gap: 12px; margin-bottom: 16px; }

@@ -1,7 +1,8 @@
 // Describes an earlier release as far as its peers can tell.
 // Invariant: a description takes no kind, field or message from the current code, so a change to
-// one meets the old rules in the simulator. release.test.ts compares it with the compiled release.
+// one meets the old rules in the simulator. release.slow.test.ts compares it with the compiled release.
 
+import type { Kind } from '../../core/crdt/kind.ts';
 import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import type { WireRelease } from '../world/types.ts';
@@ -15,4 +16,11 @@ export interface AkamuRelease extends WireRelease {
   /** Whether it retries a failed validation, and can switch to a new CA key. */
   readonly retriesValidation: boolean;
   readonly rekeys: boolean;
+}
+
+/** By kind, the fields that a release has added or changed. */
+export type FieldChanges = { readonly [kind: string]: Kind['fields'] };
+
+export function withFields({ kinds }: AkamuRelease, changes: FieldChanges): readonly Kind[] {
+  return kinds.map((old) => ({ ...old, fields: { ...old.fields, ...changes[old.name] } }));
 }

@@ -154,11 +154,12 @@ const KINDS = [
   kind('checkpoint', { fields: { made: first(), cosignatures: set } }),
 ];
 
-const cursor = { boot: true, generation: true, bulk: true, urgent: true } as const;
+export const cursor = { boot: true, generation: true, bulk: true, urgent: true } as const;
 const position = { kind: true, id: true } as const;
 
 export const FORMAT_2: AkamuRelease = {
   commit: 'fdf05c6',
+  protocol: 0,
   kinds: KINDS,
   calls: [],
   request: {

@@ -1,7 +1,7 @@
 // The second release, as what it added to the first: commit 06a60a9, database format 6. The sources
 // are core/record/schema.ts, core/object/contents.ts and io/channel/fast-call.ts of that commit.
 
-import { field, type Kind, kind } from '../../core/crdt/kind.ts';
+import { field, kind } from '../../core/crdt/kind.ts';
 import type { Fields } from '../../core/crdt/record.ts';
 import {
   count,
@@ -18,7 +18,7 @@ import {
   time,
 } from '../../core/crdt/shape.ts';
 import { identifier } from '../../core/features/acme/records/kinds.ts';
-import type { AkamuRelease } from './description.ts';
+import { type AkamuRelease, type FieldChanges, withFields } from './description.ts';
 import { base64, challenge, FORMAT_2, hash, plain, SPECS } from './format-2.ts';
 
 const { first, last, status, max, set } = field;
@@ -26,7 +26,7 @@ const event = object({ atMs: time });
 const integer = Number.isSafeInteger as Shape<number>;
 const lines = ((value) => Array.isArray(value) && value.every(string)) as Shape<unknown>;
 
-const ADDED_FIELDS: { readonly [kind: string]: Kind['fields'] } = {
+const ADDED_FIELDS: FieldChanges = {
   account: {
     made: first(object({ createdMs: optional(time), client: optional(text) })),
     keys: set,
@@ -132,13 +132,7 @@ const ADDED_KINDS = [
 export const FORMAT_6: AkamuRelease = {
   ...FORMAT_2,
   commit: '06a60a9',
-  kinds: [
-    ...FORMAT_2.kinds.map((old) => ({
-      ...old,
-      fields: { ...old.fields, ...ADDED_FIELDS[old.name] },
-    })),
-    ...ADDED_KINDS,
-  ],
+  kinds: [...withFields(FORMAT_2, ADDED_FIELDS), ...ADDED_KINDS],
   spell: failuresAsStatus,
   calls: ['relay', 'poll'],
   commands: [

@@ -11,6 +11,7 @@ import type { Module as RuntimeModule } from '../../core/runtime/module.ts';
 import { Registry } from '../../core/runtime/registry.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Transaction as RuntimeTransaction } from '../../core/runtime/transaction.ts';
+import { hasFeature } from '../world/release.ts';
 import type { AkamuRelease } from './description.ts';
 
 type Module = RuntimeModule<Akamu>;
@@ -30,14 +31,15 @@ export function registryOf(release: AkamuRelease | undefined): Registry<Akamu> {
   return new Registry(modules, REGISTRY.errors, schemaOf(release));
 }
 
-export function schemaOf({ kinds }: AkamuRelease): Schema {
-  return new Schema(kinds.map((kind) => ({ ...indexesOf(kind.name), ...kind })));
+export function schemaOf(release: AkamuRelease): Schema {
+  return new Schema(release.kinds.map((kind) => ({ ...indexesOf(kind.name, release), ...kind })));
 }
 
 /** Expiry and database columns, which have not changed and which the current handlers query. */
-function indexesOf(name: string): Partial<Kind> {
-  const { expiresMs, columns, state, isFiltered, countedAs } = SCHEMA.kind(name)!;
-  return { expiresMs, columns, state, isFiltered, countedAs } as Partial<Kind>;
+function indexesOf(name: string, release: AkamuRelease): Partial<Kind> {
+  const { expiresMs, columns, state, isFiltered, countedAs, prunableMs } = SCHEMA.kind(name)!;
+  const pruning = hasFeature({ release }, 'pruning') && { prunableMs };
+  return { expiresMs, columns, state, isFiltered, countedAs, ...pruning } as Partial<Kind>;
 }
 
 function confined(module: Module, release: AkamuRelease): Module {
@@ -78,7 +80,8 @@ function withKnownChallenges(handle: RequestHandler): RequestHandler {
 function hideUnknown(tx: Transaction, { spell }: AkamuRelease): Transaction {
   if (Object.hasOwn(tx, 'get')) return tx;
   const { schema } = tx.replica;
-  const [get, write] = [tx.get.bind(tx), tx.write.bind(tx)];
+  const get = tx.get.bind(tx);
+  const write = tx.write.bind(tx);
   const part = (kind: string, fields: Fields, isKnown: boolean): Fields => {
     const all = Object.entries(fields);
     return Object.fromEntries(all.filter(([name]) => schema.isKnownField(kind, name) === isKnown));

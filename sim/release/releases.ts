@@ -3,6 +3,8 @@
 import type { AkamuRelease } from './description.ts';
 import { FORMAT_2 } from './format-2.ts';
 import { FORMAT_6 } from './format-6.ts';
+import { PROTOCOL_1 } from './protocol-1.ts';
+import { PROTOCOL_2 } from './protocol-2.ts';
 
 /** The values of the option `olderRelease` count from 1. */
-export const RELEASES: readonly AkamuRelease[] = [FORMAT_2, FORMAT_6];
+export const RELEASES: readonly AkamuRelease[] = [FORMAT_2, FORMAT_6, PROTOCOL_1, PROTOCOL_2];

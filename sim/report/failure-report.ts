@@ -1,16 +1,15 @@
-// Reports a violation or a crash: the invariant, the event with its trace line, the nodes, the
-// record and the checker's explanation.
+// Prints the diagnosis of a violation or a crash, with the trace line of its event.
 
-import type { Violation } from '../check/checker.ts';
 import { TRACERS } from '../features.ts';
+import type { Diagnosis } from '../trace/diagnosis.ts';
 import { quotedEvent, THROWS } from '../trace/failure.ts';
 import { formatLine, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
 import { bulletRow, countText, listRow, row } from './layout.ts';
 
-/** Lines of an explanation that a short report shows. */
-const MAX_CAUSES = 6;
+/** Lines of a history that a short report shows. */
+const MAX_HISTORY = 5;
 const KEPT = 4096;
 
 /** Keeps the latest events of a run, since a violation is usually among them. */
@@ -33,7 +32,7 @@ export class RecentEvents {
 
 /** Reports the first failure and counts the others, or with `isVerbose` reports them all. */
 export function failureLines(
-  failures: readonly Violation[],
+  failures: readonly Diagnosis[],
   traceLine: (event: number) => string,
   isVerbose: boolean,
 ): readonly string[] {
@@ -47,19 +46,26 @@ export function failureLines(
   return [...lines, ...row('Also', `${countText(more, 'more violation')}; see --verbose`)];
 }
 
-function linesOf(failure: Violation, traceLine: string, isVerbose: boolean): readonly string[] {
+function linesOf(failure: Diagnosis, traceLine: string, isVerbose: boolean): readonly string[] {
   const { invariant, checker, nodes, record } = failure;
   const names = nodes.map((node) => `n${node}`);
   return [
+    ...row('Failure', failure.symptom),
     ...row('Violated', invariant === THROWS ? invariant : `${invariant} (checker ${checker})`),
+    ...row('Request', failure.request?.summary ?? 'none found'),
+    ...row('Cause', failure.cause),
     ...eventLines(failure, traceLine.trim()),
     ...listRow(nodes.length === 1 ? 'Node' : 'Nodes', names),
     ...(record === undefined ? [] : row('Record', record)),
-    ...bulletRow('Cause', isVerbose ? failure.explanation : causesOf(failure)),
+    ...bulletRow(
+      invariant === THROWS ? 'Stack' : 'History',
+      isVerbose ? failure.history : shortHistory(failure),
+    ),
   ];
 }
 
-function eventLines({ deadline, atUs }: Violation, traceLine: string): readonly string[] {
+function eventLines({ deadline, isFinal, atUs }: Diagnosis, traceLine: string): readonly string[] {
+  if (isFinal) return row('Found', `by the final check at ${timeText(atUs)}`);
   if (deadline === undefined) return row('Event', traceLine);
   const passed = `passed at ${timeText(atUs)}`;
   if (deadline.stuck === undefined)
@@ -71,10 +77,10 @@ function eventLines({ deadline, atUs }: Violation, traceLine: string): readonly 
 }
 
 /** A stack trace matters most at its start, and a history at its end. */
-function causesOf({ invariant, explanation }: Violation): readonly string[] {
-  const more = explanation.length - MAX_CAUSES;
-  if (more <= 1) return explanation;
+function shortHistory({ invariant, history }: Diagnosis): readonly string[] {
+  const more = history.length - MAX_HISTORY;
+  if (more <= 1) return history;
   if (invariant === THROWS)
-    return [...explanation.slice(0, MAX_CAUSES), `(${more} more with --verbose)`];
-  return [`(${more} earlier lines with --verbose)`, ...explanation.slice(more)];
+    return [...history.slice(0, MAX_HISTORY), `(${more} more with --verbose)`];
+  return [`(${more} earlier lines with --verbose)`, ...history.slice(more)];
 }

@@ -1,6 +1,6 @@
 // Lays out reports as a column of labels and a column of text.
 // Invariant: no line contains a control character or is wider than WIDTH. The one exception is a
-// long quoted word in a command, which a shell would not accept in pieces.
+// longer word in a command, such as a file name, which stays whole so that it can be copied.
 
 export const WIDTH = 80;
 export const LABEL_WIDTH = 10;
@@ -29,23 +29,23 @@ export function bulletRow(label: string, texts: readonly string[]): readonly str
 
 /**
  * A label and a command that a shell accepts as printed. `parts` are quoted already, and each stays
- * on one line if it fits.
+ * on one line if it fits. Otherwise a flag's value gets its own line, with less indentation if needed.
  */
 export function commandRow(label: string, parts: readonly string[]): readonly string[] {
-  const width = TEXT_WIDTH - ' \\'.length;
+  const continuation = ' \\';
+  const pieces = parts.map(visible).flatMap((part) => {
+    const fits = part.length + continuation.length <= TEXT_WIDTH;
+    return fits ? [part] : (/^(--[\w-]+) (.+)/.exec(part)?.slice(1) ?? [part]);
+  });
   const lines: string[] = [];
   let line = label.padEnd(LABEL_WIDTH - 1);
-  for (const [index, part] of parts.entries()) {
-    const maxWidth = index === parts.length - 1 ? WIDTH : LABEL_WIDTH + width;
-    if (index > 0 && line.length + 1 + part.length > maxWidth) {
-      lines.push(`${line} \\`);
-      line = ''.padEnd(LABEL_WIDTH - 1);
-    }
-    line += ` ${visible(part)}`;
-    // A word continues after a backslash only without indentation, and only outside of quotes.
-    while (line.length > maxWidth && !part.includes("'")) {
-      lines.push(`${line.slice(0, WIDTH - 3)}\\`);
-      line = line.slice(WIDTH - 3);
+  for (const [index, piece] of pieces.entries()) {
+    const room = WIDTH - piece.length - (index < pieces.length - 1 ? continuation.length : 0);
+    if (index === 0 || line.length < room) {
+      line += ` ${piece}`;
+    } else {
+      lines.push(line + continuation);
+      line = ''.padEnd(Math.min(LABEL_WIDTH, room)) + piece;
     }
   }
   return [...lines, line];

@@ -30,7 +30,11 @@ const KINDS: { readonly [K in Kind]: readonly [symbol: string, one: string, many
   message: ['M', 'message fault'],
 };
 
-const [UP, IMPAIRED, DOWN, NOT_JOINED, FAILED] = ['.', '~', '_', '-', '!'];
+const UP = '.';
+const IMPAIRED = '~';
+const DOWN = '_';
+const NOT_JOINED = '-';
+const FAILED = '!';
 const NETWORK = -1;
 
 interface Span {
@@ -166,9 +170,7 @@ export function roughDuration(us: number): string {
 
 function axis(untilUs: number): string {
   const half = TEXT_WIDTH / 2;
-  const [middle, end] = [
-    `|${roughDuration(Math.floor(untilUs / 2))}`,
-    `${roughDuration(untilUs)}|`,
-  ];
+  const middle = `|${roughDuration(Math.floor(untilUs / 2))}`;
+  const end = `${roughDuration(untilUs)}|`;
   return '|0s'.padEnd(half) + middle + end.padStart(half - middle.length);
 }

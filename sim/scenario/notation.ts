@@ -41,7 +41,7 @@ export const CLIENT: Notation = asIs((value, { clients }) => {
 /** A node to remove. Requires at least one other node. */
 export const REMOVABLE: Notation = asIs((value, world) => {
   if (world.nodes > 1) return NODE.read(value, world);
-  throw new BadMember('has no node to be removed by; raise options.nodes');
+  throw new BadMember('cannot be the only node; raise options.nodes');
 });
 export const DURATION: Notation = duration(0);
 export const SIGNED_DURATION: Notation = duration(Number.MIN_SAFE_INTEGER);
@@ -53,7 +53,7 @@ export const SWITCH: Notation = asIs((value) => {
   return expect(typeof value === 'boolean', value as boolean, 'true or false');
 });
 export const WORD: Notation = asIs((value) => {
-  return expect(typeof value === 'string' && value !== '', value as string, 'a text');
+  return expect(typeof value === 'string' && value !== '', value as string, 'a non-empty string');
 });
 export const TABLE: Notation = asIs((value) => {
   return jsonOf(expect(isJsonObject(value), value, 'a table such as { names = ["a.example"] }'));
@@ -65,10 +65,12 @@ export const POLICY: Notation = asIs((value, world) => {
     const notation = POLICY_MEMBERS.get(name);
     if (notation === undefined) {
       const names = [...POLICY_MEMBERS.keys()];
-      throw new BadMember(`holds ${name}; there is ${names.join(', ')}${suggestion(name, names)}`);
+      throw new BadMember(
+        `has the unknown key ${name}; expected one of: ${names.join(', ')}${suggestion(name, names)}`,
+      );
     }
     readAs(notation, one, world, (message) => {
-      throw new BadMember(`cannot be used: ${name} ${message}`);
+      throw new BadMember(`is invalid: ${name} ${message}`);
     });
   }
   return given;
@@ -80,7 +82,7 @@ export const REASON: Notation = asIs((value) => {
 });
 export const TEXTS: Notation = asIs((value) => {
   const isGood = Array.isArray(value) && value.every((one) => typeof one === 'string');
-  return expect(isGood, value as string[], 'a list of texts such as ["mailto:a@example.org"]');
+  return expect(isGood, value as string[], 'a list of strings such as ["mailto:a@example.org"]');
 });
 export const IDENTIFIERS: Notation = asIs((value) => {
   const isGood = Array.isArray(value) && value.length > 0 && value.every(isIdentifier);
@@ -103,18 +105,18 @@ export const ENDS: Notation = {
   write: (value) => (value as readonly number[]).map(writeEnd),
 };
 
-const SOME = integer(1, Number.MAX_SAFE_INTEGER);
+const POSITIVE = integer(1, Number.MAX_SAFE_INTEGER);
 const POLICY_MEMBERS: ReadonlyMap<string, Notation> = new Map([
-  ['authorizationExpiryMs', SOME],
+  ['authorizationExpiryMs', POSITIVE],
   ['challengeTypes', listOf(oneOf(CHALLENGE_TYPES))],
   ['closedNames', COUNT],
   ['keepsLog', SWITCH],
-  ['orderExpiryMs', SOME],
+  ['orderExpiryMs', POSITIVE],
   ['otherSecrets', SWITCH],
-  ['profileHours', SOME],
-  ['renewalRetryAfterSecs', SOME],
-  ['retentionMs', SOME],
-  ['validationRetryMs', SOME],
+  ['profileHours', POSITIVE],
+  ['renewalRetryAfterSecs', POSITIVE],
+  ['retentionMs', POSITIVE],
+  ['validationRetryMs', POSITIVE],
 ]);
 
 export function oneOf(words: readonly string[]): Notation {
@@ -156,7 +158,7 @@ function duration(minUs: number): Notation {
     read: (value) => {
       const us = typeof value === 'string' ? durationUs(value) : undefined;
       const isGood = us !== undefined && us >= minUs;
-      return expect(isGood, us!, 'a length of time such as "1m30s", "250ms" or "2d"');
+      return expect(isGood, us!, 'a duration such as "1m30s", "250ms" or "2d"');
     },
     write: (value) => durationText(value as number),
   };
@@ -172,8 +174,8 @@ function integer(min: number, max: number): Notation {
 
 function numberedBelow(value: unknown, count: number, noun: string): number {
   const isGood = Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) < count;
-  const range = `${noun}s count from 0 to ${count - 1} here; change options.${noun}s or name another`;
-  return expect(isGood, value as number, `a ${noun}: ${range}`);
+  const range = `from 0 to ${count - 1}; for more ${noun}s, raise options.${noun}s`;
+  return expect(isGood, value as number, `a ${noun} ${range}`);
 }
 
 /** A non-empty list. */
@@ -189,8 +191,8 @@ function isIdentifier(value: unknown): boolean {
   // RFC 9444: a client may ask to validate an ancestor domain, or to authorize subdomains.
   const { type, value: name, ancestorDomain = '', subdomainAuthAllowed = true, ...rest } = value;
   const isPlain = ['dns', 'email', 'ip'].includes(String(type)) && typeof name === 'string';
-  const isWish = typeof ancestorDomain === 'string' && subdomainAuthAllowed === true;
-  return isPlain && isWish && Object.keys(rest).length === 0;
+  const hasValidOptions = typeof ancestorDomain === 'string' && subdomainAuthAllowed === true;
+  return isPlain && hasValidOptions && Object.keys(rest).length === 0;
 }
 
 /** Parses an endpoint: a node's number, or a client such as `"c3"`. */
@@ -210,7 +212,7 @@ function jsonOf(value: unknown): Json {
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   if (typeof value === 'number' && Number.isFinite(value)) return value;
   const isPlain = isJsonObject(value) && Object.getPrototypeOf(value) === null;
-  const table = expect(isPlain, value, 'without dates and endless numbers; write them as text');
+  const table = expect(isPlain, value, 'free of dates, inf and nan; write them as strings');
   return Object.fromEntries(
     Object.entries(table as object).map(([name, one]) => [name, jsonOf(one)]),
   );

@@ -6,6 +6,7 @@ import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { CSR_DEFECTS } from '../features/acme/client/certificate.ts';
 import { DEFECTS } from '../features/acme/client/exchange-metadata.ts';
 import { KEYS } from '../features/acme/client/flow.ts';
+import { INTERFERENCES, RESUMABLE } from '../features/acme/client/interruptions.ts';
 import { RENEWED_NAMES, TARGET_NAMES } from '../features/acme/client/misuse.ts';
 import { KEY_CHANGE_DEFECTS } from '../features/acme/client/request.ts';
 import { RENEWAL_REQUEST_NAMES } from '../features/acme/client/subscription.ts';
@@ -55,6 +56,7 @@ const RENEWAL_REQUEST: OperationMember = {
   notation: oneOf(['none', ...RENEWAL_REQUEST_NAMES]),
   default: 'none',
 };
+const STAGE: OperationMember = { notation: oneOf(RESUMABLE), default: 'finalize' };
 const KEY: OperationMember = { notation: oneOf(KEYS), default: 'new' };
 const OWNER: OperationMember = { notation: oneOf(['own', 'other', 'nobody']), default: 'own' };
 
@@ -78,6 +80,12 @@ export const OPERATIONS: {
       wish: RENEWAL_REQUEST,
     },
     'new-authorization': { identifiers: NAMES, forgets: OFF, hastes: OFF },
+    abandon: { identifiers: NAMES, stage: STAGE },
+    resume: { stage: STAGE, pick: PICK },
+    interfere: {
+      node: { notation: NODE },
+      action: { notation: oneOf(INTERFERENCES), default: 'finalize' },
+    },
     renew: { whose: OWNER, pick: PICK, keepsKey: OFF, moves: OFF },
     revoke: { by: BY, pick: PICK },
     download: { pick: PICK, full: OFF },
@@ -111,12 +119,16 @@ export const OPERATIONS: {
     status: {},
     rotate: {},
     rekey: {},
+    'rekey-progress': {},
+    tokenless: {},
     misregister: { of: OF },
     remove: { node: { notation: REMOVABLE } },
     revoke: { of: OF, pick: PICK, reason: { notation: REASON, default: 0 } },
     deactivate: { of: OF, pick: PICK },
     'revoke-eab': { pick: PICK },
     'create-operator': { pick: PICK },
+    'oidc-login': { pick: PICK },
+    'oidc-disable': { pick: PICK },
     'change-operator': { of: OF, pick: PICK },
     'disable-operator': { of: OF, pick: PICK },
     'delete-operator': { of: OF, pick: PICK },
@@ -126,6 +138,7 @@ export const OPERATIONS: {
     'end-recall': { of: OF, pick: PICK },
     'note-replaced': { of: OF, pick: PICK },
     'revoke-recalled': { of: OF, pick: PICK },
+    import: { of: OF, pick: PICK },
     ocsp: { of: OF, pick: PICK },
     fetch: { pick: PICK },
     'take-duty': {},
@@ -138,15 +151,18 @@ export const OPERATIONS: {
     'new-ca-key': { pick: PICK },
     'new-root': { pick: PICK },
     'switch-root': { pick: PICK },
+    'withdraw-renewal': { pick: PICK },
     'revoke-intermediate': { pick: PICK },
     'create-eab': { pick: PICK },
     'log-status': { pick: PICK },
     operators: { pick: PICK },
     leave: {},
     prune: {},
+    'retention-status': {},
     'revoke-oldest': {},
     'schedule-recall': { pick: PICK },
     'advance-recalls': { pick: PICK },
+    'preview-manually': { pick: PICK },
     'due-notices': { pick: PICK },
     'issue-manually': { pick: PICK },
   },
@@ -170,8 +186,8 @@ export function refuseOperation(
   const values: { readonly [name: string]: unknown } = isJsonObject(given) ? given : {};
   for (const name of Object.keys(values)) {
     if (known.includes(name)) continue;
-    const has = known.length === 0 ? 'nothing' : known.join(', ');
-    fail(`with.${name}`, `is unknown; ${operation} has ${has}${suggestion(name, known)}`);
+    const expected = known.length === 0 ? 'no members' : known.join(', ');
+    fail(`with.${name}`, `is unknown; ${operation} takes ${expected}${suggestion(name, known)}`);
   }
   for (const [name, member] of Object.entries(operationMembers)) {
     const value = values[name];

@@ -33,7 +33,11 @@ down = "2s"
 const immortal = (): Checker => ({
   name: 'immortal',
   watches: ['crash'],
-  observe: () => ({ invariant: 'nothing ever dies', nodes: [0], explanation: ['it died'] }),
+  observe: () => ({
+    invariant: 'nothing acknowledged is lost',
+    nodes: [0],
+    explanation: ['it died'],
+  }),
   atEnd: () => [],
 });
 
@@ -45,10 +49,16 @@ const GOLDEN = writeGolden(TEXT, judge(readScenario(TEXT, 'x.toml'), SETUP).gold
 
 test('a scenario fails on an unexpected violation, and on a missing expected one', () => {
   const broken: Setup = { ...SETUP, checkers: [immortal] };
-  assert.match(complaint(GOLDEN, broken)!, /expected to pass, but: safety; nothing ever dies/);
-  const violating = GOLDEN.replace('expect = "pass"', 'violates = "nothing ever dies"');
+  assert.match(
+    complaint(GOLDEN, broken)!,
+    /expected to pass, but: safety; nothing acknowledged is lost/,
+  );
+  const violating = GOLDEN.replace('expect = "pass"', 'violates = "nothing acknowledged is lost"');
   assert.is(complaint(violating, broken), undefined);
-  assert.match(complaint(violating)!, /expected to violate "nothing ever dies", but: pass/);
+  assert.match(
+    complaint(violating)!,
+    /expected to violate "nothing acknowledged is lost", but: pass/,
+  );
 });
 
 test('a scenario must produce its expected output, in order', () => {

@@ -2,11 +2,11 @@
 // violated invariant, each text in `shows`, and the golden trace.
 
 import { unreachable } from '../../core/lib/assert.ts';
-import { isNamed } from '../check/contract.ts';
 import type { Result } from '../check/verdict.ts';
 import { TRACERS } from '../features.ts';
 import { run, type Setup } from '../run.ts';
 import { THROWS } from '../trace/failure.ts';
+import { formerTraceText, isNamed } from '../trace/former-names.ts';
 import { describe, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
@@ -25,6 +25,10 @@ export interface ScenarioOutcome {
 export function violated({ failure, violations }: Result): readonly string[] {
   const invariants = violations.map(({ invariant }) => invariant);
   return [...new Set(failure === undefined ? invariants : [THROWS, ...invariants])];
+}
+
+export function hasViolated(result: Result, invariant: string): boolean {
+  return violated(result).some((name) => isNamed(name, invariant));
 }
 
 /** Summarizes a run for the shrinker. */
@@ -110,7 +114,9 @@ class TraceMatcher {
     const { shows } = this.#scenario;
     if (this.#shown >= shows.length) return;
     const text = eventText(seen);
-    while (this.#shown < shows.length && text.includes(shows[this.#shown]!)) this.#shown++;
+    const former = formerTraceText(text);
+    const isShown = (part: string): boolean => text.includes(part) || former.includes(part);
+    while (this.#shown < shows.length && isShown(shows[this.#shown]!)) this.#shown++;
   }
 }
 
@@ -129,13 +135,13 @@ function goldenLine(seen: Observation): string {
 
 function refuseOutcome(expectation: Expectation, result: Result): string | undefined {
   const invariants = violated(result);
-  const came = result.failure?.split('\n')[0] ?? [result.verdict, ...invariants].join('; ');
+  const actual = result.failure?.split('\n')[0] ?? [result.verdict, ...invariants].join('; ');
   switch (expectation.kind) {
     case 'pass':
-      return result.verdict === 'pass' ? undefined : `expected to pass, but: ${came}`;
+      return result.verdict === 'pass' ? undefined : `expected to pass, but: ${actual}`;
     case 'violates':
-      if (invariants.some((name) => isNamed(name, expectation.invariant))) return undefined;
-      return `expected to violate ${JSON.stringify(expectation.invariant)}, but: ${came}`;
+      if (hasViolated(result, expectation.invariant)) return undefined;
+      return `expected to violate ${JSON.stringify(expectation.invariant)}, but: ${actual}`;
     default:
       return unreachable(expectation);
   }
@@ -145,11 +151,14 @@ function refuseGolden(expected: Golden | undefined, is: Golden | undefined): str
   if (expected?.hash !== is?.hash) {
     return `the trace hash was ${expected?.hash} and is ${is?.hash}; review it, then use --rewrite`;
   }
-  const [was, now] = [expected?.lines?.text ?? '', is?.lines?.text ?? ''];
-  if (was === now) return undefined;
-  const [oldLines, newLines] = [was.split('\n'), now.split('\n')];
+  const was = expected?.lines?.text ?? '';
+  const now = is?.lines?.text ?? '';
+  if (was === now || was === formerTraceText(now)) return undefined;
+  const oldLines = was.split('\n');
+  const newLines = now.split('\n');
   const at = newLines.findIndex((line, index) => line !== oldLines[index]);
   const index = at < 0 ? newLines.length : at;
-  const [before, after] = [oldLines[index] ?? '(end)', newLines[index] ?? '(end)'];
+  const before = oldLines[index] ?? '(end)';
+  const after = newLines[index] ?? '(end)';
   return `golden line ${index + 1} was ${before.trim()} and is ${after.trim()}; review it, then use --rewrite`;
 }

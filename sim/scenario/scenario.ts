@@ -4,6 +4,7 @@
 //   seed = 7                       determines whatever the decisions leave open
 //   expect = "pass"                or: violates = "the name of an invariant"
 //   shows = ["n0 crash", "…"]      texts that the trace must contain, in this order
+//   [undo] violates, edits         how to put a fixed bug back (undo.ts)
 //   [options]                      those that differ from their defaults
 //   [golden] hash, kinds, lines    the trace as last reviewed
 //   [[decisions]]                  at, do, and the members of the verb (verbs.ts)
@@ -24,6 +25,7 @@ import { type Decision, happens, type MessageDecision, type Plan, sorted } from 
 import { durationText } from '../plan/text.ts';
 import type { ObservationKind } from '../world/observation.ts';
 import { suggestion, type TomlValue } from './notation.ts';
+import type { Edit, Undo } from './undo.ts';
 import { readDecision, writeDecision } from './verbs.ts';
 
 export type Expectation =
@@ -42,6 +44,7 @@ export interface Scenario {
   readonly expectation: Expectation;
   readonly shows: readonly string[];
   readonly golden?: Golden;
+  readonly undo?: Undo;
 }
 
 /** An invalid scenario file. The message gives the location, the problem and the fix. */
@@ -80,8 +83,12 @@ const TOP = [
   'decisions',
   'workload',
   'bug',
+  'undo',
 ];
 const GOLDEN = ['hash', 'kinds', 'lines'];
+const UNDO = ['violates', 'edits'];
+const EDIT = ['file', 'fixed', 'broken'] as const;
+const CORE_SOURCE = /^core(?:\/[\w-]+)+\.ts$/;
 
 /** Parses a scenario or throws ScenarioError. `file` is used in error messages. */
 export function readScenario(text: string, file: string): Scenario {
@@ -96,7 +103,7 @@ export function readScenario(text: string, file: string): Scenario {
   }
   const seed = top['seed'] ?? 1;
   if (!Number.isSafeInteger(seed) || (seed as number) < 0) {
-    return fail('seed', 'must be a whole number from 0 on');
+    return fail('seed', 'must be a whole number, 0 or greater');
   }
   const options = readOptions(top['options'] ?? {}, fail);
   const workload = (top['workload'] ?? 'acme') as WorkloadName;
@@ -112,6 +119,7 @@ export function readScenario(text: string, file: string): Scenario {
     const failAt: Fail = (name, message) => fail(`${path}.${name}`, message);
     const decision = readDecision(table, options, failAt);
     if (foreign.includes(decision.kind)) failAt('do', `is not part of the ${workload} workload`);
+    if (workload === 'kv' && 'when' in decision) failAt('when', 'is not part of the kv workload');
     if (decision.kind === 'message') checkMessage(decision, options, failAt);
     return happens(decision, options) ? decision : refuseLate(decision, options, failAt);
   });
@@ -128,16 +136,17 @@ export function readScenario(text: string, file: string): Scenario {
     expectation: readExpectation(top, fail),
     shows: listOf(top['shows'] ?? [], 'shows', fail).map((text) => textOf(text, 'shows', fail)),
     ...(golden !== undefined && { golden }),
+    ...(top['undo'] !== undefined && { undo: readUndo(top['undo'], fail) }),
   };
 }
 
-export function writeScenario({ why, plan, expectation, shows, golden }: Scenario): string {
+export function writeScenario({ why, plan, expectation, shows, golden, undo }: Scenario): string {
   const head = [`why = ${tomlText(why)}`, `seed = ${plan.seed}`, expectationText(expectation)];
   if (plan.workload !== undefined) head.push(`workload = ${tomlText(plan.workload)}`);
   if (plan.bug !== undefined) head.push(`bug = ${tomlText(plan.bug)}`);
   if (shows.length > 0) head.push('shows = [', ...shows.map((text) => `  ${tomlText(text)},`), ']');
   const changed = OPTION_NAMES.filter((name) => plan.options[name] !== optionSpec(name).default);
-  const blocks = [head];
+  const blocks = [head, ...(undo === undefined ? [] : undoBlocks(undo))];
   if (changed.length > 0) {
     blocks.push(['[options]', ...changed.map((name) => `${name} = ${plan.options[name]}`)]);
   }
@@ -163,6 +172,19 @@ export function writeGolden(text: string, golden: Golden): string {
   return `${text.slice(0, at)}${block}\n${after}`;
 }
 
+/** Sets the seed in a file's text, preserving the rest. */
+export function writeSeed(text: string, seed: number): string {
+  const line = /^[ \t]*seed\s*=\s*\w+/m;
+  return line.test(text) ? text.replace(line, `seed = ${seed}`) : `seed = ${seed}\n${text}`;
+}
+
+/** Makes the text of a failing scenario expect a pass, and appends the undo. */
+export function writeUndo(text: string, undo: Undo): string {
+  const passing = text.replace(/^[ \t]*violates\s*=.*/m, expectationText({ kind: 'pass' }));
+  const tables = undoBlocks(undo).map((block) => block.join('\n'));
+  return `${[passing.trimEnd(), ...tables].join('\n\n')}\n`;
+}
+
 type Fail = (path: string, message: string) => never;
 
 function parseToml(text: string, file: string): { readonly [name: string]: unknown } {
@@ -170,7 +192,7 @@ function parseToml(text: string, file: string): { readonly [name: string]: unkno
     return parse(text);
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
-    const [reason = 'is no TOML'] = error.message.split('\n');
+    const [reason = 'invalid TOML'] = error.message.split('\n');
     throw new ScenarioError(`${file}:${error.line}:${error.column}: ${reason}\n${error.codeblock}`);
   }
 }
@@ -179,7 +201,7 @@ function readOptions(value: unknown, fail: Fail): Options {
   if (!isJsonObject(value)) return fail('options', 'must be a table');
   for (const [name, entry] of Object.entries(value)) {
     const refusal = refuseOptions({ [name]: entry } as Partial<Options>);
-    if (refusal !== undefined) fail(`options.${name}`, `cannot be used: ${refusal}`);
+    if (refusal !== undefined) fail(`options.${name}`, `is invalid: ${refusal}`);
   }
   return quiet(value as Partial<Options>);
 }
@@ -201,18 +223,19 @@ function refuseLate({ atUs }: Decision, { safetySecs }: Options, fail: Fail): ne
   const minSecs = Math.floor(atUs / SECOND) + 1;
   return fail(
     'at',
-    `is ${durationText(atUs)}, but from safetySecs = ${safetySecs} on nothing is done any more; ` +
-      `raise options.safetySecs to ${minSecs} at least, or let it happen sooner`,
+    `is ${durationText(atUs)}, but decisions end at safetySecs = ${safetySecs}; ` +
+      `raise options.safetySecs to at least ${minSecs}, or use an earlier time`,
   );
 }
 
 function readExpectation(top: { readonly [name: string]: unknown }, fail: Fail): Expectation {
   const { expect, violates } = top;
   if (expect !== undefined && violates !== undefined) {
-    return fail('violates', 'cannot stand beside expect; keep one of them');
+    return fail('violates', 'conflicts with expect; set only one of them');
   }
   if (expect === 'pass') return { kind: 'pass' };
-  if (expect !== undefined) return fail('expect', 'must be "pass"; a broken promise is `violates`');
+  if (expect !== undefined)
+    return fail('expect', 'must be "pass"; to expect a failure, set violates instead');
   if (violates === undefined) return fail('expect', 'is missing; write expect = "pass"');
   return { kind: 'violates', invariant: textOf(violates, 'violates', fail) };
 }
@@ -223,12 +246,18 @@ function readGolden(value: unknown, fail: Fail): Golden | undefined {
   refuseUnknown(value, GOLDEN, 'golden.', fail);
   const { hash, kinds, lines } = value;
   if ((kinds === undefined) !== (lines === undefined)) {
-    return fail('golden.kinds', 'and golden.lines belong together; write lines = "" and --rewrite');
+    return fail(
+      'golden.kinds',
+      'and golden.lines must be set together; write lines = "" and run with --rewrite',
+    );
   }
   const known = listOf(kinds ?? [], 'golden.kinds', fail).map((kind) => {
     const name = textOf(kind, 'golden.kinds', fail);
     if (Object.hasOwn(KINDS, name)) return name;
-    return fail('golden.kinds', `holds ${name}; there is ${Object.keys(KINDS).join(', ')}`);
+    return fail(
+      'golden.kinds',
+      `has the unknown kind ${name}; expected one of: ${Object.keys(KINDS).join(', ')}`,
+    );
   });
   return {
     ...(hash !== undefined && { hash: textOf(hash, 'golden.hash', fail) }),
@@ -236,6 +265,25 @@ function readGolden(value: unknown, fail: Fail): Golden | undefined {
       lines: { kinds: known, text: textOf(lines, 'golden.lines', fail) },
     }),
   };
+}
+
+function readUndo(value: unknown, fail: Fail): Undo {
+  if (!isJsonObject(value)) return fail('undo', 'must be a table');
+  refuseUnknown(value, UNDO, 'undo.', fail);
+  const edits = listOf(value['edits'] ?? [], 'undo.edits', fail).map((edit, index) => {
+    return readEdit(edit, `undo.edits[${index}]`, fail);
+  });
+  if (edits.length === 0) fail('undo.edits', 'is missing; add an [[undo.edits]] table');
+  return { violates: textOf(value['violates'], 'undo.violates', fail), edits };
+}
+
+function readEdit(value: unknown, path: string, fail: Fail): Edit {
+  if (!isJsonObject(value)) return fail(path, 'must be a table');
+  refuseUnknown(value, EDIT, `${path}.`, fail);
+  const member = (name: keyof Edit): string => textOf(value[name], `${path}.${name}`, fail);
+  const file = member('file');
+  if (!CORE_SOURCE.test(file)) fail(`${path}.file`, 'must be a .ts file under core/');
+  return { file, fixed: member('fixed'), broken: member('broken') };
 }
 
 function refuseUnknown(
@@ -247,7 +295,7 @@ function refuseUnknown(
   const unknown = Object.keys(table).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   const close = suggestion(unknown, known);
-  fail(prefix + unknown, `is unknown; there is ${known.join(', ')}${close}`);
+  fail(prefix + unknown, `is unknown; expected one of: ${known.join(', ')}${close}`);
 }
 
 function listOf(value: unknown, path: string, fail: Fail): readonly unknown[] {
@@ -255,13 +303,14 @@ function listOf(value: unknown, path: string, fail: Fail): readonly unknown[] {
 }
 
 function textOf(value: unknown, path: string, fail: Fail): string {
-  return typeof value === 'string' ? value : fail(path, 'must be a text in quotes');
+  return typeof value === 'string' ? value : fail(path, 'must be a string');
 }
 
 /** The 1-based line of a key such as `decisions[2].node`, or else of its table's header. */
 function lineOfKey(text: string, path: string): number {
   const lines = text.split('\n');
-  const [, table = '', index, name] = /^(\w+)(?:\[(\d+)\])?(?:\.(\w+))?/.exec(path) ?? [];
+  const [, table = '', index, name] =
+    /^([\w.]+(?=\[)|\w+)(?:\[(\d+)\])?(?:\.(\w+))?/.exec(path) ?? [];
   const isHeader = (line: string): boolean =>
     line.trim() === (index ? `[[${table}]]` : `[${table}]`);
   const headers = lines.flatMap((line, at) => (isHeader(line) ? [at] : []));
@@ -282,6 +331,13 @@ function expectationText(expectation: Expectation): string {
     default:
       return unreachable(expectation);
   }
+}
+
+function undoBlocks({ violates, edits }: Undo): string[][] {
+  const tables = edits.map((edit) => {
+    return ['[[undo.edits]]', ...EDIT.map((name) => `${name} = ${tomlText(edit[name])}`)];
+  });
+  return [['[undo]', `violates = ${tomlText(violates)}`], ...tables];
 }
 
 function goldenLines({ hash, lines }: Golden): string[] {

@@ -8,6 +8,7 @@ import { OPTION_NAMES, optionSpec } from '../options/table.ts';
 import type { OptionName, Options } from '../plan/options.ts';
 import {
   CLIENTS,
+  type ClientDecision,
   type Decision,
   endUs,
   happens,
@@ -34,6 +35,8 @@ export const PASSES: readonly Pass[] = [
 const SIZES: ReadonlySet<OptionName> = new Set(['nodes', 'clients', 'safetySecs', 'livenessSecs']);
 /** Options that only affect how a plan is generated. */
 const PLANNED = /PerHour$|^faultSecs$/;
+/** The exceptions: these rates also turn a feature on. */
+const SWITCHES: readonly OptionName[] = ['caChangesPerHour', 'operatorsPerHour', 'secretsPerHour'];
 const SHORTEST_FAULT_US = 1000;
 
 /** Ends the safety phase earlier, since nothing after the violation is needed. */
@@ -104,6 +107,19 @@ function calmOptions(search: Search): void {
   for (const gossipIntervalMs of [60_000, 15_000, 5000]) {
     const isLonger = gossipIntervalMs > search.plan.options.gossipIntervalMs;
     if (isLonger && search.try(withOptions(search.plan, { gossipIntervalMs }))) return;
+  }
+}
+
+/** Resets as many options as a few runs allow, by halving each group that the failure needs. */
+export function resetOptionGroups(search: Search): void {
+  const names = changed(search.plan).filter((name) => !SIZES.has(name));
+  const planned = names.filter((name) => PLANNED.test(name) && !SWITCHES.includes(name));
+  const groups = [planned, names.filter((name) => !planned.includes(name))];
+  while (groups.length > 0 && !search.isOver) {
+    const group = groups.shift()!;
+    if (search.try(withOptions(search.plan, defaultsOf(group))) || group.length < 2) continue;
+    const middle = halved(group.length);
+    groups.push(group.slice(0, middle), group.slice(middle));
   }
 }
 
@@ -273,6 +289,7 @@ function withoutClient(plan: Plan, gone: number): Plan {
 /** Removes a node and renumbers the higher ones. */
 function withoutNode(plan: Plan, gone: number): Plan {
   const decisions = plan.decisions.flatMap((decision): Decision[] => {
+    if (decision.kind === 'client') return wantsWithout(decision, gone, plan.options.nodes - 1);
     if (!('node' in decision)) return endsWithout(decision, gone);
     if (decision.node === gone) return [];
     const node = below(decision.node, gone);
@@ -286,8 +303,12 @@ function withoutNode(plan: Plan, gone: number): Plan {
   return withOptions({ ...plan, decisions }, { nodes: plan.options.nodes - 1 });
 }
 
-/** Renumbers the nodes in an operator's decision, or drops it if it refers to `gone`. */
-function wantsWithout(decision: OperatorDecision, gone: number, left: number): Decision[] {
+/** Renumbers the nodes in a decision's `with`, or drops it if it refers to `gone`. */
+function wantsWithout(
+  decision: ClientDecision | OperatorDecision,
+  gone: number,
+  left: number,
+): Decision[] {
   if (decision.operation === 'remove' && left < 2) return [];
   const indexes = Object.entries(decision.with).filter(
     ([name]) => name === 'node' || name === 'of',
@@ -308,7 +329,8 @@ function endsWithout(decision: Decision, gone: number): Decision[] {
   const rest = (ends: readonly number[]): readonly number[] => {
     return ends.filter((end) => end !== gone).map((end) => belowEnd(end, gone));
   };
-  const [from, to] = [rest(decision.from), rest(decision.to)];
+  const from = rest(decision.from);
+  const to = rest(decision.to);
   return from.length === 0 || to.length === 0 ? [] : [{ ...decision, from, to }];
 }
 

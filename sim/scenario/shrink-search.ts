@@ -23,6 +23,8 @@ export interface ShrinkOptions {
   readonly maxRuns: number;
   /** Asked before each run. Once it returns true, the search ends as if the budget were spent. */
   readonly isOutOfTime?: () => boolean;
+  /** Further runs after the time is up, which only reset options. */
+  readonly cleanupRuns?: number;
   /** Called whenever a candidate is accepted. */
   readonly progress?: (state: { readonly runs: number; readonly events: number }) => void;
 }

@@ -3,7 +3,9 @@ import * as assert from 'uvu/assert';
 import { planClients } from '../features/acme/client/plan.ts';
 import { SECOND } from '../lib/clock.ts';
 import { planOf } from '../options/resolve.ts';
+import { OPTION_NAMES, optionSpec } from '../options/table.ts';
 import { planFaults } from '../plan/faults.ts';
+import type { Options } from '../plan/options.ts';
 import { type Decision, endUs, type Plan } from '../plan/plan.ts';
 import { readScenario } from './scenario.ts';
 import { shrink, shrunkScenario, shrunkText } from './shrink.ts';
@@ -149,6 +151,19 @@ test('shrinking stops when its run budget is spent, and keeps its best result', 
   assert.is(shrunk.runs, 25);
   assert.is(runs, 26);
   assert.equal(planted(shrunk.plan, 0).invariants, [INVARIANT]);
+});
+
+test('after the time is up, a few runs drop the options that the failure does not need', () => {
+  const attempt: Attempt = ({ options }) => {
+    return { invariants: options.skewMs > 0 ? [INVARIANT] : [], events: 10, brokenAtUs: 0 };
+  };
+  const budget = { maxRuns: 100, isOutOfTime: () => true, cleanupRuns: 16 };
+  const { plan, runs, isOutOfTime } = shrink(busyPlan(1), attempt, budget)!;
+  const { nodes, clients, safetySecs, livenessSecs } = plan.options;
+  const needed: Partial<Options> = { nodes, clients, safetySecs, livenessSecs, skewMs: 5000 };
+  for (const name of OPTION_NAMES)
+    assert.is(plan.options[name], needed[name] ?? optionSpec(name).default, name);
+  assert.ok(isOutOfTime && runs <= 16);
 });
 
 test('every shrink step is reported, and none is much longer than the previous one', () => {

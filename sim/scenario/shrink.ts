@@ -9,7 +9,7 @@ import { pluralize } from '../../core/lib/time.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type Scenario, writeScenario } from './scenario.ts';
 import { shrinkMessages } from './shrink-messages.ts';
-import { PASSES } from './shrink-passes.ts';
+import { PASSES, resetOptionGroups } from './shrink-passes.ts';
 import { type Attempt, Search, type ShrinkOptions, tidied } from './shrink-search.ts';
 
 export interface Shrunk {
@@ -22,6 +22,8 @@ export interface Shrunk {
   readonly eventsAfter: number;
 }
 
+export const WHY_PLACEHOLDER = 'TODO: describe the bug in one sentence.';
+
 /** Returns undefined if the plan violates no invariant. */
 export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): Shrunk | undefined {
   const plan = tidied(given);
@@ -33,20 +35,23 @@ export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): S
   search.releaseReserve();
   shrinkMessages(search);
   repeatPasses(search);
+  const cleanup = new Search(search, attempt, { maxRuns: options.cleanupRuns ?? 0 });
+  cleanup.releaseReserve();
+  if (search.isOutOfTime) resetOptionGroups(cleanup);
   return {
-    plan: search.plan,
+    plan: cleanup.plan,
     invariant,
-    runs: search.runs,
+    runs: search.runs + cleanup.runs,
     isOutOfTime: search.isOutOfTime,
     eventsBefore: outcome.events,
-    eventsAfter: search.outcome.events,
+    eventsAfter: cleanup.outcome.events,
   };
 }
 
 /** Formats a shrunk plan as a scenario file, with a placeholder for `why`. */
 export function shrunkScenario({ plan, invariant }: Shrunk): string {
   const scenario: Scenario = {
-    why: 'TODO: say in a sentence how this comes about.',
+    why: WHY_PLACEHOLDER,
     plan,
     expectation: { kind: 'violates', invariant },
     shows: [],
@@ -55,11 +60,14 @@ export function shrunkScenario({ plan, invariant }: Shrunk): string {
 }
 
 /** `12345 events became 678 (5%) in 90 runs: 2 nodes, 1 decision`. */
-export function shrunkText({ eventsBefore, eventsAfter, runs, plan, isOutOfTime }: Shrunk): string {
+export function shrunkText(
+  { eventsBefore, eventsAfter, runs, plan, isOutOfTime }: Shrunk,
+  fileFlag = '--replay',
+): string {
   const percent = Math.ceil((100 * eventsAfter) / eventsBefore);
   const size = `${pluralize(plan.options.nodes, 'node')}, ${pluralize(plan.decisions.length, 'decision')}`;
   const note = isOutOfTime
-    ? '; ran out of time, so --replay FILE --shrink may reduce it further'
+    ? `; ran out of time, so ${fileFlag} FILE --shrink may reduce it further`
     : '';
   return `${eventsBefore} events became ${eventsAfter} (${percent}%) in ${pluralize(runs, 'run')}: ${size}${note}`;
 }

@@ -6,6 +6,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { APPLICATION } from '../akamu/application.ts';
 import { type Decision, FIREWALLS, MESSAGE_FATES, PEER_LISTS } from '../plan/plan.ts';
+import { WINDOWS } from '../races/windows.ts';
 import { LIES } from '../world/byzantine-messages.ts';
 import type { Content } from '../world/message.ts';
 import {
@@ -42,6 +43,8 @@ interface Member {
   readonly notation: Notation;
   /** The member is required if it has no default. */
   readonly default?: Json;
+  /** It has no default, and may be absent from the decision. */
+  readonly isOptional?: true;
 }
 
 /** Covers every member except `kind` and `atUs`, so omitting one is a compile error. */
@@ -56,6 +59,7 @@ const FOR: Member = { called: 'for', notation: DURATION };
 const ON: Member = { called: 'node', notation: NODE };
 const AT: Member = { called: 'at', notation: DURATION };
 const OPERATION: Member = { called: 'operation', notation: WORD };
+const WHEN: Member = { called: 'when', notation: oneOf(Object.keys(WINDOWS)), isOptional: true };
 const WITH: Member = { called: 'with', notation: TABLE, default: {} };
 
 const MESSAGE_TYPES: { readonly [K in Content['kind'] | 'any']: true } = {
@@ -86,6 +90,7 @@ export const VERBS: Table = {
     unsynced: { called: 'unsynced', notation: SWITCH, default: false },
     downUs: DOWN,
     rollback: { called: 'rollback', notation: SWITCH, default: false },
+    when: WHEN,
   },
   destroy: {
     node: ON,
@@ -127,6 +132,7 @@ export const VERBS: Table = {
     bothWays: { called: 'bothWays', notation: SWITCH, default: true },
     firewall: { called: 'firewall', notation: oneOf(FIREWALLS), default: 'none' },
     forUs: FOR,
+    when: WHEN,
   },
   link: {
     from: { called: 'from', notation: END },
@@ -152,9 +158,15 @@ export const VERBS: Table = {
     node: ON,
     policy: { called: 'policy', notation: POLICY },
     peers: { called: 'peers', notation: oneOf(PEER_LISTS), default: 'all' },
+    when: WHEN,
   },
-  client: { client: { called: 'client', notation: CLIENT }, operation: OPERATION, with: WITH },
-  operator: { node: ON, operation: OPERATION, with: WITH },
+  client: {
+    client: { called: 'client', notation: CLIENT },
+    operation: OPERATION,
+    with: WITH,
+    when: WHEN,
+  },
+  operator: { node: ON, operation: OPERATION, with: WITH, when: WHEN },
   kv: {
     node: ON,
     operation: { ...OPERATION, notation: oneOf(['get', 'put', 'delete', 'lease']) },
@@ -195,9 +207,10 @@ export function readDecision(
   const names = members.map(({ called }) => called);
   for (const name of Object.keys(table)) {
     if (name === 'do' || names.includes(name)) continue;
-    fail(name, `is unknown; ${verb} has ${names.join(', ')}${suggestion(name, names)}`);
+    fail(name, `is unknown; ${verb} takes ${names.join(', ')}${suggestion(name, names)}`);
   }
-  const pairs = members.map(({ as, called: name, notation, default: fallback }): [string, Json] => {
+  const present = members.filter(({ called, isOptional }) => !isOptional || called in table);
+  const pairs = present.map(({ as, called: name, notation, default: fallback }): [string, Json] => {
     const value = table[name];
     if (value === undefined && fallback !== undefined) return [as, fallback];
     if (value === undefined) return fail(name, `is missing; ${verb} needs it`);
@@ -208,7 +221,7 @@ export function readDecision(
     refuseOperation(decision.kind, decision.operation, decision.with, world, fail);
   }
   if (decision.kind === 'restore' && decision.backupUs > decision.atUs) {
-    fail('backup', 'must not be later than at: nothing can be restored that was not saved yet');
+    fail('backup', 'must not be later than at, the time of the restore');
   }
   return decision;
 }

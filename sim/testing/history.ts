@@ -3,7 +3,7 @@
 // order.
 
 import { keyedHash } from '../../core/crdt/digest.ts';
-import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Effect, Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
@@ -105,7 +105,7 @@ export class History {
   /** A commit that is on the disk. */
   commit(
     node: number,
-    records: readonly Record[],
+    records: readonly StoredRecord[],
     metadata: { readonly [name: string]: string } = {},
     forget: readonly RecordKey[] = [],
   ): void {
@@ -117,7 +117,11 @@ export class History {
   }
 
   /** Swaps the disk. */
-  exchange(node: number, records: readonly Record[] = [], how: DiskExchange = 'restored'): void {
+  exchange(
+    node: number,
+    records: readonly StoredRecord[] = [],
+    how: DiskExchange = 'restored',
+  ): void {
     const disk = new Disk(SCHEMA);
     const origin = new Map([['replica/origin', `n${node}.1`]]);
     disk.apply({ records, forget: [], metadata: origin });
@@ -132,13 +136,13 @@ export class History {
   }
 
   /** A step that persists these at a given time on the node's own clock. */
-  writes(node: number, records: readonly Record[], monoMs: number): void {
+  writes(node: number, records: readonly StoredRecord[], monoMs: number): void {
     const effect: Effect = { kind: 'persist', records, forget: [], metadata: new Map() };
     this.step(node, { kind: 'tick' }, [effect], monoMs);
   }
 
   /** A step that stores these as the result of a merge. */
-  merges(node: number, records: readonly Record[]): void {
+  merges(node: number, records: readonly StoredRecord[]): void {
     const effect: Effect = { kind: 'persist', records, forget: [], metadata: new Map() };
     this.step(node, { kind: 'tick' }, [
       effect,
@@ -188,16 +192,16 @@ export function stamp(ms: number, node: string = 'n0'): string {
 /** A record of an origin's event. */
 export function record(
   key: string,
-  fields: Record['fields'],
+  fields: StoredRecord['fields'],
   origin: string = 'n0.1',
   seq: number = 1,
-): Record {
+): StoredRecord {
   const [kind = '', id = ''] = key.split('/');
   return { kind, id, fields, dot: { origin, seq } };
 }
 
 /** The same, with only a status. */
-export function status(key: string, rung: string, origin?: string, seq?: number): Record {
+export function status(key: string, rung: string, origin?: string, seq?: number): StoredRecord {
   return record(key, { status: rung }, origin, seq);
 }
 

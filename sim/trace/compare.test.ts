@@ -130,7 +130,7 @@ test('a run that depends on more than its plan is reported with both events', ()
 test('a run that differs every time is reported as such', () => {
   let runs = 0;
   const { divergence } = checkDeterminism((sink) => play(sink, [note(0, `run ${++runs}`)]), []);
-  assert.match(divergence![1]!, /yet another thing/);
+  assert.match(divergence![1]!, /a third run differed/);
 });
 
 test('a run that depends on its plan alone passes the check', () => {

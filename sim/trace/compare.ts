@@ -25,13 +25,14 @@ interface Trace {
 }
 
 const OVER = '(the run was over)';
-const UNKNOWN = '(a third run did yet another thing here)';
+const UNKNOWN = '(unknown: a third run differed from both)';
 
 /** If the two runs differ, a third one recovers the text of the first run's event. */
 export function checkDeterminism(rerun: Rerun, tracers: readonly Tracer[]): CheckResult {
   const first = trace(rerun, () => false, tracers);
   const second = trace(rerun, (index, link) => first.links[index] !== link, tracers);
-  const [events, hash] = [first.links.length, first.hash];
+  const events = first.links.length;
+  const hash = first.hash;
   if (second.hash === hash && second.links.length === events) return { events, hash };
   const index = second.picked?.index ?? second.links.length;
   const third = trace(rerun, (at) => at === index, tracers);

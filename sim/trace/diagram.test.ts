@@ -8,9 +8,11 @@ import { clientEndpoint } from '../plan/plan.ts';
 import { Disk } from '../world/disk.ts';
 import type { Message } from '../world/message.ts';
 import type { Observation } from '../world/observation.ts';
+import { diagnose } from './diagnosis.ts';
 import { type Diagram, DiagramBuilder, FATES } from './diagram.ts';
 import { renderPage } from './html.ts';
 import { Recorder } from './recorder.ts';
+import { Requests } from './requests.ts';
 
 const PLAN: Plan = { seed: 7, options: quiet({ nodes: 2, clients: 1 }), decisions: [] };
 const RESULT: Result = {
@@ -30,7 +32,8 @@ function diagramOf(events: readonly Observation[], result: Partial<Result> = {})
   const builder = new DiagramBuilder(PLAN, []);
   const recorder = new Recorder([], builder.sink);
   for (const event of events) recorder.observe(event);
-  return builder.finish({ ...RESULT, ...result });
+  const failures = (result.violations ?? []).map((one) => diagnose(one, new Requests([])));
+  return builder.finish({ ...RESULT, ...result }, failures);
 }
 
 function message(id: number, from: number, to: number): Message {
@@ -105,7 +108,14 @@ test('the page is self-contained, and text from the run is escaped', () => {
   const nasty = '</script><img src=x onerror=alert(1)><!-- \u2028';
   const diagram = diagramOf([{ kind: 'note', atUs: 5, node: -1, client: 0, text: nasty }], {
     violations: [
-      { invariant: nasty, checker: 'c', nodes: [0], atUs: 5, event: 0, explanation: [nasty] },
+      {
+        invariant: 'no dot is used twice',
+        checker: 'c',
+        nodes: [0],
+        atUs: 5,
+        event: 0,
+        explanation: [nasty],
+      },
     ],
   });
   const page = renderPage(diagram, "const shown = '</script>';\n");

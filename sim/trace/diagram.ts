@@ -3,14 +3,13 @@
 // storage and a shared string pool keep 100,000 events small enough for one HTML page. A longer run
 // is complete only within a window of events; the rest are counted in `omitted`.
 
-import type { Violation } from '../check/checker.ts';
 import type { Result } from '../check/verdict.ts';
 import { optionsText } from '../plan/options.ts';
 import { CLIENTS, type Decision, type Endpoint, endUs, type Plan } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
 import type { Message } from '../world/message.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
-import { failuresOf } from './failure.ts';
+import type { Diagnosis } from './diagnosis.ts';
 import { contentText, describe } from './line.ts';
 import type { TraceSink } from './recorder.ts';
 import type { Tracer } from './tracer.ts';
@@ -32,7 +31,7 @@ export interface Diagram {
   readonly bands: readonly Band[];
   readonly outages: readonly Outage[];
   /** Includes a crash of the core. The viewer opens at the first. */
-  readonly violations: readonly Violation[];
+  readonly violations: readonly Diagnosis[];
   /** The number of events dropped because there were too many. */
   readonly omitted: number;
   /** The numbers of the first and last event of the part that is complete. */
@@ -99,12 +98,24 @@ export class DiagramBuilder {
   readonly #kinds: ObservationKind[] = [];
   readonly #texts = new Map<string, number>();
   readonly #events: EventColumns = {
-    ...{ number: [], atUs: [], lane: [] },
-    ...{ kind: [], what: [], details: [] },
+    number: [],
+    atUs: [],
+    lane: [],
+    kind: [],
+    what: [],
+    details: [],
   };
   readonly #messages: MessageColumns = {
-    ...{ number: [], from: [], to: [], sentUs: [], endUs: [], endNumber: [] },
-    ...{ fate: [], gossip: [], what: [], why: [] },
+    number: [],
+    from: [],
+    to: [],
+    sentUs: [],
+    endUs: [],
+    endNumber: [],
+    fate: [],
+    gossip: [],
+    what: [],
+    why: [],
   };
   readonly #rows = new Map<number, number>();
   readonly #bands: Band[] = [];
@@ -136,7 +147,7 @@ export class DiagramBuilder {
   }
 
   /** Call once the run has ended. */
-  finish(result: Result): Diagram {
+  finish(result: Result, violations: readonly Diagnosis[]): Diagram {
     const { options, seed } = this.#plan;
     const end = result.virtualUs;
     for (const [lane, { atUs, why }] of this.#downSince) {
@@ -161,7 +172,7 @@ export class DiagramBuilder {
       messages: byNumber(this.#messages),
       bands: this.#bands.map((band) => ({ ...band, toUs: Math.min(band.toUs, end) })),
       outages: this.#outages,
-      violations: failuresOf(result),
+      violations,
       omitted: this.#omitted,
       window: [this.#first, Math.min(this.#last, result.events)],
     };
@@ -242,7 +253,8 @@ export class DiagramBuilder {
     if (at === undefined) return;
     const row = this.#messages;
     if (row.endUs[at] !== -1) {
-      const [sentUs, number] = [row.sentUs[at]!, row.number[at]!];
+      const sentUs = row.sentUs[at]!;
+      const number = row.number[at]!;
       this.#send(message, sentUs, number);
       at = row.number.length - 1;
     }

@@ -15,8 +15,14 @@ export function failuresOf({ violations, crash, failure = '' }: Result): readonl
   const { node, input, ...site } = crash;
   const [head = '', ...stack] = failure.split('\n').map((line) => line.trim());
   const error = head.slice(head.indexOf(': ') + 2);
-  const explanation = [`n${node} threw after this event, on the input "${input}"`, error, ...stack];
-  const thrown = { ...site, invariant: THROWS, checker: 'assertion', nodes: [node], explanation };
+  const explanation = [`n${node} threw on the input "${input}"`, error, ...stack];
+  const thrown: Violation = {
+    ...site,
+    invariant: THROWS,
+    checker: 'assertion',
+    nodes: [node],
+    explanation,
+  };
   return [...violations, thrown].sort((a, b) => a.event - b.event);
 }
 

@@ -3,7 +3,7 @@
 // cannot be missed.
 
 import { httpStatus } from '../../core/admin/response.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
@@ -12,6 +12,7 @@ import { RunningHash } from '../lib/hash.ts';
 import type { Content } from '../world/message.ts';
 import type { Changes, Observation, Reply } from '../world/observation.ts';
 import type { Effect, Input, SimApp } from '../world/types.ts';
+import { withFormerProbes } from './former-names.ts';
 import type { Tracer } from './tracer.ts';
 
 export function foldObservation(
@@ -84,7 +85,7 @@ export function foldObservation(
       hash.text(seen.phase);
       return;
     case 'mark':
-      hash.text(seen.name);
+      hash.text(withFormerProbes(seen.name));
       hash.number(seen.node);
       return;
     case 'note':
@@ -124,6 +125,7 @@ function foldInput(hash: RunningHash, input: Input, tracers: readonly Tracer[]):
     case 'handshake':
       hash.text(input.descriptor.node);
       return;
+    case 'duplicate':
     case 'handshake-failed':
       hash.text(input.url);
       return;
@@ -183,7 +185,7 @@ function foldEffect(hash: RunningHash, effect: Effect, tracers: readonly Tracer[
       for (const node of effect.removed) hash.text(node);
       return;
     case 'mark':
-      hash.text(effect.name);
+      hash.text(withFormerProbes(effect.name));
       return;
     case 'release':
       hash.number(effect.request);
@@ -301,7 +303,7 @@ function foldChanges(hash: RunningHash, changes: readonly Changes[]): void {
   }
 }
 
-function foldDot(hash: RunningHash, { kind, id, dot }: Record): void {
+function foldDot(hash: RunningHash, { kind, id, dot }: StoredRecord): void {
   hash.text(kind);
   hash.text(id);
   hash.text(dot.origin);

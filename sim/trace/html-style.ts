@@ -77,15 +77,21 @@ h2 {
   font-size: 11px; font-weight: 650; letter-spacing: .05em; text-transform: uppercase;
   color: var(--muted); margin: 16px 0 6px;
 }
-#violations { max-height: 42vh; overflow: auto; }
+#violations { max-height: 60vh; overflow: auto; }
 .violation {
-  display: block; width: 100%; text-align: left; margin: 0 0 8px; padding: 9px 11px; line-height: 1.4;
+  margin: 0 0 8px; padding: 9px 11px; line-height: 1.4;
   border-radius: 9px; border: 1px solid var(--bad); background: var(--bad-soft);
 }
 .violation b { color: var(--bad); font-weight: 650; }
-.violation small { color: var(--muted); display: block; overflow-wrap: anywhere; }
-.violation p { margin: 6px 0 0; overflow-wrap: anywhere; }
-.violation ol { color: var(--muted); margin: 6px 0 0; padding-left: 18px; overflow-wrap: anywhere; }
+.violation dl { margin-top: 8px; gap: 5px 10px; }
+.violation button {
+  padding: 0; border: 0; border-radius: 0; background: none; color: var(--accent); text-align: left;
+  overflow-wrap: anywhere;
+}
+.violation button:hover { text-decoration: underline; }
+.violation details { color: var(--muted); margin-top: 6px; }
+.violation summary { cursor: pointer; }
+.violation p { margin: 4px 0 0; overflow-wrap: anywhere; }
 .fine { color: var(--good); margin: 14px 0 0; }
 dl { display: grid; grid-template-columns: auto 1fr; gap: 2px 12px; margin: 0; }
 dt { color: var(--muted); }
@@ -110,8 +116,11 @@ kbd {
   font: 11px ui-monospace, monospace; border: 1px solid var(--line); border-radius: 4px; padding: 0 4px;
 }
 @media (max-width: 900px) {
-  main { grid-template-columns: 1fr; grid-template-rows: 80vh auto; overflow: auto; }
-  aside { border-left: 0; border-top: 1px solid var(--line); overflow: visible; }
+  main { display: flex; flex-direction: column; overflow: auto; }
+  aside { display: contents; }
+  aside section { flex: none; padding: 0 14px 8px; }
+  #violations { order: -1; }
+  #stage { flex: none; height: 75vh; }
   header { flex-wrap: wrap; }
 }
 `;

@@ -1,7 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { failureLines } from '../report/failure-report.ts';
+import { diagnose } from './diagnosis.ts';
 import { LastActivity } from './last-activity.ts';
+import { Requests } from './requests.ts';
 
 test('a reason points at the last activity of the one client or node that it is about', () => {
   const activity = new LastActivity();
@@ -17,9 +19,16 @@ test('a reason points at the last activity of the one client or node that it is 
 });
 
 test('a report blames no event if the stuck client or node is unknown', () => {
-  const found = { invariant: 'settles', checker: 'liveness: test', nodes: [], explanation: [] };
+  const found = {
+    invariant: 'the cluster recovers after the faults end' as const,
+    checker: 'liveness: test',
+    nodes: [],
+    explanation: [],
+  };
   const violation = { ...found, atUs: 5, event: 9, deadline: { stuck: undefined } };
-  const text = failureLines([violation], () => 'unrelated', false).join('\n');
+  const text = failureLines([diagnose(violation, new Requests([]))], () => 'unrelated', false).join(
+    '\n',
+  );
   assert.match(text, /^Deadline +passed at 0:00:00.000005/m);
   assert.not.match(text, 'unrelated');
 });

@@ -4,7 +4,7 @@
 
 import { httpStatus } from '../../core/admin/response.ts';
 import { unreachable } from '../../core/lib/assert.ts';
-import type { Json } from '../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { pluralize } from '../../core/lib/time.ts';
 import { labelOf } from '../../core/runtime/labels.ts';
 import { endpointName } from '../plan/plan.ts';
@@ -24,6 +24,16 @@ export interface EventText {
 
 const COLUMNS = { number: 8, time: 16, who: 5, kind: 9, what: 34 } as const;
 const MAX_WIDTH = 140;
+/** A message has one name, whether it is an effect, in transit or an input. */
+const NAMES: { readonly [kind: string]: string } = {
+  'send-sync': 'sync-request',
+  ask: 'sync-request',
+  reply: 'sync-response',
+  'send-handshake': 'handshake-request',
+  introduce: 'handshake-request',
+  introduction: 'handshake-response',
+  result: 'respond',
+};
 
 export const TRACE_LEGEND: readonly string[] = [
   line('number', 'time', 'who', 'kind', 'what', 'details'),
@@ -33,7 +43,7 @@ export const TRACE_LEGEND: readonly string[] = [
   '# step    the core handled an input; the details are its effects, in order',
   '# durable a commit is on disk      visible  an effect was performed',
   '# sent, delivered, dropped  a message, by number    call, reply  a request as its client sees it',
-  '# fault   a fault starts or ends    disk  the disk was replaced    mark  a coverage mark',
+  '# fault   a fault starts or ends    disk  the disk was replaced    mark  a probe was reached',
 ];
 
 /** `index` is 0-based. */
@@ -46,11 +56,9 @@ export function formatLine(seen: Observation, index: number, tracers: readonly T
 export function timeText(atUs: number): string {
   const wholeSeconds = Math.floor(atUs / 1_000_000);
   const pad = (value: number, width: number): string => String(value).padStart(width, '0');
-  const [hours, minutes, seconds] = [
-    Math.floor(wholeSeconds / 3600),
-    Math.floor(wholeSeconds / 60) % 60,
-    wholeSeconds % 60,
-  ];
+  const hours = Math.floor(wholeSeconds / 3600);
+  const minutes = Math.floor(wholeSeconds / 60) % 60;
+  const seconds = wholeSeconds % 60;
   return `${hours}:${pad(minutes, 2)}:${pad(seconds, 2)}.${pad(atUs - wholeSeconds * 1_000_000, 6)}`;
 }
 
@@ -154,21 +162,25 @@ export function inputText(input: Input, tracers: readonly Tracer[]): string {
       return `loaded ${input.load}`;
     case 'sync-request':
     case 'sync-response':
-      return `${labelOf(input)} by ${input.from}`;
+      return `${input.kind} from ${input.from}`;
     case 'unreachable':
       return `${input.kind} ${input.peer}`;
     case 'handshake':
-      return `introduced ${input.descriptor.node}`;
+      return `handshake-completed ${input.descriptor.node}`;
+    case 'duplicate':
     case 'handshake-failed':
-      return `unintroduced ${input.url}`;
+      return `${input.kind} ${input.url}`;
     case 'incoming-call':
     case 'call-ended': {
       if ('request' in input) return `${labelOf(input)} ${input.request}`;
-      const text = `${labelOf(input)} ${'from' in input ? `by ${input.from}` : input.peer}`;
+      const text =
+        'from' in input
+          ? `${input.method}-request from ${input.from}`
+          : `${labelOf(input)} ${input.peer}`;
       return input.method === 'poll' ? `${text} ${pollText(input.body.question, tracers)}` : text;
     }
     case 'command':
-      return `administer ${commandText(input.command, tracers)}`;
+      return `command ${commandText(input.command, tracers)}`;
     default:
       return eventText(input, tracers);
   }
@@ -185,11 +197,11 @@ function effectText(effect: Effect, tracers: readonly Tracer[]): string {
     case 'load':
       return `load ${effect.load}`;
     case 'send-sync':
-      return `ask ${effect.peer}`;
+      return `sync-request to ${effect.peer}`;
     case 'reply':
-      return `tell ${effect.exchange}`;
+      return `${responseName(effect.page)} ${effect.exchange}`;
     case 'send-handshake':
-      return `introduce ${effect.url}`;
+      return `handshake-request to ${effect.url}`;
     case 'call':
       if (effect.method === 'poll')
         return `poll ${effect.peer} ${pollText(effect.body.question, tracers)}`;
@@ -217,11 +229,11 @@ function pollText(question: Json, tracers: readonly Tracer[]): string {
   return joined(tracers.map((tracer) => tracer.pollDetails?.(question)));
 }
 
-/** For example `order/a1b2 -authorization/…`, or `3 facts` for a metadata-only change. */
+/** For example `order/a1b2 -authorization/…`, or `3 metadata keys` for a metadata-only change. */
 function changesText(changes: readonly Changes[]): string {
   const names = changes.flatMap(({ records, forget, metadata, local = [] }) => {
     if (records.length + forget.length + local.length === 0)
-      return [pluralize(metadata.size, 'fact')];
+      return [pluralize(metadata.size, 'metadata key')];
     return [
       ...records.map(({ kind, id }) => `${kind}/${shortId(id)}`),
       ...[...new Set(local.map(({ kind }) => kind))],
@@ -244,19 +256,19 @@ function pointText(point: CrashPoint): string {
     case 'idle':
       return 'between events';
     case 'effect':
-      return `before effect ${point.index}, ${labelOf({ kind: point.next })}`;
+      return `before effect ${point.index}, ${nameOf(point.next)}`;
     case 'commit':
       return 'before a commit';
     case 'durable':
       return 'after a commit';
     case 'visible':
-      return `before ${labelOf({ kind: point.next })} is visible`;
+      return `before ${nameOf(point.next)} is visible`;
     default:
       return unreachable(point);
   }
 }
 
-function replyText(reply: Reply): string {
+export function replyText(reply: Reply): string {
   if (reply.kind !== 'response') return reply.kind;
   const { status, problem } = reply.response;
   return problem === undefined ? String(status) : `${status} ${problem}`;
@@ -279,8 +291,9 @@ function messageText(
 /** A short description of a message. */
 export function contentText(content: Content, tracers: readonly Tracer[]): string {
   switch (content.kind) {
-    case 'ask':
     case 'page':
+      return `${responseName(content.page)} ${content.exchange}`;
+    case 'ask':
     case 'redeem':
     case 'relay':
     case 'relayed':
@@ -288,7 +301,7 @@ export function contentText(content: Content, tracers: readonly Tracer[]): strin
     case 'introduction':
     case 'unreachable':
     case 'misunderstood':
-      return `${content.kind} ${content.exchange}`;
+      return `${nameOf(content.kind)} ${content.exchange}`;
     case 'poll':
       return `poll ${content.exchange} ${pollText(content.question, tracers)}`;
     case 'request':
@@ -308,8 +321,19 @@ export function contentText(content: Content, tracers: readonly Tracer[]): strin
   }
 }
 
+/** The name of a kind of effect or message. */
+export function nameOf(kind: string): string {
+  return NAMES[kind] ?? kind;
+}
+
+/** The responses to syncs, polls and nonce redemptions differ only in their bodies. */
+function responseName(body: Json): string {
+  if (isJsonObject(body) && 'verdicts' in body) return 'redeem-response';
+  return isJsonObject(body) && 'votes' in body ? 'poll-response' : 'sync-response';
+}
+
 /** An admin command and its target. */
-function commandText(command: Command, tracers: readonly Tracer[]): string {
+export function commandText(command: Command, tracers: readonly Tracer[]): string {
   return joined([command.kind, ...tracers.map((tracer) => tracer.commandDetails?.(command))]);
 }
 

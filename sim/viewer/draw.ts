@@ -10,6 +10,8 @@ import { AXIS_PX, clockText, firstAt, GUTTER_PX, type Viewport } from './viewpor
 
 /** A lower row has no room for its lane's name. */
 const NAME_PX = 11;
+/** With more messages in view, their names would only clutter it. */
+const MAX_LABELS = 40;
 const LOUD: ReadonlySet<string> = new Set(['crash', 'stop', 'start', 'disk', 'fault']);
 /** Round intervals for the grid lines. */
 const STEPS_US: readonly number[] = [
@@ -55,7 +57,8 @@ function drawPhases(
 ): void {
   const healed = diagram.phases.find(({ name }) => name === 'liveness');
   if (healed === undefined) return;
-  const [from, to] = [view.x(healed.fromUs), view.x(diagram.endUs)];
+  const from = view.x(healed.fromUs);
+  const to = view.x(diagram.endUs);
   pen.fillStyle = colours('phase');
   pen.fillRect(from, AXIS_PX, to - from, height);
   pen.fillStyle = colours('good');
@@ -100,7 +103,8 @@ function drawBands(
   pen.font = '11px system-ui';
   pen.textAlign = 'left';
   for (const { lane, fromUs, toUs } of diagram.outages) {
-    const [left, right] = [view.x(fromUs), view.x(toUs)];
+    const left = view.x(fromUs);
+    const right = view.x(toUs);
     if (right < GUTTER_PX || left > 1e5) continue;
     hatch(
       pen,
@@ -114,10 +118,8 @@ function drawBands(
   const taken = new Map<number, number>();
   for (const band of diagram.bands) {
     if (hidden.has(band.kind) || band.kind === 'client') continue;
-    const [left, right] = [
-      view.x(band.fromUs),
-      Math.max(view.x(band.toUs), view.x(band.fromUs) + 2),
-    ];
+    const left = view.x(band.fromUs);
+    const right = Math.max(view.x(band.toUs), view.x(band.fromUs) + 2);
     if (right < GUTTER_PX || left > pen.canvas.width) continue;
     const colour = colours(BAND_COLOURS[band.kind] ?? 'muted');
     for (const lane of band.lanes) {
@@ -155,7 +157,8 @@ function drawLanes(
   }
   // Erase the lane's line while the node is down.
   for (const { lane, fromUs, toUs } of diagram.outages) {
-    const [left, right] = [view.x(fromUs), view.x(toUs)];
+    const left = view.x(fromUs);
+    const right = view.x(toUs);
     pen.fillStyle = colours('surface');
     pen.fillRect(left, Math.round(view.y(lane)) - 1, right - left, 4);
   }
@@ -169,10 +172,12 @@ function drawMessages(
 ): void {
   const { messages, lanes } = state.diagram;
   const last = new Map<number, number>();
+  const drawn: number[] = [];
   // When zoomed out, messages fade to a background texture behind the faults.
   const isFar = view.usPerPx > 200_000;
   const alpha = isFar ? 0.2 : view.usPerPx > 50_000 ? 0.32 : 0.75;
-  const [fromUs, toUs] = [view.fromUs, view.toUs];
+  const fromUs = view.fromUs;
+  const toUs = view.toUs;
   const end = firstAt(messages.sentUs, toUs);
   for (let row = firstAt(messages.sentUs, fromUs - longestUs(state.diagram)); row < end; row++) {
     if (isHiddenMessage(state, row)) continue;
@@ -186,6 +191,47 @@ function drawMessages(
     last.set(pair, x);
     const colour = colours(isLost ? 'lost' : messages.gossip[row] === 1 ? 'gossip' : 'request');
     arrow(pen, state, view, row, colour, isLost ? Math.max(alpha, 0.55) : alpha);
+    drawn.push(row);
+  }
+  if (drawn.length <= MAX_LABELS) labelMessages(pen, state, view, drawn, colours);
+}
+
+/** Names each message beside its arrow, where there is room. Later ones take precedence. */
+function labelMessages(
+  pen: CanvasRenderingContext2D,
+  { diagram }: State,
+  view: Viewport,
+  rows: readonly number[],
+  colours: Colours,
+): void {
+  const { messages, texts, violations } = diagram;
+  const taken: { readonly x: number; readonly y: number; readonly width: number }[] = [];
+  pen.textAlign = 'left';
+  for (const row of [...rows].reverse()) {
+    const request = violations.find((one) => one.request?.event === messages.number[row])?.request;
+    pen.font = `${request ? 650 : 400} 11px system-ui`;
+    const text = fitText(
+      pen,
+      request?.text ?? texts[messages.what[row]!]!.replace(/^m\d+ /, ''),
+      220,
+    );
+    const { width } = pen.measureText(text);
+    const fromY = view.y(messages.from[row]!);
+    const toY = view.y(messages.to[row]!);
+    const share = Math.min(0.5, 24 / Math.abs(toY - fromY));
+    const sentUs = messages.sentUs[row]!;
+    const x = Math.min(
+      view.x(sentUs + share * (messageEndUs(diagram, row) - sentUs)) + 6,
+      view.x(view.toUs) - width,
+    );
+    const y = fromY + share * (toY - fromY) + 4;
+    const overlaps = taken.some(
+      (one) => Math.abs(one.y - y) < 12 && x < one.x + one.width && one.x < x + width,
+    );
+    if (overlaps || x < GUTTER_PX) continue;
+    taken.push({ x, y, width });
+    pen.fillStyle = colours(request ? 'bad' : 'muted');
+    pen.fillText(text, x, y);
   }
 }
 
@@ -219,8 +265,10 @@ function arrow(
 ): void {
   const { messages } = diagram;
   const isLost = messages.fate[row] === 2;
-  const [x1, y1] = [view.x(messages.sentUs[row]!), view.y(messages.from[row]!)];
-  let [x2, y2] = [view.x(messageEndUs(diagram, row)), view.y(messages.to[row]!)];
+  const x1 = view.x(messages.sentUs[row]!);
+  const y1 = view.y(messages.from[row]!);
+  let x2 = view.x(messageEndUs(diagram, row));
+  let y2 = view.y(messages.to[row]!);
   if (isLost) {
     // A lost message's line stops short of the destination lane.
     const share = 0.62;

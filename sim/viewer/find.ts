@@ -52,8 +52,10 @@ function messageAt(state: State, view: Viewport, x: number, y: number): Item | u
   for (let row = firstAt(messages.sentUs, fromUs - longestUs(diagram)); row < end; row++) {
     const endUs = messageEndUs(diagram, row);
     if (endUs < fromUs || isHiddenMessage(state, row)) continue;
-    const [x1, y1] = [view.x(messages.sentUs[row]!), view.y(messages.from[row]!)];
-    const [x2, y2] = [view.x(endUs), view.y(messages.to[row]!)];
+    const x1 = view.x(messages.sentUs[row]!);
+    const y1 = view.y(messages.from[row]!);
+    const x2 = view.x(endUs);
+    const y2 = view.y(messages.to[row]!);
     const along = ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / ((x2 - x1) ** 2 + (y2 - y1) ** 2);
     const share = Math.min(1, Math.max(0, along));
     const distance = Math.hypot(x1 + share * (x2 - x1) - x, y1 + share * (y2 - y1) - y);

@@ -1,7 +1,9 @@
 // The viewer's entry point: reads the diagram from the page and wires up the pointer, wheel,
 // keyboard and search box. It redraws at most once per frame.
 
+import type { Diagnosis } from '../trace/diagnosis.ts';
 import type { Diagram } from '../trace/diagram.ts';
+import type { TracedRequest } from '../trace/requests.ts';
 import { drawPicture } from './draw.ts';
 import { itemAt, numbered, search } from './find.ts';
 import { drawOverview, overviewUs } from './overview.ts';
@@ -16,11 +18,11 @@ import {
   showViolations,
 } from './panel.ts';
 import { describeItem, type Item, type State, timeOf } from './state.ts';
-import { AXIS_PX, clockText, firstAt, Viewport } from './viewport.ts';
+import { AXIS_PX, clockText, Viewport } from './viewport.ts';
 
-/** How many earlier events are in view when the page jumps to an event. */
-const LEAD_EVENTS = 40;
-const MIN_SPAN_US = 2000;
+/** The page shows this much time before an event, or more on a slow network. */
+const MIN_LEAD_US = 2000;
+const MAX_LEAD_US = 100_000;
 
 const diagram = JSON.parse(byId('diagram').textContent!) as Diagram;
 const state: State = {
@@ -69,7 +71,8 @@ function paint(
 ): void {
   const { clientWidth: width, clientHeight: height } = canvas;
   const scale = window.devicePixelRatio || 1;
-  const [wide, tall] = [Math.round(width * scale), Math.round(height * scale)];
+  const wide = Math.round(width * scale);
+  const tall = Math.round(height * scale);
   if (canvas.width !== wide || canvas.height !== tall) [canvas.width, canvas.height] = [wide, tall];
   const pen = canvas.getContext('2d')!;
   pen.setTransform(scale, 0, 0, scale, 0, 0);
@@ -83,6 +86,7 @@ const host: PanelHost = {
     if (atUs < view.fromUs || atUs > view.toUs) view.goTo(atUs);
   },
   showViolation,
+  showRequest,
   redraw,
 };
 
@@ -122,7 +126,8 @@ function listenToPicture(): void {
   });
   picture.addEventListener('pointermove', (event) => {
     if (drag === undefined) return point(event);
-    const [byX, byY] = [event.clientX - drag.x, event.clientY - drag.y];
+    const byX = event.clientX - drag.x;
+    const byY = event.clientY - drag.y;
     if (!drag.isMoved && Math.hypot(byX, byY) < 4) return;
     drag = { x: event.clientX, y: event.clientY, isMoved: true };
     picture.classList.add('dragging');
@@ -176,43 +181,50 @@ function fit(): void {
 }
 
 /** Selects an event by its number in the trace, and zooms in on what led up to it. */
-function showEvent(number: number, nodes: readonly number[] = []): boolean {
+function showEvent(number: number, { nodes = [], request }: Partial<Diagnosis> = {}): boolean {
   const found = numbered(state, number);
   if (found === undefined) return false;
   const { item, atUs } = found;
   const { events, messages } = diagram;
-  const earlierUs = events.atUs[Math.max(0, firstAt(events.number, number) - LEAD_EVENTS)]!;
-  const sinceUs = atUs - Math.min(earlierUs, timeOf(state, item));
-  view.resize(picture.clientWidth, picture.clientHeight);
-  view.goTo(atUs, Math.max(MIN_SPAN_US, 2.2 * sinceUs));
   const lane = Math.max(0, (item.kind === 'event' ? events.lane : messages.to)[item.row]!);
-  view.showLanes([lane, ...nodes, ...lastRequestLanes(lane, number)]);
+  const toUs = item.kind === 'message' ? Math.max(atUs, messages.endUs[item.row]!) : atUs;
+  const leadUs = toUs - leadInUs(lane, number, timeOf(state, item), request);
+  view.resize(picture.clientWidth, picture.clientHeight);
+  view.goTo(toUs - 0.45 * leadUs, 1.3 * leadUs);
+  const lanes = item.kind === 'message' ? [lane, messages.from[item.row]!] : [lane];
+  if (request !== undefined) lanes.push(request.node, diagram.nodeLanes + request.client);
+  view.showLanes([...lanes, ...nodes]);
   choose(item);
   return true;
 }
 
-/** The client and the node of the latest request that a lane sent or received up to an event. */
-function lastRequestLanes(lane: number, event: number): readonly number[] {
-  const { from, to, number, endNumber } = diagram.messages;
-  const row = from.findLastIndex((sender, at) => {
-    if (sender < diagram.nodeLanes || number[at]! > event) return false;
-    return sender === lane || (to[at] === lane && endNumber[at]! >= 0 && endNumber[at]! <= event);
-  });
-  return row < 0 ? [] : [from[row]!, to[row]!];
+/** When an event's request, or the last message to its lane, was sent, unless that was long ago. */
+function leadInUs(lane: number, event: number, atUs: number, request?: TracedRequest): number {
+  const { to, sentUs, endUs, endNumber } = diagram.messages;
+  const row = endNumber.findLastIndex((end, at) => to[at] === lane && end >= 0 && end <= event);
+  const latencyUs = row < 0 ? 0 : endUs[row]! - sentUs[row]!;
+  const earliestUs = atUs - Math.max(MAX_LEAD_US, 8 * latencyUs);
+  const causes = [sentUs[row] ?? atUs, request?.atUs ?? atUs].filter((us) => us >= earliestUs);
+  return Math.min(atUs - MIN_LEAD_US, ...causes);
+}
+
+function showRequest({ event, atUs }: TracedRequest): void {
+  if (!showEvent(event)) showTime(atUs);
 }
 
 function showViolation(index: number): void {
   const violation = diagram.violations[index];
   if (violation === undefined) return;
   shownViolation = index;
-  const { event, atUs } = violation.deadline?.stuck ?? violation;
-  const hasEvent = violation.deadline === undefined || violation.deadline.stuck !== undefined;
-  // A later violation may lie outside the events that the page holds.
-  if (!hasEvent || !showEvent(event, violation.nodes)) {
-    choose(undefined);
-    view.goTo(atUs);
-  }
-  redraw();
+  const { deadline, isFinal, request } = violation;
+  const moment = deadline ? deadline.stuck : isFinal ? request : violation;
+  if (!moment || !showEvent(moment.event, violation)) showTime((moment ?? violation).atUs);
+}
+
+/** For a failure without an event, or an event outside those that the page holds. */
+function showTime(atUs: number): void {
+  view.goTo(atUs);
+  choose(undefined);
 }
 
 function nextViolation(): void {
@@ -305,7 +317,7 @@ function followAddress(): void {
 }
 
 byId('title').textContent = diagram.title;
-byId('verdict').textContent = diagram.verdict;
+byId('verdict').textContent = diagram.verdict === 'pass' ? 'passed' : 'failed';
 byId('verdict').className = diagram.verdict === 'pass' ? '' : 'bad';
 showViolations(state, host);
 showLegend(state, host);

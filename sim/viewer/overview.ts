@@ -39,7 +39,8 @@ export function drawOverview(
     pen.fillStyle = colours('bad');
     pen.fillRect(x(atUs) - 1, 2, 2.5, height - 4);
   }
-  const [left, right] = [Math.max(2, x(view.fromUs)), Math.min(width - 2, x(view.toUs))];
+  const left = Math.max(2, x(view.fromUs));
+  const right = Math.min(width - 2, x(view.toUs));
   pen.fillStyle = colours('shade');
   pen.fillRect(left, 1, Math.max(3, right - left), height - 2);
   pen.strokeStyle = colours('accent');

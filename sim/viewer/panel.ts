@@ -2,6 +2,8 @@
 // legend with its toggles, and the run's metadata. Text from the run is always inserted as text,
 // never as markup.
 
+import type { Diagnosis } from '../trace/diagnosis.ts';
+import type { TracedRequest } from '../trace/requests.ts';
 import { near } from './find.ts';
 import {
   BAND_COLOURS,
@@ -21,6 +23,7 @@ const AROUND = 14;
 export interface PanelHost {
   choose(item: Item): void;
   showViolation(index: number): void;
+  showRequest(request: TracedRequest): void;
   redraw(): void;
 }
 
@@ -48,29 +51,46 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
     section.replaceChildren(element('p', text, verdict === 'pass' ? 'fine' : ''));
     return;
   }
-  section.replaceChildren(element('h2', 'Violations'));
+  section.replaceChildren(element('h2', violations.length === 1 ? 'Failure' : 'Failures'));
   for (const [index, violation] of violations.entries()) {
-    const { invariant, checker, nodes, record, explanation } = violation;
-    const card = element('button', '', 'violation');
-    card.type = 'button';
-    const where = nodes.map((node) => `n${node}`).join(', ');
-    card.append(
-      element('b', invariant),
-      element('small', `${whenText(violation)}${where === '' ? '' : `, ${where}`}`),
-      element('small', `${record === undefined ? '' : `${record}, `}found by ${checker}`),
+    const { symptom, invariant, checker, request, cause, history } = violation;
+    const list = element('dl');
+    const add = (name: string, content: string | HTMLElement): void => {
+      const value = element('dd');
+      value.append(content);
+      list.append(element('dt', name), value);
+    };
+    add('Violated', `${invariant} (checker ${checker})`);
+    if (request)
+      add(
+        'Request',
+        jumpButton(request.summary, () => host.showRequest(request)),
+      );
+    add('Cause', cause);
+    add(
+      'Found',
+      jumpButton(whenText(violation), () => host.showViolation(index)),
     );
-    // A history ends with the reason, while a stack trace starts with it.
-    const lines = [...explanation];
-    const reason = checker === 'assertion' ? lines.splice(0, 2).join(': ') : lines.pop();
-    const list = element('ol');
-    list.append(...lines.map((line) => element('li', line)));
-    card.append(element('p', reason ?? ''), list);
-    card.addEventListener('click', () => host.showViolation(index));
+    const card = element('article', '', 'violation');
+    card.append(element('b', symptom), list);
+    if (history.length > 0) {
+      const details = element('details');
+      details.append(element('summary', 'History'), ...history.map((line) => element('p', line)));
+      card.append(details);
+    }
     section.append(card);
   }
 }
 
-function whenText({ deadline, event, atUs }: State['diagram']['violations'][number]): string {
+function jumpButton(text: string, jump: () => void): HTMLButtonElement {
+  const button = element('button', text);
+  button.type = 'button';
+  button.addEventListener('click', jump);
+  return button;
+}
+
+function whenText({ deadline, isFinal, event, atUs }: Diagnosis): string {
+  if (isFinal) return `by the final check, ${clockText(atUs, 1)}`;
   if (deadline === undefined) return `event ${event}, ${clockText(atUs, 1)}`;
   const { stuck } = deadline;
   const passed = `deadline at ${clockText(atUs, 1)}`;
@@ -80,7 +100,8 @@ function whenText({ deadline, event, atUs }: State['diagram']['violations'][numb
 
 export function showSelected(state: State, host: PanelHost): void {
   const { selected } = state;
-  const [section, nearby] = [byId('selected'), byId('nearby')];
+  const section = byId('selected');
+  const nearby = byId('nearby');
   if (selected === undefined) {
     section.replaceChildren();
     nearby.replaceChildren();
@@ -98,7 +119,8 @@ export function showSelected(state: State, host: PanelHost): void {
   ];
   if (selected.kind === 'message') {
     const { endUs, endNumber } = state.diagram.messages;
-    const [atUs, number] = [endUs[selected.row]!, endNumber[selected.row]!];
+    const atUs = endUs[selected.row]!;
+    const number = endNumber[selected.row]!;
     if (atUs >= 0) rows.splice(2, 0, ['until', `${clockText(atUs, 1)}, event ${number}`]);
   }
   for (const [name, value] of rows) {

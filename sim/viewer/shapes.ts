@@ -59,7 +59,8 @@ export function arrowHead(
   colour: string,
 ): void {
   const length = Math.hypot(x2 - x1, y2 - y1);
-  const [along, across] = [(x2 - x1) / length, (y2 - y1) / length];
+  const along = (x2 - x1) / length;
+  const across = (y2 - y1) / length;
   pen.fillStyle = colour;
   pen.beginPath();
   pen.moveTo(x2, y2);
@@ -94,7 +95,8 @@ export function hatch(
   height: number,
   colour: string,
 ): void {
-  const [from, to] = [Math.max(left, GUTTER_PX - 20), Math.min(right, pen.canvas.width)];
+  const from = Math.max(left, GUTTER_PX - 20);
+  const to = Math.min(right, pen.canvas.width);
   pen.save();
   pen.beginPath();
   pen.rect(from, top, Math.max(1, to - from), height);

@@ -87,7 +87,8 @@ export class Viewport {
 
   /** Brings these lanes into view together, with lower rows if they are far apart. */
   showLanes(lanes: readonly number[]): void {
-    const [first, last] = [Math.min(...lanes), Math.max(...lanes)];
+    const first = Math.min(...lanes);
+    const last = Math.max(...lanes);
     const spanPx = (this.y(last) - this.y(first)) / this.#stretch();
     const roomPx = Math.max(1, this.#height - AXIS_PX - NODE_ROW_PX);
     this.#minStretch = Math.min(MIN_STRETCH, roomPx / spanPx);
@@ -122,7 +123,8 @@ export class Viewport {
 
 /** Binary search for the index of the first value that is not less than `value`. */
 export function firstAt(values: ArrayLike<number>, value: number): number {
-  let [low, high] = [0, values.length];
+  let low = 0;
+  let high = values.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (values[middle]! < value) low = middle + 1;

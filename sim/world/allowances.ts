@@ -26,6 +26,7 @@ export const ALLOWANCES = [
   'stale-crl',
   'stalled-log',
   'swept',
+  'two-csrs',
   'unprinted-audit-lines',
 ] as const;
 

@@ -12,6 +12,7 @@ import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
 import type { Machine } from './machine.ts';
 import { peersOf } from './peer-urls.ts';
+import { hasFeature } from './release.ts';
 import type { NodeView } from './world.ts';
 
 /** The randomness that a process gets when it starts. */
@@ -19,9 +20,9 @@ export const BOOT = stream('node.boot');
 /** Incarnations a node can take between two fresh databases. */
 const INCARNATIONS = 1000;
 
-/** Earlier releases wait only for their own disk. */
-export function durabilityOf({ release }: NodeView, { durability }: Options): Durability {
-  return release === undefined ? DURABILITIES[durability]! : 'local';
+/** The first two releases wait only for their own disk. */
+export function durabilityOf(node: NodeView, { durability }: Options): Durability {
+  return hasFeature(node, 'replicated-acknowledgements') ? DURABILITIES[durability]! : 'local';
 }
 
 /** The options of the runtime for a process that starts now. */
@@ -39,7 +40,7 @@ export function runtimeOptions(
   const clockToleranceMs = options.clockToleranceSecs * 1000;
   const tombstoneTtlMs = options.tombstoneTtlSecs * 1000;
   const times = { ownershipTtlMs, clockToleranceMs, tombstoneTtlMs };
-  const older = machine.release && { protocol: 0 };
+  const older = machine.release && { protocol: machine.release.protocol };
   const durability = durabilityOf(machine, options);
   return {
     node: machine.id,
@@ -67,7 +68,7 @@ function replicaAtStart({ disk, id, index, boot }: Machine, { schema }: Environm
   const name = `${id}-${index}-${boot}`;
   const known = replicaFrom(schema, disk.metadata, name);
   if (known !== undefined) {
-    assert('origin' in known, `the facts of ${id} cannot be read`);
+    assert('origin' in known, `the metadata of ${id} cannot be read`);
     return known;
   }
   const fresh = emptyReplica(schema, `${id}.${boot * INCARNATIONS}`, name);

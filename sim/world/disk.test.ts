@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { matchesSelection, type Selection } from '../../core/crdt/columns.ts';
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { Disk } from './disk.ts';
 
@@ -18,7 +18,7 @@ const record = fc
     origin: fc.constantFrom('n0.1', 'n1.1'),
     seq: fc.integer({ min: 1, max: 40 }),
   })
-  .map(({ id, kind, status, account, expiresMs, origin, seq }): Record => {
+  .map(({ id, kind, status, account, expiresMs, origin, seq }): StoredRecord => {
     const value = { account, expiresMs, identifiers: [{ type: 'dns', value: `${id}.sim` }] };
     const fields = { status, made: { stamp: '0', value } };
     return { kind, id, fields, dot: { origin, seq } };
@@ -39,7 +39,7 @@ const selection = fc.record(
 );
 
 /** A reference table without indexes, which follows the contract. */
-function scan(rows: ReadonlyMap<string, Record>, wanted: Selection): readonly Record[] {
+function scan(rows: ReadonlyMap<string, StoredRecord>, wanted: Selection): readonly StoredRecord[] {
   const found = [...rows.values()].filter((row) => {
     return (
       row.kind === wanted.kind &&
@@ -55,7 +55,7 @@ test('indexed selections and ranges find what a scan of the whole table finds', 
   fc.assert(
     fc.property(fc.array(change, { maxLength: 5 }), selection, (changes, wanted) => {
       const disk = new Disk(SCHEMA);
-      const rows = new Map<string, Record>();
+      const rows = new Map<string, StoredRecord>();
       for (const { put, remove } of changes) {
         disk.apply({ ...NONE, records: put, forget: remove });
         for (const row of put) rows.set(keyText(row), row);

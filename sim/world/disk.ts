@@ -6,11 +6,11 @@
 import { matchesSelection, type RangeQuery, type Selection } from '../../core/crdt/columns.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
-import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { isLocal, keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import { nextDot, reincarnate, write } from '../../core/crdt/replica.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
-import { nextIncarnation } from '../../core/gossip/incarnation.ts';
+import { nextIncarnation } from '../../core/gossip/sync/incarnation.ts';
 import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
@@ -25,13 +25,13 @@ export const HORIZON = 'replica/horizon';
 /** An immutable copy of a disk: a backup. */
 export interface DiskImage {
   readonly schema: Schema;
-  readonly rows: ReadonlyMap<string, Record>;
+  readonly rows: ReadonlyMap<string, StoredRecord>;
   readonly metadata: ReadonlyMap<string, string>;
 }
 
 /** A record, and the index entries it has. */
 interface Row {
-  readonly record: Record;
+  readonly record: StoredRecord;
   readonly entries: readonly string[];
 }
 
@@ -43,7 +43,7 @@ export class Disk implements DiskView {
   readonly #metadata = new Map<string, string>();
   readonly #dots = new DotIndex();
   /** kind → column → value → keys. */
-  readonly #index = new Map<string, Map<string, Record>>();
+  readonly #index = new Map<string, Map<string, StoredRecord>>();
   readonly #schema: Schema;
 
   constructor(schema: Schema) {
@@ -65,11 +65,11 @@ export class Disk implements DiskView {
     return this.#metadata;
   }
 
-  get(kind: string, id: string): Record | undefined {
+  get(kind: string, id: string): StoredRecord | undefined {
     return this.#rows.get(`${kind}/${id}`)?.record;
   }
 
-  *records(): IterableIterator<Record> {
+  *records(): IterableIterator<StoredRecord> {
     for (const { record } of this.#rows.values()) if (!isLocal(record)) yield record;
   }
 
@@ -82,13 +82,13 @@ export class Disk implements DiskView {
     };
   }
 
-  load(keys: readonly RecordKey[]): readonly (Record | undefined)[] {
+  load(keys: readonly RecordKey[]): readonly (StoredRecord | undefined)[] {
     return keys.map((key) => this.#rows.get(keyText(key))?.record);
   }
 
-  select(selection: Selection): readonly Record[] {
+  select(selection: Selection): readonly StoredRecord[] {
     const { afterId, limit } = selection;
-    const found: Record[] = [];
+    const found: StoredRecord[] = [];
     for (const record of this.#candidates(selection)) {
       if (afterId !== undefined && record.id <= afterId) continue;
       if (
@@ -102,7 +102,7 @@ export class Disk implements DiskView {
       .slice(0, limit);
   }
 
-  range({ origin, afterSeq, limit }: RangeQuery): readonly Record[] {
+  range({ origin, afterSeq, limit }: RangeQuery): readonly StoredRecord[] {
     return this.#dots.after(origin, afterSeq, limit);
   }
 
@@ -123,8 +123,8 @@ export class Disk implements DiskView {
   }
 
   /** The smallest index set that contains every possible match. */
-  #candidates(selection: Selection): Iterable<Record> {
-    let best: Map<string, Record> | undefined = this.#index.get(selection.kind);
+  #candidates(selection: Selection): Iterable<StoredRecord> {
+    let best: Map<string, StoredRecord> | undefined = this.#index.get(selection.kind);
     for (const column of INDEXED) {
       const value = selection[column];
       if (value === undefined) continue;
@@ -135,7 +135,7 @@ export class Disk implements DiskView {
     return best?.values() ?? [];
   }
 
-  #put(record: Record): void {
+  #put(record: StoredRecord): void {
     const key = keyText(record);
     const before = this.#rows.get(key);
     const entries = entriesOf(this.#schema, record);
@@ -214,7 +214,13 @@ export function poisoned(image: DiskImage, hash: KeyedHash, boot: string): DiskI
   return disk.image();
 }
 
-function entriesOf(schema: Schema, record: Record): readonly string[] {
+/** Whether a disk's or a commit's metadata mentions records beyond the version vector. */
+export function hasAheadKey(metadata: ReadonlyMap<string, unknown>): boolean {
+  for (const name of metadata.keys()) if (name.startsWith(AHEAD)) return true;
+  return false;
+}
+
+function entriesOf(schema: Schema, record: StoredRecord): readonly string[] {
   const columns = schema.columnsOf(record);
   const keys = [record.kind];
   for (const column of INDEXED) {
@@ -229,6 +235,6 @@ function indexKey(kind: string, column: Indexed, value: string): string {
   return `${kind}/${column}/${value}`;
 }
 
-function byId(a: Record, b: Record): number {
+function byId(a: StoredRecord, b: StoredRecord): number {
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
 }

@@ -1,11 +1,11 @@
 // Indexes records by dot, as one sorted list per origin, to find those that a peer has not seen.
 // Invariant: `after` returns only current records, each once, in sequence order.
 
-import type { Origin, Record } from '../../core/crdt/record.ts';
+import type { Origin, StoredRecord } from '../../core/crdt/record.ts';
 
 interface Log {
   /** Sorted by sequence number; undefined where a record was removed or has a new dot. */
-  entries: (Record | undefined)[];
+  entries: (StoredRecord | undefined)[];
   numbers: number[];
   holes: number;
 }
@@ -16,7 +16,7 @@ const HOLES = 32;
 export class DotIndex {
   readonly #logs = new Map<Origin, Log>();
 
-  add(record: Record): void {
+  add(record: StoredRecord): void {
     const { origin, seq } = record.dot;
     let log = this.#logs.get(origin);
     if (log === undefined) {
@@ -37,7 +37,7 @@ export class DotIndex {
     }
   }
 
-  remove(record: Record): void {
+  remove(record: StoredRecord): void {
     const log = this.#logs.get(record.dot.origin);
     if (log === undefined) return;
     const { seq } = record.dot;
@@ -50,10 +50,10 @@ export class DotIndex {
     if (log.holes > HOLES && log.holes * 2 > log.entries.length) close(log);
   }
 
-  after(origin: Origin, afterSeq: number, limit: number): readonly Record[] {
+  after(origin: Origin, afterSeq: number, limit: number): readonly StoredRecord[] {
     const log = this.#logs.get(origin);
     if (log === undefined) return [];
-    const found: Record[] = [];
+    const found: StoredRecord[] = [];
     for (let at = firstFrom(log.numbers, afterSeq + 1); at < log.entries.length; at++) {
       if (found.length === limit) break;
       const record = log.entries[at];

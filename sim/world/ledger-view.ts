@@ -1,12 +1,12 @@
 // What checkers can ask the ledger of a run (sim/check/ledger.ts).
 
-import type { Dot, Record, RecordKey } from '../../core/crdt/record.ts';
+import type { Dot, RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import type { DiskExchange } from './observation.ts';
 
 /** One disk of one machine. A restore, a wipe, a clone or damage replaces it with another. */
 export interface Volume {
   readonly node: number;
-  readonly rows: Map<string, Record>;
+  readonly rows: Map<string, StoredRecord>;
   /** The ID of the node that runs on it. */
   id?: string | undefined;
   /** How the machine's earlier disks were replaced, oldest first. */
@@ -16,7 +16,7 @@ export interface Volume {
 
 /** One version of a record. */
 export interface Write {
-  readonly record: Record;
+  readonly record: StoredRecord;
   /** When each disk first stored it. */
   readonly copies: Map<Volume, number>;
   /** At some time, a replaced disk was the last one to hold it. */
@@ -26,11 +26,11 @@ export interface Write {
 /** What a commit did to one row. */
 export interface RowChange {
   readonly key: RecordKey;
-  readonly before: Record | undefined;
+  readonly before: StoredRecord | undefined;
   /** Undefined if the row was removed. */
-  readonly after: Record | undefined;
+  readonly after: StoredRecord | undefined;
   /** A different write that already had the dot of `after`. */
-  readonly clash?: Record | undefined;
+  readonly clash?: StoredRecord | undefined;
 }
 
 export interface LedgerView {
@@ -51,17 +51,17 @@ export interface LedgerView {
   writeAt(dot: Dot): Write | undefined;
   tombstonesOf(key: RecordKey): readonly Write[];
   /** The disks that had stored this version or a later one by `atUs`, including replaced disks. */
-  holders(record: Record, atUs?: number): readonly Volume[];
+  holders(record: StoredRecord, atUs?: number): readonly Volume[];
   /** Whether two machines have shared this node ID, or its machine has since started under another. */
   wasDisplaced(id: string): boolean;
   /** When a record's retention ends, Unix ms; infinite if it never expires. */
-  sweepDueMs(record: Record): number;
+  sweepDueMs(record: StoredRecord): number;
   /** Whether this version, or a later one, has been below the pruning watermark of some disk. */
-  wasPruned(record: Record): boolean;
+  wasPruned(record: StoredRecord): boolean;
   /**
    * Whether a node may lack a write that it would otherwise have to hold. Counts the allowance.
    * A node that swept a record cannot send its last version, so its peers may keep an older one.
    * With `isOnDisk`, the caller has found the write on a disk in use, so it is not lost or purged.
    */
-  mayLack(node: number, record: Record, known?: { readonly isOnDisk: boolean }): boolean;
+  mayLack(node: number, record: StoredRecord, known?: { readonly isOnDisk: boolean }): boolean;
 }

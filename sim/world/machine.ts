@@ -3,7 +3,7 @@
 // Invariant: only the disk and the sidecar file survive a process.
 
 import type { Schema } from '../../core/crdt/schema.ts';
-import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
@@ -23,6 +23,7 @@ import { releaseAt } from './release.ts';
 import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
+import type { Window } from './triggers.ts';
 import type { Cryptography, Input, Parts, Policy, Release } from './types.ts';
 import type { NodeView } from './world.ts';
 
@@ -48,6 +49,8 @@ export interface Application {
   readonly releases?: readonly Release[];
   /** How Byzantine nodes alter polls and their answers. */
   readonly pollLies?: PollLies;
+  /** The windows that decisions can wait for, by name. */
+  readonly windows?: ReadonlyMap<string, Window>;
   /** Fake cryptography, for runs that do not ask for the real one. */
   crypto(): Cryptography;
   /** The build without defects. */
@@ -105,8 +108,6 @@ export class Machine implements NodeView, Platform {
   diskHangs = false;
   /** The machine has joined the cluster and has not been retired. */
   mayRun = true;
-  /** Another machine has been started with a copy of its disk. */
-  wasCloned = false;
   /** It is lost permanently, with its disk. */
   isDestroyed = false;
   /** Runs when the process dies next. */
@@ -138,8 +139,16 @@ export class Machine implements NodeView, Platform {
     return this.node?.ready === true && !this.isStalled;
   }
 
+  get isDuplicate(): boolean {
+    return this.node?.isDuplicate === true;
+  }
+
   get isStalled(): boolean {
     return this.#running?.host.isStalled === true;
+  }
+
+  get skewedPeers(): readonly string[] {
+    return this.#running?.skewedPeers ?? [];
   }
 
   get distrustsClock(): boolean {
@@ -243,10 +252,10 @@ export class Machine implements NodeView, Platform {
   }
 
   /** The operator follows the advice in the log, and restarts the node once its copy is gone. */
-  reportedClone(): void {
+  restartIfDuplicate(): void {
     const env = this.#env;
     const ids = Array.from({ length: env.options.nodes }, (_, index) => env.idOf(index));
-    if (this.wasCloned && ids.filter((id) => id === this.id).length === 1) this.crash();
+    if (this.isDuplicate && ids.filter((id) => id === this.id).length === 1) this.crash();
   }
 
   receive(message: Message): void {

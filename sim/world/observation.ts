@@ -10,7 +10,7 @@
 // phase, mark (a coverage mark), note.
 
 import type { RangeQuery, Selection } from '../../core/crdt/columns.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
@@ -23,13 +23,13 @@ import type { Effect, Input } from './types.ts';
 export interface DiskView {
   readonly size: number;
   readonly metadata: ReadonlyMap<string, string>;
-  get(kind: string, id: string): Record | undefined;
+  get(kind: string, id: string): StoredRecord | undefined;
   /** All replicated records, in an arbitrary but deterministic order. */
-  records(): IterableIterator<Record>;
+  records(): IterableIterator<StoredRecord>;
   /** Like a database query: whole records, sorted by id, at most `limit`. */
-  select(selection: Selection): readonly Record[];
+  select(selection: Selection): readonly StoredRecord[];
   /** One origin's records after a sequence number, in sequence order. */
-  range(query: RangeQuery): readonly Record[];
+  range(query: RangeQuery): readonly StoredRecord[];
 }
 
 export type { Changes };

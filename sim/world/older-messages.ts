@@ -1,9 +1,11 @@
 // The peer messages of an earlier release: the calls that it knows, and the members of the sync
-// requests and deltas inside them. Both releases reject a whole message for one unknown member.
+// requests and deltas inside them. Protocol 0 rejects a whole message for one unknown member.
 // Never here: records, which the release's schema validates (sim/release/modules.ts).
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import type { Content } from './message.ts';
+import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
+import type { Content, PeerContent } from './message.ts';
+import { hasFeature } from './release.ts';
 import type { Members, Release } from './types.ts';
 
 /** Whether a node makes and answers this kind of call. The current code knows them all. */
@@ -16,9 +18,14 @@ export function asSentBy(release: Release | undefined, content: Content): Conten
   return release === undefined ? content : mapParts(release, content, onlyMembers);
 }
 
-/** Whether every sync request and delta in a message has exactly the members of the release. */
+/** A message without the members that its receiver ignores. */
+export function asReadBy(release: Release | undefined, content: PeerContent): PeerContent {
+  return release?.protocol === 0 ? content : (asSentBy(release, content) as PeerContent);
+}
+
+/** Protocol 0 requires every sync request and delta to have exactly the members that it knows. */
 export function isReadable(release: Release | undefined, content: Content): boolean {
-  if (release === undefined) return true;
+  if (release?.protocol !== 0) return true;
   let fits = true;
   mapParts(release, content, (json, members) => {
     fits &&= hasMembers(json, members);
@@ -28,19 +35,29 @@ export function isReadable(release: Release | undefined, content: Content): bool
 }
 
 function mapParts(
-  { request, delta }: Release,
+  release: Release,
   content: Content,
   change: (json: Json, members: Members) => Json,
 ): Content {
-  // A response can also be a nonce verdict with a delta, a vote, or a request for a whole vector.
+  const { request, delta } = release;
+  const sync = (ask: Json, push: Json) => ({
+    ask: change(ask, request),
+    push: change(push, delta),
+  });
+  // A response can also be a nonce verdict with a delta, a reverse sync, a vote, or a request for a
+  // whole vector.
   const response = (json: Json): Json => {
     if (!isJsonObject(json)) return json;
     if ('verdicts' in json) return { ...json, page: response(json['page'] ?? null) };
+    if ('reverse' in json && 'ask' in json)
+      return { ...json, ...sync(json['ask']!, json['push'] ?? null) };
     return 'records' in json ? change(json, delta) : json;
   };
   switch (content.kind) {
     case 'ask':
-      return { ...content, ask: change(content.ask, request), push: change(content.push, delta) };
+      if (isReversePoll(content.ask) && hasFeature({ release }, 'reverse-syncs'))
+        return { ...content, push: response(content.push) };
+      return { ...content, ...sync(content.ask, content.push) };
     case 'redeem':
       return { ...content, ask: change(content.ask, request) };
     case 'page':

@@ -2,13 +2,13 @@
 // calls into network messages, and models what sealing adds: KEM keys, per-process keys and clock
 // checks. Admission, timeouts and the inputs that result are the product's own code.
 
+import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
 import { isFresh } from '../../core/runtime/host/freshness.ts';
 import type { Host } from '../../core/runtime/host/host.ts';
 import type { PeerCall, PeerRequest } from '../../core/runtime/host/peer-calls.ts';
-import { PeerClocks } from '../../core/runtime/host/peer-clocks.ts';
 import type { Members } from '../../core/runtime/host/ports.ts';
 import type { CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Endpoint } from '../plan/plan.ts';
@@ -17,8 +17,9 @@ import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import type { Content, ContentOf, PeerContent } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
-import { asSentBy, isReadable, knowsCall } from './older-messages.ts';
+import { asReadBy, asSentBy, isReadable, knowsCall } from './older-messages.ts';
 import { machineAt } from './peer-urls.ts';
+import { hasFeature } from './release.ts';
 import type { Command, Release, SimApp } from './types.ts';
 
 /** The process that the transport belongs to. */
@@ -31,6 +32,7 @@ export interface Owner extends LocalNode {
   readonly startTimer: StartTimer;
   readonly secret: ClusterSecret;
   keys(): NodeKeys;
+  isDuplicate(): boolean;
   now(): Now;
 }
 
@@ -57,8 +59,8 @@ export class Peers {
     this.#calls = new Exchanges(owner.startTimer, Number.POSITIVE_INFINITY);
   }
 
-  members({ members, removed, farewells }: Members): void {
-    this.#admission.setMembers(members, removed, farewells);
+  members({ members, removed, leaving }: Members): void {
+    this.#admission.setMembers(members, removed, leaving);
     this.clocks.keep(new Set(members.map(({ node }) => node)));
   }
 
@@ -95,7 +97,8 @@ export class Peers {
   }
 
   /** `from` is the node ID that the message was sealed with, and `to` is where replies go. */
-  receive(to: Endpoint, from: string, content: PeerContent): void {
+  receive(to: Endpoint, from: string, received: PeerContent): void {
+    const content = asReadBy(this.#release, received);
     switch (content.kind) {
       case 'ask':
       case 'redeem':
@@ -184,7 +187,8 @@ export class Peers {
   }
 
   #clockReport(peer: string): { readonly hasJumped?: true } {
-    return this.#release === undefined && this.clocks.hasJumped(peer) ? { hasJumped: true } : {};
+    const hasJumped = hasFeature(this.#owner, 'clock-reports') && this.clocks.hasJumped(peer);
+    return hasJumped ? { hasJumped: true } : {};
   }
 
   #isFresh(issuedMs: number): boolean {
@@ -262,7 +266,7 @@ export class Peers {
     const age = this.#owner.secret.inUse.indexOf(secret);
     const isAuthentic =
       age === 0 || (age > 0 && this.#admission.acceptsEarlierSecret(descriptor.node));
-    if (this.#owner.host.isStalled || !isAuthentic) {
+    if (this.#owner.host.isStalled || this.#owner.isDuplicate() || !isAuthentic) {
       this.#send(to, { kind: 'unreachable', exchange, boot });
       return;
     }
@@ -281,7 +285,7 @@ export class Peers {
     const sealedTo = 'sealedTo' in content ? content.sealedTo : null;
     let reason: string | undefined = this.#admission.rejection(from, what);
     if (sealedTo !== null && !opens(this.#owner.keys(), sealedTo)) {
-      reason ??= 'sealed to a key that is gone';
+      reason ??= 'retired KEM key';
     }
     if (!this.#isFresh(issuedMs)) reason ??= 'clocks differ';
     if (!isReadable(this.#release, content)) reason ??= 'unknown members';

@@ -1,6 +1,7 @@
 // Which node runs an earlier release at what time, and what that release sees.
 
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
+import { FEATURES, PROTOCOL } from '../../core/gossip/versions/protocol.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
@@ -9,13 +10,38 @@ import type { Release } from './types.ts';
 /** The time between the upgrades of two nodes. */
 const UPGRADE_GAP_SECS = 10;
 
+/** The first protocol version whose releases have each behaviour that has no feature gate. */
+const UNGATED = {
+  announcements: 1,
+  'replicated-acknowledgements': 1,
+  'waiting-for-lost-peers': 1,
+  'clock-reports': 1,
+  'hardware-tokens': 1,
+  'reverse-syncs': 2,
+  checkpoints: 2,
+} as const;
+const SINCE = { ...FEATURES, ...UNGATED };
+
+/** A node or a process. It has no `release` if it runs the current code. */
+export interface Versioned {
+  readonly release?: Release | undefined;
+}
+
+export function protocolOf({ release }: Versioned): number {
+  return release?.protocol ?? PROTOCOL;
+}
+
+export function hasFeature(node: Versioned, feature: keyof typeof SINCE): boolean {
+  return protocolOf(node) >= SINCE[feature];
+}
+
 /** Whether a checker must skip what a node does, because its release gave no such guarantee. */
-export function isExempt({ release }: { readonly release?: Release | undefined }, checker: string) {
+export function isExempt({ release }: Versioned, checker: string) {
   return release !== undefined && Object.hasOwn(release.exempt, checker);
 }
 
 /** A record without the fields that the handlers of a release cannot see. */
-export function asSeenBy(release: Release | undefined, record: Record): Record {
+export function asSeenBy(release: Release | undefined, record: StoredRecord): StoredRecord {
   if (release === undefined) return record;
   const known = release.kinds.find(({ name }) => name === record.kind)?.fields ?? {};
   const fields = Object.entries(record.fields).filter(([name]) => Object.hasOwn(known, name));

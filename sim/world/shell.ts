@@ -2,7 +2,7 @@
 // Invariant: once the process has ended, none of its timers or callbacks runs.
 
 import { toResponse } from '../../core/admin/response.ts';
-import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { LocalNode } from '../../core/runtime/admission.ts';
@@ -34,6 +34,8 @@ export interface Platform extends Hardware {
   readonly descriptor: NodeDescriptor;
   /** Undefined for the current code. */
   readonly release: Release | undefined;
+  readonly isDuplicate: boolean;
+  restartIfDuplicate(): void;
   keys: NodeKeys;
   readonly secret: ClusterSecret;
   now(): Now;
@@ -98,6 +100,7 @@ export class Process {
         input,
         effects: effects.map(asSeen),
       });
+      if (machine.isDuplicate) this.later(TURN_US, () => machine.restartIfDuplicate());
       return effects;
     };
     this.#env = env;
@@ -122,6 +125,7 @@ export class Process {
       descriptor: () => machine.descriptor,
       secret: machine.secret,
       keys: () => machine.keys,
+      isDuplicate: () => machine.isDuplicate,
       now: () => machine.now(),
       // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.
       outdated: (later) => this.later(TURN_US, () => this.#services.rotation?.renew(later)),
@@ -194,6 +198,10 @@ export class Process {
 
   get distrustsClock(): boolean {
     return this.#env.options.clockCheck > 0 && !!this.#peers.clocks.clockError(this.#machine.now());
+  }
+
+  get skewedPeers(): readonly string[] {
+    return this.#peers.clocks.skewedPeers(this.#machine.now());
   }
 
   #rejectsClient(): boolean {

@@ -51,13 +51,14 @@ export interface Members {
 /** An earlier release as far as the engine needs to know it. */
 export interface WireRelease {
   readonly commit: string;
+  readonly protocol: number;
   /** Its lattices and validators. It merges other kinds and fields by their form. */
   readonly kinds: readonly Kind[];
   /** How it stores what the current code writes as `fields`, where the two differ. */
-  readonly spell?: (fields: Fields) => Fields;
+  readonly spell?: ((fields: Fields) => Fields) | undefined;
   /** The calls that it makes and answers, besides syncs, handshakes and nonce checks. */
   readonly calls: readonly ('relay' | 'poll')[];
-  /** It rejects a sync request or a delta that has any other member. */
+  /** The members that it knows. Protocol 0 rejects any others, and later versions ignore them. */
   readonly request: Members;
   readonly delta: Members;
   /** Checkers of guarantees that it did not give, each with the reason. */

@@ -34,6 +34,8 @@ export interface NodeView {
   readonly parked?: number;
   /** It finds its own clock wrong, and so rejects clients. */
   readonly distrustsClock?: boolean;
+  /** The peers whose clocks it has found far from its own. */
+  readonly skewedPeers?: readonly string[];
   readonly diskHangs?: boolean;
   /** How many times slower than usual its disk is. */
   readonly slowdown?: number;

@@ -53,7 +53,8 @@ export function renderCluster(result: ClusterResult): string {
   const cpu = (name: ClusterPart['name']): number | undefined => {
     return summaries.find((one) => one.name === name)?.serverCpuMsPerCert;
   };
-  const [now, sticky] = [cpu('cluster'), cpu('cluster, sticky')];
+  const now = cpu('cluster');
+  const sticky = cpu('cluster, sticky');
   const compared = [
     ['CPU time on one node', cpu('one node'), cpu('one node before')],
     ['CPU time in the cluster', now, cpu('cluster before')],
@@ -62,13 +63,15 @@ export function renderCluster(result: ClusterResult): string {
   const changes = compared.flatMap(([what, after, before]) => {
     return after && before ? `${what}: ${figure(after / before)} of what it was before.` : [];
   });
-  const [usual, slowest] = [median(result.startMs), Math.max(...result.startMs)];
+  const usual = median(result.startMs);
+  const slowest = Math.max(...result.startMs);
   const withLog = (['one node', 'cluster'] as const).flatMap((name) => {
     const [off, on] = [name, `${name}, log` as const].map((part) => {
       return summaries.find((one) => one.name === part);
     });
     if (off === undefined || on === undefined) return [];
-    const [time, cost] = [on.p50Ms / off.p50Ms, on.serverCpuMsPerCert / off.serverCpuMsPerCert];
+    const time = on.p50Ms / off.p50Ms;
+    const cost = on.serverCpuMsPerCert / off.serverCpuMsPerCert;
     return `With the issuance log, ${name}: ${figure(time)} of the time, ${figure(cost)} of the CPU time.`;
   });
   const lines = [

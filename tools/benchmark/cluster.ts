@@ -237,7 +237,9 @@ async function measurePart(
   run: () => Promise<LoadResult>,
 ): Promise<ClusterPart> {
   const cpuMs = (): number => nodes.reduce((sum, { pid }) => sum + cpuMsOf(pid), 0);
-  const [servers, client, machine] = [cpuMs(), ownCpuMs(), machineCpuMs()];
+  const servers = cpuMs();
+  const client = ownCpuMs();
+  const machine = machineCpuMs();
   const result = await run();
   const serverCpuMs = cpuMs() - servers;
   const clientCpuMs = ownCpuMs() - client;

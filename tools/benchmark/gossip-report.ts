@@ -14,7 +14,8 @@ export function idleRatios(
   const idle = rounds.filter(({ changes }) => changes === 0);
   return [...new Set(idle.map(({ nodes }) => nodes))].map((nodes) => {
     const same = idle.filter((round) => round.nodes === nodes).sort((a, b) => a.held - b.held);
-    const [min, max] = [same[0]!, same.at(-1)!];
+    const min = same[0]!;
+    const max = same.at(-1)!;
     return { nodes, bytes: max.bytes / min.bytes, cpu: max.cpuMs / min.cpuMs };
   });
 }
@@ -67,7 +68,8 @@ function roundTable(rounds: readonly RoundCost[]): string {
 
 function ratioLines(rounds: readonly RoundCost[]): string {
   const held = rounds.map((round) => round.held);
-  const [min, max] = [Math.min(...held), Math.max(...held)];
+  const min = Math.min(...held);
+  const max = Math.max(...held);
   const lines = idleRatios(rounds).map(({ nodes, bytes, cpu }) => {
     return `  ${nodes} nodes: ${figure(bytes)} times the bytes, ${figure(cpu)} times the CPU`;
   });

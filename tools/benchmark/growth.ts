@@ -74,7 +74,8 @@ export async function runGrowth(
       await node.until('prune', () => hasPruned(node, clock));
       if (week % (WEEKS_PER_YEAR / 2) !== 0) continue;
       for (const client of clients) client.close();
-      const [year, issued] = [week / WEEKS_PER_YEAR, renewals * hosts];
+      const year = week / WEEKS_PER_YEAR;
+      const issued = renewals * hosts;
       readings.push({ year, issued, ...(await measure({ testbed, clock, node, settings })) });
       print(`year ${year}: ${issued} issued, ${readings.at(-1)!.stored} stored`);
     }
@@ -127,7 +128,8 @@ async function measureOverview({ clock, node }: Site): Promise<number> {
   while (samples.length < OVERVIEW_SAMPLES) {
     // The cached statistics expire.
     await clock.skip(15 * 60_000);
-    const [sinceMs, startMs] = [clock.nowMs, performance.now()];
+    const sinceMs = clock.nowMs;
+    const startMs = performance.now();
     await node.until('count its statistics', async () => {
       return (
         JSON.parse((await getText(`${node.adminUrl}/admin/stats`)) ?? '{}').countedMs >= sinceMs

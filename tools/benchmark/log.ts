@@ -12,10 +12,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { inclusionProof } from '../../core/features/issuance-log/proof.ts';
-import { nonceIssuerId } from '../../core/gossip/descriptor.ts';
+import { nonceIssuerId } from '../../core/gossip/members/descriptor.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
 import { POLICY, PRIMITIVES } from '../../core/testing/rig.ts';
@@ -108,7 +108,8 @@ async function read(
   const driver = start(store, first, fail);
   const reader = new LogReader(store, LOG);
   const grownTo = async (size: number): Promise<void> => {
-    let [before, sinceMs] = [0, performance.now()];
+    let before = 0;
+    let sinceMs = performance.now();
     for (;;) {
       const now = (await reader.checkpoint())?.size ?? 0;
       if (now >= size) return;
@@ -240,7 +241,7 @@ function restingHeap(): number {
   return process.memoryUsage().heapUsed;
 }
 
-function certificate(number: number): Record {
+function certificate(number: number): StoredRecord {
   const made = { at: '000000000001-0000-bench', value: certificateSpecFor(number) };
   const dot = { origin: ORIGIN, seq: number + 1 };
   return { kind: 'certificate', id: serialOf(number), fields: { made, status: 'valid' }, dot };

@@ -3,10 +3,12 @@
 
 import { runCluster } from './cluster.ts';
 import { renderCluster, summarizeCluster } from './cluster-report.ts';
+import { renderCpu, runCpu } from './cpu.ts';
 import { renderCrl, runCrl } from './crl.ts';
 import { runGossip } from './gossip.ts';
 import { renderGossip } from './gossip-report.ts';
 import { renderGrowth, runGrowth } from './growth.ts';
+import { renderImport, runImport } from './import.ts';
 import { runIssuance } from './issuance.ts';
 import { failuresOf, renderIssuance, summarize } from './issuance-report.ts';
 import { runJoin } from './join.ts';
@@ -14,6 +16,7 @@ import { renderJoin } from './join-report.ts';
 import { runLog } from './log.ts';
 import { renderLog } from './log-report.ts';
 import { type Options, parseOptions, UsageError, usage } from './options.ts';
+import { renderOverload, runOverload } from './overload.ts';
 import { renderRenewals, runRenewals } from './renewals.ts';
 import { renderRepair, runRepair } from './repair.ts';
 import { renderSearch, runSearch } from './search.ts';
@@ -55,9 +58,19 @@ async function run(options: Options): Promise<number> {
     process.stdout.write(options.asJson ? toJson(result) : renderSim(result));
     return result.failures.length === 0 ? 0 : EXIT_FAILURE;
   }
+  if (options.command === 'cpu') {
+    const rows = await runCpu(options, print);
+    process.stdout.write(options.asJson ? toJson({ options, rows }) : renderCpu(rows));
+    return 0;
+  }
   if (options.command === 'crl') {
     const result = await runCrl(options, print);
     process.stdout.write(options.asJson ? toJson(result) : renderCrl(result));
+    return 0;
+  }
+  if (options.command === 'import') {
+    const result = await runImport(options, print);
+    process.stdout.write(options.asJson ? toJson(result) : renderImport(result));
     return 0;
   }
   if (options.command === 'repair') {
@@ -75,6 +88,11 @@ async function run(options: Options): Promise<number> {
     const summaries = summarizeCluster(result.parts);
     process.stdout.write(options.asJson ? toJson({ ...result, summaries }) : renderCluster(result));
     return result.failures.length === 0 ? 0 : EXIT_FAILURE;
+  }
+  if (options.command === 'overload') {
+    const rows = await runOverload(options, print);
+    process.stdout.write(options.asJson ? toJson({ options, rows }) : renderOverload(rows));
+    return rows.every(({ failures }) => failures.length === 0) ? 0 : EXIT_FAILURE;
   }
   if (options.command === 'log') {
     const result = await runLog(options, print);

@@ -87,6 +87,13 @@ test('a cluster has at least two nodes, and three by default', () => {
   assert.equal([options.nodes, options.clients, options.rounds], [3, 7, 3]);
 });
 
+test('the CPU benchmark measures an idle node before a loaded one, and refuses unknown parts', () => {
+  assert.throws(() => parseOptions(['cpu', '--only', 'idle,lode']), isUsageError);
+  const options = parseOptions(['cpu', '--only', 'load,idle']);
+  assert.ok(options.command === 'cpu');
+  assert.equal(options.parts, ['idle', 'load']);
+});
+
 function isUsageError(error: unknown): boolean {
   return error instanceof UsageError;
 }

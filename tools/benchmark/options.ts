@@ -4,7 +4,10 @@
 
 import { parseArgs } from 'node:util';
 import type { Budget } from '../load/load.ts';
+import type { CpuBenchOptions } from './cpu.ts';
 import type { CrlBenchOptions } from './crl.ts';
+import type { ImportBenchOptions } from './import.ts';
+import type { OverloadBenchOptions } from './overload.ts';
 import type { RepairBenchOptions } from './repair.ts';
 
 export interface IssuanceOptions {
@@ -110,9 +113,12 @@ export type Options =
   | SimOptions
   | JoinOptions
   | RepairBenchOptions
+  | CpuBenchOptions
   | CrlBenchOptions
+  | ImportBenchOptions
   | GossipBenchOptions
   | ClusterBenchOptions
+  | OverloadBenchOptions
   | LogBenchOptions
   | SearchBenchOptions
   | { readonly command: 'help' };
@@ -121,13 +127,16 @@ export type Options =
 export class UsageError extends Error {}
 
 export const usage = `Usage: npm run bench -- issuance [options]
+       npm run bench -- cpu [options]
        npm run bench -- growth [options]
        npm run bench -- sim [options]
        npm run bench -- join [options]
        npm run bench -- repair [options]
        npm run bench -- crl [options]
+       npm run bench -- import [options]
        npm run bench -- gossip [options]
        npm run bench -- cluster [options]
+       npm run bench -- overload [options]
        npm run bench -- log [options]
        npm run bench -- search [options]
        npm run bench -- renewals [options]
@@ -140,6 +149,14 @@ issuance: full ACME flows with real http-01 against a server process with a data
   --warmup-seconds 10  unmeasured load on each server before the first round
   --peer pebble        the same load on Pebble in the same run, alternating, and the ratios
   --peer-only          with --peer: leave our own server out
+
+cpu: CPU time of a command, a start, an idle minute and a certificate (takes --dir and --json too)
+  --before CHECKOUT    also measure another built checkout, and print the ratios
+  --only command,start,idle,load   the parts to measure
+  --nodes 1            more than one: a cluster, over plain HTTP
+  --rounds 7           rounds; medians are printed
+  --seconds 60         length of the idle part
+  --flows 200          certificates in a round; as many rounds again come first, as a warm-up
 
 growth: database size, memory, join time and the overview's latency over years of operation
   --years 3            years to play
@@ -170,6 +187,10 @@ crl: how long clients wait while a large CRL is built and sent (takes --dir and 
   --rounds 3           rounds; medians are printed
   --before CHECKOUT    also measure another built checkout
 
+import: akamu cert import while a client gets certificates (takes --dir and --json too)
+  --records 100000     certificates to import
+  --nodes 3            nodes of the cluster
+
 gossip: what a round costs, by records held, changes and nodes; how soon a write is everywhere
   --quick              fewer sizes, less than a minute
 
@@ -181,6 +202,11 @@ cluster: what several nodes cost and give, clients choosing a node at random for
   --before CHECKOUT    also measure another built checkout
   --log                one node and a cluster that keep the issuance log take part
   --sticky             a cluster takes part whose clients stay with one node each
+
+overload: unconfirmed acknowledgements in a mass renewal on three nodes
+  --clients 1000       clients, which all start at once
+  --seconds 60         for how long they start new orders
+  --before CHECKOUT    also measure another built checkout
 
 log: what the issuance log costs when it is short, and when it is long
   --from 10000         entries of the short one
@@ -205,7 +231,7 @@ issuance:
   --dir DIRECTORY      where the temporary directory with the databases goes
   --json               the result as JSON on standard output
 
-growth, join, gossip, cluster and log: --dir and --json as well; plain HTTP throughout
+growth, join, gossip, cluster, overload and log: --dir and --json as well; plain HTTP throughout
 
 Exit code: 0 everything issued, 1 any failure, 2 usage. A peer that hangs is restarted and measured
 again, and reported, but is no failure.
@@ -233,6 +259,7 @@ const flags = {
   records: { type: 'string' },
   database: { type: 'string' },
   nodes: { type: 'string' },
+  only: { type: 'string' },
   quick: { type: 'boolean' },
   before: { type: 'string' },
   log: { type: 'boolean' },
@@ -255,12 +282,15 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'rounds',
     'warmup-seconds',
   ],
+  cpu: ['before', 'only', 'nodes', 'rounds', 'seconds', 'flows', 'dir', 'json'],
   growth: ['years', 'hosts', 'retention', 'dir', 'json'],
   sim: ['seeds', 'rounds', 'json'],
   join: ['records', 'nodes', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
   crl: ['entries', 'rounds', 'before', 'dir', 'json'],
   repair: ['records', 'lost', 'nodes', 'dir', 'json'],
+  import: ['records', 'nodes', 'dir', 'json'],
   gossip: ['quick', 'dir', 'json'],
+  overload: ['clients', 'seconds', 'before', 'dir', 'json'],
   log: ['from', 'to', 'dir', 'json'],
   search: ['hosts', 'expired', 'rounds', 'database', 'json'],
   renewals: ['from', 'to', 'rounds', 'database', 'json'],
@@ -291,6 +321,8 @@ export function parseOptions(args: readonly string[]): Options {
   switch (command) {
     case 'issuance':
       return issuanceOptions(values);
+    case 'cpu':
+      return cpuOptions(values);
     case 'growth':
       return growthOptions(values);
     case 'sim':
@@ -301,8 +333,17 @@ export function parseOptions(args: readonly string[]): Options {
       return repairOptions(values);
     case 'crl':
       return crlOptions(values);
+    case 'import':
+      return {
+        command,
+        records: parseInteger('records', values.records ?? '100000', 100, 10_000_000),
+        nodes: parseInteger('nodes', values.nodes ?? '3', 2, 16),
+        ...outputOptions(values),
+      };
     case 'gossip':
       return { command, isQuick: values.quick ?? false, ...outputOptions(values) };
+    case 'overload':
+      return overloadOptions(values);
     case 'log':
       return logOptions(values);
     case 'renewals':
@@ -338,6 +379,25 @@ function issuanceOptions(values: Values): IssuanceOptions {
     withPeer: values.peer !== undefined,
     peerOnly: values['peer-only'] ?? false,
     isTls: !values['plain-http'],
+    ...outputOptions(values),
+  };
+}
+
+function cpuOptions(values: Values): CpuBenchOptions {
+  const all = ['command', 'start', 'idle', 'load'] as const;
+  const names: readonly string[] = values.only?.split(',') ?? all;
+  const parts = all.filter((part) => names.includes(part));
+  if (parts.length !== names.length) {
+    throw new UsageError(`--only takes some of ${all.join(',')}, not ${values.only}`);
+  }
+  return {
+    command: 'cpu',
+    parts,
+    nodes: parseInteger('nodes', values.nodes ?? '1', 1, 16),
+    rounds: parseInteger('rounds', values.rounds ?? '7', 1, 100),
+    idleSeconds: parseInteger('seconds', values.seconds ?? '60', 1, 3600),
+    flows: parseInteger('flows', values.flows ?? '200', 10, 100_000),
+    before: values.before,
     ...outputOptions(values),
   };
 }
@@ -408,6 +468,16 @@ function clusterOptions(values: Values): ClusterBenchOptions {
     before: values.before,
     withLog: values.log ?? false,
     withSticky: values.sticky ?? false,
+    ...outputOptions(values),
+  };
+}
+
+function overloadOptions(values: Values): OverloadBenchOptions {
+  return {
+    command: 'overload',
+    clients: parseInteger('clients', values.clients ?? '1000', 1, 5000),
+    seconds: parseInteger('seconds', values.seconds ?? '60', 1, 600),
+    before: values.before,
     ...outputOptions(values),
   };
 }

@@ -89,9 +89,11 @@ async function measure(
   const damaged = nodes[0]!;
   const countBytes = (): number => links.reduce((sum, { bytes }) => sum + bytes, 0);
   const phase = async (what: string, isOver: () => boolean): Promise<Phase> => {
-    const [startMs, before] = [performance.now(), countBytes()];
+    const startMs = performance.now();
+    const before = countBytes();
     await until(isOver, () => `timed out ${what}:\n${damaged.logTail()}`, LIMIT_MS, POLL_MS);
-    const [seconds, bytes] = [(performance.now() - startMs) / 1000, countBytes() - before];
+    const seconds = (performance.now() - startMs) / 1000;
+    const bytes = countBytes() - before;
     print(`${what}: ${figure(seconds)} s, ${bytes} bytes`);
     return { what, seconds, bytes };
   };

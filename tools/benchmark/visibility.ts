@@ -79,7 +79,8 @@ async function measure(
   const failures: string[] = [];
   const everywhereMs: number[] = [];
   const ourCpuMs = (): number => nodes.reduce((sum, { pid }) => sum + cpuMsOf(pid), ownCpuMs());
-  const [machine, ours] = [machineCpuMs(), ourCpuMs()];
+  const machine = machineCpuMs();
+  const ours = ourCpuMs();
   for (let i = 0; i < writes; i++) {
     try {
       everywhereMs.push(await probe.write());

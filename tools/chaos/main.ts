@@ -77,7 +77,10 @@ const cluster = await TestCluster.start({
   },
 });
 
-let [passed, failed, shown, shownExcused] = [0, 0, 0, 0];
+let passed = 0;
+let failed = 0;
+let shown = 0;
+let shownExcused = 0;
 const gate = new Gate({ isCluster: true });
 const ledger = new Ledger({ isCluster: true });
 const availability = new Availability(ledger.violations);

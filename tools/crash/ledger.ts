@@ -158,7 +158,8 @@ export class Ledger {
   }
 
   #meet(kind: Resource['kind'], url: string, account: Account, { status }: Body): Resource {
-    const [fixed, challenges] = [new Map<string, string>(), new Map<string, string>()];
+    const fixed = new Map<string, string>();
+    const challenges = new Map<string, string>();
     const resource = { kind, url, account, status, fixed, challenges, mayFail: false };
     this.resources.set(url, resource);
     return resource;

@@ -10,7 +10,8 @@ const BEGIN = /^-----BEGIN CERTIFICATE-----\n/;
 /** PEM chains that differ, if at all, in the signature of their first certificate. */
 export function isSameCertificate(one: string, other: string): boolean {
   if (one === other) return true;
-  const [[a, chainOfA], [b, chainOfB]] = [parts(one), parts(other)];
+  const [a, chainOfA] = parts(one);
+  const [b, chainOfB] = parts(other);
   return chainOfA === chainOfB && Buffer.compare(signedPart(a), signedPart(b)) === 0;
 }
 

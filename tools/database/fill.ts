@@ -5,7 +5,7 @@
 
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { recordToRow, termRowsOf } from '../../io/store/changes.ts';
 import { rowToRecord } from '../../io/store/row.ts';
@@ -40,7 +40,7 @@ export function fillDatabase({ file, count, seed, hash, isRevoked = false }: Fil
     for (const [name] of indexes) database.exec(`DROP INDEX ${name}`);
     const insert = database.prepare('INSERT INTO records VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)');
     const find = database.prepare('INSERT OR IGNORE INTO search_terms VALUES (?, ?, ?)');
-    const insertAll = (records: readonly Record[]): void => {
+    const insertAll = (records: readonly StoredRecord[]): void => {
       database.exec('BEGIN');
       for (const record of records) insert.run(...recordToRow(SCHEMA, record));
       for (const term of records.flatMap((each) => termRowsOf(SCHEMA, each))) find.run(...term);

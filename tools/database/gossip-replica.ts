@@ -9,7 +9,7 @@ import { decodeDelta, decodeRequest, encodeDelta, encodeRequest } from '../../co
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { receive, syncRequest } from '../../core/crdt/receive.ts';
-import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import {
   type ReplicaState,
   type ReplicaUpdate,
@@ -97,7 +97,7 @@ export class GossipReplica {
   }
 
   /** Writes local changes, durable on return. */
-  put(state: ReplicaState, records: readonly Record[]): void {
+  put(state: ReplicaState, records: readonly StoredRecord[]): void {
     this.#store({ state, put: records, remove: [] });
   }
 

@@ -1,10 +1,12 @@
 // Daily work reads no more from a database with a long history. The measure is the database's own count
 // of rows read or, for SQLite, the bytes that it reads from its file.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../core/crdt/columns.ts';
 import { RevokedScan } from '../../core/features/revocation/crl-entries.ts';
+import { skip } from '../../core/testing/skip.ts';
 import { databaseTarget } from '../../io/address.ts';
 import type { Rows } from '../../io/store/reader.ts';
 import { type Cell, type FoundRow, rowToRecord } from '../../io/store/row.ts';
@@ -13,10 +15,12 @@ import type { Session } from '../../io/store/sql/session.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { selectionQuery } from '../../io/store/sql/sqlite-select.ts';
 import {
+  type Cases,
   type Database,
   onEachDatabase,
 } from '../../server/features/acme/queries/testing/databases.ts';
 import { openSession } from '../../server/node/store.ts';
+import { NO_PROC } from '../rig/requirements.ts';
 import { addCertificates, DAILY_TASKS, type Task } from './history.ts';
 
 /** A new connection, and a counter of what it has read. */
@@ -77,7 +81,7 @@ async function measure({ url, reader: { dialect } }: Database, task: Task) {
   }
 }
 
-onEachDatabase('history', {
+const SCANS: Cases = {
   'a skip scan finds the same terms wherever it runs out of seeks': async (database) => {
     await addCertificates(database, { ...SITE, hosts: 12 }, 0, 36);
     const pattern = { from: 'name:', until: 'name;', like: '%1.%' };
@@ -108,12 +112,12 @@ onEachDatabase('history', {
     assert.is(found.length, 27);
     assert.equal(found, await store.select({ kind: 'certificate', state: 'revoked', limit: 99 }));
   },
+};
 
+const METERED: Cases = {
   'five times the history changes no result, and does not double what is read': async (
     database,
   ) => {
-    // Only Linux counts a thread's reads.
-    if (database.reader.dialect === 'sqlite' && !existsSync(IO_COUNTERS)) return;
     await addCertificates(database, SITE, 0, RECENT);
     const baseline = [];
     for (const [what, task] of Object.entries(DAILY_TASKS)) {
@@ -128,4 +132,8 @@ onEachDatabase('history', {
     }
     assert.equal(growing, []);
   },
-}).run();
+};
+
+if (NO_PROC !== undefined) skip(test, 'counting the reads of daily work', NO_PROC);
+onEachDatabase('history', { ...SCANS, ...(NO_PROC === undefined && METERED) }).run();
+test.run();

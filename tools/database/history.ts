@@ -11,9 +11,9 @@ import {
   type CertificateSearch,
   findCertificates,
 } from '../../server/features/acme/queries/certificates.ts';
-import { expiringWithin } from '../../server/features/acme/queries/expiring.ts';
 import { countAll } from '../../server/features/acme/queries/statistics.ts';
 import { type Database, NOW } from '../../server/features/acme/queries/testing/databases.ts';
+import { findUnrenewed } from '../../server/features/acme/queries/unrenewed.ts';
 import { revokedSerials } from '../../server/features/revocation/own-revocation.ts';
 import { recalledAfter } from '../../server/features/revocation/queries.ts';
 
@@ -38,11 +38,7 @@ export function searchTask(search: Partial<CertificateSearch>): Task {
 
 export const DAILY_TASKS: { readonly [what: string]: Task } = {
   statistics: async (reader) => (await countAll(reader, NOW)).valid,
-  notifier: async (reader) => {
-    let count = 0;
-    for await (const items of expiringWithin(reader, 14 * DAY_MS, NOW)) count += items.length;
-    return count;
-  },
+  'unrenewed certificates': async (reader) => (await findUnrenewed(reader, NOW)).length,
   'CRL entries': async (_, store) => {
     const scan = new CrlScan({ ca: 'default', shownMs: NOW, thisUpdateMs: NOW });
     let count = 0;

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { advance, digestFrom, EMPTY_DIGEST, keyedHash } from '../../core/crdt/digest.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { emptyReplica } from '../../core/crdt/replica.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { SCHEMA } from '../../core/modules.ts';
@@ -86,7 +86,7 @@ test('a template whose serial starts with a zero byte also gives well-formed cer
   }
 });
 
-function recordsOf(count: number, seed: number, models = MODELS): readonly Record[] {
+function recordsOf(count: number, seed: number, models = MODELS): readonly StoredRecord[] {
   const start = emptyReplica(SCHEMA, `${NODE}.1`, 'boot');
   const batches = populate({ ...options(count, seed), models }, start, HASH);
   return [...batches].flatMap(({ records }) => records);
@@ -109,8 +109,13 @@ function modelsOf(name: string, serial = /./): Models {
   const issued = issue(csr, identifiers, serial);
   const times = { createdMs: NOW_MS, expiresMs: NOW_MS + 1 };
   const owner = { epoch: 1, claimedAt: at, node: NODE, renewals: 0, released: false };
-  const of = (kind: string, id: string, fields: object): Record => {
-    return { kind, id, fields: fields as Record['fields'], dot: { origin: `${NODE}.1`, seq: 1 } };
+  const of = (kind: string, id: string, fields: object): StoredRecord => {
+    return {
+      kind,
+      id,
+      fields: fields as StoredRecord['fields'],
+      dot: { origin: `${NODE}.1`, seq: 1 },
+    };
   };
   const key = { thumbprint: 't', spkiHash: 's', jwk: { kty: 'EC', crv: 'P-256', x: 'x', y: 'y' } };
   const last = (value: unknown): object => ({ version: 1, at, value });

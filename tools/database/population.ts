@@ -6,7 +6,7 @@
 
 import { createCipheriv } from 'node:crypto';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import { type Change, type ReplicaState, write } from '../../core/crdt/replica.ts';
 import { fromBase64, fromBase64Url, toBase64, toBase64Url, toHex } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -15,10 +15,10 @@ import { DerTemplate } from './der-template.ts';
 
 /** One real record of each kind, all from one issuance. */
 export interface Models {
-  readonly account: Record;
-  readonly authorization: Record;
-  readonly order: Record;
-  readonly certificate: Record;
+  readonly account: StoredRecord;
+  readonly authorization: StoredRecord;
+  readonly order: StoredRecord;
+  readonly certificate: StoredRecord;
 }
 
 export interface PopulationOptions {
@@ -33,7 +33,7 @@ export interface PopulationOptions {
 }
 
 type Object = { readonly [name: string]: Json };
-type Fields = Record['fields'];
+type Fields = StoredRecord['fields'];
 
 const ISSUANCES_PER_ACCOUNT = 100;
 /** Less than a day, after which orders expire. */
@@ -52,7 +52,7 @@ export function nameOf(number: number): string {
 
 export interface Filled {
   readonly state: ReplicaState;
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
 }
 
 /** Batches of records, each with the replica after it. */
@@ -65,7 +65,7 @@ export function* populate(
   let state = start;
   let left = options.count;
   while (left > 0) {
-    const records: Record[] = [];
+    const records: StoredRecord[] = [];
     for (let i = 0; i < BATCH_ISSUANCES && left > 0; i++) {
       const changes = factory.next().slice(0, left);
       left -= changes.length;
@@ -133,7 +133,8 @@ class RecordFactory {
 
   #issuance(createdMs: number, name: string): readonly Change[] {
     const { authorization, order, certificate } = this.#models;
-    const [authorizationId, orderId] = [this.#id(16), this.#id(16)];
+    const authorizationId = this.#id(16);
+    const orderId = this.#id(16);
     const serial = this.#random.take(this.#der.serialBytes);
     // A positive INTEGER of exactly this many bytes.
     serial[0] = (serial[0]! & 0x7f) | 0x40;
@@ -150,7 +151,7 @@ class RecordFactory {
     const parts = { name, point, random: (length: number) => this.#random.take(length) };
     const der = this.#der.fill({ ...parts, serial, times: [notBeforeMs, notAfterMs] });
     const csr = this.#csr.fill(parts);
-    const first = (record: Record, field: string, ms: number, value: Object): Object => ({
+    const first = (record: StoredRecord, field: string, ms: number, value: Object): Object => ({
       ...stamped(record, field, ms),
       value: { ...valueOf(record, field), ...value },
     });
@@ -206,27 +207,27 @@ function spkiHashOf(der: Uint8Array): string {
   return reading.value.spkiHash;
 }
 
-function change(kind: string, id: string, model: Record, fields: Fields): Change {
+function change(kind: string, id: string, model: StoredRecord, fields: Fields): Change {
   return { kind, id, before: undefined, fields: { ...model.fields, ...fields } };
 }
 
-function objectOf(record: Record, field: string): Object {
+function objectOf(record: StoredRecord, field: string): Object {
   const value = record.fields[field];
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Object;
   throw new Error(`the model of ${record.kind} has no ${field}`);
 }
 
-function valueOf(record: Record, field: string): Object {
+function valueOf(record: StoredRecord, field: string): Object {
   return objectOf(record, field)['value'] as Object;
 }
 
 /** The model's field, stamped by the same node at a different time. */
-function stamped(record: Record, field: string, ms: number): Object {
+function stamped(record: StoredRecord, field: string, ms: number): Object {
   const object = objectOf(record, field);
   return { ...object, at: stampAt(object['at'] as string, ms) };
 }
 
-function owner(record: Record, ms: number): Object {
+function owner(record: StoredRecord, ms: number): Object {
   const lease = objectOf(record, 'owner');
   return { ...lease, claimedAt: stampAt(lease['claimedAt'] as string, ms) };
 }

@@ -13,6 +13,11 @@ interface Alert {
   readonly fix: string;
 }
 
+/** The `peer` label is a node ID, which stands in if the name is unknown. */
+const PEER_NAME =
+  '{{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}' +
+  '{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}';
+
 export const ALERTS: readonly Alert[] = [
   {
     alert: 'AkamuDown',
@@ -31,6 +36,14 @@ export const ALERTS: readonly Alert[] = [
     fix: 'Run `akamu ready` on the node to see why.',
   },
   {
+    alert: 'AkamuFinding',
+    expr: 'akamu_findings{severity!="advice"} > 0',
+    for: '10m',
+    severity: 'warning',
+    summary: '{{ $labels.instance }} reports {{ $labels.code }}',
+    fix: 'Run `akamu status` on the node for the details and the next step.',
+  },
+  {
     alert: 'AkamuCaEnds',
     expr: 'akamu_ca_expiry_timestamp_seconds - time() < 30 * 86400',
     for: '1h',
@@ -46,7 +59,7 @@ export const ALERTS: readonly Alert[] = [
     for: '5m',
     severity: 'warning',
     summary: 'Certificates that expire soon and have not been renewed: {{ $value }}',
-    fix: 'Run `akamu cert list --not-renewed --within 14`, and check the ACME clients on those hosts.',
+    fix: 'Run `akamu cert list --renewal overdue`, and check the ACME clients on those hosts. If it lists none, the certificates need no renewal.',
   },
   {
     alert: 'AkamuServerErrors',
@@ -91,7 +104,7 @@ export const ALERTS: readonly Alert[] = [
     expr: 'akamu_gossip_peer_reachable == 0',
     for: '10m',
     severity: 'warning',
-    summary: '{{ $labels.instance }} cannot reach node {{ $labels.peer }}',
+    summary: `{{ $labels.instance }} cannot reach node ${PEER_NAME}`,
     fix: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.',
   },
   {
@@ -107,8 +120,7 @@ export const ALERTS: readonly Alert[] = [
     expr: 'akamu_gossip_peer_lag_events > 1000',
     for: '15m',
     severity: 'warning',
-    summary:
-      'Replication lag: {{ $labels.instance }} is over 1,000 changes behind node {{ $labels.peer }}',
+    summary: `Replication lag: {{ $labels.instance }} is over 1,000 changes behind node ${PEER_NAME}`,
     fix: 'Run `akamu cluster status`, and check the network between the nodes.',
   },
   {
@@ -132,8 +144,7 @@ export const ALERTS: readonly Alert[] = [
     expr: 'akamu_gossip_peer_setting_differs == 1',
     for: '10m',
     severity: 'warning',
-    summary:
-      '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ $labels.peer }}',
+    summary: `{{ $labels.setting }} differs between {{ $labels.instance }} and node ${PEER_NAME}`,
     fix: 'Use the same value on every node, then reload or restart the changed nodes.',
   },
   {
@@ -165,8 +176,7 @@ export const ALERTS: readonly Alert[] = [
     expr: 'abs(akamu_gossip_peer_clock_skew_seconds) > 10',
     for: '10m',
     severity: 'warning',
-    summary:
-      'The clocks of {{ $labels.instance }} and node {{ $labels.peer }} are over 10 seconds apart',
+    summary: `The clocks of {{ $labels.instance }} and node ${PEER_NAME} are over 10 seconds apart`,
     fix: 'Check NTP on both hosts. Nodes stop replicating if their clocks are too far apart.',
   },
 ];

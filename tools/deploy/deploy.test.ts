@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
+import { MIGRATION_MS } from '../../io/store/sql/session.ts';
 import { ownUrl } from '../../server/config/peer-address.ts';
 import { ALL_METRICS } from '../../server/metrics.ts';
 import { readConfig } from '../../server/testing/config.ts';
@@ -88,6 +89,13 @@ test('a pod waits before it stops, and then has as long as the systemd service',
     seconds('kubernetes.yaml', /GracePeriodSeconds: (\d+)/) >=
       wait + seconds('akamu.service', /TimeoutStopSec=(\d+)/),
   );
+});
+
+test('a starting pod has time for the longest migration', () => {
+  const [, probe = ''] = /startupProbe:\n((?: {12}.*\n)+)/.exec(read('kubernetes.yaml')) ?? [];
+  const periodSecs = Number(/periodSeconds: (\d+)/.exec(probe)?.[1]);
+  const attempts = Number(/failureThreshold: (\d+)/.exec(probe)?.[1]);
+  assert.ok(periodSecs * attempts * 1000 > MIGRATION_MS);
 });
 
 test.run();

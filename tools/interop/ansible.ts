@@ -16,7 +16,8 @@ export const ANSIBLE: Client = {
 async function ansible(visit: Visit, webroot: string): Promise<string> {
   const { home, name, directoryUrl, trustFile } = visit;
   const { account, csr } = await requestByOpenssl(visit);
-  const [chain, playbook] = [join(home, 'chain.pem'), join(home, 'play.yml')];
+  const chain = join(home, 'chain.pem');
+  const playbook = join(home, 'play.yml');
   const order = {
     account_key_src: account,
     acme_directory: directoryUrl,

@@ -26,7 +26,8 @@ export const CERTBOT_SCENARIOS: readonly Scenario[] = [
 async function life(fixture: Fixture): Promise<void> {
   const akamu = await fixture.server();
   const certbot = new Certbot(fixture, akamu);
-  const [name, other] = [fixture.host('www'), fixture.host('other')];
+  const name = fixture.host('www');
+  const other = fixture.host('other');
   await certbot.run(...certbot.http01([name]));
   await certbot.run(...certbot.http01([other]));
   const first = certbot.archived(name, 1);
@@ -54,7 +55,8 @@ async function life(fixture: Fixture): Promise<void> {
 async function revokeByKey(fixture: Fixture): Promise<void> {
   const akamu = await fixture.server();
   const owner = new Certbot(fixture, akamu, 'owner');
-  const [name, other] = [fixture.host('www'), fixture.host('other')];
+  const name = fixture.host('www');
+  const other = fixture.host('other');
   await owner.run(...owner.http01([name]));
   await owner.run(...owner.http01([other], '--key-type', 'rsa'));
   const finder = new Certbot(fixture, akamu, 'finder');
@@ -103,7 +105,8 @@ async function wildcard(fixture: Fixture): Promise<void> {
 
 async function keyTypes(fixture: Fixture): Promise<void> {
   const certbot = new Certbot(fixture, await fixture.server());
-  const [rsa, ec] = [fixture.host('rsa'), fixture.host('ec')];
+  const rsa = fixture.host('rsa');
+  const ec = fixture.host('ec');
   await certbot.run(...certbot.http01([rsa], '--key-type', 'rsa', '--rsa-key-size', '3072'));
   await certbot.run(...certbot.http01([ec], '--elliptic-curve', 'secp384r1'));
   await verifyChain(certbot.issued(rsa), [rsa]);

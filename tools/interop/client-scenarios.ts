@@ -61,7 +61,8 @@ async function visit(
   akamu: AkamuProcess,
 ): Promise<void> {
   const label = title.toLowerCase().replace(/[^a-z]+/g, '-');
-  const [name, home] = [fixture.host(label), fixture.path(label)];
+  const name = fixture.host(label);
+  const home = fixture.path(label);
   mkdirSync(home);
   const { directoryUrl, trustFile } = akamu;
   const { httpPort, tlsAlpnPort } = fixture;

@@ -63,7 +63,8 @@ async function onCluster(
 /** Returns the serial number of the revoked certificate. */
 async function certbotVisits(fixture: Fixture, cluster: TestCluster): Promise<string> {
   const certbot = new Certbot(fixture, cluster.nodes[0]!);
-  const [name, other] = [fixture.host('www'), fixture.host('other')];
+  const name = fixture.host('www');
+  const other = fixture.host('other');
   await certbot.run(...certbot.http01([name]));
   await certbot.run(...certbot.http01([other]));
   await certbot.run('renew', '--force-renewal', '--no-random-sleep-on-renew');
@@ -77,7 +78,9 @@ async function certbotVisits(fixture: Fixture, cluster: TestCluster): Promise<st
 
 async function legoVisits(fixture: Fixture, cluster: TestCluster): Promise<string> {
   const lego = new Lego(fixture, cluster.nodes[0]!);
-  const [www, alpn, zone] = [fixture.host('www'), fixture.host('alpn'), fixture.host('zone')];
+  const www = fixture.host('www');
+  const alpn = fixture.host('alpn');
+  const zone = fixture.host('zone');
   await lego.run([www], 'http-01', [], 'run');
   await lego.run([alpn], 'tls-alpn-01', [], 'run');
   await lego.run([`*.${zone}`, zone], 'dns-01', [], 'run');

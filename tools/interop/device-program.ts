@@ -62,7 +62,8 @@ const FORMATS: { readonly [format: string]: Attest } = {
   },
   tpm: async (manufacturer, _token, keyAuthorization) => {
     const tpm = await Tpm.open(mkdtempSync(`${chainFile}-`));
-    const [attesting, key] = [await tpm.createKey('attestations'), await tpm.createKey('anything')];
+    const attesting = await tpm.createKey('attestations');
+    const key = await tpm.createKey('anything');
     const extensions = new Map([FOR_ATTESTATIONS, ['2.5.29.17', sequence(encodeDeviceName(NAME))]]);
     const { publicKey } = readTpmKey(attesting.publicArea);
     // The real private key is in the TPM; this one is an unused placeholder.
@@ -117,7 +118,8 @@ async function requestBy(tpm: Tpm, key: TpmKeyHandle): Promise<Buffer> {
   const signatureAlgorithm = sequence(encodedOid('ecdsaWithSha256'));
   let signed = new Uint8Array();
   const content = (sign: (info: Uint8Array) => Uint8Array): CsrContent => ({
-    ...{ names: [], commonName: serial },
+    names: [],
+    commonName: serial,
     key: { publicKey, signatureAlgorithm, sign },
   });
   makeCsr(content((info) => (signed = Uint8Array.from(info))));

@@ -24,7 +24,8 @@ export const DEVICE_SCENARIOS: readonly Scenario[] = [
 async function attest(fixture: Fixture): Promise<void> {
   const home = fixture.path('devices');
   mkdirSync(home);
-  const [known, untrusted] = [keep(home, 'known'), keep(home, 'stranger')];
+  const known = keep(home, 'known');
+  const untrusted = keep(home, 'stranger');
   const roots = JSON.stringify([known.certificateFile]);
   const more = `[attestation]\nstep_roots = ${roots}\napple_roots = ${roots}\ntpm_roots = ${roots}\n`;
   const { directoryUrl, trustFile, rootFile } = await fixture.server({ more });
@@ -61,7 +62,8 @@ async function attest(fixture: Fixture): Promise<void> {
 /** A device vendor. The tests use two with the same name. */
 function keep(home: string, label: string): { readonly keyFile: string; certificateFile: string } {
   const manufacturer: Holder = root();
-  const [keyFile, certificateFile] = [join(home, `${label}.key`), join(home, `${label}.der`)];
+  const keyFile = join(home, `${label}.key`);
+  const certificateFile = join(home, `${label}.der`);
   writeFileSync(keyFile, manufacturer.privateKey.export({ type: 'pkcs8', format: 'pem' }));
   writeFileSync(certificateFile, manufacturer.der);
   return { keyFile, certificateFile };

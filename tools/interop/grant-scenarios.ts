@@ -12,7 +12,8 @@ import { expect, type Scenario } from './scenario.ts';
 import { caddy } from './server-clients.ts';
 
 const DOMAIN = 'unreachable.example.test';
-const [NAME, WILDCARD] = [`host.${DOMAIN}`, `*.sub.${DOMAIN}`];
+const NAME = `host.${DOMAIN}`;
+const WILDCARD = `*.sub.${DOMAIN}`;
 const PROFILE = `
 [profiles.providers.local]
 type = "builtin"
@@ -63,7 +64,8 @@ async function withLego(fixture: Fixture): Promise<void> {
 async function withCaddy(fixture: Fixture): Promise<void> {
   const akamu = await fixture.server({ more: PROFILE });
   const { kid, secret } = await createKey(akamu);
-  const [{ httpPort, tlsAlpnPort }, home] = [fixture, fixture.path('caddy')];
+  const { httpPort, tlsAlpnPort } = fixture;
+  const home = fixture.path('caddy');
   mkdirSync(home);
   const directoryUrl = `${akamu.baseUrl}/acme/profile/week/directory`;
   const visit = {

@@ -41,7 +41,8 @@ File.write(chain, order.certificate)
 
 async function ruby(visit: Visit, webroot: string): Promise<string> {
   const { home, name, directoryUrl, trustFile } = visit;
-  const [script, chain] = [join(home, 'visit.rb'), join(home, 'chain.pem')];
+  const script = join(home, 'visit.rb');
+  const chain = join(home, 'chain.pem');
   writeFileSync(script, RUBY);
   await succeed('ruby', [script, directoryUrl, name, webroot, chain], { SSL_CERT_FILE: trustFile });
   return chain;

@@ -80,7 +80,8 @@ async function obtain(
   label: string,
   members: object,
 ): Promise<Buffer> {
-  const [name, home] = [fixture.host(label), fixture.path(label)];
+  const name = fixture.host(label);
+  const home = fixture.path(label);
   mkdirSync(home);
   const { httpPort, tlsAlpnPort } = fixture;
   const visit = { directoryUrl, trustFile, name, home, httpPort, tlsAlpnPort };

@@ -30,7 +30,8 @@ export const MAIL_SCENARIOS: readonly Scenario[] = [
 
 async function proveByMail(fixture: Fixture): Promise<void> {
   const domain = fixture.host('mail');
-  const [address, ca] = [`Alice@${domain}`, 'acme@ca.example.test'];
+  const address = `Alice@${domain}`;
+  const ca = 'acme@ca.example.test';
   const post = new MailServer();
   const smtpUrl = await post.listen();
   fixture.onEnd(() => post.close());

@@ -179,7 +179,9 @@ export function provenHash(index: number, leaf: Buffer, { start, end, path }: Pr
   while (width < end - start) width *= 2;
   const isInside = start % width === 0 && start <= index && index < end;
   demand(isInside, `${section}: entry ${index} is in no subtree from ${start} to ${end}`);
-  let [node, last, hash] = [BigInt(index - start), BigInt(end - start - 1), leaf];
+  let node = BigInt(index - start);
+  let last = BigInt(end - start - 1);
+  let hash = leaf;
   for (const sibling of path) {
     demand(last > 0n, `${section}: the proof is too long`);
     if ((node & 1n) === 1n || node === last) {

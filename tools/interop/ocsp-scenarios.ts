@@ -62,7 +62,8 @@ async function queryResponder(fixture: Fixture, caKeyType: string): Promise<void
   const url = `http://127.0.0.1:${plainPort}/ca/ocsp`;
   const akamu = await fixture.server({ plainPort, ocspUrl: url, caKeyType });
   const lego = new Lego(fixture, akamu);
-  const [good, revoked] = [fixture.host('good'), fixture.host('revoked')];
+  const good = fixture.host('good');
+  const revoked = fixture.host('revoked');
   for (const name of [good, revoked]) await lego.run([name], 'http-01', [], 'run');
   const files = [good, revoked].map((name) => lego.issued(name).chainFile);
   const { issuerFile, rootFile } = akamu;

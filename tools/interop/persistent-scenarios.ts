@@ -37,7 +37,8 @@ export const PERSISTENT_SCENARIOS: readonly Scenario[] = [
 
 async function byLibrary(fixture: Fixture): Promise<void> {
   const akamu = await fixture.server({ server: SETTINGS });
-  const [name, home] = [fixture.host('persistent'), fixture.path('client')];
+  const name = fixture.host('persistent');
+  const home = fixture.path('client');
   mkdirSync(home);
   const chainFile = join(home, 'chain.pem');
   const args = [PROGRAM, akamu.directoryUrl, name, fixture.dnsApi.url, chainFile];
@@ -47,7 +48,8 @@ async function byLibrary(fixture: Fixture): Promise<void> {
 
 async function byScript(fixture: Fixture): Promise<void> {
   const akamu = await fixture.server({ server: SETTINGS });
-  const [name, home] = [fixture.host('persistent'), fixture.path('client')];
+  const name = fixture.host('persistent');
+  const home = fixture.path('client');
   mkdirSync(home);
   const common = ['--home', home, '--server', akamu.directoryUrl, '--ca-bundle', akamu.trustFile];
   const run = (...args: readonly string[]): Promise<string> => {

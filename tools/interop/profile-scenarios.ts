@@ -52,7 +52,8 @@ export const PROFILE_SCENARIOS: readonly Scenario[] = [
 async function choose(fixture: Fixture, obtain: Obtain): Promise<void> {
   const [plainPort = 0] = await freeStablePorts(1);
   const akamu = await fixture.server({ more: PROFILES, plainPort });
-  const [name, home] = [fixture.host('short'), fixture.path('client')];
+  const name = fixture.host('short');
+  const home = fixture.path('client');
   mkdirSync(home);
   const { httpPort, tlsAlpnPort } = fixture;
   const { directoryUrl, trustFile } = akamu;
@@ -72,7 +73,8 @@ async function choose(fixture: Fixture, obtain: Obtain): Promise<void> {
 /** RFC 8739: it is fetched by GET, as a server that terminates TLS for the client would. */
 async function orderRenewed(fixture: Fixture): Promise<void> {
   const akamu = await fixture.server({ server: { star_max_duration_secs: 31_536_000 } });
-  const [name, home] = [fixture.host('star'), fixture.path('client')];
+  const name = fixture.host('star');
+  const home = fixture.path('client');
   mkdirSync(home);
   const { httpPort, tlsAlpnPort } = fixture;
   const { directoryUrl, trustFile } = akamu;
@@ -95,8 +97,12 @@ async function byDehydrated(visit: Visit, webroot: string): Promise<string> {
   const { home, name, directoryUrl, trustFile } = visit;
   const config = join(home, 'config');
   const settings = {
-    ...{ CA: directoryUrl, BASEDIR: home, WELLKNOWN: webroot, KEY_ALGO: 'prime256v1' },
-    ...{ KEYSIZE: '2048', ACME_PROFILE: 'shortlived' },
+    CA: directoryUrl,
+    BASEDIR: home,
+    WELLKNOWN: webroot,
+    KEY_ALGO: 'prime256v1',
+    KEYSIZE: '2048',
+    ACME_PROFILE: 'shortlived',
   };
   const lines = Object.entries(settings).map(([key, value]) => `${key}=${JSON.stringify(value)}\n`);
   writeFileSync(config, lines.join(''));

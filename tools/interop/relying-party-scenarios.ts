@@ -59,7 +59,8 @@ async function held(fixture: Fixture): Promise<Held> {
   const [plainPort = 0] = await freeStablePorts(1);
   const akamu = await fixture.server({ plainPort });
   const lego = new Lego(fixture, akamu);
-  const [good, revoked] = [fixture.host('good'), fixture.host('revoked')];
+  const good = fixture.host('good');
+  const revoked = fixture.host('revoked');
   for (const name of [good, revoked]) await lego.run([name], 'http-01', [], 'run');
   await lego.run([revoked], 'http-01', [], 'revoke', '--keep');
   const file: Held['file'] = (name, what) => {
@@ -84,7 +85,8 @@ async function fullChain(fixture: Fixture): Promise<void> {
   const { akamu, good, revoked, file, lists } = await held(fixture);
   const strict = ['verify', '-x509_strict', '-crl_check_all', '-CRLfile', lists];
   const trust = ['-CAfile', akamu.rootFile, '-untrusted'];
-  const [chain, other] = [file(good, 'crt'), file(revoked, 'crt')];
+  const chain = file(good, 'crt');
+  const other = file(revoked, 'crt');
   await succeed('openssl', [...strict, ...trust, chain, chain]);
   await fail(/certificate revoked/, 'openssl', [...strict, ...trust, other, other]);
 }
@@ -192,7 +194,8 @@ async function renewal(fixture: Fixture): Promise<void> {
 }
 
 async function constrained(fixture: Fixture): Promise<void> {
-  const [inside, outside] = [fixture.host('www.corp'), fixture.host('elsewhere')];
+  const inside = fixture.host('www.corp');
+  const outside = fixture.host('elsewhere');
   const folder = fixture.path('import');
   await importedCa(folder, `permitted;DNS:localhost,permitted;DNS:${inside.slice('www.'.length)}`);
   const akamu = await fixture.server({ caFrom: folder });

@@ -75,7 +75,8 @@ export async function perform(
 
 /** Throws unless `actual` is `expected`; for checks that no external program makes. */
 export function expect(what: string, actual: unknown, expected: unknown): void {
-  const [left, right] = [JSON.stringify(actual), JSON.stringify(expected)];
+  const left = JSON.stringify(actual);
+  const right = JSON.stringify(expected);
   if (left !== right) throw new Error(`${what}: ${left} instead of ${right}`);
 }
 

@@ -56,7 +56,8 @@ async function eab(fixture: Fixture): Promise<void> {
   const key = (seed: number): string => Buffer.alloc(32, seed).toString('base64url');
   const eabKeys = { 'for-certbot': key(1), 'for-lego': key(2) };
   const akamu = await fixture.server({ eabKeys });
-  const [name, other] = [fixture.host('certbot'), fixture.host('lego')];
+  const name = fixture.host('certbot');
+  const other = fixture.host('lego');
   const certbot = new Certbot(fixture, akamu);
   const bound = (kid: string, hmac: string): string[] => ['--eab-kid', kid, '--eab-hmac-key', hmac];
 
@@ -193,7 +194,8 @@ async function recording(fixture: Fixture): Promise<void> {
 async function caKeyType(fixture: Fixture, caKeyType: string): Promise<void> {
   const akamu = await fixture.server({ caKeyType });
   const certbot = new Certbot(fixture, akamu);
-  const [name, other] = [fixture.host('www'), fixture.host('other')];
+  const name = fixture.host('www');
+  const other = fixture.host('other');
   await certbot.run(...certbot.http01([name]));
   await certbot.run(...certbot.http01([other]));
   await verifyChain(certbot.issued(name), [name]);

@@ -19,7 +19,11 @@ export interface TpmKeyHandle {
 const COMMAND = { certify: 0x148, createPrimary: 0x131, sign: 0x15d } as const;
 const OWNER = 0x4000_0001;
 const TPM_RH_NULL = 0x4000_0007;
-const [ECC, ECDSA, SHA256, NULL, P256] = [0x23, 0x18, 0x0b, 0x10, 0x03];
+const ECC = 0x23;
+const ECDSA = 0x18;
+const SHA256 = 0x0b;
+const NULL = 0x10;
+const P256 = 0x03;
 /** A signing key that is generated in the TPM, cannot leave it, and has an empty password. */
 const SIGNS = 0x0004_0072;
 /** The key signs only data that the TPM generated itself. */
@@ -40,7 +44,9 @@ export class Tpm {
 
   /** `home` must be an existing directory. */
   static async open(home: string): Promise<Tpm> {
-    const [state, path, control] = [join(home, 'state'), join(home, 'tpm'), join(home, 'control')];
+    const state = join(home, 'state');
+    const path = join(home, 'tpm');
+    const control = join(home, 'control');
     mkdirSync(state);
     const program = spawn('swtpm', [
       ...['socket', '--tpm2', '--tpmstate', `dir=${state}`, '--terminate'],

@@ -33,7 +33,8 @@ export async function requestByOpenssl({
   home,
   name,
 }: Visit): Promise<{ readonly account: string; readonly csr: string }> {
-  const [account, csr] = [join(home, 'account.key'), join(home, 'site.csr')];
+  const account = join(home, 'account.key');
+  const csr = join(home, 'site.csr');
   await succeed('openssl', ['genrsa', '-out', account, '2048']);
   await succeed('openssl', [
     ...['req', '-new', '-newkey', 'rsa:2048', '-nodes', '-keyout', join(home, 'site.key')],

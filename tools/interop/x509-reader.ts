@@ -42,8 +42,16 @@ export function readCertificate(der: Buffer, nowMs: number): Fields {
   const isValid = Date.parse(validFrom) <= nowMs && nowMs <= Date.parse(validTo);
   demand(isValid, `RFC 5280 §6.1.3: it is valid from ${validFrom} to ${validTo}`);
   return {
-    ...{ version, serial: integer(serial), algorithm, issuer, validity, subject, publicKey, rest },
-    ...{ extensions: extensionsIn(rest), signature: bytesOf(signature) },
+    version,
+    serial: integer(serial),
+    algorithm,
+    issuer,
+    validity,
+    subject,
+    publicKey,
+    rest,
+    extensions: extensionsIn(rest),
+    signature: bytesOf(signature),
   };
 }
 

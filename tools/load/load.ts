@@ -24,6 +24,10 @@ export interface Load {
   readonly accounts: number;
   /** Each worker sticks to one node. */
   readonly isSticky?: boolean;
+  /** How long a cluster node may take to respond. */
+  readonly timeoutMs?: number;
+  /** If set, a 503 or a broken connection is retried, and does not fail the flow. */
+  readonly onRetry?: () => void;
 }
 
 export interface LoadResult {
@@ -64,8 +68,9 @@ export async function openClients(
       key: keys[i % keys.length]!,
       solver: http01Solver(keyAuthorizations),
       firstPollMs: firstPollMsFor(load.workers),
-      transport: own && connectTo(own),
-      failFast: true,
+      transport: own && connectTo(own, load.timeoutMs),
+      failFast: load.onRetry === undefined,
+      hooks: { retried: (reason) => reason !== 'badNonce' && load.onRetry?.() },
       maxNonceRetries: 3,
     });
     await client.register();

@@ -1,5 +1,6 @@
-// Keeps the issuance gate (core/features/acme/gate.ts) the only way to the signer. If one of these tests fails
-// because you added a way to issue certificates, route it through the gate before you extend the list.
+// Keeps the issuance gate (core/features/acme/issuance/gate.ts) the only way to the signer.
+// If one of these tests fails because you added a way to issue certificates, route it through the
+// gate before you extend the list.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -12,9 +13,9 @@ function filesWith(pattern: RegExp): readonly string[] {
 }
 
 test('one file emits the issue effect, and it asks the gate', () => {
-  assert.equal(filesWith(/(?<!readonly )kind: 'issue'/), ['core/features/acme/issue.ts']);
+  assert.equal(filesWith(/(?<!readonly )kind: 'issue'/), ['core/features/acme/issuance/issue.ts']);
   assert.equal(filesWith(/(?<![.\w]|function )gate\(/), [
-    'core/features/acme/issue.ts',
+    'core/features/acme/issuance/issue.ts',
     'server/features/acme/own-certificates/own-certificate.ts',
   ]);
 });

@@ -43,17 +43,19 @@ test('the key-value workload reaches no other feature', () => {
   );
 });
 
-test('only the lists of features import notifications, so it can be deleted', () => {
-  const lists = ['core/modules.ts', 'sim/features.ts', 'server/features.ts'];
-  const isInside = (file: string): boolean => featureOf(file) === 'notifications';
-  const importers = SOURCES.filter(({ path, text }) => {
-    return !lists.includes(path) && !isInside(path) && importsOf(path, text).some(isInside);
+for (const feature of ['notifications', 'oidc']) {
+  test(`only the lists of features import ${feature}, so it can be deleted`, () => {
+    const lists = ['core/modules.ts', 'sim/features.ts', 'server/features.ts'];
+    const isInside = (file: string): boolean => featureOf(file) === feature;
+    const importers = SOURCES.filter(({ path, text }) => {
+      return !lists.includes(path) && !isInside(path) && importsOf(path, text).some(isInside);
+    });
+    assert.equal(
+      importers.map(({ path }) => path),
+      [],
+    );
   });
-  assert.equal(
-    importers.map(({ path }) => path),
-    [],
-  );
-});
+}
 
 test('every form of import is found, and a cycle is named in full', () => {
   const text = `import type { B } from './b.ts';\nimport './c.ts';\nexport * from '../d.ts';

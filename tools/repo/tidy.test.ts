@@ -5,6 +5,9 @@ import { readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readSource } from '../../sim/cli/broken-build.ts';
+import { readScenario } from '../../sim/scenario/scenario.ts';
+import { applyEdits } from '../../sim/scenario/undo.ts';
 import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
 /** `sim/cli` is the shell of the simulator: files and arguments, but no logic. */
@@ -155,14 +158,15 @@ test('every limit of the core is used', () => {
   assert.equal(unused, []);
 });
 
-test('the seeds of past bugs are where npm run scenarios looks, each with its bug', () => {
-  const lines = readFileSync(join(ROOT, 'scenarios/bugs/seeds.txt'), 'utf8').split('\n');
-  const runs = lines.filter((line) => !/^(?:#|$)/.test(line));
-  assert.ok(runs.length > 20, `${runs.length} seeds`);
-  assert.equal(
-    runs.filter((line) => !/^--seed \d+ .*# \S/.test(line)),
-    [],
-  );
+test('every kept bug has an undo that matches the source', () => {
+  const files = filesUnder(join(ROOT, 'scenarios/bugs'), '.toml');
+  assert.ok(files.length > 0);
+  const stale = files.flatMap((file) => {
+    const { undo } = readScenario(readFileSync(file, 'utf8'), file);
+    const result = undo === undefined ? 'no [undo] table' : applyEdits(undo.edits, readSource);
+    return typeof result === 'string' ? [`${relative(ROOT, file)}: ${result}`] : [];
+  });
+  assert.equal(stale, []);
 });
 
 test('every scenario says why it exists', () => {

@@ -121,9 +121,9 @@ export class AkamuProcess extends ServerProcess {
     return this.#options.gossip !== undefined;
   }
 
-  /** Copies CA files as an operator does for a new node. Each node keeps its own log votes. */
+  /** Copies CA files as an operator does for a new node, without the log votes and the marker. */
   copyCa(from: string): void {
-    const filter = (file: string): boolean => basename(file) !== 'log-votes';
+    const filter = (file: string): boolean => !/^(?:log-votes|marker-)/.test(basename(file));
     cpSync(from, this.caDirectory, { recursive: true, filter });
   }
 

@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skipIf } from '../../core/testing/skip.ts';
 import {
   busyTicksIn,
   bytesIn,
@@ -10,6 +11,9 @@ import {
   ownCpuMs,
   residentBytesOf,
 } from './process-usage.ts';
+import { NO_PROC } from './requirements.ts';
+
+const procTest = skipIf(test, NO_PROC);
 
 const stat = (name: string) =>
   `12 (${name}) S 1 12 12 0 -1 4194304 62 0 1 0 250 34 9 9 20 0 7 0 120738 430080 35`;
@@ -33,7 +37,7 @@ test('proc(5): a machine is busy when it neither idles nor waits for disks', () 
   assert.is(busyTicksIn('cpu  1 2 4 1000 2000 8 16 32 0 0\ncpu0 9 9 9 9 9 9 9 9\n'), 63);
 });
 
-test('the kernel and the process itself agree on the CPU time used', () => {
+procTest('the kernel and the process itself agree on the CPU time used', () => {
   const ticksBefore = cpuMsOf(process.pid);
   const before = ownCpuMs();
   while (ownCpuMs() - before < 100) Math.sqrt(ownCpuMs());

@@ -1,8 +1,8 @@
 // What the kernel knows about a process: CPU time and memory, from /proc (proc(5)). Linux only.
-// Invariant: figures cover all threads of the process, including those that have exited.
+// Invariant: unless noted, figures cover all threads, including those that have exited.
 
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 const ticksPerSecond = Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
 
@@ -11,11 +11,32 @@ export function cpuMsOf(pid: number): number {
   return cpuTicksIn(readFileSync(`/proc/${pid}/stat`, 'latin1')) * (1000 / ticksPerSecond);
 }
 
-/** utime + stime of a /proc/PID/stat line, in clock ticks. */
-export function cpuTicksIn(stat: string): number {
+/** The same for the children of this process that have exited. */
+export function childrenCpuMs(): number {
+  return (
+    cpuTicksIn(readFileSync('/proc/self/stat', 'latin1'), 'children') * (1000 / ticksPerSecond)
+  );
+}
+
+/** Exact CPU time and voluntary context switches of these processes, without exited threads. */
+export function threadUsageOf(pids: readonly number[]): { cpuMs: number; wakeUps: number } {
+  const usage = { cpuMs: 0, wakeUps: 0 };
+  for (const pid of pids) {
+    for (const thread of readdirSync(`/proc/${pid}/task`)) {
+      const read = (file: string) => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'latin1');
+      usage.cpuMs += Number.parseInt(read('schedstat'), 10) / 1e6;
+      usage.wakeUps += Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(read('status'))?.[1]);
+    }
+  }
+  return usage;
+}
+
+/** User and system time in a /proc/PID/stat line, in clock ticks. */
+export function cpuTicksIn(stat: string, of: 'self' | 'children' = 'self'): number {
   // The command name is in parentheses and may contain anything, even spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const ticks = Number(fields[11]) + Number(fields[12]);
+  const [user, system] = fields.slice(of === 'self' ? 11 : 13);
+  const ticks = Number(user) + Number(system);
   if (!Number.isInteger(ticks)) throw new Error(`unreadable process statistics: ${stat}`);
   return ticks;
 }

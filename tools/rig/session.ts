@@ -204,8 +204,8 @@ export class Session {
 }
 
 /** Sends each request to one of these origins at random, whatever its URL. */
-export function connectTo(origins: readonly string[]): Transport {
-  const connections = origins.map((origin) => new Connection(originOf(origin)));
+export function connectTo(origins: readonly string[], timeoutMs?: number): Transport {
+  const connections = origins.map((origin) => new Connection(originOf(origin), timeoutMs));
   const pick = (): Connection => connections[Math.floor(Math.random() * connections.length)]!;
   return {
     get: (path) => pick().get(path),

@@ -34,8 +34,10 @@ export class ShiftedClock {
 }
 
 function follow(file: string): void {
-  const [wall, monotonic] = [Date.now, performance.now.bind(performance)];
-  let [offsetMs, readMs] = [0, -Infinity];
+  const wall = Date.now;
+  const monotonic = performance.now.bind(performance);
+  let offsetMs = 0;
+  let readMs = -Infinity;
   const offset = (): number => {
     if (monotonic() - readMs > CACHE_MS) {
       readMs = monotonic();

@@ -48,7 +48,9 @@ async function runWorker(
     },
   );
   const stop = atExit(() => child.kill());
-  let [output, errors, startMs] = ['', '', performance.now()];
+  let output = '';
+  let errors = '';
+  let startMs = performance.now();
   const watchdog = setTimeout(() => {
     errors += `\nno output for ${SILENCE_LIMIT_MS / 1000} s: a test hangs or left a handle open\n`;
     child.kill('SIGKILL');

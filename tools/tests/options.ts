@@ -18,6 +18,7 @@ export interface Options extends PropertyOptions, Chosen {
   readonly selection: Selection;
   /** Whether to store the measured times for scheduling later runs. */
   readonly isRecording: boolean;
+  readonly isVerbose: boolean;
 }
 
 const USAGE = `Usage: npm test -- [PATTERN...] [OPTIONS]           all but the slow tests
@@ -28,6 +29,7 @@ const USAGE = `Usage: npm test -- [PATTERN...] [OPTIONS]           all but the s
   --seed N   the seed of all property tests (default: 1)
   --runs N   random cases for each CRDT law, and for every other property
              that does not set its own count
+  --verbose  show the output of every file, and each skipped test
   --record   update the times by which test files are scheduled`;
 
 /** Reads the arguments of this process, and exits if they are invalid. */
@@ -43,6 +45,7 @@ function parseOptions(args: readonly string[]): Options {
       select: { type: 'string', default: 'quick' },
       seed: { type: 'string', default: '1' },
       runs: { type: 'string' },
+      verbose: { type: 'boolean', default: false },
       record: { type: 'boolean', default: false },
     },
   });
@@ -55,5 +58,6 @@ function parseOptions(args: readonly string[]): Options {
     runs: values.runs === undefined ? undefined : integerOption('runs', values.runs, 1, 1e9),
     listsLaws: selection === 'laws',
     isRecording: values.record,
+    isVerbose: values.verbose,
   };
 }

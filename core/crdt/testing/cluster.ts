@@ -19,7 +19,7 @@ import { compare } from '../merge.ts';
 import { changedMetadata, replicaFrom } from '../metadata.ts';
 import { adoptOrphans } from '../orphans.ts';
 import { receive, syncRequest } from '../receive.ts';
-import { type Fields, keyText, type Record } from '../record.ts';
+import { type Fields, keyText, type StoredRecord } from '../record.ts';
 import {
   type Change,
   compareDay,
@@ -47,17 +47,17 @@ export type Message = { from: number; to: number; ask?: Json; page?: Json };
 export interface Node {
   name: string;
   state: ReplicaState;
-  records: Map<string, Record>;
+  records: Map<string, StoredRecord>;
   metadata: Map<string, string>;
   known: Map<number, VersionVector>;
-  backup: { records: Map<string, Record>; metadata: Map<string, string> } | undefined;
+  backup: { records: Map<string, StoredRecord>; metadata: Map<string, string> } | undefined;
 }
 
 export class Cluster {
   readonly nodes: Node[];
   readonly wire: Message[] = [];
   /** Every event so far, by dot. */
-  readonly history = new Map<string, Record>();
+  readonly history = new Map<string, StoredRecord>();
   readonly deleted = new Set<string>();
   readonly reached = new Set<string>();
   limits = { records: 2, bytes: 100_000 };

@@ -2,18 +2,18 @@
 // directory of its own, which differs from the main one only in where orders are placed.
 // Invariant: nothing here touches a record.
 
-import { directoryPrefix, type Scope } from '../ca/profile.ts';
-import { offeredRenewal } from './auto-renewal.ts';
-import { issuerDomainNames } from './persistent-record.ts';
-import { caOfChoice, defaultIssuerIn, hasDirectory, profilesIn } from './profile.ts';
+import { directoryPrefix, profileAnchor, type Scope } from '../ca/profile.ts';
+import { issuerDomainNames } from './authorizations/persistent-record.ts';
+import { offersSubdomains } from './authorizations/subdomain.ts';
+import { caOfChoice, defaultIssuerIn, hasDirectory, profilesIn } from './orders/profile.ts';
 import type { Call } from './request.ts';
-import { offersSubdomains } from './subdomain.ts';
+import { offeredRenewal } from './star/auto-renewal.ts';
 import { answer, type Outcome } from './web/answer.ts';
 import { problem } from './web/problem.ts';
 
 /** Runs a handler for the CA or profile in the URL. Throws if that has no directory. */
-export function scopedBy(member: keyof Scope, run: (call: Call) => Outcome) {
-  return (call: Call): Outcome => {
+export function scopedBy<C extends Call>(member: keyof Scope, run: (call: C) => Outcome) {
+  return (call: C): Outcome => {
     const { policy } = call;
     const name = call.ids[0]!;
     const scope = { [member]: name };
@@ -33,7 +33,7 @@ export function directory({ policy, scope = {} }: Call): Outcome {
   const issuer = defaultIssuerIn(policy, scope) ?? (offered[0] && caOfChoice(policy, offered[0]));
   const caaIdentities = issuer?.caaIdentities ?? [];
   const profiles = Object.fromEntries(
-    offered.map(({ name, profile }) => [name, profile.description]),
+    offered.map(({ name }) => [name, `${baseUrl}/#${profileAnchor(name)}`]),
   );
   const own = baseUrl + directoryPrefix(scope);
   const renewal = offeredRenewal(policy);

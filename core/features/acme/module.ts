@@ -1,28 +1,29 @@
 // The ACME module (RFC 8555): its kinds, commands, jobs and leased work, and what it derives from
 // records as they are stored.
 
-import { keyOf, type Record } from '../../crdt/record.ts';
+import { keyOf, type StoredRecord } from '../../crdt/record.ts';
 import { forPage } from '../../runtime/jobs.ts';
 import type { Commit, Page } from '../../runtime/module.ts';
 import { defineModule } from '../../runtime/module.ts';
 import { noteSigned } from '../issuance-log/module.ts';
+import { createEabKey, deactivateAccount, revokeEabKey } from './accounts/commands.ts';
+import { disableIfRemoved, publishKeys } from './accounts/external-account.ts';
 import type { AcmeApp, Context, Transaction } from './app.ts';
-import { concludeValidation, validateAgain } from './challenge.ts';
-import { createEabKey, deactivateAccount, revokeEabKey } from './commands.ts';
-import { noteCompromises } from './compromise.ts';
-import { abandonCrl, concludeCrl } from './crl.ts';
-import { disableIfRemoved, publishKeys } from './external-account.ts';
-import { concludeIssuance, requestProven, resumeIssuance } from './finalize.ts';
+import { concludeValidation, validateAgain } from './authorizations/challenge.ts';
+import { takeMailReply } from './authorizations/mail-reply.ts';
+import { noteCompromises } from './certificates/compromise.ts';
+import { abandonCrl, concludeCrl } from './certificates/crl.ts';
 import { receiveForwarded } from './forwarding/forwarding.ts';
 import { receiveRedemption } from './forwarding/redeem.ts';
 import { answerRedemption } from './forwarding/redeem-issuer.ts';
-import { loadForGate } from './issue.ts';
+import { loadForGate } from './issuance/issue.ts';
+import { issueManually, previewManually, takeManualAnswer } from './issuance/manual.ts';
+import { recordOwnCertificate } from './issuance/own-certificate.ts';
+import { isBackingOff, postpone, retryJob } from './issuance/signer-outage.ts';
 import { ACME_LIMITS } from './limits.ts';
-import { needsAbsentLog, noteEntry, takeProvenOrders } from './logged-order.ts';
-import { takeMailReply } from './mail-reply.ts';
-import { issueManually, previewManually, takeManualAnswer } from './manual.ts';
 import { noteNotices } from './notices.ts';
-import { recordOwnCertificate } from './own-certificate.ts';
+import { concludeIssuance, requestProven, resumeIssuance } from './orders/finalize.ts';
+import { needsAbsentLog, noteEntry, takeProvenOrders } from './orders/logged-order.ts';
 import { findCertificateMismatch } from './records/genuine-certificate.ts';
 import {
   ACCOUNT,
@@ -37,8 +38,8 @@ import {
   RESERVED,
 } from './records/kinds.ts';
 import { authorizationSpec, caOf, certificateSpec, orderSpec } from './records/records.ts';
+import { entriesOf, REVOKED_SERIAL } from './records/revoked-serial.ts';
 import { handleRequest, rejectRequest } from './routes.ts';
-import { isBackingOff, postpone, retryJob } from './signer-outage.ts';
 import { crlsOf, ratesOf, reusableOf } from './state.ts';
 import { busyAnswer, problemAnswer } from './web/answer.ts';
 import { problem } from './web/problem.ts';
@@ -72,6 +73,7 @@ export const acme = defineModule<AcmeApp>()({
     CRL,
     ...RESERVED,
     NOTICE,
+    REVOKED_SERIAL,
   ],
   commands: {
     deactivate: { run: deactivateAccount, isAcknowledged: true },
@@ -149,7 +151,7 @@ function isPost(input: AcmeApp['input']): boolean {
   return input.kind === 'request' && input.web.method === 'POST';
 }
 
-function derive(node: Context, { isNew, isBulk }: Commit, record: Record): void {
+function derive(node: Context, { isNew, isBulk }: Commit, record: StoredRecord): void {
   const { policy, now } = node;
   if ((policy.rules ?? policy.mail) !== undefined && isNew(record)) ratesOf(node).note(record, now);
   if (record.kind === 'order') noteEntry(node, record);
@@ -157,6 +159,8 @@ function derive(node: Context, { isNew, isBulk }: Commit, record: Record): void 
     reusableOf(node)[isBulk ? 'pass' : 'write'](record, now.wallMs);
   else if (record.kind === 'certificate' && CERTIFICATE.read(record, 'status') === 'revoked') {
     crlsOf(node).outdate(certificateSpec(record).ca);
+  } else if (record.kind === REVOKED_SERIAL.name) {
+    for (const { ca } of entriesOf(record)) crlsOf(node).outdate(ca);
   }
 }
 
@@ -164,7 +168,7 @@ function derive(node: Context, { isNew, isBulk }: Commit, record: Record): void 
 function indexAuthorizations(tx: Transaction, page: Page): Page | undefined {
   const reusable = reusableOf(tx.node);
   const valid = { kind: 'authorization', state: 'valid', expiresAfterMs: page.nowMs };
-  const index = (rows: readonly Record[]): void => {
+  const index = (rows: readonly StoredRecord[]): void => {
     for (const row of rows) reusable.write(row, tx.now.wallMs);
   };
   const next = forPage(tx, page, valid, index, ACME_LIMITS.indexPage);

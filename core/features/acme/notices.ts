@@ -1,6 +1,6 @@
 // Writes `notice` records, whose kind recalls and notifications share. They tell the next node that
 // holds the jobs lease what has been sent already.
-// Invariant: the recorded times only increase.
+// Invariant: the recorded times only increase, and an end is never before the notification.
 
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
@@ -26,6 +26,11 @@ export function noteNotices(tx: Transaction, { ids, what, atMs }: NoticeCommand)
     );
   }
   tx.need(ids.map((id) => ({ kind: 'notice', id })));
-  for (const id of ids) tx.put(NOTICE, id, { [what]: atMs });
+  for (const id of ids) {
+    // The clock may have been ahead when the notification was sent.
+    const notice = tx.get('notice', id);
+    const sentMs = notice && NOTICE.read(notice, 'told');
+    tx.put(NOTICE, id, { [what]: Math.max(atMs, sentMs ?? atMs) });
+  }
   return done({ noted: ids.length });
 }

@@ -3,7 +3,7 @@
 
 import type { Fingerprints, NodeLabel } from '../../gossip/contract.ts';
 import type { AttestationPolicy } from '../../lib/attestation.ts';
-import type { CaPolicy } from '../ca/policy.ts';
+import type { CaPolicy, IssuerPolicy } from '../ca/policy.ts';
 import type { Profile } from '../ca/profile.ts';
 import type { LogPolicy } from '../issuance-log/contract.ts';
 import type { OrderRules } from './contract/rules.ts';
@@ -25,6 +25,8 @@ export interface Policy {
   /** Former public URLs that clients may still use. */
   readonly formerBaseUrls: readonly string[];
   readonly cas: readonly [CaPolicy, ...CaPolicy[]];
+  /** The standing of the CAs' keys. One that is not listed is trusted. */
+  readonly issuers?: readonly IssuerPolicy[];
   readonly challengeTypes: readonly ChallengeType[];
   /** If absent, device attestation is disabled. */
   readonly attestation?: AttestationPolicy;

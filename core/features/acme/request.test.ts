@@ -156,6 +156,20 @@ test('RFC 8555 §6.2: kid where jwk is needed, and the other way round, is malfo
   }
 });
 
+test('an order signed with a key that has no account is accountDoesNotExist', () => {
+  const client = new Client(new Rig());
+  const reply = client.post('/acme/new-order', {}, { header: { jwk: client.jwk } });
+  refused(reply, 'accountDoesNotExist', /no account has its key; register again/);
+});
+
+test('only the holder of a key learns whether it has an account', () => {
+  const client = registered();
+  for (const { jwk } of [client, new Client(client.rig)]) {
+    const reply = new Client(client.rig).post('/acme/new-order', {}, { header: { jwk } });
+    refused(reply, 'malformed', /signature/);
+  }
+});
+
 test('RFC 8555 §6.2: an invalid key is badPublicKey', () => {
   const client = new Client(new Rig());
   const { x, y, ...rest } = client.jwk;

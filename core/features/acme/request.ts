@@ -8,7 +8,8 @@ import type { JsonObject } from '../../lib/json.ts';
 import type { KeyInfo } from '../../lib/primitives.ts';
 import type { WebRequest } from '../../lib/web.ts';
 import type { Scope } from '../ca/profile.ts';
-import { parseAccountId } from './account-url.ts';
+import { parseAccountId } from './accounts/account-url.ts';
+import { isAccountKey } from './accounts/key-holder.ts';
 import type { Transaction } from './app.ts';
 import type { ClientRequest } from './forwarding/forwarding.ts';
 import { progressOf } from './forwarding/forwarding.ts';
@@ -44,7 +45,9 @@ export function authenticate(
   signer: Signer,
 ): SignedRequest | Wait {
   const { policy, node } = tx;
-  const [progress, nonces, cluster] = [progressOf(tx.memory), noncesOf(node), node.gossip];
+  const progress = progressOf(tx.memory);
+  const nonces = noncesOf(node);
+  const cluster = node.gossip;
   const jws = (progress.jws ??= parseOuter(bodyOf(web)));
   if (!isUrlOf(policy, jws.url, web.target)) {
     throw problem(
@@ -68,6 +71,7 @@ export function authenticate(
     if (account === undefined || !(error instanceof Problem)) throw error;
     throw problem(error.type, error.message, { ...error.extras, ...STALE });
   }
+  if (signer === 'account' && account === undefined) throw missingKid(tx, key);
   if (nonce?.ok) nonces.spend(nonce.counter);
   return { jws, account, key, payload: isPostAsGet(jws) ? undefined : parsePayload(jws) };
 }
@@ -117,15 +121,27 @@ function findSigner(
     const account = findAccount(tx, jws.kid);
     return { account, key: accountKey(account) };
   }
-  if (signer === 'account') {
-    throw problem('malformed', 'this request must be signed with "kid", not "jwk" (RFC 8555 §6.2)');
-  }
   const reading = tx.primitives.readKey(jws.jwk);
   if (!reading.ok) throw problem('badPublicKey', reading.reason);
   return { account: undefined, key: reading.value };
 }
 
-const REGISTER = "register again (you may have to delete the client's saved account first)";
+const REGISTER = 'register again (for the steps, see docs/clients.md in the Akamu manual)';
+
+/**
+ * If Go's x/crypto/acme, which cert-manager uses, cannot find its account, it hides that error and
+ * signs with the bare key. Its user sees only this one.
+ */
+function missingKid(tx: Transaction, { thumbprint }: KeyInfo): Problem {
+  if (isAccountKey(tx, thumbprint)) {
+    return problem(
+      'malformed',
+      'this request must be signed with "kid", not "jwk" (RFC 8555 §6.2)',
+    );
+  }
+  const detail = `unknown account: the request has no "kid", and no account has its key; ${REGISTER}`;
+  return problem('accountDoesNotExist', detail, { syncWith: 'reachable' });
+}
 
 function findAccount(tx: Transaction, kid: string): Draft {
   const id = parseAccountId(kid);
@@ -163,4 +179,20 @@ export interface Call {
   readonly query: ReadonlyMap<string, string>;
   /** Set if and only if the request is a POST. */
   readonly signed: SignedRequest | undefined;
+}
+
+/** What the handler of a signed route gets. */
+export interface SignedCall extends Call {
+  readonly signed: SignedRequest;
+}
+
+/** What it gets if only an account may sign. */
+export interface AccountCall extends Call {
+  readonly signed: SignedRequest & { readonly account: Draft };
+}
+
+export type CallSignedBy<S extends Signer> = S extends 'account' ? AccountCall : SignedCall;
+
+export function isSignedBy<S extends Signer>(call: Call, signer: S): call is CallSignedBy<S> {
+  return call.signed !== undefined && (signer !== 'account' || call.signed.account !== undefined);
 }

@@ -2,49 +2,56 @@
 // Invariant: a handler runs only if its route's conditions hold, and every response to a POST has a
 // fresh nonce, including errors (RFC 8555 §6.5).
 
+import { assert } from '../../lib/assert.ts';
 import type { WebRequest, WebResponse } from '../../lib/web.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
+import { throttleOf } from '../../runtime/throttle.ts';
 import type { Memory } from '../../runtime/transaction.ts';
 import { CA_PATHS } from '../ca/paths.ts';
+import { caById } from '../ca/policy.ts';
 import { directoryPrefix } from '../ca/profile.ts';
-import { listOrders, newAccount, updateAccount } from './account.ts';
+import { listOrders, newAccount, updateAccount } from './accounts/account.ts';
+import { changeKey } from './accounts/key-change.ts';
 import type { AcmeApp, Context, Transaction } from './app.ts';
-import { newAuthorization, updateAuthorization } from './authorization.ts';
+import { newAuthorization, updateAuthorization } from './authorizations/authorization.ts';
+import { respondToChallenge } from './authorizations/challenge.ts';
 import {
   allRoots,
+  type CaCall,
   issuerChain,
   issuingCertificate,
   parentCertificate,
   rootCertificate,
   rootList,
   rootPem,
-} from './ca-certificates.ts';
+} from './certificates/ca-certificates.ts';
 import {
   downloadAlternateChain,
   downloadCertificate,
   downloadFullChain,
   revokeCertificate,
-} from './certificate.ts';
-import { certificateStatus } from './certificate-status.ts';
-import { respondToChallenge } from './challenge.ts';
-import { chainCrls, revocationList } from './crl.ts';
+} from './certificates/certificate.ts';
+import { certificateStatus } from './certificates/certificate-status.ts';
+import { chainCrls, revocationList } from './certificates/crl.ts';
+import { renewalInformation } from './certificates/renewal.ts';
 import { directory, newNonce, scopedBy } from './directory.ts';
-import { finalizeOrder } from './finalize.ts';
 import { type ClientRequest, isServedAsFallback, relay } from './forwarding/forwarding.ts';
-import { changeKey } from './key-change.ts';
 import { ACME_LIMITS } from './limits.ts';
-import { newOrder } from './order.ts';
-import { renewalInformation } from './renewal.ts';
-import type { Call } from './request.ts';
+import { finalizeOrder } from './orders/finalize.ts';
+import { newOrder } from './orders/order.ts';
+import type { Policy } from './policy.ts';
 import {
   authenticate,
+  type Call,
+  type CallSignedBy,
+  isSignedBy,
   type SignedRequest,
   type Signer,
   type Wait,
   withCurrentAccount,
 } from './request.ts';
-import { currentCertificate, updateOrder } from './star-certificate.ts';
+import { currentCertificate, updateOrder } from './star/star-certificate.ts';
 import {
   type Answer,
   answer,
@@ -67,7 +74,15 @@ interface Route {
   /** `records`: a node that is behind could respond wrongly, such as with an incomplete CRL. */
   readonly about: 'records' | 'this node';
   readonly run: (call: Call) => Outcome;
+  /** Set if a GET needs only the policy. */
+  readonly runWithoutNode?: (call: CaCall) => Outcome;
 }
+
+/** A request that the throttle did not admit is queued, handed back or refused. */
+type Throttled =
+  | Wait
+  | { readonly kind: 'yours' }
+  | { readonly kind: 'refused'; readonly answer: Answer };
 
 const ROUTES: readonly Route[] = [
   open('directory', 'acme/directory', directory),
@@ -92,16 +107,16 @@ const ROUTES: readonly Route[] = [
   open('crl-of', CA_PATHS['crl-of'], revocationList, 'records'),
   open('crl-pem', CA_PATHS['crl-pem'], chainCrls, 'records'),
   open('crl-pem-of', CA_PATHS['crl-pem-of'], chainCrls, 'records'),
-  open('issuer', CA_PATHS.issuer, issuingCertificate),
-  open('issuer-of', CA_PATHS['issuer-of'], issuingCertificate),
-  open('parent-of', CA_PATHS['parent-of'], parentCertificate),
-  open('root', CA_PATHS.root, rootPem),
-  open('roots', CA_PATHS.roots, allRoots),
-  open('root-der', CA_PATHS['root-der'], rootCertificate),
-  open('root-der-of', CA_PATHS['root-der-of'], rootCertificate),
+  caCertificate('issuer', issuingCertificate),
+  caCertificate('issuer-of', issuingCertificate),
+  caCertificate('parent-of', parentCertificate),
+  caCertificate('root', rootPem),
+  caCertificate('roots', allRoots),
+  caCertificate('root-der', rootCertificate),
+  caCertificate('root-der-of', rootCertificate),
   open('root-crl', CA_PATHS['root-crl'], rootList),
   open('root-crl-of', CA_PATHS['root-crl-of'], rootList),
-  open('chain', CA_PATHS.chain, issuerChain),
+  caCertificate('chain', issuerChain),
   open('status', CA_PATHS['status-of'], certificateStatus, 'records'),
   // Last, so that a CA's ID cannot hide another route.
   ...(['ca', 'profile'] as const).flatMap((member) => {
@@ -126,6 +141,9 @@ const OPEN_METHODS = ['GET', 'HEAD', 'POST', 'OPTIONS'];
 const SIGNED_METHODS = ['POST', 'OPTIONS'];
 /** Replaces an error that may be wrong because a peer has newer state. */
 const UNSURE = busyAnswer('some cluster nodes did not respond in time; try again');
+const QUEUE_FULL = busyAnswer('too many new orders are waiting; try again');
+/** The routes that start new work. Only these wait or fail when replication cannot keep up. */
+const THROTTLED: ReadonlySet<string> = new Set(['new-order', 'new-authz']);
 /** Tells the node that forwarded a request to serve the request itself. */
 const YOURS: WebResponse = {
   status: 503,
@@ -175,20 +193,37 @@ export function rejectRequest(node: Context, isPost: boolean, error: Answer): We
   });
 }
 
-/** Turns a request away if this node was removed, or may lack records that the answer depends on. */
+/** Serves the CA's certificates while the node is down. Undefined for any other request. */
+export function respondWithoutNode(policy: Policy, web: WebRequest): WebResponse | undefined {
+  const [path] = splitOnce(web.target, '?');
+  const match = findRoute(path);
+  if (match === undefined || !['GET', 'HEAD'].includes(web.method)) return undefined;
+  const { route, ids } = match;
+  // An unknown ID may belong to a new key that this node could not load.
+  if (ids.some((id) => caById(policy, id) === undefined)) return undefined;
+  const outcome = route.runWithoutNode?.({ policy, ids });
+  if (outcome === undefined || outcome.kind === 'wait') return undefined;
+  return renderAnswer(policy, outcome.answer, { route: route.name, indexLink: false });
+}
+
+/** Turns a request away if this node has stopped, or may lack records that the answer depends on. */
 function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | undefined {
   const { gossip } = tx.node;
   if (gossip === undefined) return undefined;
   tx.gossip({ kind: 'client-request' });
   if (via !== undefined) {
-    tx.gossip({ kind: 'heard', peer: via.from });
+    tx.gossip({ kind: 'contact', peer: via.from });
     tx.memory.deadlineMonoMs =
       tx.now.monoMs + (via.isSpent ? ACME_LIMITS.relayedSpentMs : ACME_LIMITS.relayedMs);
   }
-  const mayAnswer = gossip.awaited(tx) === undefined || !readsRecords(web);
-  if (mayAnswer && !gossip.membership.isRemoved) return undefined;
-  const busy = busyAnswer(`this node is not ready: ${tx.unready}`);
+  const mayAnswer = gossip.isSynced || !readsRecords(web);
+  if (mayAnswer && !gossip.membership.isStopped) return undefined;
+  const busy = notReadyAnswer(tx);
   return { ...rejectRequest(tx.node, web.method === 'POST', busy), handedBack: 'not taken' };
+}
+
+function notReadyAnswer({ unready }: Transaction): Answer {
+  return busyAnswer(`this node is not ready: ${unready}`);
 }
 
 /** Runs the handler of a request, or forwards it. Returns the response, or what to wait for. */
@@ -211,6 +246,8 @@ function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
     }
     const outcome = runRoute(tx, input, match.route, match.ids, readQuery(search));
     if (outcome.kind === 'wait') return outcome;
+    if (outcome.kind === 'yours') return YOURS;
+    if (outcome.kind === 'refused') return frame(tx, web, match.route, outcome.answer, BUSY);
     return frame(tx, web, match.route, outcome.answer, undefined);
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
@@ -234,8 +271,9 @@ function runRoute(
   route: Route,
   ids: readonly string[],
   query: ReadonlyMap<string, string>,
-): Outcome {
-  const [{ web }, { policy }] = [input, tx];
+): Outcome | Throttled {
+  const { web } = input;
+  const { policy } = tx;
   const methods = route.signer === 'none' ? OPEN_METHODS : SIGNED_METHODS;
   if (web.method === 'OPTIONS') return preflight(methods);
   if (!methods.includes(web.method)) {
@@ -250,7 +288,21 @@ function runRoute(
   const request = signedRequest(tx, input, signer);
   if ('kind' in request) return request;
   checkPayload(route, request);
-  return route.run({ tx, policy, web, ids, query, signed: request });
+  const throttled = THROTTLED.has(route.name) ? throttle(tx, input) : undefined;
+  return throttled ?? route.run({ tx, policy, web, ids, query, signed: request });
+}
+
+/** Undefined if the request may start. It is authenticated, so its nonce is spent. */
+function throttle(tx: Transaction, { request, via }: ClientRequest): Throttled | undefined {
+  // The node may have stopped while the request was queued, and no peer would get the order.
+  if (tx.node.gossip?.membership.isStopped) return { kind: 'refused', answer: notReadyAnswer(tx) };
+  if (throttleOf(tx.node).tryAdmit(tx.memory)) return undefined;
+  // A call between nodes would time out in the queue, and the caller may be less busy.
+  if (via !== undefined) return { kind: 'yours' };
+  const wait = throttleOf(tx.node).enqueue(request, tx.memory);
+  if (wait === undefined) return { kind: 'refused', answer: QUEUE_FULL };
+  tx.mark('a new order was queued');
+  return { kind: 'wait', ...wait };
 }
 
 export const signedOf = slot((_: Memory): { request?: SignedRequest } => ({}));
@@ -334,6 +386,10 @@ function splitOnce(text: string, separator: string): [string, string] {
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + separator.length)];
 }
 
+function caCertificate(name: keyof typeof CA_PATHS, run: (call: CaCall) => Outcome): Route {
+  return { ...open(name, CA_PATHS[name], run), runWithoutNode: run };
+}
+
 function open(
   name: string,
   path: string,
@@ -343,12 +399,16 @@ function open(
   return { name, path: path.split('/'), signer: 'none', payload: 'get', about, run };
 }
 
-function signed(
+function signed<S extends Signer>(
   name: string,
   path: string,
-  signer: Signer,
+  signer: S,
   payload: Route['payload'],
-  run: Route['run'],
+  handler: (call: CallSignedBy<S>) => Outcome,
 ): Route {
+  const run = (call: Call): Outcome => {
+    assert(isSignedBy(call, signer), 'the request was authenticated');
+    return handler(call);
+  };
   return { name, path: path.split('/'), signer, payload, about: 'records', run };
 }

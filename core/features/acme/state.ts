@@ -3,7 +3,7 @@
 
 import { slot } from '../../runtime/context.ts';
 import type { Context } from './app.ts';
-import { CrlCache } from './crl-cache.ts';
+import { CrlCache } from './certificates/crl-cache.ts';
 import { ACME_LIMITS } from './limits.ts';
 import { Rates } from './records/rates.ts';
 import { ReusableAuthorizations } from './records/reuse.ts';

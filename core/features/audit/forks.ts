@@ -43,7 +43,8 @@ export function setAsideReplaced(node: Context, { records, previous }: Commit): 
     const isNewPage = before === undefined || !record.id.startsWith(headId(''));
     if (isNewPage && jobState(node).deadlines.size > 0) jobState(node).dueMonoMs = node.now.monoMs;
     if (before === undefined || !schema.kind(AUDIT.name) || schema.invalid(before)) return [];
-    const [page, next] = [readAuditPage(before), readAuditPage(record)];
+    const page = readAuditPage(before);
+    const next = readAuditPage(record);
     const [, chain = ''] = record.id.split('/');
     if (next.page > page.page && record.id !== headId(chain)) return [];
     const get = (id: string) => written.find((each) => each.id === id);
@@ -68,7 +69,8 @@ export const KEEP_FORKS: Job = {
 
 /** The missing record may have been lost with its node's disk, so the wait for it is limited. */
 function resolve(tx: Transaction, row: Draft): void {
-  const [state, replaced] = [jobState(tx.node), row.fields as Replaced];
+  const state = jobState(tx.node);
+  const replaced = row.fields as Replaced;
   const deadline = state.deadlines.get(row.id) ?? tx.now.monoMs + AUDIT_LIMITS.auditPageWaitMs;
   if (!keepLostLines(tx, replaced)) {
     if (tx.now.monoMs < deadline) {

@@ -4,7 +4,7 @@
 // Invariant: a line never changes, and a database never reuses a line number.
 
 import { field, kind } from '../../crdt/kind.ts';
-import type { Record } from '../../crdt/record.ts';
+import type { StoredRecord } from '../../crdt/record.ts';
 import { count, object, type Shape, string } from '../../crdt/shape.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import type { Primitives } from '../../lib/primitives.ts';
@@ -92,7 +92,7 @@ export type PageLookup = AuditPage | 'overwritten' | 'missing';
 export function findPage(
   node: string,
   number: number,
-  get: (id: string) => Pick<Record, 'fields'> | undefined,
+  get: (id: string) => Pick<StoredRecord, 'fields'> | undefined,
 ): PageLookup {
   const pages = pageIds(node, number)
     .flatMap((id) => get(id) ?? [])
@@ -101,7 +101,7 @@ export function findPage(
   return found ?? (pages.some(({ page }) => page > number) ? 'overwritten' : 'missing');
 }
 
-export function readAuditPage(record: Pick<Record, 'fields'>): AuditPage {
+export function readAuditPage(record: Pick<StoredRecord, 'fields'>): AuditPage {
   return AUDIT.read(record, 'page');
 }
 

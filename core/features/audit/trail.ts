@@ -6,8 +6,9 @@
 import { sameJson } from '../../crdt/canonical.ts';
 import { last } from '../../crdt/lattice.ts';
 import { nodeOf } from '../../crdt/record.ts';
-import { featureGate } from '../../gossip/gates.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
 import type { AuditChain, AuditEvent } from '../../lib/event.ts';
+import { escapeControls } from '../../lib/json.ts';
 import { formatTime } from '../../lib/time.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { Audited, DeliveryPositions } from './contract.ts';
@@ -51,7 +52,10 @@ function record(tx: Transaction, event: AuditEvent): void {
 }
 
 /** The JSON text that is stored for an event. It is never longer than released versions accept. */
-export function auditLine(atMs: number, { name, fields }: AuditEvent): string {
+export function auditLine(
+  atMs: number,
+  { name, fields }: Pick<AuditEvent, 'name' | 'fields'>,
+): string {
   const milliseconds = String(((atMs % 1000) + 1000) % 1000).padStart(3, '0');
   const at = `${formatTime(atMs).slice(0, -1)}.${milliseconds}Z`;
   let line = '';
@@ -59,7 +63,8 @@ export function auditLine(atMs: number, { name, fields }: AuditEvent): string {
     const values = Object.entries(fields).map(([field, value]) => {
       return [field, typeof value === 'string' ? truncate(value, length) : value];
     });
-    line = JSON.stringify({ at, event: name, ...Object.fromEntries(values) });
+    // The hash covers the exact text, so a sink could not escape it later.
+    line = escapeControls(JSON.stringify({ at, event: name, ...Object.fromEntries(values) }));
     if (line.length <= AUDIT_LIMITS.auditLineLength) break;
   }
   return line;

@@ -3,7 +3,7 @@
 // have it. While an earlier release is a member, nodes derive the records from the files instead.
 
 import { boundedUnion, first } from '../../crdt/lattice.ts';
-import { featureGate } from '../../gossip/gates.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
 import { formatTime } from '../../lib/time.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';

@@ -7,9 +7,9 @@
 import type { Value } from '../../crdt/kind.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
-import type { Record } from '../../crdt/record.ts';
+import type { StoredRecord } from '../../crdt/record.ts';
 import { object, optional, text, time } from '../../crdt/shape.ts';
-import { featureGate } from '../../gossip/gates.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
@@ -41,11 +41,11 @@ export const CA_FILE = kind('ca-file', {
 
 export type CaFile = Value<typeof CA_FILE, 'made'>;
 
-export function readCaFile(record: Pick<Record, 'fields'>): CaFile {
+export function readCaFile(record: Pick<StoredRecord, 'fields'>): CaFile {
   return CA_FILE.read(record, 'made');
 }
 
-export function isFileInUse(record: Pick<Record, 'fields'>): boolean {
+export function isFileInUse(record: Pick<StoredRecord, 'fields'>): boolean {
   return CA_FILE.read(record, 'withdrawn') === undefined;
 }
 
@@ -64,7 +64,8 @@ export function listCaFiles(
   tx: Transaction,
   { ca, after }: { readonly ca: string; readonly after?: string },
 ) {
-  const [prefix, limit] = [`${ca}/`, CA_FILES_PAGE];
+  const prefix = `${ca}/`;
+  const limit = CA_FILES_PAGE;
   const page = tx.select({ kind: 'ca-file', afterId: after ?? prefix, limit });
   const lastId = page[limit - 1]?.id;
   return done({

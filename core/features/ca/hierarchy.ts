@@ -70,12 +70,7 @@ export class Hierarchy {
 
   /** The chain that expires last, and among those the latest. */
   preferredChain(chains: readonly CaChain[]): CaChain | undefined {
-    const sorted = chains.toSorted((a, b) => {
-      // Number 0 is a bare certificate, which replaces only one that expires earlier.
-      const byTime = (a.atMs - b.atMs) * (a.number === 0 ? -1 : 1);
-      return a.notAfterMs - b.notAfterMs || a.number - b.number || byTime || (a.id < b.id ? -1 : 1);
-    });
-    return sorted.at(-1);
+    return chains.toSorted(byPreference).at(-1);
   }
 
   /** Why a key must not sign. `all`: every chain that it ever had. */
@@ -130,6 +125,13 @@ export function lacksIssuingKey(
   return missing.some(({ local, sinceMs, untilMs }) => {
     return local !== undefined && (isStuck || sinceMs <= nowMs) && nowMs < untilMs;
   });
+}
+
+/** Sorts the chains of one key in the order in which they replace each other. */
+export function byPreference(a: CaChain, b: CaChain): number {
+  // Number 0 is a bare certificate, which replaces only one that expires earlier.
+  const byTime = (a.atMs - b.atMs) * (a.number === 0 ? -1 : 1);
+  return a.notAfterMs - b.notAfterMs || a.number - b.number || byTime || (a.id < b.id ? -1 : 1);
 }
 
 function isSuperseded({ reason }: CaRevocation): boolean {

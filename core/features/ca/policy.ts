@@ -1,6 +1,7 @@
 // The CAs in the form that the core uses. The server reads them from their files.
 
 import type { NameConstraints } from '../../lib/names/name-constraints.ts';
+import type { IssuerStanding } from './standing.ts';
 
 export interface CaPolicy {
   readonly id: string;
@@ -14,7 +15,11 @@ export interface CaPolicy {
   readonly alternate?: { readonly chainPem: string; readonly rootPem: string };
   /** The root's CRL, in padded base64. */
   readonly rootListDer?: string;
-  /** SHA-256 of the CA's own public keys (base64url), which no leaf may use. */
+  /** The one of `keyHashes` that signs it. */
+  readonly rootCrlKey?: string;
+  /** How many intermediates its own CRL lists: a self-signed CA is the parent of its new keys. */
+  readonly revokedCaCount?: number;
+  /** SHA-256 of its public key and then its parents' (base64url), which no leaf may use. */
   readonly keyHashes: readonly string[];
   /** The key identifier its certificates name in authorityKeyIdentifier, unpadded base64url. */
   readonly keyId: string;
@@ -28,6 +33,8 @@ export interface CaPolicy {
   readonly issuesWithoutProfile?: boolean;
   /** Its parent has revoked it. It issues nothing, but still publishes its CRL. */
   readonly isRevoked?: boolean;
+  /** Its root has revoked itself, and is no longer offered to clients. */
+  readonly hasRetiredRoot?: boolean;
   readonly crlNextUpdateMs: number;
   /** Its issuer domain names in CAA records (RFC 8659 §4.2). If empty, CAA is not checked. */
   readonly caaIdentities: readonly string[];
@@ -38,6 +45,9 @@ export interface CaPolicy {
   /** Whether the chain allows S/MIME certificates. */
   readonly isForMail: boolean;
 }
+
+/** A key that a CA has had, even one that this node cannot sign with. */
+export type IssuerPolicy = IssuerStanding & Pick<CaPolicy, 'keyId'>;
 
 interface WithCas {
   readonly cas: readonly [CaPolicy, ...CaPolicy[]];

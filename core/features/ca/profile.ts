@@ -1,11 +1,11 @@
-// Named certificate profiles (draft-ietf-acme-profiles). core/features/acme/profile.ts selects one.
+// Named certificate profiles (draft-ietf-acme-profiles). ../acme/orders/profile.ts selects one.
 // Invariant: everything a profile says about a certificate is in its terms, which are copied into
 // the order. So even if the profile changes, every node issues the certificate that was ordered.
 
 import type { CertificateTerms } from './issuance.ts';
 
 export interface Profile {
-  /** The description in the directory. */
+  /** Shown on the start page. */
   readonly description: string;
   readonly terms: CertificateTerms;
   /** `dns:` or `ip:` plus a regular expression. One must match the whole name, unless empty. */
@@ -20,6 +20,11 @@ export interface Scope {
   /** The ID of a configured CA. */
   readonly ca?: string;
   readonly profile?: string;
+}
+
+/** The ID of a profile's description on the start page, to which the directory links. */
+export function profileAnchor(name: string): string {
+  return `profile-${name}`;
 }
 
 /** The path that a directory shares with its new-order and new-authz URLs. */

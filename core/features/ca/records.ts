@@ -65,7 +65,7 @@ export type IssuerSpec = Value<typeof CA_ISSUER, 'made'>;
 export type ChainSpec = Value<typeof CA_CHAIN, 'made'> & { readonly id: string };
 export type CaRevocation = Value<typeof CA_REVOCATION, 'made'>;
 export type CertificateRef = Pick<CaRevocation, 'parent' | 'serial'>;
-export type CaChain = ChainSpec & { readonly isWithdrawn?: boolean };
+export type CaChain = ChainSpec & { readonly isWithdrawn?: boolean; readonly withdrawnMs?: number };
 export type CaIssuer = IssuerSpec & {
   readonly isDistributed?: boolean;
   readonly isWithdrawn?: boolean;
@@ -98,11 +98,15 @@ export function readCaRecords(records: readonly Draft[]): CaRecords {
       isDistributed: CA_ISSUER.read(record, 'distributed') !== undefined,
       isWithdrawn: CA_ISSUER.read(record, 'withdrawn') !== undefined,
     })),
-    chains: ofKind(CA_CHAIN).map((record) => ({
-      ...CA_CHAIN.read(record, 'made'),
-      id: record.id,
-      isWithdrawn: CA_CHAIN.read(record, 'withdrawn') !== undefined,
-    })),
+    chains: ofKind(CA_CHAIN).map((record) => {
+      const withdrawn = CA_CHAIN.read(record, 'withdrawn');
+      return {
+        ...CA_CHAIN.read(record, 'made'),
+        id: record.id,
+        isWithdrawn: withdrawn !== undefined,
+        ...(withdrawn && { withdrawnMs: withdrawn.atMs }),
+      };
+    }),
     revocations: ofKind(CA_REVOCATION).map((record) => CA_REVOCATION.read(record, 'made')),
   };
 }

@@ -2,7 +2,7 @@
 // Invariant: a withdrawal is permanent, and never undoes a revocation.
 
 import { first } from '../../crdt/lattice.ts';
-import { featureGate } from '../../gossip/gates.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { currentAction } from './changes.ts';

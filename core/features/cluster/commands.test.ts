@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
 import { read } from '../../testing/client.ts';
 import { Cluster, descriptorOf } from '../../testing/cluster.ts';
 

@@ -6,18 +6,19 @@ import { digestFrom } from '../../crdt/digest.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { compareDay, type ReplicaState, vectorOf } from '../../crdt/replica.ts';
 import type { VersionVector } from '../../crdt/version-vector.ts';
+import type { Gossip } from '../../gossip/gossip.ts';
 import {
   descriptorFromRecord,
   NODE,
   type NodeDescriptor,
   readDescriptor,
-} from '../../gossip/descriptor.ts';
-import { allGates } from '../../gossip/gates.ts';
-import type { Gossip } from '../../gossip/gossip.ts';
-import { membershipError, storedDescriptor } from '../../gossip/handshake.ts';
-import type { MembershipView } from '../../gossip/membership.ts';
-import { replacedBy } from '../../gossip/replacement.ts';
-import { settingsDrift } from '../../gossip/settings-drift.ts';
+} from '../../gossip/members/descriptor.ts';
+import { DUPLICATE_REASON } from '../../gossip/members/duplicates.ts';
+import { membershipError, storedDescriptor } from '../../gossip/members/handshake.ts';
+import type { MembershipView } from '../../gossip/members/membership.ts';
+import { replacedBy } from '../../gossip/members/replacement.ts';
+import { allGates } from '../../gossip/versions/gates.ts';
+import { settingsDrift } from '../../gossip/versions/settings-drift.ts';
 import type { Context } from '../../runtime/context.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import { callsOf } from '../acme/forwarding/forwarding.ts';
@@ -37,6 +38,8 @@ const REMOVED = refusal(
   'this node was removed from the cluster',
   'run the command on a current member',
 );
+
+export const DUPLICATE = refusal('conflict', DUPLICATE_REASON, 'run the command on that copy');
 
 export function clusterStatus(tx: Transaction, cluster: Gossip) {
   const { membership } = cluster;
@@ -81,14 +84,15 @@ function memberStatus(
   state: ReplicaState,
   { node }: NodeDescriptor,
 ) {
-  const { membership, rounds } = cluster;
-  const { answeredMonoMs, calledMonoMs, agrees, origin } = cluster.peers.statusOf(node);
-  const seen = rounds.seenBy(node);
+  const { membership, links } = cluster;
+  const link = links.to(node);
+  const { responseMonoMs, directResponseMonoMs, agrees, origin } = link.history;
+  const { seen } = link;
   const ours = vectorOf(state);
-  const blocked = cluster.peers.blocked(node, tx.now.monoMs) ?? null;
-  const reachable = answeredMonoMs === undefined ? null : cluster.peers.canCall(node);
+  const blocked = links.blocked(node, tx.now.monoMs) ?? null;
+  const reachable = responseMonoMs === undefined ? null : link.canCall();
   // An unreachable peer may have written since, so an earlier match proves nothing.
-  const isEqual = agrees === true && reachable !== null && rounds.isAnswering(node);
+  const isEqual = agrees === true && reachable !== null && link.isUp();
   return {
     node,
     url: membership.urlOf(node),
@@ -99,8 +103,8 @@ function memberStatus(
     reachable,
     /** The direction in which calls fail, if those in the other direction work. */
     blocked,
-    lastExchangeMs: answeredMonoMs === undefined ? null : tx.now.monoMs - answeredMonoMs,
-    lastCallMs: calledMonoMs === undefined ? null : tx.now.monoMs - calledMonoMs,
+    lastExchangeMs: responseMonoMs === undefined ? null : tx.now.monoMs - responseMonoMs,
+    lastCallMs: directResponseMonoMs === undefined ? null : tx.now.monoMs - directResponseMonoMs,
     /** As of the last sync: events that it lacks (`there`) and that this node lacks (`here`). */
     lagEvents: seen === undefined ? null : { there: lag(ours, seen), here: lag(seen, ours) },
     digest: agrees === false ? 'different' : isEqual ? 'equal' : 'unknown',
@@ -111,10 +115,10 @@ function memberStatus(
 /** Replication lag by node id: how many events each member has that this node has not merged. */
 export function lags({ gossip, replica }: Context): Map<string, number> {
   if (gossip === undefined) return new Map();
-  const { membership, rounds } = gossip;
+  const { membership, links } = gossip;
   const ours = vectorOf(replica);
   const nodes = membership.present.map(({ node }) => node);
-  return new Map(nodes.map((node) => [node, lag(rounds.seenBy(node) ?? ours, ours)]));
+  return new Map(nodes.map((node) => [node, lag(links.to(node).seen ?? ours, ours)]));
 }
 
 /** How many of the events in `all` are missing from `seen`. */
@@ -130,7 +134,7 @@ export function registerNode(
   { descriptor: json }: { readonly descriptor: NodeDescriptor },
   by: string | undefined,
 ) {
-  if (membership.isRemoved) return REMOVED;
+  if (membership.isStopped) return membership.isRemoved ? REMOVED : DUPLICATE;
   const descriptor = readDescriptor(json);
   const error = membershipError(tx, membership, descriptor);
   if (descriptor === undefined || error !== undefined) {
@@ -159,7 +163,7 @@ export function removeNode(
   { node }: { readonly node: string },
   by: string | undefined,
 ) {
-  if (membership.isRemoved) return REMOVED;
+  if (membership.isStopped) return membership.isRemoved ? REMOVED : DUPLICATE;
   if (node === membership.self.node) {
     return refusal('conflict', 'a node cannot remove itself', 'run the command on another node');
   }
@@ -178,7 +182,8 @@ export function removeNode(
 /** The member that has taken over a node's URL. Its host must keep the CA key. */
 function successorOf(membership: MembershipView, record: Draft): string | undefined {
   const { self, present } = membership;
-  const [url, recorded] = [descriptorFromRecord(record)?.url, replacedBy(record)];
+  const url = descriptorFromRecord(record)?.url;
+  const recorded = replacedBy(record);
   const successor = recorded ?? membership.successorOf(record.id);
   return [self, ...present].find(({ node, url: own }) => {
     return node !== record.id && (node === successor || own === url);

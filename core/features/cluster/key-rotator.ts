@@ -3,7 +3,7 @@
 // Invariants: one rotation runs at a time. A key is durable before it is used, and in use before it
 // is announced, so the next start finishes a rotation that was interrupted.
 
-import type { NodeDescriptor } from '../../gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
 import type { Answered } from '../../runtime/host/host.ts';
 import type { CommandOf } from '../../runtime/module.ts';
 import type { Result } from '../../runtime/result.ts';
@@ -21,10 +21,12 @@ export interface RotationPorts<Keys> {
   store(keys: Keys, done: () => void): void;
   use(keys: Keys, done: () => void): void;
   report(outcome: RenewalOutcome, details?: { readonly reason: string }): void;
+  /** Stops the node, because a copy of it is running at `url`. */
+  yieldTo(url: string): void;
 }
 
-/** The result of replacing an outdated key. `cloned`: another node seems to run on our database. */
-export type RenewalOutcome = 'renewed' | 'failed' | 'cloned';
+/** The result of replacing an outdated key. */
+export type RenewalOutcome = 'renewed' | 'failed';
 
 /** A restored backup needs one renewal. Two copies of a database would renew in turn forever. */
 const MAX_RENEWALS = 2;
@@ -44,15 +46,17 @@ export class Rotation<Keys> {
   /** Rotates for operator `by`. Responds with the new descriptor or an error. */
   run(answered: Answered<Result>, by?: string): void {
     const message = 'a key rotation is already in progress';
-    if (this.#answered === undefined) this.#begin(answered, 0, by);
+    if (this.#answered === undefined) this.#begin(answered, undefined, by);
     else answered(refusal('rotation_pending', message, 'wait for it to finish'));
   }
 
-  /** A peer knows a later descriptor of this node, so our database was restored from a backup. */
-  renew({ madeMs }: NodeDescriptor): void {
+  /** A peer knows a later descriptor of this node, so our database was restored or copied. */
+  renew(later: NodeDescriptor): void {
     if (this.#answered !== undefined) return;
-    if (this.#renewals >= MAX_RENEWALS) this.#ports.report('cloned');
-    else this.#begin((result) => result && this.#renewed(result), madeMs);
+    if (this.#renewals < MAX_RENEWALS)
+      this.#begin((result) => result && this.#renewed(result), later);
+    // The report may predate the last renewal.
+    else if (later.madeMs > this.#ports.descriptor().madeMs) this.#ports.yieldTo(later.url);
   }
 
   /** The node has stopped. Ends the rotation in progress without a response. */
@@ -60,15 +64,15 @@ export class Rotation<Keys> {
     this.#end(undefined);
   }
 
-  /** `knownMs` is the creation time of the later key that a peer knows, or 0. */
-  #begin(answered: Answered<Result>, knownMs: number, by?: string): void {
+  #begin(answered: Answered<Result>, later: NodeDescriptor | undefined, by?: string): void {
     this.#answered = answered;
-    this.#ports.command({ kind: 'may-rotate', isOutdated: knownMs > 0 }, (result) => {
+    this.#ports.command({ kind: 'may-rotate', ...(later && { later }) }, (result) => {
       if (!result?.ok) this.#end(result);
-      else this.#replaceKey(knownMs, by);
+      else this.#replaceKey(later?.madeMs ?? 0, by);
     });
   }
 
+  /** `knownMs` is the creation time of the later key that a peer knows, or 0. */
   #replaceKey(knownMs: number, by: string | undefined): void {
     const ports = this.#ports;
     // Peers keep the latest key, so this one must be the latest even if our clock is behind.

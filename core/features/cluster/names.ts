@@ -2,7 +2,7 @@
 // Invariant: a name stands for one node, whatever the nodes announce, and is never another's ID.
 
 import type { NodeNames } from '../../gossip/contract.ts';
-import type { MembershipView } from '../../gossip/membership.ts';
+import type { MembershipView } from '../../gossip/members/membership.ts';
 
 const SHORT_ID_LENGTH = 6;
 
@@ -16,7 +16,8 @@ export function nodeNames(membership: MembershipView): NodeNames {
   urls.set(self.node, self.url);
   const nodes = [...new Set([...urls.keys(), ...replaced.keys(), ...removed])].sort();
   const candidates = nodes.map((node) => {
-    const [name, url] = [announcements.labelOf(node)?.name, urls.get(node)];
+    const name = announcements.labelOf(node)?.name;
+    const url = urls.get(node);
     const preferred = url === undefined ? [] : [name, url.split('/')[2]];
     const qualified = name && `${name}/${node.slice(0, SHORT_ID_LENGTH)}`;
     return [...new Set([...preferred, qualified, node])].filter((each) => each !== undefined);

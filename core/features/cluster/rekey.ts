@@ -8,9 +8,9 @@
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
 import { text, time } from '../../crdt/shape.ts';
-import type { NodeDescriptor } from '../../gossip/descriptor.ts';
-import { NODE } from '../../gossip/descriptor.ts';
-import { supports } from '../../gossip/gates.ts';
+import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
+import { NODE } from '../../gossip/members/descriptor.ts';
+import { supports } from '../../gossip/versions/gates.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from './app.ts';
 import { audit } from './events.ts';

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
 import type { Command } from '../../modules.ts';
 import { Client, type JsonBody, read } from '../../testing/client.ts';
 import { Cluster, descriptorOf } from '../../testing/cluster.ts';
@@ -76,7 +76,7 @@ test('a node whose database is older than its latest key waits for no peer', () 
   const a = cluster.rig('a');
   rotate(a, renewed('a', 1));
   assert.is(administer(a, MAY).status, 409);
-  assert.is(administer(a, { ...MAY, isOutdated: true }).status, 200);
+  assert.is(administer(a, { ...MAY, later: renewed('a', 9) }).status, 200);
 });
 
 test('a rotation waits for a member that just joined, but not for an unresponsive one', () => {

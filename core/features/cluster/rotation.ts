@@ -3,36 +3,48 @@
 // previous key, so peers may use either.
 // Invariant: no key is discarded while a live member may know no later one. Messages from a member
 // that was unreachable for longer fail at first. The two nodes then repeat the handshake (`doubt`
-// in core/gossip/membership.ts), or the node that has started is told who is calling, which needs
-// no key.
+// in core/gossip/members/membership.ts), or the node that has started is told who is calling, which
+// needs no key.
 
 import { covers } from '../../crdt/version-vector.ts';
-import type { NodeDescriptor } from '../../gossip/descriptor.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
+import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
+import { supersedes } from '../../gossip/members/duplicates.ts';
+import type { Wait } from '../../runtime/module.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from './app.ts';
+import { DUPLICATE } from './commands.ts';
 
 /** The maximum number of members named in an error. */
 const MAX_NAMED = 5;
+/** Nothing writes this key, so this is a plain delay. */
+const DUPLICATE_CHECK: Wait = { key: { kind: 'pause', id: '' }, ms: 3_000 };
 
 /**
  * Whether this node may rotate now; it need not be ready. A node whose database predates its last
  * rotation cannot decrypt anything until it rotates again, so it does not wait for its peers.
+ * `later` is then the descriptor that they know.
  */
 export function mayRotate(
   tx: Transaction,
   cluster: Gossip,
-  { isOutdated }: { readonly isOutdated?: boolean },
+  { later }: { readonly later?: NodeDescriptor },
 ) {
   const { membership } = cluster;
   if (membership.isRemoved) {
     const fix = 'to rejoin, start it with an empty database, which also gives it new keys';
     return refusal('conflict', 'this node was removed from the cluster', fix);
   }
+  if (membership.isStopped) return DUPLICATE;
   if (!membership.isLoaded) {
     return refusal('unavailable', 'this node is starting', 'retry in a moment');
   }
-  const missing = isOutdated ? [] : uninformed(tx, cluster);
+  // If the node has moved and still runs there, a new key would take its peers away from it.
+  if (later && supersedes(later, membership.self) && !tx.memory.waited) {
+    tx.gossip({ kind: 'outdated', descriptor: later });
+    return DUPLICATE_CHECK;
+  }
+  const missing = later ? [] : uninformed(tx, cluster);
   if (missing.length === 0) return done({ node: membership.self.node });
   return refusal(
     'rotation_pending',
@@ -53,15 +65,15 @@ export function announceRotation(
 }
 
 /** Live members that may not have this node's current descriptor. */
-function uninformed(tx: Transaction, { membership, rounds }: Gossip): readonly string[] {
+function uninformed(tx: Transaction, { membership, links }: Gossip): readonly string[] {
   const dot = tx.stored({ kind: 'node', id: membership.self.node })?.dot;
-  const live = rounds.live(tx.now.monoMs);
+  const live = links.live(tx.now.monoMs);
   const members = [...membership.peers].sort();
   return members.filter((node) => {
     // One failed call does not mean it is gone, and a passive node only knows its callers.
-    const isCalled = !membership.isPassive && rounds.isReachable(node);
+    const isCalled = !membership.isPassive && links.to(node).mayBeUp();
     const isLive = isCalled || live.includes(node);
-    const seen = rounds.seenBy(node);
+    const seen = links.to(node).seen;
     return isLive && !(dot !== undefined && seen !== undefined && covers(seen, dot));
   });
 }

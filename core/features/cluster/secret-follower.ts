@@ -2,7 +2,7 @@
 // Invariant: a node stops admitting the old secret as soon as it has opened its share, but it
 // confirms only once the new secret is durable.
 
-import type { Record } from '../../crdt/record.ts';
+import type { StoredRecord } from '../../crdt/record.ts';
 import { SECRET_SHARE, shareId } from './rekey.ts';
 
 /** A node's copy of the cluster secret. */
@@ -27,7 +27,7 @@ export class SecretFollower {
   }
 
   /** Call regularly with the node's stored shares. Returns a fingerprint to confirm, if any. */
-  follow(node: string, shares: readonly Record[]): string | undefined {
+  follow(node: string, shares: readonly StoredRecord[]): string | undefined {
     const ports = this.#ports;
     const prefix = shareId(node, '');
     for (const share of shares) {

@@ -6,25 +6,20 @@
 import { registerMember } from '../../crdt/fields.ts';
 import type { First } from '../../crdt/lattice.ts';
 import type { RecordKey } from '../../crdt/record.ts';
-import type { Membership } from '../../gossip/membership.ts';
 import { fromBase64 } from '../../lib/bytes.ts';
 import type { Transaction } from './app.ts';
 import { certificateEntry, nullEntry } from './entry.ts';
-import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
 import { batchCapacityAt } from './message.ts';
+import type { LogReplica } from './replica.ts';
 import { indexKey, loggedText, orderName, parseOrderName, serialAt } from './rows.ts';
+import { needsEntry } from './scan.ts';
+import { haveVotersChanged, nextVoters } from './voters.ts';
 import type { Batch } from './votes.ts';
 
-type Members = Pick<Membership, 'members' | 'removed'>;
-
 /** Undefined if none of the next candidates needs an entry. Those are then removed from the backlog. */
-export function composeBatch(
-  tx: Transaction,
-  log: IssuanceLog,
-  node: string,
-  membership: Members | undefined,
-): Batch | undefined {
+export function composeBatch(tx: Transaction, replica: LogReplica): Batch | undefined {
+  const { log } = replica;
   const { size, backlog, orders, awaited, policy } = log;
   const nothing = loggedText({ serial: '', entry: nullEntry() });
   // MTC, Issuance Logs: the first entry is a null entry.
@@ -65,11 +60,11 @@ export function composeBatch(
     orders.remove(name);
     if (awaited.get(name) === undefined) awaited.delete(name);
   }
-  const voters = votersAfter(log, node, membership);
+  const voters = nextVoters(replica);
   if (entries.length > 0) return { entries, voters };
   // Many may be in the log already, such as revoked certificates. The next call looks at the rest.
-  if (idle.length > 0 && log.lacking > 0) return undefined;
-  return haveVotersChanged(log, voters) ? { entries: [nothing], voters } : undefined;
+  if (idle.length > 0 && log.pendingCount > 0) return undefined;
+  return haveVotersChanged(replica) ? { entries: [nothing], voters } : undefined;
 }
 
 /** Which of the `count` indexes from `index` on map to a serial that is already in use. */
@@ -80,16 +75,6 @@ function takenFrom(tx: Transaction, index: number, count: number): ReadonlySet<n
     return tx.get('certificate', serialAt(each))?.fields['made'] !== undefined;
   });
   return new Set(taken);
-}
-
-function haveVotersChanged({ slot }: IssuanceLog, after: readonly string[]): boolean {
-  const { voters } = slot!.votes;
-  return voters.length !== after.length || !voters.every((voter) => after.includes(voter));
-}
-
-/** Whether there may be something to write, judging without a database read. */
-export function hasWork(log: IssuanceLog, node: string, membership: Members): boolean {
-  return log.lacking > 0 || haveVotersChanged(log, votersAfter(log, node, membership));
 }
 
 /** The record that an entry is built from. */
@@ -107,21 +92,7 @@ function entryOf(tx: Transaction, name: string): Uint8Array | undefined {
     const isWanted = record?.fields['status'] === 'processing' && orderName(id, at!) === name;
     return isWanted ? fromBase64((value as { readonly entry: string }).entry) : undefined;
   }
-  // The record may hold only the order that replaces the certificate.
-  if (record?.fields['made'] === undefined) return undefined;
+  if (record === undefined || !needsEntry(record.fields)) return undefined;
   const der = registerMember(record, 'made', 'der') as string;
   return certificateEntry(tx.primitives.sha256, fromBase64(der)!);
-}
-
-/** This node, and the members that are already voters or are known to have a log replica. */
-function votersAfter(
-  { slot, replicas }: IssuanceLog,
-  node: string,
-  membership: Members | undefined,
-): readonly string[] {
-  const members = [...(membership?.members.keys() ?? [])].filter((member) => {
-    const isKnown = replicas.has(member) || slot!.votes.voters.includes(member);
-    return isKnown && !membership!.removed.has(member);
-  });
-  return [node, ...members].sort();
 }

@@ -68,6 +68,9 @@ export class IssuanceLog {
   readonly others: Set<string> = new Set();
   /** Members whose log has the same name but conflicting entries. */
   readonly forkedPeers: Set<string> = new Set();
+  /** The IDs of the other members, and when they last changed. */
+  #peers = '';
+  #peersChangedMonoMs = Number.NEGATIVE_INFINITY;
   /** Deadlines on the monotonic clock. */
   #nextMonoMs = 0;
   writeMonoMs = 0;
@@ -93,12 +96,28 @@ export class IssuanceLog {
     this.#nextMonoMs = 0;
   }
 
+  /** A change of members starts a catch-up round, which also finds out who has a replica. */
+  notePeers(peers: readonly string[], monoMs: number): void {
+    const ids = peers.toSorted().join(' ');
+    if (ids === this.#peers) return;
+    this.#peers = ids;
+    this.#peersChangedMonoMs = monoMs;
+    this.catchUpMonoMs = Math.min(this.catchUpMonoMs, monoMs);
+  }
+
+  /** Makes the next write due soon, unless it only waits for a retry. */
+  skipInterval(monoMs: number): void {
+    if (this.writeMonoMs <= monoMs + LOG_LIMITS.logRetryMs) return;
+    this.writeMonoMs = monoMs + LOG_LIMITS.logPauseMs;
+    this.hasPendingWork = true;
+  }
+
   /** A peer has reported a log of this size. */
   notePeerSize(size: number, monoMs: number): void {
     if (size <= Math.max(this.size, this.maxPeerSize)) return;
     this.maxPeerSize = size;
     this.catchUpMonoMs = Math.max(monoMs, this.#patientMonoMs);
-    this.hurry(this.catchUpMonoMs);
+    this.schedule(this.catchUpMonoMs);
   }
 
   /** Backs off after a fruitless catch-up round, because the peer with the longer log may be gone. */
@@ -108,7 +127,7 @@ export class IssuanceLog {
       this.maxPeerSize = this.size;
       this.#patientMonoMs = monoMs + LOG_LIMITS.logRetryMs;
     }
-    this.hurry(Math.max(this.catchUpMonoMs, monoMs));
+    this.schedule(Math.max(this.catchUpMonoMs, monoMs));
   }
 
   /** There are unsigned entries or waiting orders, and signing is not in progress. */
@@ -124,9 +143,9 @@ export class IssuanceLog {
   /** Schedules the next job once no work is due. Nothing is written before `fromMonoMs`. */
   planNext(hasPeers: boolean, fromMonoMs: number): void {
     this.#isWorking = false;
-    if (hasPeers && this.inquiry === undefined) this.hurry(this.catchUpMonoMs);
-    if (this.isUnsigned) this.hurry(this.signMonoMs);
-    if (this.hasPendingWork) this.hurry(Math.max(this.writeMonoMs, fromMonoMs));
+    if (hasPeers && this.inquiry === undefined) this.schedule(this.catchUpMonoMs);
+    if (this.isUnsigned) this.schedule(this.signMonoMs);
+    if (this.hasPendingWork) this.schedule(Math.max(this.writeMonoMs, fromMonoMs));
   }
 
   /** Returns whether work is due, and if so marks it as started. */
@@ -142,21 +161,21 @@ export class IssuanceLog {
   }
 
   /** A certificate was written or merged. */
-  lacks(serial: string, monoMs: number): void {
+  enqueue(serial: string, monoMs: number): void {
     const wasFull = this.backlog.isFull;
     this.backlog.add(serial);
     this.hasPendingWork = true;
     // Write now, because an overflow would require a scan of the whole database.
     if (this.backlog.isFull && !wasFull) this.writeMonoMs = Math.min(this.writeMonoMs, monoMs);
-    this.hurry(this.writeMonoMs);
+    this.schedule(this.writeMonoMs);
   }
 
   /** An MTC order was finalized, so its entry is due at once. */
-  lacksOrder(name: string, monoMs: number): void {
+  enqueueOrder(name: string, monoMs: number): void {
     this.orders.add(name);
     this.hasPendingWork = true;
     this.writeMonoMs = Math.min(this.writeMonoMs, monoMs);
-    this.hurry(monoMs);
+    this.schedule(monoMs);
   }
 
   /** Makes an order of this node wait for the log. `index`: its position, if it is already logged. */
@@ -167,10 +186,10 @@ export class IssuanceLog {
     }
     this.awaited.set(name, index);
     if (index === undefined) {
-      this.lacksOrder(name, monoMs);
+      this.enqueueOrder(name, monoMs);
       this.catchUpMonoMs = Math.min(this.catchUpMonoMs, monoMs + LOG_LIMITS.logPauseMs);
     }
-    this.hurry(monoMs);
+    this.schedule(monoMs);
   }
 
   /** Returns true once if orders were dropped for lack of space and half of it is free again. */
@@ -179,22 +198,25 @@ export class IssuanceLog {
     if (2 * max > LOG_LIMITS.loggedOrders || !this.orders.isIncomplete) return false;
     // Logged orders that other nodes have yet to finish can overflow the backlog in every scan.
     if (monoMs < this.#rescanMonoMs) {
-      this.hurry(this.#rescanMonoMs);
+      this.schedule(this.#rescanMonoMs);
       return false;
     }
     this.#rescanMonoMs = monoMs + LOG_LIMITS.logRetryMs;
     return this.orders.takeIncomplete();
   }
 
-  /** The interval between catch-up rounds, which find batches that other nodes have written. */
-  get catchUpIntervalMs(): number {
-    const { intervalMs } = this.policy;
+  /**
+   * The interval between catch-up rounds, which find batches that other nodes have written. After
+   * a change of members it starts short and doubles, so that every node soon knows the new voters.
+   */
+  catchUpIntervalMs(monoMs: number): number {
     const isAwaited = [...this.awaited.values()].includes(undefined);
-    return isAwaited ? Math.min(intervalMs, LOG_LIMITS.logRetryMs) : intervalMs;
+    const backoffMs = isAwaited ? 0 : monoMs - this.#peersChangedMonoMs;
+    return Math.min(this.policy.intervalMs, Math.max(backoffMs, LOG_LIMITS.logRetryMs));
   }
 
   /** The number of pending entries in memory. */
-  get lacking(): number {
+  get pendingCount(): number {
     return this.backlog.size + this.orders.size;
   }
 
@@ -204,7 +226,7 @@ export class IssuanceLog {
   }
 
   /** A batch was appended at this index. */
-  grown(index: number, entries: readonly LoggedEntry[], monoMs: number): void {
+  noteAppended(index: number, entries: readonly LoggedEntry[], monoMs: number): void {
     entries.forEach(({ serial }, at) => {
       this.backlog.remove(serial);
       this.orders.remove(serial);
@@ -214,18 +236,18 @@ export class IssuanceLog {
     this.writeMonoMs = monoMs + (isMore ? LOG_LIMITS.logPauseMs : this.policy.intervalMs);
     this.hasPendingWork = true;
     if (this.size < this.maxPeerSize) this.catchUpMonoMs = monoMs;
-    this.hurry(monoMs);
+    this.schedule(monoMs);
   }
 
   /** Another node has used this epoch or a later one. */
   outvoted(epoch: number, monoMs: number): void {
     this.epoch = Math.max(this.epoch, epoch) + 1;
     this.writeMonoMs = monoMs + LOG_LIMITS.logRetryMs;
-    this.hurry(this.writeMonoMs);
+    this.schedule(this.writeMonoMs);
   }
 
   /** Makes the next job due no later than this. */
-  hurry(monoMs: number): void {
+  schedule(monoMs: number): void {
     this.#nextMonoMs = Math.min(this.#nextMonoMs, monoMs);
   }
 }

@@ -15,7 +15,7 @@ import { pollForChosenBatch, pollVoters } from './polls.ts';
 import type { LogReplica } from './replica.ts';
 import { checkpointKey, knownKey, votesKey } from './rows.ts';
 import { resumeBacklog } from './scan.ts';
-import { holdsSlot, renewSlot, slotKey } from './slot-lease.ts';
+import { holdsSlot, renewSlot, slotKey, standsInForHolder } from './slot-lease.ts';
 import { coveringSubtrees } from './subtree.ts';
 import { subtreeHash } from './tiles.ts';
 import { emptyHash } from './tree-hash.ts';
@@ -26,6 +26,7 @@ import {
   isUnrecoverable,
   soleVoterSince,
 } from './vote-file.ts';
+import { isLeftAlone, isWriteUrgent, peersOf } from './voters.ts';
 import { firstVotes, hasAllVotes, markVotesLost } from './votes.ts';
 
 /**
@@ -36,6 +37,8 @@ import { firstVotes, hasAllVotes, markVotesLost } from './votes.ts';
 export function runJob(tx: Transaction, logReplica: LogReplica, isReady: boolean): boolean {
   const { log, cluster, node } = logReplica;
   const { monoMs } = tx.now;
+  log.notePeers(peersOf(logReplica), monoMs);
+  if (log.durable !== undefined && isWriteUrgent(logReplica)) log.skipInterval(monoMs);
   if (log.durable === undefined) begin(tx, logReplica);
   else if (log.mayHaveLostVotes) forget(tx, log, node);
   else if (isLeftAlone(logReplica)) advance(tx, log, { kind: 'left' });
@@ -50,21 +53,12 @@ export function runJob(tx: Transaction, logReplica: LogReplica, isReady: boolean
   return true;
 }
 
-/**
- * Whether there are two voters and the other one was removed from the cluster. A replacement is not
- * enough: no majority backs this step, so if each voter replaced the other, the log would fork.
- */
-function isLeftAlone({ log, node, cluster }: LogReplica): boolean {
-  const { voters } = log.slot!.votes;
-  const [other, ...more] = voters.filter((voter) => voter !== node);
-  const isOne = voters.length === 2 && more.length === 0;
-  return isOne && cluster?.membership.removed.has(other!) === true;
-}
-
 /** Loads the state from before startup. */
 function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const { id, founder } = log.policy;
-  const [votes, checkpoint, known] = [votesKey(id), checkpointKey(id), knownKey(id)];
+  const votes = votesKey(id);
+  const checkpoint = checkpointKey(id);
+  const known = knownKey(id);
   tx.need([votes, checkpoint, known]);
   const found = tx.get(votes.kind, votes.id)?.fields as DurableVotes | undefined;
   const head = toBase64(emptyHash(tx.primitives.sha256));
@@ -126,17 +120,17 @@ function forget(tx: Transaction, log: IssuanceLog, node: string): void {
 }
 
 /** Proposes the next batch, or starts recovery if this voter has lost its votes. */
-function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
+function write(tx: Transaction, replica: LogReplica): void {
+  const { log, node, cluster } = replica;
   const { votes, asking } = log.slot!;
   const isVoter = votes.voters.includes(node);
   const isSure = hasAllVotes(votes);
-  const { lacking } = log;
-  const batch =
-    isVoter && isSure
-      ? (asking?.wish ?? composeBatch(tx, log, node, cluster?.membership))
-      : undefined;
+  const { pendingCount } = log;
+  const batch = isVoter && isSure ? (asking?.wish ?? composeBatch(tx, replica)) : undefined;
   const isWriter = batch !== undefined && (cluster === undefined || holdsSlot(tx, log));
-  const mayWrite = batch !== undefined && (isWriter || tx.now.monoMs < log.overdueUntilMonoMs);
+  const mayWrite =
+    batch !== undefined &&
+    (isWriter || tx.now.monoMs < log.overdueUntilMonoMs || standsInForHolder(tx, replica));
   if (mayWrite || (isVoter && !isSure && !isUnrecoverable(log.durable!))) {
     const effects = advance(
       tx,
@@ -149,7 +143,8 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
     if (log.size === votes.place) log.writeMonoMs = tx.now.monoMs + LOG_LIMITS.logRetryMs;
   } else {
     // The rest of a long backlog takes another turn, because one input may only load so often.
-    log.hasPendingWork = batch === undefined && log.lacking > 0 && log.lacking < lacking;
+    log.hasPendingWork =
+      batch === undefined && log.pendingCount > 0 && log.pendingCount < pendingCount;
   }
 }
 

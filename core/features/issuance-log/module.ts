@@ -4,6 +4,7 @@
 import type { Commit, Page } from '../../runtime/module.ts';
 import { defineModule } from '../../runtime/module.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
+import { isImported } from '../ca/imported.ts';
 import type { Context, LogApp, WithLog } from './app.ts';
 import type { LogOrder, SignedLog } from './contract.ts';
 import type { IssuanceLog } from './issuance-log.ts';
@@ -69,7 +70,7 @@ export function noteSigned(tx: Transaction<WithLog>, order: LogOrder, { note }: 
   tx.write(checkpointKey(order.log), { size: order.size, note, atMs: tx.now.wallMs });
   log.signed = order.size;
   log.isSigning = false;
-  log.hurry(tx.now.monoMs);
+  log.schedule(tx.now.monoMs);
 }
 
 /** A log that has not started yet ignores answers to what was asked under an earlier policy. */
@@ -92,7 +93,11 @@ function advance(
 function committed(node: Context, { records, metadata, isMerge }: Commit): void {
   const log = logOf(node)?.log;
   if (log === undefined) return;
-  for (const { kind, id } of records) if (kind === 'certificate') log.lacks(id, node.now.monoMs);
+  for (const record of records) {
+    if (record.kind === 'certificate' && !isImported(record))
+      log.enqueue(record.id, node.now.monoMs);
+    if (record.kind === 'node') log.schedule(node.now.monoMs);
+  }
   if (!isMerge) return;
   // A peer has writes of an earlier incarnation that we lack, so our votes are stale too.
   const own = `replica/seen/${node.options.node}.`;

@@ -40,7 +40,7 @@ export function advance(
   for (const effect of effects) {
     if (effect.kind === 'outvoted') log.outvoted(effect.epoch, tx.now.monoMs);
     if (effect.kind !== 'append') continue;
-    log.grown(effect.place, effect.batch.entries.map(readLogged), tx.now.monoMs);
+    log.noteAppended(effect.place, effect.batch.entries.map(readLogged), tx.now.monoMs);
     saveBacklog(tx, log);
     tx.notify(growthKey(log));
   }

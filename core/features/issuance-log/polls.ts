@@ -55,14 +55,14 @@ export function pollForChosenBatch(tx: Transaction, cluster: Gossip, log: Issuan
   const { place, accepted } = votes;
   const { membership } = cluster;
   const peers = membership.peers.filter((peer) => {
-    return cluster.peers.canCall(peer) && !cluster.peers.isLegacy(peer);
+    return cluster.links.to(peer).canCall() && !cluster.links.to(peer).isLegacy();
   });
   const have = accepted && digestOf(tx, accepted.batch);
   for (const to of peers) {
     sendPoll(tx, cluster, to, { log: log.policy.id, place, head, kind: 'learn', have });
   }
   log.inquiry = peers.length === 0 ? undefined : new Learner(place, peers);
-  log.catchUpMonoMs = tx.now.monoMs + log.catchUpIntervalMs;
+  log.catchUpMonoMs = tx.now.monoMs + log.catchUpIntervalMs(tx.now.monoMs);
   // The membership may have changed.
   log.hasPendingWork = true;
 }
@@ -183,7 +183,7 @@ export function learn(
   const batch = place === log.size ? inquiry.chosen : undefined;
   if (batch) {
     advance(tx, log, { kind: 'learned', place, batch });
-    tx.mark('a node learned what stands in the log');
+    tx.mark('a log replica caught up');
   } else if (inquiry.isDisputed) {
     const message = 'peers disagree about the issuance log; waiting';
     tx.log('error', 'gossip', message, { peer: from, place });

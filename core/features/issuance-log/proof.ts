@@ -79,7 +79,9 @@ export function isConsistent(
     return false;
   if (![subtree.hash, ...proof].every(isHash)) return false;
   if (start === end) return proof.length === 0 && equalBytes(subtree.hash, emptyHash(sha256));
-  let [first, last, top] = [start, end - 1, log.size - 1];
+  let first = start;
+  let last = end - 1;
+  let top = log.size - 1;
   const up = (): void => {
     [first, last, top] = [half(first), half(last), half(top)];
   };
@@ -88,7 +90,8 @@ export function isConsistent(
   const isNode = first === last;
   const begin = isNode ? subtree.hash : proof[0];
   if (begin === undefined) return false;
-  let [part, rootHash] = [begin, begin];
+  let part = begin;
+  let rootHash = begin;
   for (const other of isNode ? proof : proof.slice(1)) {
     if (top === 0) return false;
     if (isOdd(last) || last === top) {

@@ -21,7 +21,8 @@ export function logOf(node: Context): LogReplica | undefined {
 
 /** A new policy may start a log, end it, or replace it with another. */
 export function followPolicy(node: Context): void {
-  const [state, { log: policy }] = [stateOf(node), node.policy];
+  const state = stateOf(node);
+  const { log: policy } = node.policy;
   if (policy !== undefined && state.replica?.log.policy.id === policy.id) {
     state.replica.log.policy = policy;
     return;

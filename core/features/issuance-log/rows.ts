@@ -5,12 +5,12 @@
 // grow. The rows of different logs coexist.
 
 import type { Selection } from '../../crdt/columns.ts';
-import type { Record, RecordKey } from '../../crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../crdt/record.ts';
 import { fromBase64, toBase64 } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
 import { FORMAT } from './format.ts';
 
-type Fields = Record['fields'];
+type Fields = StoredRecord['fields'];
 
 /** The digits in an index, which is at most 2^48. */
 const DIGITS = 15;
@@ -42,7 +42,7 @@ export function tileFields(hashes: Uint8Array): Fields {
 }
 
 /** The hashes that a tile has so far, concatenated. */
-export function tileHashes({ fields }: Pick<Record, 'fields'>): Uint8Array {
+export function tileHashes({ fields }: Pick<StoredRecord, 'fields'>): Uint8Array {
   return fromBase64(fields['hashes'] as string)!;
 }
 
@@ -62,7 +62,7 @@ export function batchesFrom(log: string, index: number, limit: number): Selectio
 export function entriesOfTile(
   log: string,
   index: number,
-  batches: readonly Pick<Record, 'id' | 'fields'>[],
+  batches: readonly Pick<StoredRecord, 'id' | 'fields'>[],
 ): readonly LoggedEntry[] {
   const endId = batchKey(log, (index + 1) * FORMAT.tileWidth).id;
   const own = batches.filter(({ id }) => id.startsWith(`${log}/`) && id < endId);
@@ -107,7 +107,7 @@ export function indexKey(log: string, serial: string): RecordKey {
   return { kind: 'log.place', id: `${log}/${serial}` };
 }
 
-export function readIndex({ fields }: Pick<Record, 'fields'>): number {
+export function readIndex({ fields }: Pick<StoredRecord, 'fields'>): number {
   return fields['place'] as number;
 }
 
@@ -125,7 +125,7 @@ export function checkpointKey(log: string): RecordKey {
   return { kind: 'log.checkpoint', id: log };
 }
 
-export function checkpointOf({ fields }: Pick<Record, 'fields'>): Checkpoint {
+export function checkpointOf({ fields }: Pick<StoredRecord, 'fields'>): Checkpoint {
   const { size, note, atMs } = fields as { readonly [field: string]: Json };
   const when = atMs === undefined ? {} : { atMs: atMs as number };
   return { size: size as number, note: note as string, ...when };

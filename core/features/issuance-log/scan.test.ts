@@ -2,10 +2,11 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { keyText } from '../../crdt/record.ts';
 import { issue } from '../../testing/client.ts';
 import { Rig } from '../../testing/rig.ts';
 import { LOG_LIMITS } from './limits.ts';
-import { indexKey } from './rows.ts';
+import { indexKey, knownKey } from './rows.ts';
 
 const LOG = { id: 'log', founder: 'a', intervalMs: 60_000, voteFile: 'a 0\n' };
 const policy = { log: LOG };
@@ -83,6 +84,14 @@ test('a full scan is repeated if the last one is old or the clock cannot date it
     pass(next, 3);
     assert.ok(isScanComplete(next));
   }
+});
+
+test('the saved backlog has the fields that earlier releases read and write', () => {
+  const rig = new Rig({ node: 'a', policy });
+  issue(rig, 'one.test');
+  pass(rig, 70);
+  const { fields } = rig.database.get(keyText(knownKey(LOG.id)))!;
+  assert.equal(Object.keys(fields).sort(), ['lacking', 'seen', 'walkedMs']);
 });
 
 test.run();

@@ -6,11 +6,12 @@
 // Invariant: the scan reads one page at a time and pauses while the backlog is full. A saved
 // backlog accounts for every certificate that its vector covers.
 
-import type { Fields, Record } from '../../crdt/record.ts';
+import type { Fields, StoredRecord } from '../../crdt/record.ts';
 import { storedVector, vectorOf } from '../../crdt/replica.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { Page } from '../../runtime/module.ts';
 import type { Transaction as RuntimeTransaction } from '../../runtime/transaction.ts';
+import { isImported } from '../ca/imported.ts';
 import type { Context, Transaction, WithLog } from './app.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
@@ -18,7 +19,7 @@ import { LOG_LIMITS } from './limits.ts';
 import { logOf } from './replica.ts';
 import { indexKey, knownKey } from './rows.ts';
 
-/** The saved backlog. */
+/** The saved backlog. Earlier releases store it too, so its fields keep their names. */
 type Known = {
   /** The version vector. */
   readonly seen: { readonly [origin: string]: number };
@@ -27,6 +28,11 @@ type Known = {
   /** When the last full scan ran, Unix ms. */
   readonly walkedMs: number;
 };
+
+/** A record may hold only the order that replaces its certificate, or one issued elsewhere. */
+export function needsEntry(fields: Fields): boolean {
+  return fields['made'] !== undefined && !isImported({ fields });
+}
 
 /** Saves the backlog if it is complete, small, and was not saved recently. */
 export function saveBacklog(tx: Transaction, log: IssuanceLog): void {
@@ -48,7 +54,7 @@ export function resumeBacklog(tx: Transaction, log: IssuanceLog, fields: Fields 
   const agoMs = tx.now.wallMs - walkedMs;
   if (agoMs < 0 || agoMs > LOG_LIMITS.logWalkMs || !log.backlog.takeIncomplete()) return;
   log.walkedMs = walkedMs;
-  for (const serial of lacking) log.lacks(serial, tx.now.monoMs);
+  for (const serial of lacking) log.enqueue(serial, tx.now.monoMs);
   log.news = [...storedVector(tx.replica)].flatMap(([origin, seq]) => {
     const afterSeq = seen[origin] ?? 0;
     return seq > afterSeq ? [{ origin, afterSeq, limit: LIMITS.selectionPage }] : [];
@@ -76,25 +82,25 @@ export function scan(tx: Transaction, log: IssuanceLog, cursor: Page): Page | un
   return undefined;
 }
 
-/** The certificates that no scan needs to find: those in the log, or all if there is no log. */
+/** The certificates that no scan needs to find: logged and imported ones, or all if there is no log. */
 export function onlyLogged(
   tx: RuntimeTransaction<WithLog>,
-  certificates: readonly Record[],
-): readonly Record[] {
+  certificates: readonly StoredRecord[],
+): readonly StoredRecord[] {
   const { log } = tx.policy;
   if (log === undefined) return certificates;
   const entries = tx.records(certificates.map(({ id }) => indexKey(log.id, id)));
-  return certificates.filter((_, at) => entries[at] !== undefined);
+  return certificates.filter((record, at) => entries[at] !== undefined || isImported(record));
 }
 
 /** Lets this node write briefly without the writer lease, whose holder lacks these certificates. */
-export function logOverdue(node: Context, certificates: readonly Record[]): void {
+export function logOverdue(node: Context, certificates: readonly StoredRecord[]): void {
   const log = logOf(node)?.log;
   if (log === undefined) return;
   // The first attempt is usually outvoted.
   log.overdueUntilMonoMs = node.now.monoMs + 3 * LOG_LIMITS.logRetryMs;
   log.writeMonoMs = node.now.monoMs;
-  for (const { id } of certificates) log.lacks(id, node.now.monoMs);
+  for (const { id } of certificates) log.enqueue(id, node.now.monoMs);
 }
 
 /** Scans a page of one origin's new writes. Returns the next cursor; undefined at the end. */
@@ -102,7 +108,7 @@ function scanNewWrites(tx: Transaction, log: IssuanceLog): string | undefined {
   const [range, ...rest] = log.news;
   const [rows] = tx.ranges([range!]);
   for (const { kind, id, fields } of rows!) {
-    if (kind === 'certificate' && fields['made'] !== undefined) log.lacks(id, tx.now.monoMs);
+    if (kind === 'certificate' && needsEntry(fields)) log.enqueue(id, tx.now.monoMs);
   }
   const afterSeq = rows!.at(-1)?.dot.seq;
   log.news =
@@ -133,7 +139,7 @@ function scanCertificates(tx: Transaction, log: IssuanceLog, afterId: string): s
   const [end] = ends.sort();
   const page = certificates!.filter(({ id }) => end === undefined || id <= end);
   for (const { id: serial, fields } of page) {
-    if (!known.has(serial) && fields['made'] !== undefined) log.lacks(serial, tx.now.monoMs);
+    if (!known.has(serial) && needsEntry(fields)) log.enqueue(serial, tx.now.monoMs);
   }
   const isLast =
     page.length === certificates!.length && certificates!.length < LIMITS.selectionPage;

@@ -15,10 +15,10 @@ import {
   takeOver,
 } from '../../runtime/leases.ts';
 import type { Transaction } from './app.ts';
-import { hasWork } from './compose-batch.ts';
 import type { IssuanceLog } from './issuance-log.ts';
-import { logOf } from './replica.ts';
+import { type LogReplica, logOf } from './replica.ts';
 import { parseOrderName } from './rows.ts';
+import { haveVotersChanged, remainingVoters } from './voters.ts';
 import { hasAllVotes } from './votes.ts';
 
 export function slotKey({ policy }: IssuanceLog): RecordKey {
@@ -44,6 +44,15 @@ export function holdsSlot(tx: Transaction, log: IssuanceLog): boolean {
   return isAwaited && mayTakeOver(leaseState(tx, lease));
 }
 
+/** The first remaining voter writes for a holder that was removed, until its lease expires. */
+export function standsInForHolder(tx: Transaction, replica: LogReplica): boolean {
+  const { kind, id } = slotKey(replica.log);
+  const lease = tx.get(kind, id);
+  const holder = lease && leaseOf(lease)?.node;
+  if (holder === undefined || !replica.cluster?.membership.removed.has(holder)) return false;
+  return remainingVoters(replica)[0] === replica.node;
+}
+
 /** The first writer claims the slot, and renews it for as long as the log grows. */
 export function renewSlot(tx: Transaction, log: IssuanceLog): void {
   const { kind, id } = slotKey(log);
@@ -61,20 +70,22 @@ export function renewSlot(tx: Transaction, log: IssuanceLog): void {
  * taken over, so that the next write does not have to settle who holds it.
  */
 export function slotExpired(tx: Transaction, key: RecordKey): void {
-  const { log, cluster } = logOf(tx.node) ?? {};
+  const replica = logOf(tx.node);
   const { monoMs } = tx.now;
-  if (log === undefined || slotKey(log).id !== key.id) {
+  if (replica === undefined || slotKey(replica.log).id !== key.id) {
     tx.node.leases!.step(monoMs, { kind: 'removed', key });
     return;
   }
+  const { log } = replica;
   const lease = tx.stored(key);
   const { node, votes } = log.slot ?? {};
   const mayVote = votes?.voters.includes(node!) === true && hasAllVotes(votes);
   if (lease === undefined || !mayVote || monoMs < departureOf(tx.node).untilMonoMs) return;
   const isLeft = leaseOf(lease)?.released === true;
-  if (!isLeft && (!hasWork(log, node!, cluster!.membership) || monoMs < log.writeMonoMs)) return;
+  const hasWork = log.pendingCount > 0 || haveVotersChanged(replica);
+  if (!isLeft && (!hasWork || monoMs < log.writeMonoMs)) return;
   if (!takeOver(tx, lease)) return;
-  tx.mark(`the write slot of the log was ${isLeft ? 'left' : 'taken over'}`);
+  tx.mark(`the write slot of the log was ${isLeft ? 'released' : 'taken over'}`);
   log.hasPendingWork = true;
-  log.hurry(log.writeMonoMs);
+  log.schedule(log.writeMonoMs);
 }

@@ -2,15 +2,19 @@
 // stalled, if it is. Checkpoints are read from the database instead.
 // Invariant: reading the status changes nothing.
 
+import type { Wait } from '../../runtime/module.ts';
 import type { Result } from '../../runtime/result.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Context, Transaction } from './app.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import { LOG_LIMITS } from './limits.ts';
+import { growthKey } from './paxos-step.ts';
 import type { LogReplica } from './replica.ts';
 import { logOf } from './replica.ts';
 import { indexKey } from './rows.ts';
 import { isUnrecoverable } from './vote-file.ts';
+import { requiredVoters } from './voters.ts';
 import { hasAllVotes } from './votes.ts';
 
 /** A node that votes on the next batch. */
@@ -32,19 +36,22 @@ export interface LogStatus {
   /** The scan of certificates from before startup is still running. */
   readonly isCounting: boolean;
   readonly voters: readonly Voter[];
+  /** The IDs of those whose removal would end the log permanently. */
+  readonly requiredVoters: readonly string[];
   /** Why the log is stalled; null if it is not. */
   readonly stopped: string | null;
 }
 
 const LOST = 'its database or its log-votes file is out of date';
 
-export function logStatus(tx: Transaction): Result<LogStatus> {
-  const [logReplica, { unready }] = [logOf(tx.node), tx];
+export function logStatus(tx: Transaction): Result<LogStatus> | Wait {
+  const logReplica = logOf(tx.node);
+  const { unready } = tx;
   if (logReplica === undefined)
     return refusal('not_enabled', 'the issuance log is not enabled', 'set [mtc] enabled = true');
   const { log } = logReplica;
-  if (log.durable === undefined)
-    return refusal('unavailable', 'this node is starting', 'retry in a moment');
+  // A log that was just enabled is still loading its votes.
+  if (log.durable === undefined) return { key: growthKey(log), ms: LOG_LIMITS.logPauseMs };
   const waiting = countWaiting(tx, log);
   const voters = log.slot!.votes.voters.map((node) => voterOf(logReplica, node, unready));
   return done({
@@ -53,12 +60,14 @@ export function logStatus(tx: Transaction): Result<LogStatus> {
     isCounting: log.scannedTo !== undefined,
     stopped: reasonToStop(voters),
     voters,
+    requiredVoters: requiredVoters(logReplica),
   });
 }
 
 /** Why the log is stalled, judging without a database read; undefined if it is not. */
 export function stoppedLog(node: Context): string | undefined {
-  const [logReplica, { unready }] = [logOf(node), node];
+  const logReplica = logOf(node);
+  const { unready } = node;
   if (logReplica?.log.durable === undefined) return undefined;
   const { voters } = logReplica.log.slot!.votes;
   return reasonToStop(voters.map((node) => voterOf(logReplica, node, unready))) ?? undefined;
@@ -71,7 +80,7 @@ function countWaiting(tx: Transaction, log: IssuanceLog): number {
   const indexKeys = first.map((name) => indexKey(policy.id, name));
   tx.need(indexKeys);
   const known = indexKeys.filter(({ kind, id }) => tx.get(kind, id) !== undefined);
-  return log.lacking - known.length;
+  return log.pendingCount - known.length;
 }
 
 function voterOf(
@@ -79,7 +88,7 @@ function voterOf(
   node: string,
   unready: string | undefined,
 ): Voter {
-  const { membership, peers } = cluster ?? {};
+  const { membership, links } = cluster ?? {};
   const isKnown = node === self || membership?.members.has(node) === true;
   const url = node === self ? membership?.self.url : isKnown && membership?.urlOf(node);
   let reason: string | null = null;
@@ -97,7 +106,7 @@ function voterOf(
     reason = `it was replaced; if it is permanently gone, run: akamu node remove ${node}`;
   else if (!isKnown) reason = 'it has not been contacted yet';
   else if (log.forkedPeers.has(node)) reason = 'it has conflicting log entries';
-  else if (peers?.canCall(node) !== true) reason = 'it is unreachable';
+  else if (links?.to(node).canCall() !== true) reason = 'it is unreachable';
   else if (log.absent.has(node)) reason = 'it has no issuance log, or a different one';
   return { node, url: url || null, votes: reason === null, reason };
 }

@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { COMMAND_ERRORS } from '../../admin/errors.ts';
 import { matchesSelection } from '../../crdt/columns.ts';
-import { keyText, type Record } from '../../crdt/record.ts';
+import { keyText, type StoredRecord } from '../../crdt/record.ts';
 import { emptyReplica } from '../../crdt/replica.ts';
 import type { App, Loaded, RuntimeInput } from '../../runtime/contract.ts';
 import type { CommandOf } from '../../runtime/module.ts';
@@ -20,7 +20,7 @@ const { schema } = REGISTRY;
 
 /** A single node on a database in memory. Commands that are run together are concurrent. */
 function start() {
-  const rows = new Map<string, Record>();
+  const rows = new Map<string, StoredRecord>();
   const replica = emptyReplica(schema, 'a.1', 'a');
   const primitives = { sha256: () => new Uint8Array(32) };
   const node = new Node<Plain, Command>(

@@ -8,7 +8,7 @@
 import { compareText } from '../../crdt/canonical.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
-import { keyOf, type Record } from '../../crdt/record.ts';
+import { keyOf, type StoredRecord } from '../../crdt/record.ts';
 import { matching, text } from '../../crdt/shape.ts';
 import { acquire } from '../../runtime/leases.ts';
 import type { Module } from '../../runtime/module.ts';
@@ -51,7 +51,7 @@ export interface Named {
 
 function get(tx: Transaction, { key }: Named) {
   if (!isKey(key)) return INVALID;
-  const writtenAt = (row: Record): string => ENTRY.stored(row, 'value')!.at;
+  const writtenAt = (row: StoredRecord): string => ENTRY.stored(row, 'value')!.at;
   const [latest] = [...rowsOf(tx, key)].sort((a, b) => compareText(writtenAt(b), writtenAt(a)));
   return done({ value: (latest && ENTRY.read(latest, 'value')) ?? null });
 }
@@ -86,6 +86,6 @@ function lease(tx: Transaction, { key }: Named) {
 }
 
 /** The live records of a key, as they were stored when the command arrived. */
-function rowsOf(tx: Transaction, key: string): readonly Record[] {
+function rowsOf(tx: Transaction, key: string): readonly StoredRecord[] {
   return tx.select({ kind: ENTRY.name, name: key, limit: MAX_RECORDS });
 }

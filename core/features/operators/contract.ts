@@ -53,7 +53,7 @@ export type OperatorProof =
   | {
       readonly kind: 'session';
       readonly operator: string;
-      /** A prefix of the hash of the token that opened the session. */
+      /** Identifies the token that opened the session, or the role that single sign-on gave. */
       readonly mark: string;
       readonly sinceMs: number;
     }
@@ -62,4 +62,6 @@ export type OperatorProof =
       readonly certificate: string;
       /** Its serial number, in the form of a certificate record's id. */
       readonly serial: string;
+      /** The IDs of our issuers that did not sign it, whose revocations do not apply. */
+      readonly otherIssuers?: readonly string[];
     };

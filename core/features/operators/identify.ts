@@ -3,16 +3,25 @@
 // Invariant: a disabled or deleted operator is rejected as soon as this node knows of it. All
 // wrong credentials get the same answer, which does not reveal which operators exist.
 
-import { storedStatus } from '../../crdt/fields.ts';
+import { notReady } from '../../admin/errors.ts';
+import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
-import { credentialHash, expiringToken, loadOperators, operatorName } from './operator.ts';
+import {
+  credentialHash,
+  expiringToken,
+  loadOperators,
+  operatorName,
+  ssoIssuer,
+} from './operator.ts';
 import { allowedCas, roleOf } from './rights.ts';
 
 /** The length of the hash prefix that ties a session to the token that opened it. */
 export const MARK_LENGTH = 16;
+/** No hash has a colon. */
+const SSO_MARK = 'sso:';
 
 const INVALID_CREDENTIALS = refusal(
   'invalid_credentials',
@@ -34,24 +43,44 @@ export function identify(
   tx: Transaction,
   { proof, isHereOnly }: Extract<OperatorCommand, { kind: 'identify' }>,
 ) {
+  // The operator may have been deleted. Commands on the node's host need no operator.
+  if (tx.node.gossip?.mayBeStale(tx)) return notReady(tx.unready!);
   const operator = operatorOf(tx, proof);
-  const hash = operator === undefined ? '' : credentialHash(operator, 'credential');
-  if (operator === undefined || !isProven(tx, operator, hash, proof)) {
-    // Sync first, so that a token that was just created on another node works here too.
-    if (proof.kind === 'token' && !isGone(operator) && !isHereOnly) tx.syncBarrier('a refusal');
+  if (operator === undefined || !isProven(tx, operator, proof)) {
+    // Sync first, so that a token or a login that is new on another node works here too.
+    const mayBeNew = proof.kind === 'token' || (proof.kind === 'session' && isSsoSession(proof));
+    if (mayBeNew && !isGone(operator) && !isHereOnly) tx.syncBarrier('a refusal');
     return INVALID_CREDENTIALS;
   }
   if (isGone(operator)) return INVALID_CREDENTIALS;
   const { expiresMs = Infinity } = expiringToken(operator) ?? {};
   if (proof.kind !== 'certificate' && tx.now.wallMs >= expiresMs) return EXPIRED;
+  return admit(tx, operator);
+}
+
+/** The rights of an authenticated operator, and what a new session needs. */
+export function admit(tx: Transaction, operator: Draft) {
   const role = roleOf(operator);
   if (role === undefined) return UNKNOWN_ROLE;
-  const mark = hash.slice(0, MARK_LENGTH);
+  const mark = sessionMark(operator);
   // A new session must start after those that were ended, even if this clock is behind.
   const { ended } = operator.fields;
   const sinceMs = Math.max(tx.now.wallMs, typeof ended === 'number' ? ended + 1 : 0);
   const name = operatorName(operator);
   return done({ id: operator.id, name, role, cas: allowedCas(operator) ?? null, mark, sinceMs });
+}
+
+export function isSsoSession({ mark }: { readonly mark: string }): boolean {
+  return mark.startsWith(SSO_MARK);
+}
+
+/**
+ * A session ends when this changes. With single sign-on it is the role, so that no merge can give a
+ * session more rights than its own login did.
+ */
+function sessionMark(operator: Draft): string {
+  if (ssoIssuer(operator) !== undefined) return `${SSO_MARK}${roleOf(operator)}`;
+  return credentialHash(operator, 'credential').slice(0, MARK_LENGTH);
 }
 
 /** Disabled or deleted. Both are final, so there is no need to ask peers. */
@@ -67,23 +96,33 @@ function operatorOf(tx: Transaction, proof: OperatorProof): Draft | undefined {
   });
 }
 
-function isProven(tx: Transaction, operator: Draft, hash: string, proof: OperatorProof): boolean {
+function isProven(tx: Transaction, operator: Draft, proof: OperatorProof): boolean {
   switch (proof.kind) {
     // Tokens are 256 random bits, so the timing of this hash comparison reveals nothing useful.
     case 'token':
-      return hash !== '' && hash === proof.credential;
+      return proof.credential !== '' && credentialHash(operator, 'credential') === proof.credential;
     case 'session': {
       const { ended } = operator.fields;
       const isOver = typeof ended === 'number' && proof.sinceMs <= ended;
-      return !isOver && proof.mark !== '' && hash.slice(0, MARK_LENGTH) === proof.mark;
+      return !isOver && proof.mark !== '' && sessionMark(operator) === proof.mark;
     }
     case 'certificate':
       return !isRevoked(tx, proof);
   }
 }
 
-/** A foreign certificate with the serial of a revoked one is rejected too, and must be replaced. */
-function isRevoked(tx: Transaction, { serial }: { readonly serial: string }): boolean {
-  const known = /^(?:[0-9a-f]{2}){1,20}$/.test(serial) ? tx.get('certificate', serial) : undefined;
-  return known !== undefined && storedStatus(known, 'status') === 'revoked';
+/** A revocation by a CA that is no longer configured matches by serial number alone. */
+function isRevoked(
+  tx: Transaction,
+  { serial, otherIssuers = [] }: Extract<OperatorProof, { kind: 'certificate' }>,
+): boolean {
+  if (!/^(?:[0-9a-f]{2}){1,20}$/.test(serial)) return false;
+  const keys = ['certificate', 'revoked-serial'].map((kind) => ({ kind, id: serial }));
+  const [stored, imported] = tx.records(keys);
+  const entries = (imported?.fields['entries'] ?? []) as readonly string[];
+  const issuers = entries.map((entry) => entry.split(' ')[0]!);
+  if (stored !== undefined && storedStatus(stored, 'status') === 'revoked') {
+    issuers.push(String(registerMember(stored, 'made', 'ca')));
+  }
+  return issuers.some((id) => !otherIssuers.includes(id));
 }

@@ -10,7 +10,7 @@ import { HAD_OPERATOR, noteOperators, tokenlessAccess } from './tokenless.ts';
 export const operators = {
   kinds: [OPERATOR],
   commands: {
-    // Operators must be able to log in to find out why a node is not ready.
+    // Operators must be able to log in to find out why a new node is not ready.
     identify: { run: identify, runsUnready: true },
     tokenless: { run: tokenlessAccess, runsUnready: true },
     operators: {

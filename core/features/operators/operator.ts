@@ -5,14 +5,14 @@
 import type { Selection } from '../../crdt/columns.ts';
 import { asString, registerMember, registerObject, storedStatus } from '../../crdt/fields.ts';
 import { field, kind } from '../../crdt/kind.ts';
-import type { Draft, Record } from '../../crdt/record.ts';
+import type { Draft, StoredRecord } from '../../crdt/record.ts';
 import { count, hash, object, text, time } from '../../crdt/shape.ts';
 import { fromBase64Url, toHex } from '../../lib/bytes.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { allowedCas, roleOf } from './rights.ts';
 
-/** Operators, not counting deleted ones. Both sides of a partition may fill it. */
+/** Operators with a token, not counting deleted ones. Both sides of a partition may fill it. */
 export const MAX_OPERATORS = 200;
 
 export const OPERATOR = kind('operator', {
@@ -50,7 +50,7 @@ export function loadOperators(tx: Transaction): readonly Draft[] {
 }
 
 /** A partition can leave more operators than the limit, so there may be more than one page. */
-function selectAll(tx: Transaction, selection: Selection): readonly Record[] {
+function selectAll(tx: Transaction, selection: Selection): readonly StoredRecord[] {
   const page = tx.select(selection);
   if (page.length < selection.limit) return page;
   return [...page, ...selectAll(tx, { ...selection, afterId: page.at(-1)!.id })];
@@ -86,9 +86,15 @@ export function operatorName(operator: Draft): string {
   return String(registerMember(operator, 'made', 'name') ?? operator.id);
 }
 
+/** The identity provider of an operator who uses single sign-on. Such an operator has no token. */
+export function ssoIssuer(operator: Draft): string | undefined {
+  return asString(registerMember(operator, 'made', 'issuer'));
+}
+
 /** An operator as the admin API shows it. */
 export function shownOperator(operator: Draft) {
   const fingerprint = fromBase64Url(credentialHash(operator, 'certificate'));
+  const issuer = ssoIssuer(operator);
   return {
     id: operator.id,
     name: operatorName(operator),
@@ -100,6 +106,7 @@ export function shownOperator(operator: Draft) {
     hasCertificate: typeof registerMember(operator, 'certificate', 'hash') === 'string',
     certificateFingerprint: fingerprint?.length ? toHex(fingerprint) : null,
     tokenExpiresMs: expiringToken(operator)?.expiresMs ?? null,
+    ...(issuer !== undefined && { ssoIssuer: issuer }),
   };
 }
 

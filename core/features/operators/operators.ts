@@ -5,7 +5,7 @@
 import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
-import { featureGate } from '../../gossip/gates.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
 import { mayAct, type Role } from '../../lib/role.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
@@ -19,6 +19,7 @@ import {
   OPERATOR,
   operatorName,
   shownOperator,
+  ssoIssuer,
   storedToken,
 } from './operator.ts';
 import { peersUnreachable } from './refusals.ts';
@@ -45,6 +46,13 @@ const NO_EXPIRY_YET = refusal(
   'conflict',
   'tokens that expire need support from every node',
   'upgrade the nodes that `akamu cluster status` waits for, or set the days to 0',
+);
+
+/** A token would outlast the person's account, and after a deletion they could log in again. */
+const MANAGED_BY_PROVIDER = refusal(
+  'conflict',
+  'an operator who uses single sign-on cannot be changed or deleted',
+  'change their access at the provider, or run: akamu operator disable NAME',
 );
 
 /** A command about an existing operator. */
@@ -95,7 +103,7 @@ export function createOperator(
       'choose another name or delete that operator; to replace a token, run: akamu operator token NAME';
     return refusal('already_exists', 'an operator with this name already exists', fix);
   }
-  if (all.length >= MAX_OPERATORS) {
+  if (all.filter((each) => ssoIssuer(each) === undefined).length >= MAX_OPERATORS) {
     return refusal(
       'conflict',
       `the limit of ${MAX_OPERATORS} operators has been reached`,
@@ -148,7 +156,12 @@ function isAdministrator(operator: Draft): boolean {
 function change(tx: Transaction, operator: Draft, command: Change, by: string) {
   const { id } = operator;
   const about = { operator: operatorName(operator), id, by };
-  if (removesLastAdministrator(tx, operator, command)) {
+  const usesSso = ssoIssuer(operator) !== undefined;
+  if (usesSso && (command.kind === 'change-operator' || command.kind === 'delete-operator')) {
+    return MANAGED_BY_PROVIDER;
+  }
+  // The provider can always supply another administrator.
+  if (!usesSso && removesLastAdministrator(tx, operator, command)) {
     const fix = 'create another one first: akamu operator create NAME --role administrator';
     return refusal('conflict', 'this would leave no active administrator', fix);
   }

@@ -4,7 +4,7 @@
 
 import type { Selection } from '../../crdt/columns.ts';
 import { isPruned, isPruning } from '../../crdt/pruning.ts';
-import { keyOf, type Record } from '../../crdt/record.ts';
+import { keyOf, type StoredRecord } from '../../crdt/record.ts';
 import { prune } from '../../crdt/replica.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { slot } from '../../runtime/context.ts';
@@ -46,7 +46,7 @@ export function prunableBetween(fromMs: number, toMs: number, limit: number): Se
 }
 
 /** The next certificates to delete, and the expiry at which their page ends: Infinity if it is the last. */
-export function nextPage(tx: Transaction): { due: readonly Record[]; endMs: number } {
+export function nextPage(tx: Transaction): { due: readonly StoredRecord[]; endMs: number } {
   const { replica } = tx;
   const { pruning } = tx.snapshot;
   const limit = RETENTION_LIMITS.prunePage;
@@ -84,7 +84,7 @@ function deletePage(tx: Transaction): boolean {
 }
 
 /** The writer never logs a certificate that it had pruned before the log was started. */
-function waitForLog(tx: Transaction, unlogged: readonly Record[]): void {
+function waitForLog(tx: Transaction, unlogged: readonly StoredRecord[]): void {
   const turn = turnOf(tx.node);
   turn.overdueMonoMs ??= tx.now.monoMs + RETENTION_LIMITS.pruneLogWaitMs;
   if (tx.now.monoMs >= turn.overdueMonoMs) logOverdue(tx.node, unlogged);

@@ -2,7 +2,7 @@
 // Invariant: none of this reads the database.
 
 import { isPruning } from '../../crdt/pruning.ts';
-import { featureGate } from '../../gossip/gates.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
 import { stoppedLog } from '../issuance-log/status.ts';
 import { type Context, RETENTION_SETTING } from './app.ts';
 import { RETENTION_LIMITS } from './limits.ts';
@@ -78,7 +78,8 @@ function disputeOf(node: Context): Obstacle | undefined {
 
 function missingMajority({ gossip, now }: Context): Obstacle | undefined {
   if (gossip === undefined) return undefined;
-  const [{ peers }, live] = [gossip.membership, gossip.rounds.live(now.monoMs)];
+  const { peers } = gossip.membership;
+  const live = gossip.links.live(now.monoMs);
   const nodes = peers.filter((peer) => !live.includes(peer)).sort();
   return 2 * nodes.length > peers.length ? { reason: 'majority', nodes } : undefined;
 }

@@ -1,17 +1,18 @@
 // Moves the pruning watermark (core/crdt/pruning.ts): by itself no faster than monotonic time, and
 // further when an operator confirms. A node withdraws one that is too recent for it.
 // Invariant: it moves only as far as this node's clock allows, and those of a majority of the members
-// that have just answered.
+// that have just answered. It does not advance while the clock guard has doubts.
 
 import { positionOf, WATERMARK, WATERMARK_KEY, type Watermark } from '../../crdt/pruning.ts';
 import { OWNERSHIP_TTL_MS } from '../../lease/leases.ts';
 import { CLOCK_GRACE_MS, formatTime } from '../../lib/time.ts';
+import { clockDoubt, clockRefusal } from '../../runtime/clock-guard.ts';
 import { slot } from '../../runtime/context.ts';
 import { acquire } from '../../runtime/leases.ts';
 import type { Commit, Job } from '../../runtime/module.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Memory } from '../../runtime/transaction.ts';
-import { LOCAL } from '../acme/commands.ts';
+import { LOCAL } from '../acme/accounts/commands.ts';
 import { JOBS_LEASE } from '../cluster/jobs-lease.ts';
 import { type Context, RETENTION_SETTING, type RetentionApp, type Transaction } from './app.ts';
 import { nextPage, prunableBetween } from './deletion.ts';
@@ -84,6 +85,8 @@ export function confirm(tx: Transaction, input: { readonly beforeMs: number }, b
   if (clocks === undefined) return REFUSALS.majority;
   const allowedMs = Math.min(input.beforeMs, clocks.atLeastMs - retentionMs);
   if (allowedMs < input.beforeMs - CLOCK_GRACE_MS) return REFUSALS.clock;
+  const refused = clockRefusal(tx.node);
+  if (refused) return refused;
   const currentMs = tx.replica.pruning.beforeMs;
   const beforeMs = Math.max(currentMs, Math.floor(allowedMs / 1000) * 1000);
   tx.acknowledge(WATERMARK_KEY);
@@ -107,7 +110,8 @@ function step(tx: Transaction): void {
   if (wantedMs < dueMs || obstacleOf(tx.node) !== undefined) return;
   // The first watermark has none before it to measure from, so it must delete nothing.
   if (isFirst && mayDelete(tx, tx.startedMs - retentionMs)) return;
-  if (acquire(tx, JOBS_LEASE) !== 'held') return;
+  // The clock comes first, so that a node that cannot use the lease does not keep it.
+  if (clockDoubt(tx.node) !== undefined || acquire(tx, JOBS_LEASE) !== 'held') return;
   const allowedMs = Math.min(wantedMs, (majorityClocks(tx)?.atLeastMs ?? 0) - retentionMs);
   if (allowedMs >= dueMs) advance(tx, allowedMs);
 }

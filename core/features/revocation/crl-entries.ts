@@ -1,16 +1,17 @@
 // Decides which entries a CRL holds: every revoked certificate of its CA, until well after that
-// certificate expires. The shell runs the queries a page at a time, and serves requests in between.
+// certificate expires, and every revocation that was imported without its certificate.
+// The shell runs the queries a page at a time, and serves requests in between.
 // Invariant: the CRL has every revocation that was durable when the scan began.
 
 import type { Selection } from '../../crdt/columns.ts';
-import { registerMember } from '../../crdt/fields.ts';
-import type { Record } from '../../crdt/record.ts';
-import { isRevocationReason } from '../../lib/revocation-reason.ts';
+import type { StoredRecord } from '../../crdt/record.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import type { BuildCrl } from '../acme/app.ts';
-import { isCompromised, revocationReason } from '../acme/compromise.ts';
+import { revocationOf } from '../acme/certificates/certificate-status.ts';
+import { isCompromised, revocationReason } from '../acme/certificates/compromise.ts';
 import { certificateSpec } from '../acme/records/records.ts';
+import { REVOKED_SERIAL, revocationBy } from '../acme/records/revoked-serial.ts';
 import { TERMS } from '../acme/records/search-terms.ts';
 
 export interface CrlEntry {
@@ -27,7 +28,7 @@ const AFTER_EXPIRY_MS = 2 * DAY_MS;
 /** Each page by search term sorts all remaining entries, so a longer list continues without it. */
 const PAGES_BY_TERM = 10;
 
-/** Pages through the revoked certificates that expire after a given time. */
+/** Pages through the revoked certificates that expire after a given time, then the revoked serials. */
 export class RevokedScan {
   /** The next query to run, or undefined when the scan is complete. */
   query: Selection | undefined;
@@ -40,9 +41,12 @@ export class RevokedScan {
   }
 
   /** Moves `query` past `page`, its result. */
-  advance(page: readonly Record[]): void {
-    const query = ++this.#pages < PAGES_BY_TERM ? this.query! : this.#selection;
-    this.query = page.length < query.limit ? undefined : { ...query, afterId: page.at(-1)!.id };
+  advance(page: readonly StoredRecord[]): void {
+    const { kind, limit } = this.query!;
+    const isSerials = kind === REVOKED_SERIAL.name;
+    const query = isSerials || ++this.#pages < PAGES_BY_TERM ? this.query! : this.#selection;
+    if (page.length >= limit) this.query = { ...query, afterId: page.at(-1)!.id };
+    else this.query = isSerials ? undefined : { kind: REVOKED_SERIAL.name, limit };
   }
 }
 
@@ -50,6 +54,7 @@ export class CrlScan extends RevokedScan {
   /** Up to a page of serials that an older version revoked without blocking the compromised key. */
   readonly unnoted: string[] = [];
   readonly #ca: string;
+  readonly #listed = new Set<string>();
 
   constructor(order: Pick<BuildCrl, 'ca' | 'shownMs' | 'thisUpdateMs'>, limit: number = PAGE) {
     // RFC 5280 §3.3: an entry stays until it has appeared on a CRL issued after its expiry.
@@ -58,29 +63,25 @@ export class CrlScan extends RevokedScan {
   }
 
   /** Takes the result of `query`, returns its entries, and advances `query`. */
-  take(page: readonly Record[]): readonly CrlEntry[] {
-    const { limit } = this.query!;
+  take(page: readonly StoredRecord[]): readonly CrlEntry[] {
+    const { kind, limit } = this.query!;
     this.advance(page);
+    if (kind === REVOKED_SERIAL.name) {
+      return page.flatMap((record) => {
+        const revocation = !this.#listed.has(record.id) && revocationBy(this.#ca, record);
+        return revocation ? { serial: record.id, ...revocation } : [];
+      });
+    }
     const own = page.filter((certificate) => certificateSpec(certificate).ca === this.#ca);
     for (const { id } of own.filter(isUnnoted)) {
       if (this.unnoted.length < limit) this.unnoted.push(id);
     }
-    return own.map(entryOf);
+    for (const { id } of own) this.#listed.add(id);
+    return own.map((certificate) => ({ serial: certificate.id, ...revocationOf(certificate) }));
   }
 }
 
-/** A damaged row may lack the time or have an invalid reason. Neither may block the CRL. */
-function entryOf(certificate: Record): CrlEntry {
-  const atMs = registerMember(certificate, 'revocation', 'atMs');
-  const reason = revocationReason(certificate);
-  return {
-    serial: certificate.id,
-    atMs: typeof atMs === 'number' ? atMs : certificateSpec(certificate).notBeforeMs,
-    reason: isRevocationReason(reason) ? reason : REVOCATION_REASONS.unspecified,
-  };
-}
-
-function isUnnoted(certificate: Record): boolean {
+function isUnnoted(certificate: StoredRecord): boolean {
   const reason = revocationReason(certificate);
   return reason === REVOCATION_REASONS.keyCompromise && !isCompromised(certificate);
 }

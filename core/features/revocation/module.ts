@@ -2,6 +2,7 @@
 
 import type { Module } from '../../runtime/module.ts';
 import type { AcmeApp } from '../acme/app.ts';
+import { importItems } from './import.ts';
 import { changeRecall } from './recall.ts';
 import { advanceRecalls } from './recall-step.ts';
 import { revokeSerial } from './revoke.ts';
@@ -9,6 +10,7 @@ import { revokeSerial } from './revoke.ts';
 export const revocation = {
   commands: {
     revoke: { run: revokeSerial, isAcknowledged: true },
+    import: { run: importItems, isAcknowledged: true },
     recall: { run: changeRecall, isAcknowledged: true },
     'end-recall': { run: changeRecall, isAcknowledged: true },
     'note-replaced': { run: changeRecall },

@@ -1,8 +1,10 @@
 // One step of the recall job, for a page of certificates: finishes recalls that were ended, notes
 // replacements, and revokes the certificates that are due.
-// Invariant: a certificate is revoked only if its own record says so in this transaction.
+// Invariant: a certificate is revoked only if its own record says so in this transaction, and
+// the clock can be trusted.
 
 import type { Draft } from '../../crdt/record.ts';
+import { clockRefusal } from '../../runtime/clock-guard.ts';
 import { done } from '../../runtime/result.ts';
 import type { Transaction } from '../acme/app.ts';
 import { activeRecall, recallOf, replacedMsOf } from '../acme/records/recall.ts';
@@ -15,8 +17,10 @@ export interface AdvanceCommand {
   readonly serials: readonly string[];
   /** The serial numbers that `findReplaced` found to be replaced. */
   readonly replaced: readonly string[];
-  /** The time that deadlines are compared with, Unix ms. */
-  readonly atMs: number;
+  /** For the clock guard. */
+  readonly skewedPeers: readonly string[];
+  /** Lets tests and the simulator reach a deadline this much sooner. */
+  readonly aheadMs: number;
 }
 
 /** Servers need some time to start using a new certificate. */
@@ -25,7 +29,11 @@ const REPLACED_GRACE_MS = 3_600_000;
 const REVOKED_AT_ONCE = 10;
 
 /** Returns the serial numbers that need another call. */
-export function advanceRecalls(tx: Transaction, { serials, replaced, atMs }: AdvanceCommand) {
+export function advanceRecalls(tx: Transaction, command: AdvanceCommand) {
+  const { serials, replaced, skewedPeers, aheadMs } = command;
+  // Noting a replacement waits too, because its time starts the grace period.
+  const refused = clockRefusal(tx.node, skewedPeers);
+  if (refused) return refused;
   const page = serials.slice(0, RECALL_PAGE);
   tx.need(page.map((id) => ({ kind: 'certificate', id })));
   const recalled = page
@@ -36,11 +44,11 @@ export function advanceRecalls(tx: Transaction, { serials, replaced, atMs }: Adv
   finishEnded(tx, ended);
   const renewed = active.filter((one) => hasNamedSuccessor(one) || replaced.includes(one.id));
   changeRecall(tx, { kind: 'note-replaced', serials: idsOf(renewed) });
-  const due = active.filter((one) => isDue(one, atMs));
+  const due = active.filter((one) => isDue(one, tx.now.wallMs + aheadMs));
   for (const certificate of due.slice(0, REVOKED_AT_ONCE)) {
     const recall = recallOf(certificate)!;
-    const command = { serial: certificate.id, reason: recall.reason, recall };
-    revokeSerial(tx, command, `recall ${recall.id}`);
+    const revocation = { serial: certificate.id, reason: recall.reason, recall };
+    revokeSerial(tx, revocation, `recall ${recall.id}`);
   }
   return done({ remaining: [...idsOf(due.slice(REVOKED_AT_ONCE)), ...serials.slice(page.length)] });
 }

@@ -9,6 +9,7 @@ import { timestampMs } from '../../crdt/hlc.ts';
 import { last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { isRevocationReason } from '../../lib/revocation-reason.ts';
+import { CLOCK_FIX, clockDoubt } from '../../runtime/clock-guard.ts';
 import type { Refusal } from '../../runtime/result.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../acme/app.ts';
@@ -31,6 +32,8 @@ export type RecallCommand =
       readonly explanationUrl?: string;
       readonly revokeMs?: number;
       readonly revokesReplaced?: boolean;
+      /** For the clock guard. */
+      readonly skewedPeers?: readonly string[];
     }
   | {
       readonly kind: 'end-recall';
@@ -46,7 +49,7 @@ const ID = /^[A-Za-z0-9_-]{1,64}$/;
 const MAX_URL = 1_000;
 
 export function changeRecall(tx: Transaction, command: RecallCommand, by = 'local operator') {
-  const error = validate(command);
+  const error = validate(command) ?? checkClock(tx, command);
   if (error !== undefined) return error;
   const { serials } = command;
   tx.need(serials.map((id) => ({ kind: 'certificate', id })));
@@ -97,6 +100,15 @@ function validate(command: RecallCommand): Refusal | undefined {
   );
 }
 
+/** A deadline or a start time from a clock that is behind would revoke early once it is corrected. */
+function checkClock(tx: Transaction, command: RecallCommand): Refusal | undefined {
+  if (command.kind !== 'recall') return undefined;
+  const revokes = command.revokeMs !== undefined || command.revokesReplaced === true;
+  const doubt = revokes ? clockDoubt(tx.node, command.skewedPeers) : undefined;
+  if (doubt === undefined) return undefined;
+  return refusal('conflict', `cannot schedule revocations, because ${doubt}`, CLOCK_FIX);
+}
+
 /** The end is never recorded before the start, even if the starting node's clock was ahead. */
 function endRecall(tx: Transaction, recall: string): void {
   tx.put(NOTICE, endKey(recall).id, {
@@ -129,12 +141,19 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
     });
     return true;
   }
-  const { kind: _, serials: __, recall, ...terms } = command;
+  const { recall, reason, explanationUrl, revokeMs, revokesReplaced } = command;
   const end = findEnd(tx, recall);
   const isMore = before?.id === recall && !isEnded(before, end);
   const endedMs = (end && NOTICE.read(end, 'over')) ?? 0;
   const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, endedMs + 1);
-  const next = { id: recall, atMs, ...terms };
+  const next = {
+    id: recall,
+    atMs,
+    reason,
+    ...(explanationUrl !== undefined && { explanationUrl }),
+    ...(revokeMs !== undefined && { revokeMs }),
+    ...(revokesReplaced !== undefined && { revokesReplaced }),
+  };
   if (before !== undefined && sameJson(before, next)) return false;
   tx.put(CERTIFICATE, id, {
     recall: last(CERTIFICATE.stored({ fields }, 'recall'), tx.timestamp(), next),

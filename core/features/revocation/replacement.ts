@@ -4,10 +4,11 @@
 // Invariant: a fleet counts as replaced only when each recalled certificate has its own successor.
 
 import { storedStatus } from '../../crdt/fields.ts';
-import type { Draft, Record } from '../../crdt/record.ts';
+import type { Draft, StoredRecord } from '../../crdt/record.ts';
 import { CERTIFICATE } from '../acme/records/kinds.ts';
 import { recallOf } from '../acme/records/recall.ts';
 import { certificateSpec, issuedMsOf } from '../acme/records/records.ts';
+import { IMPORTED } from '../ca/imported.ts';
 
 /** A certificate, reduced to the fields that decide replacement. */
 export interface Candidate {
@@ -20,7 +21,7 @@ export interface Candidate {
   readonly hasNamedSuccessor: boolean;
 }
 
-export function candidateOf(record: Record, nowMs: number): Candidate {
+export function candidateOf(record: StoredRecord, nowMs: number): Candidate {
   const { account, identifiers, notAfterMs } = certificateSpec(record);
   return {
     id: record.id,
@@ -39,6 +40,11 @@ export function findReplaced(candidates: readonly Candidate[]): readonly string[
   for (const one of candidates) {
     if (!fleets.has(one.fleet)) fleets.set(one.fleet, []);
     fleets.get(one.fleet)!.push(one);
+  }
+  // An imported certificate has no account, so its successor can be of any.
+  for (const one of candidates.filter(({ recalledMs }) => recalledMs === undefined)) {
+    const imported = one.fleet.replace(/^\S+/, IMPORTED);
+    if (imported !== one.fleet) fleets.get(imported)?.push(one);
   }
   return [...fleets.values()].flatMap(replacedInFleet);
 }

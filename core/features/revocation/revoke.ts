@@ -8,14 +8,14 @@ import { isRevocationReason } from '../../lib/revocation-reason.ts';
 import { isWithin } from '../../lib/role.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { done, refusal } from '../../runtime/result.ts';
+import { LOCAL, unknown } from '../acme/accounts/commands.ts';
 import type { Transaction } from '../acme/app.ts';
-import { cancelWith } from '../acme/auto-renewal.ts';
-import { revoke } from '../acme/certificate.ts';
-import { LOCAL, unknown } from '../acme/commands.ts';
-import { revocationReason } from '../acme/compromise.ts';
-import { CERTIFICATE } from '../acme/records/kinds.ts';
+import { revoke } from '../acme/certificates/certificate.ts';
+import { revocationReason } from '../acme/certificates/compromise.ts';
+import { CERTIFICATE, isSerial } from '../acme/records/kinds.ts';
 import { activeRecall } from '../acme/records/recall.ts';
 import { certificateSpec, issuedCertificate } from '../acme/records/records.ts';
+import { cancelWith } from '../acme/star/auto-renewal.ts';
 
 export interface RevokeCommand {
   /** Hexadecimal. */
@@ -28,12 +28,9 @@ export interface RevokeCommand {
   readonly cas?: readonly string[];
 }
 
-/** RFC 5280 §4.1.2.2: at most 20 bytes. */
-const SERIAL = /^(?:[0-9a-f]{2}){1,20}$/;
-
 export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string = LOCAL) {
   const { serial, reason = REVOCATION_REASONS.unspecified, recall, cas } = command;
-  if (!SERIAL.test(serial)) {
+  if (!isSerial(serial)) {
     const fix = 'use lowercase hex with an even number of digits and no colons';
     return refusal('invalid_request', 'invalid serial number', fix);
   }
@@ -46,7 +43,8 @@ export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string
   }
   const certificate = issuedCertificate(tx, serial);
   if (!certificate || !isWithin(cas, certificateSpec(certificate).ca)) {
-    return unknown(tx, 'certificate not found', 'check the serial number with: akamu cert list');
+    const fix = "pass the certificate's file, or check the serial number with: akamu cert list";
+    return unknown(tx, 'certificate not found', fix);
   }
   const stands = (activeRecall(tx, certificate) ?? null) as Json;
   const isWanted = recall === undefined || sameJson(stands, recall);

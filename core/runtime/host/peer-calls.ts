@@ -2,7 +2,7 @@
 // Invariant: a call ends in exactly one input, with the response or the reason why there is none.
 
 import type { NetworkEffect, NetworkInput } from '../../gossip/contract.ts';
-import type { NodeDescriptor } from '../../gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
 import type { Json } from '../../lib/json.ts';
 import type { App } from '../contract.ts';
 import {

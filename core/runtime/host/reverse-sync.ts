@@ -12,7 +12,7 @@
 // Invariants: a sync ends exactly once, by whichever route answers first. It is reversed only after
 // a direct call has failed or hung while the peer was polling, and direct calls are still tried.
 
-import { readProtocol } from '../../gossip/protocol.ts';
+import { readProtocol } from '../../gossip/versions/protocol.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { type Ended, Exchanges } from '../exchanges.ts';

@@ -290,7 +290,7 @@ const REVOCATION: readonly Row[] = [
   row(
     'a certificate of another CA',
     'malformed',
-    /not issued by this CA/,
+    /certificate is unknown/,
     (fixture) => {
       const info = { serial: '99', spkiHash: 'x', notBeforeMs: 0, notAfterMs: 0 };
       const certificate = toBase64Url(toUtf8(JSON.stringify(info)));

@@ -3,7 +3,7 @@
 // fresh and not replayed, and a response is bound to its request. Everything else results in a
 // ChannelRefusal.
 
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { FreshnessLimits } from '../../../core/runtime/host/freshness.ts';
@@ -93,7 +93,7 @@ export interface FastRequest {
 /** A member whose descriptor failed verification, and the reason. */
 export interface Forged {
   readonly node: string;
-  readonly fault: string;
+  readonly error: string;
 }
 
 export interface ChannelStats {
@@ -154,6 +154,8 @@ export interface Channel {
   answerHandshake(body: Uint8Array): AnsweredHandshake;
   /** Verifies a handshake response and returns the responder's descriptor. */
   concludeHandshake(introduction: Handshake, body: Uint8Array): NodeDescriptor;
+  /** For a concluded handshake: true only if this channel did not answer it itself. */
+  wasAnsweredElsewhere(introduction: Handshake): boolean;
 
   /**
    * Rotates this node's keys. They must already be durable, because peers will learn them. Messages

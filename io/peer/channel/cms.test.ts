@@ -8,6 +8,8 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromBase64Url, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
+import { skipIf } from '../../../core/testing/skip.ts';
+import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { encode, sequence, setOf, TAG } from '../../pki/der.ts';
 import { DerReader, readDer } from '../../pki/der-reader.ts';
 import { type KemSuite, keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
@@ -21,6 +23,8 @@ import {
   openEnvelope,
 } from './auth-enveloped-data.ts';
 import { readSigned, signContent, verifySigned } from './signed-data.ts';
+
+const opensslTest = skipIf(test, NO_OPENSSL);
 
 /** The parameter set of the published example; the channel itself has ML-KEM-768 only. */
 const ML_KEM_512: KemSuite = {
@@ -120,11 +124,7 @@ test('content of another type is refused though the octets are signed', () => {
   assert.throws(() => readSigned(AUTH_ENVELOPED_DATA, der), /not the canonical encoding/);
 });
 
-test('openssl parses and verifies our SignedData', () => {
-  if (!hasOpenssl()) {
-    console.log(`  (left out: there is no openssl here)`);
-    return;
-  }
+opensslTest('openssl parses and verifies our SignedData', () => {
   const folder = mkdtempSync(join(tmpdir(), 'akamu-cms-'));
   try {
     const file = join(folder, 'message.der');
@@ -140,7 +140,7 @@ test('openssl parses and verifies our SignedData', () => {
     const inner = join(folder, 'envelope.der');
     writeFileSync(inner, content);
     const parsed = openssl('asn1parse', '-inform', 'DER', '-in', inner).toString();
-    assert.match(parsed, /1\.2\.840\.113549\.1\.9\.16\.13\.3/, 'id-ori-kem');
+    assert.match(parsed, /1\.2\.840\.113549\.1\.9\.16\.13\.3|id-smime-ori-kem/);
     assert.match(parsed, /aes-256-gcm/);
     const certificate = join(folder, 'node.der');
     writeFileSync(certificate, certificateOf(ALICE));
@@ -230,14 +230,6 @@ function text(octets: Uint8Array): string {
 
 function openssl(...args: string[]): Buffer {
   return execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'pipe'] });
-}
-
-function hasOpenssl(): boolean {
-  try {
-    return openssl('version').length > 0;
-  } catch {
-    return false;
-  }
 }
 
 test.run();

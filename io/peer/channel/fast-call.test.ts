@@ -31,7 +31,8 @@ test('a redemption keeps the wire format of versions that piggybacked reads', ()
 test('unknown members of calls and outcomes are ignored', () => {
   const sync = { kind: 'sync', ask: 1, push: null };
   assert.equal(readFastCall({ json: { ...sync, more: 1 } }), sync);
-  const [relay, bytes] = [{ kind: 'relay', target: '/', isSpent: false }, new Uint8Array()];
+  const relay = { kind: 'relay', target: '/', isSpent: false };
+  const bytes = new Uint8Array();
   assert.equal(readFastCall({ json: { ...relay, more: 1 }, bytes }), { ...relay, body: '' });
   assert.is(readOutcome({ json: { unanswered: 'lost', more: 1 } }), 'lost');
 });

@@ -14,7 +14,7 @@ import {
   hkdfSync,
   type KeyObject,
 } from 'node:crypto';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { Now } from '../../../core/lib/time.ts';
 import type { FreshnessLimits } from '../../../core/runtime/host/freshness.ts';
@@ -199,8 +199,8 @@ interface Party {
 function keysOf(peerKey: string, caller: Party, called: Party): Keys {
   const secret = fromBase64Url(peerKey)!;
   const parties = `${caller.node} ${caller.boot} ${called.node} ${called.boot}`;
-  const derive = (what: string, bytes: number): Buffer => {
-    return Buffer.from(hkdfSync('sha256', secret, '', `akamu fast ${what} v1 ${parties}`, bytes));
+  const derive = (label: string, bytes: number): Buffer => {
+    return Buffer.from(hkdfSync('sha256', secret, '', `akamu fast ${label} v1 ${parties}`, bytes));
   };
   const boots = [caller, called].map(({ boot }) => Buffer.from(boot, 'base64url'));
   return {

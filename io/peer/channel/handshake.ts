@@ -9,7 +9,7 @@
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { canonical, isJson } from '../../../core/crdt/canonical.ts';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import {
   equalBytes,
   fromBase64Url,
@@ -97,7 +97,7 @@ function read(keysOf: KeysOf, direction: Direction, body: Uint8Array): Verified 
 
 function genuine(json: Json): NodeDescriptor {
   const found = readDescriptor(json);
-  return 'fault' in found ? refuse('identity', found.fault) : found;
+  return 'error' in found ? refuse('identity', found.error) : found;
 }
 
 /** The MAC covers canonical JSON, so the boundaries between fields are unambiguous. */

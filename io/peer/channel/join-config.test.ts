@@ -8,7 +8,8 @@ import {
   requireJoinRequest,
 } from './join-config.ts';
 
-const [KEY, OTHER] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
+const KEY = new Uint8Array(32).fill(1);
+const OTHER = new Uint8Array(32).fill(2);
 const SETTINGS = { settings: { eab: 'a secret of clients' } };
 
 test('the join config arrives intact and is encrypted in transit', () => {
@@ -31,7 +32,8 @@ test('a request without the CA key is rejected, whatever its length', () => {
 });
 
 test('a response to another request, from another CA or with a flipped bit is rejected', () => {
-  const [joinRequest, another] = [makeJoinRequest(KEY), makeJoinRequest(KEY)];
+  const joinRequest = makeJoinRequest(KEY);
+  const another = makeJoinRequest(KEY);
   const answer = answerJoinRequest(KEY, joinRequest, SETTINGS);
   const changed = answer.map((byte, at) => (at === 20 ? byte ^ 1 : byte));
   assert.throws(() => concludeJoinRequest(KEY, another, answer), /another request/);

@@ -3,7 +3,7 @@
 // is answered at most once, each response is accepted at most once, and every rejection is counted.
 
 import { randomBytes } from 'node:crypto';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import { type NodeDescriptor, sameDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Now } from '../../../core/lib/time.ts';
@@ -58,6 +58,7 @@ import { SealingThread } from './sealing-thread.ts';
 const INLINE_BYTES = 65_536;
 const BOOT = /^[A-Za-z0-9_-]{22}$/;
 const BOOT_BYTES = 16;
+const MAX_SENT_HANDSHAKES = 256;
 
 /** Starts the worker thread. Throws a RangeError if the cluster secret is invalid. */
 export function openChannel(options: ChannelOptions): Channel {
@@ -86,6 +87,8 @@ class ThreadedChannel implements Channel {
   readonly #dueFast = new WeakMap<Sent | FastRequest, Pending>();
   /** Handshakes in progress, with their URL and what this node sent. */
   readonly #introductions = new WeakMap<Handshake, readonly [string, Hello]>();
+  /** Hashes of our latest handshake requests, except those that came back to this channel. */
+  readonly #sentHandshakes = new Set<string>();
   readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
   readonly #refused: { [name in RefusalName]: number };
 
@@ -125,7 +128,7 @@ class ThreadedChannel implements Channel {
       const { node, certificate } = descriptor;
       const known = this.#admission.members.get(node);
       const read = known?.certificate === certificate ? known : readDescriptor(descriptor);
-      if ('fault' in read) forged.push({ node, fault: read.fault });
+      if ('error' in read) forged.push({ node, error: read.error });
       else authentic.push(read);
     }
     this.#admission.setMembers(authentic, removed, leavingIds);
@@ -180,8 +183,8 @@ class ThreadedChannel implements Channel {
   }
 
   noteBoot(peer: string, boot: string | undefined): boolean {
-    const isNews = boot !== undefined && BOOT.test(boot) && boot !== this.#bootOf(peer);
-    if (!isNews || !this.#admission.members.has(peer)) return false;
+    const isNew = boot !== undefined && BOOT.test(boot) && boot !== this.#bootOf(peer);
+    if (!isNew || !this.#admission.members.has(peer)) return false;
     this.#reportedBoots.set(peer, boot);
     this.#fast.suspectRestart(peer);
     return true;
@@ -240,6 +243,8 @@ class ThreadedChannel implements Channel {
     const own = this.#admission.hello(url);
     const introduction = { body: requestHandshake(this.#identityKeys[0]!, own) };
     this.#introductions.set(introduction, [url, own]);
+    const sent = this.#sentHandshakes.add(bodyHash(introduction.body));
+    if (sent.size > MAX_SENT_HANDSHAKES) sent.delete(sent.values().next().value!);
     return introduction;
   }
 
@@ -251,6 +256,10 @@ class ThreadedChannel implements Channel {
           this.#admission.acceptsEarlierSecret(node) ? undefined : 1,
         );
       }, body);
+      const isOurs = this.#sentHandshakes.delete(bodyHash(body));
+      // An identical copy may yield to this response, so our handshakes in flight prove nothing.
+      if (!isOurs && sameDescriptor(theirs.descriptor, this.descriptor))
+        this.#sentHandshakes.clear();
       const own = this.#admission.answer(theirs);
       const answer = answerHandshake(theirs.key, own, body);
       return { descriptor: theirs.descriptor, isOutdated: own.known !== null, body: answer };
@@ -266,6 +275,10 @@ class ThreadedChannel implements Channel {
       if (this.#admission.conclude(url, own, hello)) return hello.descriptor;
       return refuse('identity', `node ${hello.descriptor.node} has sent a newer descriptor`);
     });
+  }
+
+  wasAnsweredElsewhere({ body }: Handshake): boolean {
+    return this.#sentHandshakes.has(bodyHash(body));
   }
 
   async renew(keys: NodeKeys): Promise<void> {
@@ -318,9 +331,9 @@ class ThreadedChannel implements Channel {
     return { content: json, boot: handed.boot, issueMs: handed.issueMs };
   }
 
-  #senderOf(header: string | undefined, what: 'request' | 'response'): string {
+  #senderOf(header: string | undefined, kind: 'request' | 'response'): string {
     if (header === undefined || !NODE_ID.test(header)) return refuse('header', header);
-    const rejection = this.#admission.rejection(header, what);
+    const rejection = this.#admission.rejection(header, kind);
     if (rejection !== undefined) refuse(rejection === 'removed' ? 'removed' : 'sender', header);
     return header;
   }

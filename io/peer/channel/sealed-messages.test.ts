@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url } from '../../../core/lib/bytes.ts';
 import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
 import { readNodeCertificate } from '../identity/node-certificate.ts';
@@ -26,7 +26,8 @@ const LIMITS: ChannelLimits = {
 const [ALICE, BOB, EVE] = ['alice', 'bob', 'eve'].map((name) => {
   return makeNodeKeys(`http://${name}.test`, NOW);
 }) as [NodeKeys, NodeKeys, NodeKeys];
-const [A_BOOT, B_BOOT] = [bootId(), bootId()];
+const A_BOOT = bootId();
+const B_BOOT = bootId();
 const FAST_KEY = toBase64Url(randomBytes(32));
 const FROM_ALICE: Expected = { kind: 'ask', from: ALICE.descriptor.node, inAnswerTo: '' };
 const TO_BOB: Outgoing = {
@@ -112,8 +113,10 @@ test('a sender that restarted many times with its clock ahead is accepted once i
 });
 
 test('a message is accepted only once', () => {
-  const [sender, receiver] = [alice(), bob()];
-  const [first, second] = [sender.seal(TO_BOB, '1', NOW), sender.seal(TO_BOB, '2', NOW)];
+  const sender = alice();
+  const receiver = bob();
+  const first = sender.seal(TO_BOB, '1', NOW);
+  const second = sender.seal(TO_BOB, '2', NOW);
   assert.is(receiver.open(FROM_ALICE, second, NOW).content, '2');
   assert.is(receiver.open(FROM_ALICE, first, NOW).content, '1');
   refused('replay', () => receiver.open(FROM_ALICE, first, NOW));

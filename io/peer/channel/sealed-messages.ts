@@ -7,7 +7,7 @@
 // does not name. So no state need survive a restart, and no clock is involved.
 
 import type { KeyObject } from 'node:crypto';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { equalBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
@@ -129,7 +129,8 @@ export class SealedMessages {
   seal(outgoing: Outgoing, content: JsonText, nowMs: number): Uint8Array {
     const peer = this.#peers.get(outgoing.to) ?? refuse('no-kem-key', outgoing.to);
     const number = (this.#sent.get(outgoing.to) ?? 0) + 1;
-    const [from, boot] = [this.#node, this.#boot];
+    const from = this.#node;
+    const boot = this.#boot;
     const head: Head = { ...outgoing, version: 1, from, boot, number, issueMs: nowMs };
     const headBytes = encode(head as unknown as Json);
     const packed = packText(content);

@@ -34,9 +34,9 @@ export class SealingThread {
   /** `died` is called once if the thread exits before `close`. */
   constructor(start: Omit<WorkerStart, 'closed'>, died: (error: Error) => void = () => {}) {
     const lose = (error: string): void => {
-      const isNews = this.#error === undefined;
+      const isNew = this.#error === undefined;
       this.#lose(error);
-      if (isNews) died(this.#lost());
+      if (isNew) died(this.#lost());
     };
     const workerData: WorkerStart = { ...start, closed: this.#closed };
     this.#worker = new Worker(WORKER, { workerData, name: 'channel' });

@@ -4,7 +4,7 @@
 // the main thread than a structured clone and is already the wire format.
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { ChannelLimits } from './channel.ts';
 import { type JsonText, packText, unpackText } from './content.ts';

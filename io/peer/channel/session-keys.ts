@@ -32,7 +32,8 @@ export class SessionKeys {
   /** The key to put into a sealed message to `peer`. */
   issue(peer: string, now: Now): string {
     const keys = this.valid(peer, now);
-    const [newest, kem] = [keys[0], this.#kemKeys.get(peer)];
+    const newest = keys[0];
+    const kem = this.#kemKeys.get(peer);
     if (newest && newest.kem === kem && ageMs(newest, now) < ISSUE_MS) return newest.secret;
     const secret = toBase64Url(randomBytes(KEY_BYTES));
     const key = { secret, created: now, kem, lifetimeMs: KEY_LIFETIME_MS };

@@ -9,7 +9,8 @@ const seed = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 const FIRST = ClusterSecret.of(seed(1));
 
 test("the first secret gives the keys that earlier releases derived from the CA's key", () => {
-  const [caKey, salt] = [seed(7), 'akamu ca key v1'];
+  const caKey = seed(7);
+  const salt = 'akamu ca key v1';
   const secret = ClusterSecret.of(createHmac('sha256', salt).update(caKey).digest());
   for (const [purpose, label] of [
     ['membership', 'akamu cluster secret v1'],
@@ -36,7 +37,8 @@ test('a rotation changes every key that grants access, and keeps the earlier one
 });
 
 test('concurrent rotations end in one secret, in whichever order they arrive', () => {
-  const [a, b] = [FIRST.rotate(seed(2)), FIRST.rotate(seed(3))];
+  const a = FIRST.rotate(seed(2));
+  const b = FIRST.rotate(seed(3));
   assert.equal(a.merge(b).encode(), b.merge(a).encode());
   assert.is(a.merge(b).keys('records').length, 3);
   assert.is(a.merge(FIRST).fingerprint, a.fingerprint);
@@ -58,7 +60,8 @@ test('malformed data is not accepted as a secret', () => {
 });
 
 test('a share opens only on its node, even after that node has rotated its KEM key', () => {
-  const [own, other] = [makeNodeKeys('http://a.test', 0), makeNodeKeys('http://b.test', 0)];
+  const own = makeNodeKeys('http://a.test', 0);
+  const other = makeNodeKeys('http://b.test', 0);
   const share = sealShare(FIRST, own.descriptor);
   assert.is(openShare(rotateKemKey(own, 0), share)?.fingerprint, FIRST.fingerprint);
   assert.is(openShare({ ...other, descriptor: own.descriptor }, share), undefined);

@@ -2,7 +2,7 @@
 // Invariant: the result is bounded, well-formed and signed by the key that it names.
 // Never here: whether that node is a member.
 
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import { KEM_PUBLIC_BYTES } from '../../pki/crypto/ml-kem.ts';
 import { nodeIdOf, readNodeCertificate, vouchesFor } from './node-certificate.ts';
@@ -14,32 +14,32 @@ const MAX_CERTIFICATE_LENGTH = 2_048;
 const MAX_CREATED_MS = 253_402_300_799_000;
 
 /** Returns the descriptor, or the reason why it is invalid. Unknown members are dropped. */
-export function readDescriptor(json: unknown): NodeDescriptor | { readonly fault: string } {
-  if (typeof json !== 'object' || json === null) return { fault: 'it is not a JSON object' };
+export function readDescriptor(json: unknown): NodeDescriptor | { readonly error: string } {
+  if (typeof json !== 'object' || json === null) return { error: 'it is not a JSON object' };
   const found = json as { readonly [member: string]: unknown };
   const { node, url, kem, certificate, madeMs } = found;
-  if (typeof node !== 'string' || !NODE_ID.test(node)) return { fault: '"node" is not a node ID' };
+  if (typeof node !== 'string' || !NODE_ID.test(node)) return { error: '"node" is not a node ID' };
   if (typeof url !== 'string' || !isBaseUrl(url)) {
-    return { fault: '"url" is not an http or https base URL without a trailing slash' };
+    return { error: '"url" is not an http or https base URL without a trailing slash' };
   }
   if (typeof madeMs !== 'number' || !isTime(madeMs)) {
-    return { fault: '"madeMs" is not a time in whole seconds' };
+    return { error: '"madeMs" is not a time in whole seconds' };
   }
   const kemPublicKey = bytes(kem, KEM_PUBLIC_BYTES * 2);
   if (kemPublicKey?.length !== KEM_PUBLIC_BYTES) {
-    return { fault: `"kem" is not ${KEM_PUBLIC_BYTES} bytes in base64url` };
+    return { error: `"kem" is not ${KEM_PUBLIC_BYTES} bytes in base64url` };
   }
   const der = bytes(certificate, MAX_CERTIFICATE_LENGTH);
-  if (der === undefined) return { fault: '"certificate" is not a certificate in base64url' };
+  if (der === undefined) return { error: '"certificate" is not a certificate in base64url' };
   try {
     if (nodeIdOf(readNodeCertificate(der).spki) !== node) {
-      return { fault: '"node" does not match the certificate\'s key' };
+      return { error: '"node" does not match the certificate\'s key' };
     }
     if (!vouchesFor(der, { url, kemPublicKey, madeMs })) {
-      return { fault: 'the certificate does not match the descriptor' };
+      return { error: 'the certificate does not match the descriptor' };
     }
   } catch (error) {
-    return { fault: `"certificate" cannot be parsed: ${(error as Error).message}` };
+    return { error: `"certificate" cannot be parsed: ${(error as Error).message}` };
   }
   const text = { kem: kem as string, certificate: certificate as string };
   return { node, url, ...text, madeMs };

@@ -122,13 +122,13 @@ interface CertificateParts {
 }
 
 function partsOf(der: Uint8Array): CertificateParts {
-  const what = 'the certificate';
-  const outer = readSequence(der, what);
+  const label = 'the certificate';
+  const outer = readSequence(der, label);
   const tbs = outer.next(TAG.sequence, 'the signed part');
   const algorithm = outer.next(TAG.sequence, 'the algorithm').bytes;
   const signature = readBitString(outer.next(TAG.bitString, 'the signature'), 'the signature');
   outer.end();
-  const fields = new DerReader(tbs.content, what);
+  const fields = new DerReader(tbs.content, label);
   for (let skipped = 0; skipped < 6; skipped++) fields.any('a field');
   const spki = fields.next(TAG.sequence, 'the public key').bytes;
   const isP256 =

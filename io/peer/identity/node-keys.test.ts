@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { fromBase64Url, toBase64Url, toHex } from '../../../core/lib/bytes.ts';
 import { readDescriptor } from './descriptor.ts';
 import {
@@ -126,7 +126,7 @@ test('a descriptor in which anything is changed is refused with a reason', () =>
   ];
   for (const [json, reason] of cases) {
     const found = readDescriptor(json);
-    assert.match('fault' in found ? found.fault : 'accepted', reason);
+    assert.match('error' in found ? found.error : 'accepted', reason);
   }
 });
 
@@ -136,7 +136,7 @@ test('a certificate with any byte changed is rejected', () => {
     const changed = der.slice();
     changed[i]! ^= 0x01;
     const found = readDescriptor({ ...KEYS.descriptor, certificate: toBase64Url(changed) });
-    assert.ok('fault' in found, `byte ${i}`);
+    assert.ok('error' in found, `byte ${i}`);
   }
 });
 

@@ -12,7 +12,7 @@ import {
   type KeyObject,
   randomBytes,
 } from 'node:crypto';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
 import { OperatorError } from '../../operator-error.ts';
 import { KEM_SEED_BYTES, mlKem768 } from '../../pki/crypto/ml-kem.ts';
@@ -127,7 +127,7 @@ function describe(
     madeMs,
   };
   const read = readDescriptor(descriptor);
-  if ('fault' in read) throw new Error(`cannot create this node's descriptor: ${read.fault}`);
+  if ('error' in read) throw new Error(`cannot create this node's descriptor: ${read.error}`);
   const pkcs8 = signing.export({ type: 'pkcs8', format: 'der' });
   return { signing: new Uint8Array(pkcs8), kemSeeds, descriptor };
 }
@@ -189,7 +189,7 @@ function parseStoredDescriptor(text: string): NodeDescriptor {
     throw new NodeKeyError('node-key/descriptor', 'it is not JSON');
   }
   const descriptor = readDescriptor(json);
-  if ('fault' in descriptor) throw new NodeKeyError('node-key/descriptor', descriptor.fault);
+  if ('error' in descriptor) throw new NodeKeyError('node-key/descriptor', descriptor.error);
   return descriptor;
 }
 

@@ -4,11 +4,11 @@
 // on. Non-canonical encodings are therefore rejected, never repaired.
 // Never here: whether an elliptic curve point is on its curve (OpenSSL checks that on import).
 
-import { ed25519 } from '@noble/curves/ed25519.js';
 import { concatBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
 import { bad, isJsonObject, type Reading } from '../../../core/lib/json.ts';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 import { bitString, integer, nullValue, objectIdentifier, sequence } from '../der.ts';
+import { noble } from './noble.ts';
 
 export interface KeyMaterial {
   /** Required members only, in the order RFC 7638 §3.2 hashes them. */
@@ -85,7 +85,8 @@ function readEc(jwk: Jwk): Reading<KeyMaterial> {
   const { crv = '', x = '', y = '' } = jwk;
   if (!Object.hasOwn(CURVES, crv)) return bad(`an EC key must be on ${namesOf(CURVES)}`);
   const { oid, coordinateLength } = CURVES[crv as keyof typeof CURVES];
-  const [first, second] = [fromBase64Url(x), fromBase64Url(y)];
+  const first = fromBase64Url(x);
+  const second = fromBase64Url(y);
   // RFC 7518 §6.2.1.2: always the full size of a coordinate, even if it starts with zeros.
   if (first?.length !== coordinateLength || second?.length !== coordinateLength) {
     return bad(`"x" and "y" of a ${crv} key must be ${coordinateLength} bytes in base64url`);
@@ -97,7 +98,8 @@ function readEc(jwk: Jwk): Reading<KeyMaterial> {
 
 function readRsa(jwk: Jwk): Reading<KeyMaterial> {
   const { n = '', e = '' } = jwk;
-  const [modulus, exponent] = [readInteger(n), readInteger(e)];
+  const modulus = readInteger(n);
+  const exponent = readInteger(e);
   if (modulus === undefined || exponent === undefined) {
     return bad('"n" and "e" must be base64url without leading zero bytes (RFC 7518 §6.3.1)');
   }
@@ -137,6 +139,7 @@ function readAkp(jwk: Jwk): Reading<KeyMaterial> {
 
 /** Whether this is a canonically encoded curve point that does not have small order. */
 export function isValidEd25519(bytes: Uint8Array): boolean {
+  const { ed25519 } = noble('curves/ed25519');
   try {
     return !ed25519.Point.fromBytes(bytes, false).isSmallOrder();
   } catch {

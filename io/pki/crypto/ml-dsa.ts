@@ -4,16 +4,25 @@
 // cannot sign deterministically.
 
 import { createHash, createPublicKey, type JsonWebKeyInput, verify } from 'node:crypto';
-import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
+import type { ml_dsa44 } from '@noble/post-quantum/ml-dsa.js';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
+import { noble } from './noble.ts';
 
 export type MlDsaKind = 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87';
 
+const ML_DSA_44_PUBLIC_BYTES = 1312;
+
 /** Parameter sets (FIPS 204 §4) by kind of key. */
 export const ML_DSA: { readonly [kind in MlDsaKind]: typeof ml_dsa44 } = {
-  'ml-dsa-44': ml_dsa44,
-  'ml-dsa-65': ml_dsa65,
-  'ml-dsa-87': ml_dsa87,
+  get 'ml-dsa-44'() {
+    return noble('post-quantum/ml-dsa').ml_dsa44;
+  },
+  get 'ml-dsa-65'() {
+    return noble('post-quantum/ml-dsa').ml_dsa65;
+  },
+  get 'ml-dsa-87'() {
+    return noble('post-quantum/ml-dsa').ml_dsa87;
+  },
 };
 
 /** `publicKey` is raw and of the right length, the context string empty. */
@@ -53,7 +62,7 @@ export function signMlDsa(kind: MlDsaKind, secretKey: Uint8Array, message: Uint8
 
 function findVerify(): Verify | undefined {
   try {
-    const anyKey = new Uint8Array(ml_dsa44.lengths.publicKey!);
+    const anyKey = new Uint8Array(ML_DSA_44_PUBLIC_BYTES);
     const { asymmetricKeyType } = createPublicKey(inputOf('ml-dsa-44', anyKey));
     if (String(asymmetricKeyType) !== 'ml-dsa-44') return undefined;
   } catch {

@@ -3,7 +3,6 @@
 // Invariant: both derive the same key from a seed, and each decapsulates the other's ciphertexts.
 
 import * as crypto from 'node:crypto';
-import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
 import {
   bitString,
   contextTag,
@@ -13,6 +12,7 @@ import {
   octetString,
   sequence,
 } from '../der.ts';
+import { noble } from './noble.ts';
 
 /** Public keys are raw. Secret keys are opaque; `keygen` derives them from a seed d‖z. */
 export interface Kem {
@@ -32,7 +32,12 @@ const ALGORITHM = sequence(objectIdentifier(ML_KEM_768_OID));
 export const KEM_PUBLIC_BYTES = 1184;
 export const KEM_SEED_BYTES = 64;
 
-export const nobleKem: Kem = ml_kem768;
+const loadKem = (): Kem => noble('post-quantum/ml-kem').ml_kem768;
+export const nobleKem: Kem = {
+  keygen: (seed) => loadKem().keygen(seed),
+  encapsulate: (publicKey) => loadKem().encapsulate(publicKey),
+  decapsulate: (cipherText, secretKey) => loadKem().decapsulate(cipherText, secretKey),
+};
 /** Undefined if Node, or the OpenSSL it was built with, lacks ML-KEM. */
 export const nodeKem: Kem | undefined = findNodeKem();
 export const mlKem768: Kem = nodeKem ?? nobleKem;

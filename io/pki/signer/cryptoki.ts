@@ -32,7 +32,8 @@ export class CryptokiError extends Error {
   }
 }
 
-const [ULONG, POINTER] = ['unsigned long', 'void *'];
+const ULONG = 'unsigned long';
+const POINTER = 'void *';
 const MAX_SLOTS = 1024;
 const MAX_SIGNATURE_BYTES = 1024;
 const MAX_ATTRIBUTE_BYTES = 16_384;
@@ -73,6 +74,8 @@ export function unlessRefused<T>(action: () => T): T | undefined {
 export class Session {
   readonly #c: ReturnType<typeof bind>;
   #handle = 0n;
+  /** After it refuses an object, the YubiHSM 2 module deadlocks on any call in that session. */
+  #mayDeadlock = false;
   readonly #pin: Buffer | null;
   /** CKA_ALWAYS_AUTHENTICATE, by key. */
   readonly #needsLogin = new Map<bigint, boolean>();
@@ -89,7 +92,7 @@ export class Session {
       } catch (error) {
         if (attempt === OPEN_ATTEMPTS || !mayBeBusy(uri, error)) throw error;
       }
-      this.close();
+      this.#c.Finalize(null);
       block(OPEN_RETRY_MS);
     }
   }
@@ -109,7 +112,8 @@ export class Session {
   }
 
   find(template: Template): readonly bigint[] {
-    const [batch, count] = [Buffer.alloc(8 * OBJECTS_PER_CALL), words(0)];
+    const batch = Buffer.alloc(8 * OBJECTS_PER_CALL);
+    const count = words(0);
     const found: bigint[] = [];
     this.#c.FindObjectsInit(this.#handle, attributes(template), template.length);
     do {
@@ -137,9 +141,15 @@ export class Session {
     return Number(wordAt(this.read(object, type)));
   }
 
+  /** If this throws, call nothing but `close`. */
   create(template: Template): bigint {
     const object = words(0);
-    this.#c.CreateObject(this.#handle, attributes(template), template.length, object);
+    try {
+      this.#c.CreateObject(this.#handle, attributes(template), template.length, object);
+    } catch (error) {
+      this.#mayDeadlock = true;
+      throw error;
+    }
     return wordAt(object);
   }
 
@@ -155,7 +165,8 @@ export class Session {
   }
 
   sign(key: bigint, mechanism: number, input: Uint8Array): Buffer {
-    const [signature, length] = [Buffer.alloc(MAX_SIGNATURE_BYTES), words(MAX_SIGNATURE_BYTES)];
+    const signature = Buffer.alloc(MAX_SIGNATURE_BYTES);
+    const length = words(MAX_SIGNATURE_BYTES);
     if (!this.#needsLogin.has(key))
       this.#needsLogin.set(key, Boolean(this.read(key, CKA.alwaysAuthenticate)[0]));
     this.#c.SignInit(this.#handle, words(mechanism, 0, 0), key);
@@ -164,12 +175,19 @@ export class Session {
     return signature.subarray(0, Number(wordAt(length)));
   }
 
+  /** A YubiHSM 2 has 16 sessions for all its users, and C_Finalize alone does not free one. */
   close(): void {
+    try {
+      if (!this.#mayDeadlock) this.#c.CloseSession(this.#handle);
+    } catch {
+      // The token has been removed, or has already dropped the session.
+    }
     this.#c.Finalize(null);
   }
 
   #findToken({ token, slotId }: TokenUri): { readonly slot: bigint; readonly flags: number } {
-    const [slots, count] = [Buffer.alloc(8 * MAX_SLOTS), words(MAX_SLOTS)];
+    const slots = Buffer.alloc(8 * MAX_SLOTS);
+    const count = words(MAX_SLOTS);
     this.#c.GetSlotList(1, slots, count);
     const present = wordsIn(slots, count).flatMap((slot) => {
       const info = Buffer.alloc(256);
@@ -258,6 +276,7 @@ function bind(modulePath: string) {
     GetSlotList: at('GetSlotList', 4, 'uint8', POINTER, POINTER),
     GetTokenInfo: at('GetTokenInfo', 6, ULONG, POINTER),
     OpenSession: at('OpenSession', 12, ULONG, ULONG, POINTER, POINTER, POINTER),
+    CloseSession: at('CloseSession', 13, ULONG),
     Login: at('Login', 18, ULONG, ULONG, POINTER, ULONG),
     CreateObject: at('CreateObject', 20, ULONG, template, ULONG, POINTER),
     DestroyObject: at('DestroyObject', 22, ULONG, ULONG),

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
-import { openssl, path, succeeds } from '../../../server/features/ca/authority/testing/openssl.ts';
+import { path, succeeds } from '../../../server/features/ca/authority/testing/openssl.ts';
+import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { encryptWithPassword } from '../pbes2.ts';
 import { toPem } from '../pem.ts';
 import { generateCaKey } from '../x509/keys.ts';
@@ -88,7 +89,7 @@ test('the systemd credential is the default password', () => {
   }
 });
 
-if (openssl('version').ok) {
+if (NO_OPENSSL === undefined) {
   test("OpenSSL reads our files, which have 600,000 iterations, and we read OpenSSL's", () => {
     const password = `file:${access.keyPasswordFile}`;
     assert.is(succeeds('pkey', '-in', encrypted, '-passin', password), key.toPem());
@@ -118,6 +119,6 @@ if (openssl('version').ok) {
       );
     }
   });
-} else skip(test, 'exchanging encrypted keys with OpenSSL', 'openssl is not installed');
+} else skip(test, 'exchanging encrypted keys with OpenSSL', NO_OPENSSL);
 
 test.run();

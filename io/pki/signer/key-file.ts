@@ -25,8 +25,8 @@ type Failure = 'password' | 'cipher' | 'content';
 export const WRONG_PASSWORD = 'cannot be decrypted with the password in';
 
 /** Throws an OperatorError; a FileError if the problem is the key file itself. */
-export function loadKeyFile(file: string, access: KeyAccess): CaKey {
-  const { pem, isEncrypted } = readAnyPrivateKey(file);
+export function loadKeyFile(file: string, access: KeyAccess, bytes?: Uint8Array): CaKey {
+  const { pem, isEncrypted } = readAnyPrivateKey(file, bytes);
   if (!isEncrypted && access.requireEncryptedKey) {
     const complaint = 'is not encrypted, but require_encrypted_key is set';
     throw new FileError(file, complaint, 'run: akamu ca encrypt');
@@ -59,7 +59,8 @@ export function encryptedKeyText(content: string, access: KeyAccess): string {
   };
   const ofDer = pemOfKey(Buffer.from(content, 'latin1'));
   if (ofDer !== undefined) return encrypt(ofDer) ?? content;
-  let [result, rest] = ['', content];
+  let result = '';
+  let rest = content;
   for (const { label, start, end, encrypted } of scanPem(content).sections) {
     const isPlain = PLAIN.includes(label) && !encrypted;
     const block = isPlain ? encrypt(content.slice(start, end)) : undefined;

@@ -28,7 +28,8 @@ const RELOCATED = [
   ['libstdc++.so.6', '_ZSt4cerr', 272],
   ['libstdc++.so.6', '_ZSt4clog', 272],
 ] as const;
-const [RTLD_LAZY, RTLD_NOLOAD] = [1, 4];
+const RTLD_LAZY = 1;
+const RTLD_NOLOAD = 4;
 
 /** koffi unloads a library once it is garbage-collected, even while its functions are in use. */
 const libraries: Library[] = [];
@@ -67,7 +68,8 @@ function initializeOriginals(executable: Library): void {
   const globalScope = dlopen(null, RTLD_LAZY);
   for (const [file, symbol, bytes] of RELOCATED) {
     const library = dlopen(file, RTLD_LAZY | RTLD_NOLOAD);
-    const [original, copy] = [library && dlsym(library, symbol), dlsym(globalScope, symbol)];
+    const original = library && dlsym(library, symbol);
+    const copy = dlsym(globalScope, symbol);
     if (original && copy && original !== copy) memcpy(original, copy, bytes);
   }
 }

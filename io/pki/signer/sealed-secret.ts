@@ -35,7 +35,8 @@ export function withoutTokens(cas: KeySettings): KeySettings {
 
 /** Seals with `protectionOf(cas)`. Throws an OperatorError. */
 export function sealSecret(content: Uint8Array, cas: KeySettings): Uint8Array {
-  const [token, [passwordFile]] = [sealingToken(cas), passwordFilesOf(cas)];
+  const token = sealingToken(cas);
+  const [passwordFile] = passwordFilesOf(cas);
   if (token !== undefined) return seal(sealingKey(token, 'create')!, LABEL, content);
   return passwordFile === undefined
     ? content
@@ -72,7 +73,7 @@ function sealingKey(uri: string, mode: 'create' | 'read'): Uint8Array | undefine
   const stored = withKeyName(uri, () => {
     const token = tokenAt(uri);
     if (mode === 'read') return token.callSync('readSecret', LABEL);
-    return token.callSync('keepSecret', LABEL, toBase64Url(randomBytes(32)));
+    return token.keepSecret(LABEL, toBase64Url(randomBytes(32)));
   });
   if (stored !== null) sealingKeys.set(uri, Buffer.from(stored, 'base64url'));
   else if (mode === 'create') sealingKeys.set(uri, undefined);

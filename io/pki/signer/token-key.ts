@@ -2,23 +2,27 @@
 // a key that never leaves the token, so it is stored next to it as a private data object.
 // A token that only signs cannot store it: see `hasStableSeed`.
 // Invariant: every signature is verified before it is used. After a failure, signing fails at once
-// until `probe` succeeds, so that requests never queue up behind a dead token.
+// until `probe` succeeds, so that requests never queue up behind a dead token. A message that a
+// working token refuses does not count as a failure.
 
 import { createPrivateKey, createPublicKey, randomBytes } from 'node:crypto';
 import { toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
 import { OperatorError } from '../../operator-error.ts';
 import { type CaKey, type CaKeyType, caVerifier } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
-import { type Signer, SignerUnavailable, type Verifier } from '../x509/signer.ts';
+import { SignatureRefused, type Signer, SignerUnavailable, type Verifier } from '../x509/signer.ts';
 import { keyName } from './key-name.ts';
 import { Token } from './token.ts';
+import type { SignResult } from './token-objects.ts';
 import { parseTokenUri } from './token-uri.ts';
 
 export interface TokenKey extends Signer {
-  /** Why the last signature failed; undefined if it succeeded. */
+  /** Why the token is unavailable; undefined if it works. */
   lastError(): string | undefined;
   /** Tries a signature, which sets or clears the fault. Never rejects. */
   probe(): Promise<void>;
+  /** Looks the key up without signing, which can set the fault but not clear it. Never rejects. */
+  ping(): Promise<void>;
   /** Stores the seed, unless the token has one for this key. Returns the stored one, if any. */
   keepSeed(seed: Uint8Array): Uint8Array | undefined;
   /** Undefined if the token only signs. Throws an OperatorError if it could have one, but does not. */
@@ -91,7 +95,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   const temporarySeed = randomBytes(32);
   const readSeed = (): string | null => {
     const stored = token.callSync('readSecret', label);
-    if (stored !== null || !token.callSync('storesSecrets')) return stored;
+    if (stored !== null || !token.storesSecrets()) return stored;
     throw new OperatorError(
       `${name} has not been prepared for Akamu; run "akamu ca token --import FILE" if this key ` +
         'was ever used as a key file, or else "akamu ca token --adopt"',
@@ -101,25 +105,27 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
     if (seed === undefined) seed = readSeed();
     return seed === null ? undefined : Buffer.from(seed, 'base64url');
   };
-  const verified = (message: Uint8Array, reply: string): Uint8Array => {
-    const signature = Buffer.from(reply, 'base64url');
+  const verified = (message: Uint8Array, result: SignResult): Uint8Array => {
+    if ('refusal' in result) {
+      // ACME clients see this, so it does not name the token.
+      throw new SignatureRefused(
+        `the CA's token refused to sign ${message.length} bytes (${result.refusal})`,
+      );
+    }
+    const signature = Buffer.from(result.signature, 'base64url');
     if (verifier.verify(message, signature)) return signature;
     throw new SignerUnavailable(
       'the token returned an invalid signature; check that its key was not replaced',
     );
   };
   const signAsync = async (message: Uint8Array): Promise<Uint8Array> => {
-    try {
-      const signature = verified(
-        message,
-        await token.call('sign', verifier.type, toBase64Url(message)),
-      );
-      failure = undefined;
-      return signature;
-    } catch (error) {
-      failure = `${name}: ${(error as Error).message}`;
-      throw new SignerUnavailable(failure);
-    }
+    const result = await token.call('sign', verifier.type, toBase64Url(message));
+    const signature = verified(message, result);
+    failure = undefined;
+    return signature;
+  };
+  const noteFailure = (error: unknown): void => {
+    failure = `${name}: ${(error as Error).message}`;
   };
   const requireAvailable = (): void => {
     if (failure !== undefined) throw new SignerUnavailable(failure);
@@ -128,14 +134,17 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   return {
     ...verifier,
     lastError: () => failure,
-    probe: () =>
-      signAsync(PROBE).then(
-        () => {},
-        () => {},
-      ),
+    probe: () => signAsync(PROBE).then(() => {}, noteFailure),
+    ping: () => token.call('ping').then(() => {}, noteFailure),
     signAsync: async (message) => {
       requireAvailable();
-      return signAsync(message);
+      try {
+        return await signAsync(message);
+      } catch (error) {
+        if (error instanceof SignatureRefused) throw error;
+        noteFailure(error);
+        throw new SignerUnavailable(failure);
+      }
     },
     sign: (message) => {
       requireAvailable();
@@ -144,7 +153,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
     storedSeed,
     seed: () => storedSeed() ?? temporarySeed,
     keepSeed: (value) => {
-      seed = token.callSync('keepSecret', label, toBase64Url(value));
+      seed = token.keepSecret(label, toBase64Url(value));
       return storedSeed();
     },
   };

@@ -13,6 +13,8 @@ import { CURVES, FAMILIES, keyKind, signMessage } from './token-algorithms.ts';
 import { findPublicKey } from './token-public-key.ts';
 import type { TokenUri } from './token-uri.ts';
 
+export type SignResult = { readonly signature: string } | { readonly refusal: string };
+
 /** Only private objects count: anyone can create a public one, without the PIN. */
 const SECRET: Template = [
   [CKA.class, CKO.data],
@@ -22,6 +24,15 @@ const SECRET: Template = [
 const ED25519 = objectIdentifier('1.3.101.112');
 /** The members of a private RSA JWK, in the order of their CKA_ numbers from CKA_PUBLIC_EXPONENT. */
 const RSA_MEMBERS = ['e', 'd', 'p', 'q', 'dp', 'dq', 'qi'] as const;
+/** The errors with which modules reject a message, usually for its length. */
+const INPUT_ERRORS = [
+  'ARGUMENTS_BAD',
+  'BUFFER_TOO_SMALL',
+  'DATA_INVALID',
+  'DATA_LEN_RANGE',
+  'FUNCTION_REJECTED',
+] as const;
+const TEST_MESSAGE = Buffer.from('akamu token probe');
 
 export class TokenObjects {
   readonly #session: Session;
@@ -44,10 +55,24 @@ export class TokenObjects {
     return publicKey.export({ type: 'spki', format: 'der' }).toString('base64url');
   }
 
-  sign(type: KeyType, message: string): string {
-    const key = this.#privateKey();
-    if (key === undefined) throw new Error('the key is no longer in the token; restore it');
-    return toBase64Url(signMessage(this.#session, key, keyKind(type), decode(message)));
+  /** Looks the key up again, which tests the connection without a signature. */
+  ping(): null {
+    this.#key = undefined;
+    this.#requireKey();
+    return null;
+  }
+
+  sign(type: KeyType, message: string): SignResult {
+    const key = this.#requireKey();
+    const sign = (input: Uint8Array) => signMessage(this.#session, key, keyKind(type), input);
+    try {
+      return { signature: toBase64Url(sign(decode(message))) };
+    } catch (error) {
+      if (!(error instanceof CryptokiError && error.is(...INPUT_ERRORS))) throw error;
+      // The message is at fault only if the token still signs another one. Otherwise this throws.
+      sign(TEST_MESSAGE);
+      return { refusal: error.message };
+    }
   }
 
   generate(type: KeyType): null {
@@ -97,8 +122,9 @@ export class TokenObjects {
 
   /** Stores a secret unless there is one with this label. Returns the stored one, if any. */
   keepSecret(label: string, value: string): string | null {
-    if (this.readSecret(label) === null && this.storesSecrets())
-      this.#createSecret(label, decode(value));
+    const stored = this.readSecret(label);
+    if (stored !== null || !this.storesSecrets()) return stored;
+    this.#createSecret(label, decode(value));
     return this.readSecret(label);
   }
 
@@ -114,6 +140,12 @@ export class TokenObjects {
 
   #createSecret(label: string, value: Uint8Array): bigint {
     return this.#session.create([...SECRET, [CKA.label, label], [CKA.value, value]]);
+  }
+
+  #requireKey(): bigint {
+    const key = this.#privateKey();
+    if (key === undefined) throw new Error('the key is no longer in the token; restore it');
+    return key;
   }
 
   #privateKey(): bigint | undefined {
@@ -148,7 +180,8 @@ export class TokenObjects {
   #refuseSimilarKey(): void {
     const wanted = this.#name.flatMap(([, name]) => spellings(name));
     for (const key of this.#session.find([[CKA.class, CKO.privateKey]])) {
-      const [label, id] = [this.#session.read(key, CKA.label), this.#session.read(key, CKA.id)];
+      const label = this.#session.read(key, CKA.label);
+      const id = this.#session.read(key, CKA.id);
       if (![label, id].flatMap(spellings).some((name) => wanted.includes(name))) continue;
       const name = `object=${encodeURIComponent(label.toString())};id=${id.toString('hex').replace(/../g, '%$&')}`;
       throw new Error(

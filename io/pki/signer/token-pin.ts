@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { readPassword } from './password.ts';
-import type { TokenUri } from './token-uri.ts';
+import { loginId, type TokenUri } from './token-uri.ts';
 
 export interface Pin {
   readonly value: string;
@@ -27,9 +27,10 @@ interface Rejection {
 const unsaved = new Map<string, Rejection>();
 
 /** Undefined if the URI names no PIN. Throws an OperatorError if it is unreadable or was rejected. */
-export function readPin({ modulePath, token, slotId, pinFile }: TokenUri): Pin | undefined {
+export function readPin(uri: TokenUri): Pin | undefined {
+  const { pinFile } = uri;
   if (pinFile === undefined) return undefined;
-  const id = hash('sha256', JSON.stringify([modulePath, token, slotId, pinFile])).slice(0, 12);
+  const id = hash('sha256', loginId(uri)).slice(0, 12);
   const name = `akamu-rejected-pin-${id}`;
   const modifiedMs = modificationTime(pinFile);
   const value = readPassword(pinFile);

@@ -80,7 +80,8 @@ function readPublicKey(session: Session, object: bigint, { kty, crv }: KeyKind):
   if (session.readNumber(object, CKA.class) === CKO.certificate)
     return new X509Certificate(read(CKA.value)).publicKey;
   if (kty !== 'RSA') return fromPoint(read(CKA.ecPoint), crv);
-  const [n, e] = [toBase64Url(read(CKA.modulus)), toBase64Url(read(CKA.publicExponent))];
+  const n = toBase64Url(read(CKA.modulus));
+  const e = toBase64Url(read(CKA.publicExponent));
   return fromJwk({ kty, n, e });
 }
 

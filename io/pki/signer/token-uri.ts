@@ -46,7 +46,9 @@ export function parseTokenUri(uri: string): TokenUri | Complaint {
     collect(values, query.join('?').split('&'), QUERY_NAMES);
   if (complaint !== undefined) return complaint;
   const text = (name: string): string | undefined => values.get(name)?.toString();
-  const [modulePath, object, slotId] = [text('module-path'), text('object'), text('slot-id')];
+  const modulePath = text('module-path');
+  const object = text('object');
+  const slotId = text('slot-id');
   const id = values.get('id')?.toString('hex');
   const pinFile = text('pin-source')?.replace(/^file:(?:\/\/(?:localhost)?(?=\/))?/i, '');
   if (modulePath === undefined || !isAbsolute(modulePath)) return needs('an absolute module-path');
@@ -84,4 +86,9 @@ function collect(
 
 function needs(what: string): Complaint {
   return { message: `is a PKCS#11 URI that needs ${what}`, fix: `use "${EXAMPLE}"` };
+}
+
+/** The same for all keys that are reached through one token with one PIN file. */
+export function loginId({ modulePath, token, slotId, pinFile }: TokenUri): string {
+  return JSON.stringify([modulePath, token, slotId, pinFile]);
 }

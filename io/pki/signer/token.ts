@@ -11,7 +11,7 @@ import { sanitizeLine } from '../../printable.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { type Pin, readPin } from './token-pin.ts';
 import type { Login, Reply, Request, Result } from './token-process.ts';
-import type { TokenUri } from './token-uri.ts';
+import { loginId, type TokenUri } from './token-uri.ts';
 
 interface Pending {
   resolve(value: unknown): void;
@@ -23,12 +23,17 @@ const PROGRAM = fileURLToPath(new URL('./token-process.js', import.meta.url));
 const TIMEOUT_MS = 10_000;
 /** A smart card can take minutes to generate an RSA key. */
 const WRITE_TIMEOUT_MS = 300_000;
+/** How long a child that has reported an error may take to close its session. */
+const CLOSE_TIMEOUT_MS = 2_000;
 const MAX_PENDING = 1024;
 const WRITES: readonly Request[0][] = ['generate', 'import', 'keepSecret', 'storesSecrets'];
 /** How much a module may print during a blocking call, and how much of its end an error shows. */
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 const SHOWN_CHARACTERS = 600;
 const OUTPUT_PREFIX = '. The module printed: ';
+
+/** The tokens that refused a secret, by `loginId`. Each refusal leaves a session open. */
+const signOnly = new Set<string>();
 
 export class Token {
   readonly #uri: TokenUri;
@@ -49,9 +54,27 @@ export class Token {
     return this.#pending.length >= MAX_PENDING;
   }
 
+  /** False for a token that only signs. Blocks. Throws SignerUnavailable. */
+  storesSecrets(): boolean {
+    const id = loginId(this.#uri);
+    if (!signOnly.has(id) && !this.callSync('storesSecrets')) signOnly.add(id);
+    return !signOnly.has(id);
+  }
+
+  /** Like `TokenObjects.keepSecret`. Blocks. Throws SignerUnavailable. */
+  keepSecret(label: string, value: string): string | null {
+    const id = loginId(this.#uri);
+    // A write-protected token may have the secret already.
+    if (signOnly.has(id)) return this.callSync('readSecret', label);
+    const stored = this.callSync('keepSecret', label, value);
+    if (stored === null) signOnly.add(id);
+    return stored;
+  }
+
   /** Blocks. Throws SignerUnavailable. */
   callSync<R extends Request>(...request: R): Result<R> {
-    const [pin, isWriting] = [readPin(this.#uri), WRITES.includes(request[0])];
+    const pin = readPin(this.#uri);
+    const isWriting = WRITES.includes(request[0]);
     const timeout = isWriting ? WRITE_TIMEOUT_MS : this.#timeoutMs;
     const { output, error, signal, status } = spawnSync(process.execPath, [PROGRAM], {
       input: lineOf({ uri: this.#uri, pin: pin?.value, isWriting }) + lineOf(request),
@@ -98,7 +121,8 @@ export class Token {
     child.on('close', (status, signal) => fail(crashed(signal ?? status)));
     // Without free descriptors there are no pipes, and 'error' follows.
     if (child.pid === undefined) return child;
-    const [requests, replies] = [child.stdin as Socket, child.stdio[3] as Socket];
+    const requests = child.stdin as Socket;
+    const replies = child.stdio[3] as Socket;
     const outputs = [child.stdout as Socket, child.stderr as Socket];
     for (const stream of outputs) {
       stream.setEncoding('utf8').on('data', (text: string) => {
@@ -125,12 +149,15 @@ export class Token {
   #watch(): void {
     clearTimeout(this.#timer);
     if (this.#pending.length === 0) return;
-    this.#timer = setTimeout(() => this.#fail(timedOut(this.#timeoutMs)), this.#timeoutMs);
+    this.#timer = setTimeout(() => {
+      this.#child?.kill('SIGKILL');
+      this.#fail(timedOut(this.#timeoutMs));
+    }, this.#timeoutMs);
   }
 
   #fail(reason: string): void {
     clearTimeout(this.#timer);
-    this.#child?.kill('SIGKILL');
+    if (this.#child !== undefined) stop(this.#child);
     this.#child = undefined;
     const message = withOutput(reason, this.#output);
     this.#output = '';
@@ -141,6 +168,14 @@ export class Token {
 /** An error message without the module's output, which may differ at each attempt. */
 export function withoutOutput(message: string): string {
   return message.split(OUTPUT_PREFIX)[0]!;
+}
+
+/** Lets a child close its session, and kills it if that hangs. */
+function stop(child: ChildProcess): void {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  child.stdin?.end();
+  const timer = setTimeout(() => child.kill('SIGKILL'), CLOSE_TIMEOUT_MS);
+  child.once('exit', () => clearTimeout(timer));
 }
 
 function withOutput(reason: string, output: string): string {

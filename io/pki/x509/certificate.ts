@@ -17,7 +17,12 @@ import {
   readSmallInteger,
   readTime,
 } from '../der-reader.ts';
-import { type Extension, readExtensions } from './extension-reader.ts';
+import {
+  type Extension,
+  findExtension,
+  readBasicConstraints,
+  readExtensions,
+} from './extension-reader.ts';
 import { attempt, refuse } from './refusal.ts';
 import { type Signer, withSignature } from './signer.ts';
 
@@ -144,6 +149,11 @@ export function formatSerial({ content }: DerValue): string {
 /** A root names itself as issuer. */
 export function isSelfIssued({ issuer, subject }: Certificate): boolean {
   return equalBytes(issuer, subject);
+}
+
+export function isCaCertificate({ extensions }: Certificate): boolean {
+  const constraints = findExtension(extensions, 'basicConstraints');
+  return constraints !== undefined && readBasicConstraints(constraints.value).ca;
 }
 
 function versionOf(der: Uint8Array): number {

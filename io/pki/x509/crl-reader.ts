@@ -16,8 +16,10 @@ import {
 } from '../der-reader.ts';
 import { type Certificate, formatSerial } from './certificate.ts';
 import type { RevokedEntry } from './crl.ts';
-import { findExtension, readExtensions } from './extension-reader.ts';
+import { type Extension, findExtension, readExtensions } from './extension-reader.ts';
+import { isSameName } from './name.ts';
 import { readPublicKey } from './public-key.ts';
+import { refuse } from './refusal.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 
 export interface RevocationList {
@@ -33,8 +35,24 @@ export interface RevocationList {
   readonly signature: Uint8Array;
 }
 
+/** A CRL of any version. Its entries are left to `readCrlEntry`, because there can be many. */
+export interface AnyCrl extends Omit<RevocationList, 'nextUpdateMs' | 'revoked'> {
+  readonly nextUpdateMs: number | undefined;
+  readonly entries: readonly DerValue[];
+  readonly extensions: readonly Extension[];
+}
+
 /** Parses a DER CRL. Throws Refusal or DerError; the signature is not verified. */
 export function parseCrl(der: Uint8Array): RevocationList {
+  const { nextUpdateMs, entries, extensions, ...crl } = parseAnyCrl(der);
+  if (nextUpdateMs === undefined || extensions.length === 0) {
+    refuse('the CRL must be of version 2, with extensions and a nextUpdate');
+  }
+  return { ...crl, nextUpdateMs, revoked: entries.map(readCrlEntry) };
+}
+
+/** Also accepts version 1, which `openssl ca` writes unless it has a `crlnumber` file. */
+export function parseAnyCrl(der: Uint8Array): AnyCrl {
   const what = 'the CRL';
   const outer = readSequence(der, what);
   const tbs = outer.next(TAG.sequence, 'its signed part');
@@ -42,37 +60,63 @@ export function parseCrl(der: Uint8Array): RevocationList {
   const signature = readBitString(outer.next(TAG.bitString, 'its signature'), 'its signature');
   outer.end();
   const fields = new DerReader(tbs.content, what);
-  fields.next(TAG.integer, 'its version');
+  fields.optional(TAG.integer, 'its version');
   fields.next(TAG.sequence, 'its signed algorithm');
   const issuer = fields.next(TAG.sequence, 'its issuer').bytes;
   const thisUpdateMs = readTime(fields.any('thisUpdate'), 'thisUpdate');
-  const nextUpdateMs = readTime(fields.any('nextUpdate'), 'nextUpdate');
+  const nextUpdate =
+    fields.optional(TAG.utcTime, 'nextUpdate') ??
+    fields.optional(TAG.generalizedTime, 'nextUpdate');
   const entries = fields.optional(TAG.sequence, 'its entries');
-  const extensions = fields.next(contextTag(0, 'constructed'), 'its extensions');
+  const block = fields.optional(contextTag(0, 'constructed'), 'its extensions');
   fields.end();
-  const revoked = entries === undefined ? [] : readChildren(entries, what).map(readEntry);
-  const number = numberIn(extensions);
-  const info = { issuer, thisUpdateMs, nextUpdateMs, number, revoked };
-  return { der, ...info, tbs: tbs.bytes, algorithm, signature };
+  const extensions = block ? readExtensions(block.content, what) : [];
+  return {
+    der,
+    issuer,
+    thisUpdateMs,
+    nextUpdateMs: nextUpdate && readTime(nextUpdate, 'nextUpdate'),
+    number: numberIn(extensions),
+    entries: entries ? readChildren(entries, what) : [],
+    extensions,
+    tbs: tbs.bytes,
+    algorithm,
+    signature,
+  };
+}
+
+/** Whether it lists only the changes since another CRL (RFC 5280 §5.2.4). */
+export function isDelta({ extensions }: AnyCrl): boolean {
+  return findExtension(extensions, 'deltaCrlIndicator') !== undefined;
+}
+
+/** Whether its entries can be for other issuers' certificates (RFC 5280 §5.2.5). */
+export function isIndirect({ extensions }: AnyCrl): boolean {
+  const what = 'issuingDistributionPoint';
+  const found = findExtension(extensions, what);
+  const members = found ? readChildren(readDer(found.value, TAG.sequence, what), what) : [];
+  return members.some(({ tag, content }) => tag === contextTag(4, 'primitive') && content[0] !== 0);
 }
 
 /** Whether this certificate's subject signed the CRL. */
-export function isCrlSignedBy(list: RevocationList, { subject, spki }: Certificate): boolean {
+export function isCrlSignedBy(
+  list: RevocationList | AnyCrl,
+  { subject, spki }: Certificate,
+): boolean {
   const key = readPublicKey(spki);
-  if (!key.ok || toHex(list.issuer) !== toHex(subject)) return false;
+  if (!key.ok || !isSameName(list.issuer, subject)) return false;
   const algorithm = readSignatureAlgorithm(list.algorithm, 'the CRL');
   return verifySignature(algorithm, key.value, list.tbs, list.signature);
 }
 
-function numberIn(extensions: DerValue): bigint {
-  const list = readExtensions(extensions.content, 'the CRL');
-  const found = findExtension(list, 'crlNumber');
+function numberIn(extensions: readonly Extension[]): bigint {
+  const found = findExtension(extensions, 'crlNumber');
   if (found === undefined) return 0n;
   const value = readDer(found.value, TAG.integer, 'its number');
   return BigInt(`0x${toHex(readUnsigned(value, 'its number'))}`);
 }
 
-function readEntry(entry: DerValue): RevokedEntry {
+export function readCrlEntry(entry: DerValue): RevokedEntry {
   const what = 'an entry';
   const fields = readSequence(entry.bytes, what);
   const serial = formatSerial(fields.next(TAG.integer, 'its serial number'));

@@ -3,7 +3,7 @@
 // Invariant: no randomness.
 
 import { checkPrimeSync, createECDH, createPrivateKey, hkdfSync } from 'node:crypto';
-import { p256, p384, p521 } from '@noble/curves/nist.js';
+import { noble } from '../crypto/noble.ts';
 import { toPem } from '../pem.ts';
 import { type CaKey, type CaKeyType, isInMemory, readCaKey } from './keys.ts';
 import { isMlDsa, mlDsaKeyOfSeed, writeMlDsaKey } from './ml-dsa-key.ts';
@@ -11,9 +11,9 @@ import { unwrapOrRefuse } from './refusal.ts';
 import type { Signer } from './signer.ts';
 
 const CURVES = {
-  'ec:P-256': { name: 'prime256v1', crv: 'P-256', noble: p256 },
-  'ec:P-384': { name: 'secp384r1', crv: 'P-384', noble: p384 },
-  'ec:P-521': { name: 'secp521r1', crv: 'P-521', noble: p521 },
+  'ec:P-256': { name: 'prime256v1', crv: 'P-256', nobleName: 'p256' },
+  'ec:P-384': { name: 'secp384r1', crv: 'P-384', nobleName: 'p384' },
+  'ec:P-521': { name: 'secp521r1', crv: 'P-521', nobleName: 'p521' },
 } as const;
 type Curve = keyof typeof CURVES;
 
@@ -32,9 +32,9 @@ export function keyOfSecret(type: CaKeyType, secret: Uint8Array): CaKey {
 export async function signDeterministically(key: Signer, message: Uint8Array): Promise<Uint8Array> {
   if (!isCurve(key.type) || !isInMemory(key)) return key.signAsync(message);
   // RFC 6979; OpenSSL would use a random nonce. Both use the hash that matches the curve.
-  const { noble } = CURVES[key.type];
+  const curve = noble('curves/nist')[CURVES[key.type].nobleName];
   const scalar = Uint8Array.from(key.secretBytes());
-  return noble.sign(message, scalar, { format: 'der', lowS: false });
+  return curve.sign(message, scalar, { format: 'der', lowS: false });
 }
 
 function pemOf(type: CaKeyType, secret: Uint8Array): string {
@@ -56,9 +56,8 @@ function isCurve(type: string): type is Curve {
 
 /** 16 bytes more than the group order make the modulo bias negligible (FIPS 186-5 A.2.1). */
 function ecJwk(type: Curve, secret: Uint8Array): { [member: string]: string } {
-  const { name, crv, noble } = CURVES[type];
-  const length = noble.Point.Fn.BYTES;
-  const order = noble.Point.Fn.ORDER;
+  const { name, crv, nobleName } = CURVES[type];
+  const { BYTES: length, ORDER: order } = noble('curves/nist')[nobleName].Point.Fn;
   const scalar = (numberOf(bytes(secret, 'scalar', length + 16)) % (order - 1n)) + 1n;
   const d = bytesOf(scalar, length);
   const pair = createECDH(name);
@@ -69,12 +68,19 @@ function ecJwk(type: Curve, secret: Uint8Array): { [member: string]: string } {
 }
 
 function rsaJwk(secret: Uint8Array): { [member: string]: string } {
-  const [p, q] = [primeOf(secret, 'p'), primeOf(secret, 'q')];
+  const p = primeOf(secret, 'p');
+  const q = primeOf(secret, 'q');
   const phi = (p - 1n) * (q - 1n);
   const d = inverse(RSA_EXPONENT, phi);
   const numbers = {
-    ...{ n: p * q, e: RSA_EXPONENT, d, p, q },
-    ...{ dp: d % (p - 1n), dq: d % (q - 1n), qi: inverse(q, p) },
+    n: p * q,
+    e: RSA_EXPONENT,
+    d,
+    p,
+    q,
+    dp: d % (p - 1n),
+    dq: d % (q - 1n),
+    qi: inverse(q, p),
   };
   const members = Object.entries(numbers).map(([name, value]) => [name, base64Url(bytesOf(value))]);
   return { kty: 'RSA', ...Object.fromEntries(members) };
@@ -91,7 +97,10 @@ function primeOf(secret: Uint8Array, label: string): bigint {
 
 /** The inverse of `value` modulo `modulus`, by Euclid's algorithm. */
 function inverse(value: bigint, modulus: bigint): bigint {
-  let [a, b, x, y] = [value % modulus, modulus, 1n, 0n];
+  let a = value % modulus;
+  let b = modulus;
+  let x = 1n;
+  let y = 0n;
   while (a > 1n) [a, b, x, y] = [b % a, a, y - (b / a) * x, x];
   return ((x % modulus) + modulus) % modulus;
 }

@@ -119,7 +119,7 @@ function isTrue(flag: DerValue | undefined): boolean {
   return flag?.content.some((byte) => byte !== 0) ?? false;
 }
 
-function readGeneralName(name: DerValue, what: string): Identifier {
+export function readGeneralName(name: DerValue, what: string): Identifier {
   const { tag, content } = name;
   if (tag === GENERAL_NAME.dns) {
     const reading = readDnsName(String.fromCharCode(...content.subarray(0, 512)));

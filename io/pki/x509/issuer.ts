@@ -17,10 +17,13 @@ export interface Issuer<Key extends Signer = Signer> {
 /** Builds an issuer from its key and DER certificate. Throws Refusal or DerError. */
 export function makeIssuer<Key extends Signer>(key: Key, certificateDer: Uint8Array): Issuer<Key> {
   const certificate = parseCertificate(certificateDer);
-  const own = findExtension(certificate.extensions, 'subjectKeyIdentifier');
-  const keyId =
-    own === undefined ? keyIdOf(key.publicKey.bits) : readSubjectKeyIdentifier(own.value);
-  return { key, certificate, keyId };
+  return { key, certificate, keyId: subjectKeyId(certificate, key.publicKey.bits) };
+}
+
+/** See `Issuer.keyId`. Throws Refusal or DerError. */
+export function subjectKeyId({ extensions }: Certificate, keyBits: Uint8Array): Uint8Array {
+  const own = findExtension(extensions, 'subjectKeyIdentifier');
+  return own === undefined ? keyIdOf(keyBits) : readSubjectKeyIdentifier(own.value);
 }
 
 /** RFC 7093 §2 method 1: the leftmost 160 bits of SHA-256 over the key bits. */

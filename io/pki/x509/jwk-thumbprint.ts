@@ -26,6 +26,7 @@ function requiredMembers({ kind, bits }: PublicKey): Jwk {
     return { alg: kind.toUpperCase(), kty: 'AKP', pub: toBase64Url(bits) };
   }
   const middle = (bits.length + 1) / 2;
-  const [x, y] = [toBase64Url(bits.subarray(1, middle)), toBase64Url(bits.subarray(middle))];
+  const x = toBase64Url(bits.subarray(1, middle));
+  const y = toBase64Url(bits.subarray(middle));
   return { crv: kind.slice(3), kty: 'EC', x, y };
 }

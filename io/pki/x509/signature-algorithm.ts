@@ -131,7 +131,9 @@ function readPss(algorithm: DerReader, what: string): SignatureAlgorithm {
   algorithm.end();
   const field = (number: number): DerValue | undefined =>
     parameters.optional(contextTag(number, 'constructed'), 'a PSS parameter');
-  const [hashField, maskField, saltField] = [field(0), field(1), field(2)];
+  const hashField = field(0);
+  const maskField = field(1);
+  const saltField = field(2);
   const trailerField = field(3);
   parameters.end();
   // RFC 4055 §3.1 allows only the default, which some programs write out.

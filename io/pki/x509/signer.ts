@@ -33,7 +33,12 @@ export interface Signer extends Verifier {
 
 /** The key cannot be used right now. The same request may succeed later, or on another node. */
 export class SignerUnavailable extends OperatorError {
-  override readonly name = 'SignerUnavailable';
+  override readonly name: string = 'SignerUnavailable';
+}
+
+/** The key is unavailable for this message only, usually because it is too long for the token. */
+export class SignatureRefused extends SignerUnavailable {
+  override readonly name = 'SignatureRefused';
 }
 
 export function verifierOf(type: KeyType, publicKey: PublicKey): Verifier {

@@ -7,6 +7,7 @@ import type pg from 'pg';
 import type { DatabaseServer } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import { lockPostgres } from './postgres-lock.ts';
+import { sharesSession } from './postgres-pooler.ts';
 import {
   explain,
   foreignTables,
@@ -36,6 +37,9 @@ const NO_TLS = 'The server does not support SSL connections';
 /** Generous, because libpq has no limit at all and the operator chose the server. */
 const MAX_SCRAM_ITERATIONS = 10_000_000;
 
+const POOLER_REMEDY =
+  "set PgBouncer's pool_mode to session, or point [database] url at PostgreSQL itself";
+
 // SQLSTATE, PostgreSQL's appendix A.
 const REMEDIES: { readonly [code: string]: string } = {
   '28P01': 'check the user and password in [database] url',
@@ -49,6 +53,9 @@ const REMEDIES: { readonly [code: string]: string } = {
   '25006': 'the server is read-only: point [database] url at the primary',
   '57014': 'the server was too slow, or the statement was canceled',
   '55P03': 'another transaction holds a lock that Akamu needs: end that transaction',
+  // A prepared statement is missing, or already exists.
+  '26000': POOLER_REMEDY,
+  '42P05': POOLER_REMEDY,
 };
 
 /** Errors after which the connection is closed or unusable. */
@@ -84,6 +91,12 @@ export async function preparePostgres(
     unsuitableServer(server, 'the schema migration timed out', 'try again');
   const cut = (): void => void client.end().catch(() => {});
   const work = async (): Promise<void> => {
+    // This comes first, because a pooled session would keep the lock after we disconnect.
+    if (await sharesSession(client, () => connected(server))) {
+      const reason =
+        "a connection pooler in transaction or statement mode cannot hold Akamu's lock";
+      throw unsuitableServer(server, reason, POOLER_REMEDY);
+    }
     await lockPostgres(client, server, options.busyMs ?? DEFAULT_BUSY_MS);
     await migratePostgres(client, server, options);
     await client.query(RESTORE_REVOKED_TERMS.postgres);

@@ -1,11 +1,11 @@
 // How the files named in a database URL are read.
 
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { makeTlsIdentity } from '../../../tools/rig/tls-identity.ts';
 import { type DatabaseServer, readDatabaseUrl } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import { tlsOptions } from './remedies.ts';
@@ -19,11 +19,9 @@ const serverWith = (file: string): DatabaseServer => {
 };
 
 test('roots that were joined without a newline are all trusted', () => {
-  const roots = ['one', 'two'].map((name) => {
-    const line = `req -x509 -newkey ed25519 -nodes -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`;
-    execFileSync('openssl', line.split(' '), { cwd: directory, stdio: 'pipe' });
-    return readFileSync(at(`${name}.pem`), 'utf8');
-  });
+  const makeRoot = () =>
+    readFileSync(makeTlsIdentity(directory, Date.now()).certificateFile, 'utf8');
+  const roots = [makeRoot(), makeRoot()];
   writeFileSync(at('bundle.pem'), roots.map((root) => root.trimEnd()).join(''));
   assert.is(tlsOptions(serverWith('bundle.pem'))?.ca, roots.join(''));
 });
@@ -39,8 +37,9 @@ test("an unusable file is reported with the database's name, but not its passwor
     return 'taken';
   };
   assert.match(errorFor('none.pem'), `postgres://u@h:5432/d: ${at('none.pem')}: no such file; `);
-  assert.match(errorFor('one.key'), 'has a private key, but no certificate; use the file');
-  assert.not.match(errorFor('one.key'), 'geheim');
+  const key = basename(makeTlsIdentity(directory, Date.now()).keyFile);
+  assert.match(errorFor(key), 'has a private key, but no certificate; use the file');
+  assert.not.match(errorFor(key), 'geheim');
 });
 
 test.after(() => rmSync(directory, { recursive: true }));

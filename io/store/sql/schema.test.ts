@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
@@ -148,7 +148,7 @@ test("the protocol's queries use an index and never scan", () =>
   }));
 
 /** A database with these records in it, for queries as an operator would type them. */
-function withRecords(records: Record[], run: (database: SqliteConnection) => void): void {
+function withRecords(records: StoredRecord[], run: (database: SqliteConnection) => void): void {
   withDatabase((database) => {
     migrate(database, 'x.db');
     const insert = database.prepare('INSERT INTO records VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)');
@@ -157,7 +157,11 @@ function withRecords(records: Record[], run: (database: SqliteConnection) => voi
   });
 }
 
-function certificate(id: string, notAfterMs: number, more: Record['fields'] = {}): Record {
+function certificate(
+  id: string,
+  notAfterMs: number,
+  more: StoredRecord['fields'] = {},
+): StoredRecord {
   const identifiers = [{ type: 'dns', value: `${id}.example` }];
   const last = { der: 'MIIB', profile: 'web' };
   const times = { notBeforeMs: notAfterMs - 90 * DAY_MS, notAfterMs };
@@ -165,7 +169,7 @@ function certificate(id: string, notAfterMs: number, more: Record['fields'] = {}
   return recordOf('certificate', id, { made: at(value), status: 'valid', ...more });
 }
 
-function recordOf(kind: string, id: string, fields: Record['fields']): Record {
+function recordOf(kind: string, id: string, fields: StoredRecord['fields']): StoredRecord {
   return { kind, id, fields, dot: { origin: 'node.1', seq: 1 } };
 }
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { Store } from '../store.ts';
@@ -19,13 +19,17 @@ function at(value: Json): Json {
   return { at: 'stamp', value };
 }
 
-function certificate(id: string, names: readonly string[], fields: Record['fields'] = {}): Record {
+function certificate(
+  id: string,
+  names: readonly string[],
+  fields: StoredRecord['fields'] = {},
+): StoredRecord {
   const identifiers = names.map((value) => ({ type: 'dns', value }));
   const spec = { account: 'Ann', identifiers, spkiHash: 'K', notBeforeMs: 1000, notAfterMs: 9000 };
   return sampleRecord('certificate', id, 1, { made: at(spec), status: 'valid', ...fields });
 }
 
-const RECORDS: readonly Record[] = [
+const RECORDS: readonly StoredRecord[] = [
   certificate('0a', ['a.example']),
   certificate('0b', ['*.a.example', 'b.example', 'c.example'], { status: 'revoked' }),
   certificate('0c', [`${'long.'.repeat(60)}example`]),
@@ -42,7 +46,7 @@ const RECORDS: readonly Record[] = [
 const TERMS = 'SELECT term, at_ms, id FROM search_terms ORDER BY term, at_ms, id';
 const FAILED = "SELECT id FROM search_terms WHERE term = 'failed:other'";
 
-function failure(id: string, createdMs: number): Record {
+function failure(id: string, createdMs: number): StoredRecord {
   return sampleRecord('order', id, 1, { made: at({ createdMs }), status: 'invalid' });
 }
 

@@ -2,7 +2,7 @@
 // user needs. Each test runs on PostgreSQL and MariaDB, if available.
 
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
@@ -24,7 +24,11 @@ function at(value: Json): Json {
   return { at: [1, 0, 'node'], value };
 }
 
-function certificate(id: string, notAfterMs: number, more: Record['fields'] = {}): Record {
+function certificate(
+  id: string,
+  notAfterMs: number,
+  more: StoredRecord['fields'] = {},
+): StoredRecord {
   const identifiers = [{ type: 'dns', value: `${id}.example` }];
   const times = { notBeforeMs: notAfterMs - 90 * DAY_MS, notAfterMs };
   const value = {
@@ -50,7 +54,7 @@ function plain(rows: unknown[][]): (string | null)[][] {
   );
 }
 
-async function withRecords(database: TestDatabase, records: Record[]): Promise<void> {
+async function withRecords(database: TestDatabase, records: StoredRecord[]): Promise<void> {
   const store = await database.open();
   await store.commit(
     batchOf(

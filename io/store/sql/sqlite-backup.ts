@@ -1,27 +1,28 @@
 // Backups. A backup is a SQLite file with the node's tables, whichever database the node uses.
 // It can be opened with the sqlite3 program, and may also contain an encrypted bundle of files.
-// Invariant: a backup gets its final name only once complete and synced; only its owner can read
+// Invariant: a backup gets its final name only once verified and synced; only its owner can read
 // it. Never here: which files are bundled (server/features/installation/node-files.ts).
 
 import { once } from 'node:events';
 import {
-  accessSync,
   closeSync,
-  constants,
   existsSync,
   fsyncSync,
   openSync,
+  readSync,
   renameSync,
   rmSync,
   statSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
+import { errorMessage } from '../../../core/lib/errors.ts';
 import { OperatorError } from '../../operator-error.ts';
 import type { Progress } from '../../progress.ts';
-import { COUNT_RECORDS, type Source } from '../copy.ts';
-import type { FoundRow } from '../row.ts';
-import { StoreError } from '../store.ts';
+import { type Source, UNFINISHED } from '../copy.ts';
+import { type Cell, type FoundRow, rowToRecord } from '../row.ts';
+import { type Store, StoreError } from '../store.ts';
+import { appendChecksum, hasChecksum, matchesChecksum } from './backup-checksum.ts';
 import { MIGRATIONS } from './schema.ts';
 import { connectSqlite, type SqliteConnection } from './sqlite-driver.ts';
 import { APPLICATION_ID } from './sqlite-open.ts';
@@ -33,11 +34,23 @@ const BUSY_MS = 30_000;
 const PROGRESS_MS = 200;
 const COPY_WORKER = new URL('./sqlite-copy-worker.js', import.meta.url);
 
-/** Writes a backup: `fill` creates the file, then `sealed` is added to it. */
+/** Offsets in the header of a SQLite file. Its write version is 2 in WAL mode. */
+const HEADER = { writeVersion: 18, applicationId: 68, length: 100 } as const;
+
+export interface Backup extends Source, Pick<Store, 'load'> {
+  /** The encrypted files, if it has any. */
+  readonly sealed: Uint8Array | undefined;
+  readonly hasChecksum: boolean;
+  /** Runs a query that returns one number. */
+  count(sql: string, values?: readonly Cell[]): number;
+}
+
+/** Writes a backup: `fill` creates the file, `sealed` is added to it, and `check` may reject it. */
 export async function writeBackup(
   file: string,
   sealed: Uint8Array | undefined,
   fill: (unfinished: string) => Promise<void>,
+  check: (backup: Backup) => Promise<void> = async () => {},
 ): Promise<void> {
   const unfinished = `${file}.unfinished`;
   const leftovers = ['', '-wal', '-shm', '-journal', '.lock'].map((end) => `${unfinished}${end}`);
@@ -48,6 +61,8 @@ export async function writeBackup(
       for (const leftover of leftovers) rmSync(leftover, { force: true });
       await fill(unfinished);
       withConnection(unfinished, (database) => finish(database, sealed));
+      await appendChecksum(unfinished);
+      await peekBackup(unfinished, check);
       sync(unfinished);
       renameSync(unfinished, file);
       sync(dirname(file));
@@ -97,27 +112,45 @@ export async function copySqlite(from: string, to: string, progress?: Progress):
   }
 }
 
-/** Calls `use` with a backup's contents. Throws a `StoreError` if it is invalid or corrupt. */
-export async function readBackup<T>(
-  file: string,
-  use: (source: Source, sealed: Uint8Array | undefined, records: number) => Promise<T>,
-): Promise<T> {
+/** Verifies a backup, and calls `use` with it. Rejects with an OperatorError if it is unusable. */
+export async function readBackup<T>(file: string, use: (backup: Backup) => Promise<T>): Promise<T> {
   const existing = statSync(file, { throwIfNoEntry: false });
   if (existing === undefined) throw new OperatorError(`${file} does not exist`);
-  if (!existing.isFile()) throw new StoreError('foreign', `${file} is not an Akamu backup`);
-  // SQLite's own error would not mention the missing read permission.
-  accessSync(file, constants.R_OK);
+  if (!existing.isFile() || fileType(file) === 'other') {
+    throw new StoreError('foreign', `${file} is not an Akamu backup`);
+  }
+  const corrupted = (reason: string) =>
+    new OperatorError(`${file} is corrupted (${reason}); use another backup`);
+  if (hasChecksum(file) && !(await matchesChecksum(file))) throw corrupted('wrong checksum');
+  withConnection(file, (database) => {
+    const damage = findDamage(database);
+    if (damage !== undefined) throw corrupted(damage);
+    requireKnownVersion(database, file);
+  });
+  return peekBackup(file, use);
+}
+
+/** Like `readBackup`, without verifying anything. */
+export async function peekBackup<T>(file: string, use: (backup: Backup) => Promise<T>): Promise<T> {
   const database = connectSqlite(file, BUSY_MS);
   try {
-    requireIntact(database, file);
-    return await use(
-      sourceOf(database),
-      sealedIn(database),
-      Number(database.prepare(COUNT_RECORDS).get()?.[0]),
-    );
+    return await use(backupIn(database, file));
   } finally {
     database.close();
   }
+}
+
+/** Goes by the header alone. A node keeps its database in WAL mode, which a backup never is in. */
+export function fileType(file: string): 'backup' | 'database' | 'other' {
+  const header = Buffer.alloc(HEADER.length);
+  const handle = openSync(file, 'r');
+  try {
+    readSync(handle, header);
+  } finally {
+    closeSync(handle);
+  }
+  if (header.readUInt32BE(HEADER.applicationId) !== APPLICATION_ID) return 'other';
+  return header[HEADER.writeVersion] === 2 ? 'database' : 'backup';
 }
 
 function withConnection(file: string, use: (database: SqliteConnection) => unknown): void {
@@ -132,6 +165,14 @@ function withConnection(file: string, use: (database: SqliteConnection) => unkno
 function finish(database: SqliteConnection, sealed: Uint8Array | undefined): void {
   // A single file, with no WAL next to it.
   database.exec('PRAGMA journal_mode = DELETE');
+  const damage = findDamage(database);
+  if (damage !== undefined) {
+    throw new OperatorError(
+      `the database is corrupted (${damage}), so no backup was made; back up another node, or restore this one`,
+    );
+  }
+  // The database may have begun as a copy of a backup.
+  database.exec('DROP TABLE IF EXISTS sealed_files');
   if (sealed === undefined) return;
   database.exec('CREATE TABLE sealed_files (base64 TEXT NOT NULL)');
   database
@@ -148,18 +189,21 @@ function sealedIn(database: SqliteConnection): Uint8Array | undefined {
   );
 }
 
-function requireIntact(database: SqliteConnection, file: string): void {
-  let state: unknown;
+/** Why a restore from this database would fail, or would be incomplete. */
+function findDamage(database: SqliteConnection): string | undefined {
+  const first = (sql: string) => database.prepare(sql).all()[0]?.[0];
   try {
-    const owner = database.prepare('PRAGMA application_id').get()?.[0];
-    if (owner !== APPLICATION_ID) throw new StoreError('foreign', `${file} is not an Akamu backup`);
-    state = database.prepare('PRAGMA quick_check(1)').get()?.[0];
+    const state = first('PRAGMA quick_check(1)');
+    if (state !== 'ok') return String(state);
+    if (first(`SELECT 1 FROM meta WHERE key = '${UNFINISHED}'`)) return 'a restore was interrupted';
+    const key = first("SELECT kind || ' ' || id FROM records WHERE NOT json_valid(fields) LIMIT 1");
+    return key === undefined ? undefined : `${key} is unreadable`;
   } catch (error) {
-    if (error instanceof StoreError) throw error;
-    throw new StoreError('foreign', `${file} is not an Akamu backup (${(error as Error).message})`);
+    return errorMessage(error);
   }
-  if (state !== 'ok')
-    throw new StoreError('failed', `${file} is corrupted (${state}); use another backup`);
+}
+
+function requireKnownVersion(database: SqliteConnection, file: string): void {
   const version = Number(database.prepare('SELECT max(version) FROM migrations').get()?.[0]);
   const known = MIGRATIONS.at(-1)!.version;
   if (version <= known) return;
@@ -169,9 +213,20 @@ function requireIntact(database: SqliteConnection, file: string): void {
   throw new StoreError('newer', detail);
 }
 
-function sourceOf(database: SqliteConnection): Source {
+function backupIn(database: SqliteConnection, file: string): Backup {
   const next = database.prepare('SELECT kind FROM records WHERE kind > ? ORDER BY kind LIMIT 1');
+  const byKey = database.prepare(
+    'SELECT kind, id, origin, seq, fields FROM records WHERE kind = ? AND id = ?',
+  );
   return {
+    sealed: sealedIn(database),
+    hasChecksum: hasChecksum(file),
+    count: (sql, values = []) => Number(database.prepare(sql).get(...values)?.[0]),
+    load: async (keys) =>
+      keys.map(({ kind, id }) => {
+        const row = byKey.get(kind, id) as FoundRow | undefined;
+        return row && rowToRecord(...row);
+      }),
     meta: async () => database.prepare('SELECT key, value FROM meta').all() as [string, string][],
     kindAfter: async (kind) => next.get(kind)?.[0] as string | undefined,
     select: async (selection) => {

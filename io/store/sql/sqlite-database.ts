@@ -30,17 +30,11 @@ const UPSERT_ALL = `${INSERT}, owner = excluded.owner, name = excluded.name,
 const AFTER = `SELECT ${RECORD_COLUMNS} FROM records
   WHERE origin = ? AND seq > ? ORDER BY seq, kind, id LIMIT ?`;
 
-// A commit touches about four pages per record. The WAL may grow to about 16 MB between
-// checkpoints, so that a page touched by many commits is copied only once.
-const PAGES_PER_RECORD = 4;
-const PAGES_PER_COMMIT = 2;
 const TERMS_AT_ONCE = 10;
-const PAGES_PER_CHECKPOINT = 4_000;
 
 export class SqliteDatabase {
   readonly #opened: OpenDatabase;
   readonly #statements = new Map<string, SqliteStatement>();
-  #pagesSinceCheckpoint = 0;
   #failure: string | undefined;
 
   constructor(file: string, options: SqliteOptions) {
@@ -64,8 +58,6 @@ export class SqliteDatabase {
       rollBack(this.#opened.database);
       throw error;
     }
-    const records = batch.rows.length / ROW_CELLS;
-    this.#pagesSinceCheckpoint += PAGES_PER_COMMIT + PAGES_PER_RECORD * records;
   }
 
   /** `keys` alternates kinds and ids. Returns a row or undefined for each pair. */
@@ -118,9 +110,16 @@ export class SqliteDatabase {
    * operator's concurrent read only delays the checkpoint.
    */
   checkpointWhenDue(): void {
-    if (this.#pagesSinceCheckpoint < PAGES_PER_CHECKPOINT || this.#failure !== undefined) return;
-    this.#pagesSinceCheckpoint = 0;
+    if (this.#failure !== undefined || !this.#opened.isWalFull()) return;
     this.#opened.database.exec('PRAGMA wal_checkpoint(PASSIVE)');
+  }
+
+  /** Unlike `secure_delete`, this also erases what earlier writes left in unused space. */
+  vacuum(): void {
+    this.#requireHealthy();
+    this.#opened.database.exec('VACUUM');
+    const isBusy = this.#statement('PRAGMA wal_checkpoint(TRUNCATE)').get()?.[0];
+    if (isBusy) throw new StoreError('failed', 'another connection is reading the old data');
   }
 
   close(): void {

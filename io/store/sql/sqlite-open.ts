@@ -30,6 +30,8 @@ export interface OpenDatabase {
   readonly info: SqliteInfo;
   /** Throws a `StoreError` if the file or its WAL was deleted or replaced since it was opened. */
   requireInPlace(): void;
+  /** Whether the WAL has grown enough for a checkpoint. */
+  isWalFull(): boolean;
   /** Releases the file so that another process can open it. */
   release(): void;
 }
@@ -38,11 +40,17 @@ const DEFAULT_BUSY_MS = 5_000;
 // New ids are random, so few pages below the top index levels are read twice. 8 MiB performs as
 // well as 32, and the kernel caches the rest.
 const CACHE_KIB = 8_192;
-const MAX_WAL_BYTES_KEPT = 67_108_864;
+// Large enough that a page touched by many commits is copied only once. The first commit after a
+// complete checkpoint truncates the WAL to this size, so a larger file always needs a checkpoint.
+const WAL_BYTES = 16_777_216;
 
 /** Opens or creates `file`. Throws a `StoreError`: locked, foreign, newer or failed. */
 export function openDatabase(file: string, options: SqliteOptions = {}): OpenDatabase {
   if (options.mustExist && !existsSync(file)) throw new StoreError('failed', absent(file));
+  // Any SQLite client leaves an empty file behind when it opens a missing database.
+  if (options.mustExist && statSync(file).size === 0) {
+    throw new StoreError('failed', `${file} is unexpectedly empty`);
+  }
   const path = prepareFile(file);
   const busyMs = options.busyMs ?? DEFAULT_BUSY_MS;
   const driver = chooseDriver(options.driver && [options.driver]);
@@ -73,6 +81,7 @@ export function openDatabase(file: string, options: SqliteOptions = {}): OpenDat
     database: opened,
     info: { driver: driver.name, version, skipped: driver.skipped },
     requireInPlace: watchFileIdentity(path),
+    isWalFull: () => (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) > WAL_BYTES,
     release: () => {
       opened.close();
       unlock();
@@ -214,7 +223,7 @@ function configure(database: SqliteConnection, { maxPages }: SqliteOptions): voi
   database.exec('PRAGMA fullfsync = ON');
   // The adapter checkpoints after responding, so that no commit waits for a checkpoint.
   database.exec('PRAGMA wal_autocheckpoint = 0');
-  database.exec(`PRAGMA journal_size_limit = ${MAX_WAL_BYTES_KEPT}`);
+  database.exec(`PRAGMA journal_size_limit = ${WAL_BYTES}`);
   database.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
   if (maxPages !== undefined) database.exec(`PRAGMA max_page_count = ${Math.trunc(maxPages)}`);
 }

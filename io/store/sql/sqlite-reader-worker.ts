@@ -1,5 +1,6 @@
 // The worker thread of sqlite-reader.ts. Invariant: read-only, with one response per query.
 
+import { existsSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Rows } from '../reader.ts';
 import type { Cell } from '../row.ts';
@@ -16,7 +17,10 @@ const BUSY_MS = 5_000;
 const CACHE_KIB = 16_384;
 
 function main(port: NonNullable<typeof parentPort>): void {
-  const database = connectSqlite(workerData as string, BUSY_MS);
+  const file = workerData as string;
+  // Connecting would create it.
+  if (!existsSync(file)) throw new Error(`${file} does not exist`);
+  const database = connectSqlite(file, BUSY_MS);
   database.exec('PRAGMA query_only = ON');
   database.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
   /** One prepared statement per shape of search. */

@@ -99,6 +99,10 @@ class SqliteStore extends BaseStore implements Store {
     await this.#request(['check']);
   }
 
+  async vacuum(): Promise<void> {
+    await this.#request(['vacuum']);
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#end();
     return this.#closing;

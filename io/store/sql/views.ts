@@ -180,6 +180,12 @@ const READERS: { readonly [D in Dialect]: Reader } = {
   mariadb: MARIADB,
 };
 
+/** A subquery for a field that no view has, with the columns `id` and `value`. It uses no index. */
+export function fieldQuery(dialect: Dialect, kind: string, path: readonly string[]): string {
+  const { text, from } = READERS[dialect];
+  return `(SELECT id, ${text(path)} AS value FROM ${from} WHERE kind = '${kind}')`;
+}
+
 /** Schema 1: the views over records. */
 export function recordViews(dialect: Dialect): readonly string[] {
   return viewsBy(READERS[dialect]);

@@ -29,14 +29,16 @@ export const RECORDS: Cases = {
   },
 
   'load returns results in request order, including gaps and duplicates': async (store) => {
-    const [a, b] = [sampleRecord('order', 'a', 1), sampleRecord('order', 'b', 2)];
+    const a = sampleRecord('order', 'a', 1);
+    const b = sampleRecord('order', 'b', 2);
     await store.commit(batchOf([a, b]));
     const missing = { kind: 'account', id: 'a' };
     assert.equal(await store.load([b, missing, a, b]), [b, undefined, a, b]);
   },
 
   'a load reads one snapshot, from when it was requested': async (store) => {
-    const [a, b] = [orderOf('a', 1, 'ann', 'pending', 100), orderOf('b', 2, 'ann', 'valid', 100)];
+    const a = orderOf('a', 1, 'ann', 'pending', 100);
+    const b = orderOf('b', 2, 'ann', 'valid', 100);
     await store.commit(batchOf([a, b]));
     const missing = { kind: 'order', id: 'c' };
     const loaded = store.read({

@@ -3,7 +3,7 @@
 
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
-import type { Record, RecordKey } from '../../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../../core/crdt/record.ts';
 import { type Batch, type Store, StoreError } from '../store.ts';
 
 /** One thing every store must do. `reopen` closes the store and opens its database again. */
@@ -20,14 +20,14 @@ export function sampleRecord(
   kind: string,
   id: string,
   seq: number,
-  fields: Record['fields'] = {},
+  fields: StoredRecord['fields'] = {},
   origin: string = ORIGIN,
-): Record {
+): StoredRecord {
   return { kind, id, fields, dot: { origin, seq } };
 }
 
 export function batchOf(
-  records: readonly Record[],
+  records: readonly StoredRecord[],
   forget: readonly RecordKey[] = [],
   meta: readonly (readonly [string, string | null])[] = [],
 ): Batch {
@@ -41,7 +41,7 @@ export function orderOf(
   status: string,
   expiresMs: number,
   name = 'old.example',
-): Record {
+): StoredRecord {
   const value = { account, identifiers: [{ type: 'dns', value: name }], expiresMs };
   return sampleRecord('order', id, seq, { made: { at: [1, 0, 'n'], value }, status });
 }
@@ -72,7 +72,7 @@ export async function idsIn(
   return idsOf(store.select({ kind, limit: 99, ...more }));
 }
 
-export async function idsOf(records: Promise<Record[]>): Promise<string[]> {
+export async function idsOf(records: Promise<StoredRecord[]>): Promise<string[]> {
   return (await records).map((record) => record.id);
 }
 

@@ -3,7 +3,7 @@
 
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import {
   batchOf,
@@ -144,8 +144,8 @@ export const SELECTIONS: Cases = {
 };
 
 /** Records of several kinds that differ in every column, some without any. */
-function everySort(): Record[] {
-  const records: Record[] = [];
+function everySort(): StoredRecord[] {
+  const records: StoredRecord[] = [];
   for (const kind of ['order', 'authorization', 'certificate', 'account', 'new-kind']) {
     for (let at = 0; at < 24; at += 1) {
       // Coprime strides shuffle the columns and the order of IDs.
@@ -181,7 +181,7 @@ function everySelection(kind: string): Selection[] {
 }
 
 /** A plain implementation of the conditions, independent of the code under test. */
-function matching(records: readonly Record[], selection: Selection): string[] {
+function matching(records: readonly StoredRecord[], selection: Selection): string[] {
   const { kind, owner, name, state, expiresBeforeMs, expiresAfterMs, afterId } = selection;
   const matches = records.filter((record) => {
     const columns = SCHEMA.columnsOf(record);

@@ -16,7 +16,8 @@ export async function runCommand(
   args: readonly string[],
   { print = () => {}, ...context }: Partial<Context> = {},
 ): Promise<CommandRun> {
-  let [out, err] = ['', ''];
+  let out = '';
+  let err = '';
   const fullContext: Context = {
     stderr: (text) => {
       err += text;

@@ -3,7 +3,7 @@
 // Never here: constraints between settings.
 
 import { isIP } from 'node:net';
-import { NODE_NAME } from '../../../core/gossip/announcements.ts';
+import { NODE_NAME } from '../../../core/gossip/versions/announcements.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { networkText, parseNetwork, withoutHost } from '../../../core/lib/names/ip-network.ts';
 import { trimEnd } from '../../../core/lib/text.ts';

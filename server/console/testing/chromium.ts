@@ -29,7 +29,7 @@ export function suiteInChromium(
   const tests: Test = suite(`${what} in Chromium`);
   const program = findChromium();
   if (program === undefined) {
-    skip(tests, `${what} in Chromium`, 'install it or set AKAMU_TEST_CHROMIUM');
+    skip(tests, `${what} in Chromium`, 'install Chromium or set AKAMU_TEST_CHROMIUM');
   } else define(tests, () => Chromium.start(program));
   return tests;
 }

@@ -10,12 +10,19 @@ import { ACCOUNT_QUERY, CERTIFICATE_QUERY, EAB_KEY_BODY, ORDER_QUERY } from './a
 export const CERTIFICATE_FILTERS: readonly Option[] = [
   ...routeOptions(CERTIFICATE_QUERY, ['name', 'serial', 'account', 'key']),
   { name: 'within', value: 'DAYS', doc: 'Only certificates expiring within DAYS, soonest first.' },
-  ...routeOptions(CERTIFICATE_QUERY, ['notRenewed', 'ca', 'issuedAfter', 'issuedBefore']),
+  ...routeOptions(CERTIFICATE_QUERY, [
+    'notRenewed',
+    'renewal',
+    'ca',
+    'issuedAfter',
+    'issuedBefore',
+  ]),
 ];
 
 export const LIST_FILTERS: readonly Option[] = [
   ...CERTIFICATE_FILTERS,
   ...routeOptions(CERTIFICATE_QUERY, ['endsAfter', 'endsBefore', 'state', 'address', 'userAgent']),
+  ...routeOptions(CERTIFICATE_QUERY, ['recall', 'progress']),
 ];
 
 const SEARCH_OPTIONS: readonly Option[] = [LIMIT, ...SERVER_OPTIONS, JSON_OPTION];

@@ -6,10 +6,17 @@ import { ACME_METRICS } from './metric-table.ts';
 
 export const acmeFeature: Feature = {
   name: 'acme',
+  checks: async () => [
+    (await import('./checks/certificates.ts')).CERTIFICATE_CHECK,
+    (await import('./checks/clients.ts')).CLIENT_CHECK,
+    (await import('./checks/listener.ts')).LISTENER_CHECK,
+    (await import('./checks/untrusted.ts')).UNTRUSTED_CHECK,
+  ],
   commands: ACME_COMMANDS,
   metrics: ACME_METRICS,
   settings: async () => (await import('./settings/server.ts')).settings,
   routes: async () => [
+    ...(await import('./api/ca-plans.ts')).CA_PLAN_ROUTES,
     ...(await import('./api/certificates.ts')).CERTIFICATE_ROUTES,
     ...(await import('./api/manual.ts')).MANUAL_ROUTES,
     ...(await import('./api/accounts.ts')).ACCOUNT_ROUTES,

@@ -9,9 +9,10 @@ import { issuingFirst } from '../../../core/features/ca/rollover.ts';
 import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
 import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
+import { toPem } from '../../../io/pki/pem.ts';
 import type { Config } from '../../config/config.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
-import { type Authorities, issuingFrom } from '../ca/issuers.ts';
+import { type Authorities, issuerStandings, issuingFrom } from '../ca/issuers.ts';
 import { buildProfiles } from '../ca/profiles.ts';
 import { type CaConfig, defaultFirst } from '../ca/settings/cas.ts';
 import { issuesWithoutProfile } from '../ca/settings/profiles.ts';
@@ -31,6 +32,7 @@ export function buildPolicy(
     baseUrl: config.baseUrl,
     formerBaseUrls: config.formerBaseUrls,
     cas: caPolicies(config, authorities, nowMs),
+    issuers: issuerStandings(authorities),
     challengeTypes: CHALLENGE_TYPES.filter((type) => server.challengeTypes.includes(type)),
     allowsSubdomains: server.allowSubdomainAuth,
     ...(server.starMaxDurationSecs !== undefined && {
@@ -79,8 +81,13 @@ function caPolicies(
   const all = defaultFirst(config.ca).flatMap((ca) => {
     const first = authorities.get(ca.id)!;
     const isOpen = !ca.isDefault && issuesWithoutProfile(config, ca);
+    const retiredRoots = first.history?.retiredRoots.map(({ der }) => toPem('CERTIFICATE', der));
     return issuingFirst(first, nowMs).map((authority) => {
-      return { ...caPolicy(ca, authority, nowMs), ...(isOpen && { issuesWithoutProfile: true }) };
+      return {
+        ...caPolicy(ca, authority, nowMs),
+        ...(isOpen && { issuesWithoutProfile: true }),
+        ...(retiredRoots?.some((pem) => pem === authority.rootPem) && { hasRetiredRoot: true }),
+      };
     });
   });
   const logCa = authorities.get(LOG_CA);
@@ -93,7 +100,7 @@ function caPolicies(
 }
 
 function caPolicy(config: CaConfig, authority: CertificateAuthority, nowMs: number): CaPolicy {
-  const { id, chainPem, rootPem, alternate, rootList } = authority;
+  const { id, chainPem, rootPem, alternate, rootList, rootCrlKey, revokedCas } = authority;
   const isRootInChain = rootPem !== undefined && chainPem.includes(rootPem);
   return {
     id,
@@ -103,6 +110,8 @@ function caPolicy(config: CaConfig, authority: CertificateAuthority, nowMs: numb
     rootPem: rootPem ?? chainPem,
     ...(alternate && alternate.expiresMs > nowMs && { alternate }),
     ...(rootList && { rootListDer: toBase64(rootList.der) }),
+    ...(rootCrlKey && { rootCrlKey }),
+    ...(revokedCas.length > 0 && { revokedCaCount: revokedCas.length }),
     keyHashes: [...authority.spkiHashes],
     keyId: toBase64Url(authority.issuer.keyId),
     validityMs: config.validityDays * DAY_MS,

@@ -26,7 +26,7 @@ import { AUDIT_FILTERS } from './parameters.ts';
 import type { AuditLine } from './queries.ts';
 import { CA_FILE_ADDED, sentenceParts } from './sentences.ts';
 import { verifyChains } from './verify-chain.ts';
-import { readLog, type Verdict, verifyCopy } from './verify-copy.ts';
+import { type Verdict, verifyFile } from './verify-copy.ts';
 
 const MAX_SHOWN_ERRORS = 10;
 const PAGE = 200;
@@ -74,8 +74,8 @@ export async function showAudit(values: OptionValues, context: Context): Promise
 export async function verifyAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'file');
   if (file !== undefined) {
-    const { verdicts, skipped } = await withProgress(context, 'verifying', async (progress) =>
-      verifyCopy(readLog(file), progress),
+    const { verdicts, skipped } = await withProgress(context, 'verifying', (progress) =>
+      verifyFile(file, progress),
     );
     if (skipped > 0) context.stderr(`other syslog messages skipped: ${skipped}\n`);
     return showVerdicts(verdicts, {}, values, context);
@@ -122,7 +122,7 @@ function verdictText({ node, first, last, hash, faults }: Verdict, names: NodeNa
   return `${chain}  ${last === 0 ? '' : `${range}: `}${shown.join('; ')}`;
 }
 
-/** A field is one word, so that a line never wraps inside its value. */
+/** A field is one word, so that a line wraps inside a value only if that is too long. */
 function entryWords(
   { node, event: { at, event, ...about } }: AuditLine,
   names: NodeNames,

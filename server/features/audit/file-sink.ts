@@ -4,9 +4,9 @@
 
 import { closeSync, openSync } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../../../io/log.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
+import { within } from '../../../io/timeout.ts';
 import type { AuditSink, PositionedLine } from './feed.ts';
 
 const MODE = 0o640;
@@ -43,10 +43,7 @@ export class AuditFile implements AuditSink {
     if (this.#isWriting) return false;
     const texts = lines.map(({ text }) => text).filter((text) => !this.#writtenLate.has(text));
     const written = this.#write(texts);
-    const inTime = await Promise.race([
-      written,
-      sleep(this.#deadlineMs, undefined, { ref: false }),
-    ]);
+    const inTime = await within(this.#deadlineMs, written);
     if (inTime) {
       this.#isBroken = false;
       for (const { text } of lines) this.#writtenLate.delete(text);

@@ -48,6 +48,7 @@ const TYPES: { readonly [type in EventType | '']: string } = {
   '': 'Any',
   certificate: 'Certificates',
   account: 'Accounts',
+  denied: 'Denied clients',
   eab: 'EAB keys',
   operator: 'Operators',
   login: 'Logins',
@@ -92,7 +93,8 @@ ${results}`;
 
 /** A sentence, followed by the fields that it does not mention. */
 function renderEvent(event: Event, viewer: Viewer): Html {
-  const [actor, parts] = [actorOf(event), sentenceParts(event)];
+  const actor = actorOf(event);
+  const parts = sentenceParts(event);
   const action = parts.map((part, index) =>
     index % 2 === 0 ? html`${part}` : renderValue(event, part),
   );

@@ -6,6 +6,7 @@ import { optionalText } from '../../api/shape.ts';
 export const EVENT_TYPES = [
   'certificate',
   'account',
+  'denied',
   'eab',
   'operator',
   'login',

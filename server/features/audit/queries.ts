@@ -9,6 +9,7 @@ import {
   EMPTY_PAGE,
   findPage,
   headId,
+  isFork,
   type PageLookup,
   pageIds,
   parentChain,
@@ -168,6 +169,17 @@ export async function auditChain(
     : { pages: [...pages, head.page], oldest, next: null };
 }
 
+/** Whether the log is complete, and all of its chains began after this time. */
+export async function beganAfter(reader: Reader, ms: number): Promise<boolean> {
+  const heads = (await loadHeads(reader)).filter(({ node }) => !isFork(node));
+  for (const { node, page } of heads) {
+    const [first] = page.page === 0 ? [page] : await loadPages(reader, node, 0, 1);
+    if (typeof first !== 'object') return false;
+    if (first.lines.some((line) => Date.parse(JSON.parse(line).at) <= ms)) return false;
+  }
+  return heads.length > 0;
+}
+
 /** The open (last) page of each chain, sorted by node. */
 export async function loadHeads(reader: Reader, node?: string): Promise<readonly Head[]> {
   const [from, to] = node === undefined ? ['head/', 'head0'] : [headId(node), `${headId(node)} `];
@@ -247,7 +259,8 @@ async function pageOfMoment(
   };
   if (isEarly(end)) return end;
   let found = EMPTY_PAGE;
-  let [low, high] = [oldest, end.page - 1];
+  let low = oldest;
+  let high = end.page - 1;
   while (low <= high) {
     const middle = Math.floor((low + high) / 2);
     const [page] = await loadPages(reader, node, middle, middle + 1);

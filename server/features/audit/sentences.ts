@@ -15,6 +15,8 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
     'ca: certificate issued': 'obtained certificate {serial} for {names}',
     'ca: certificate issued manually': 'manually issued certificate {serial} for {names}',
     'ca: certificate revoked': 'revoked certificate {serial}',
+    'ca: certificates imported':
+      'imported certificates ({certificates}) and revocations ({revocations})',
     'ca: issuance failed': 'could not issue a certificate: {detail}',
     'ca: certificates recalled': 'recalled certificates',
     'ca: certificates recalled no more': 'ended a recall',
@@ -32,6 +34,9 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
     'acme: device attestation rejected': 'failed to attest the device {name}',
     'acme: email address validated': 'validated the email address {name}',
     'acme: email validation failed': 'failed to validate the email address {name}',
+  },
+  denied: {
+    'acme: request denied': 'was denied: {detail}',
   },
   eab: {
     'acme: external account key created': 'created EAB key {kid}',
@@ -70,6 +75,7 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
   node: {
     'node: listening': 'started',
     'node: stopping': 'stopped on {signal}',
+    'node: data loss accepted': 'accepted the loss of {lost}',
     'config: reloaded': 'reloaded the configuration',
     'audit: lines were left out': 'dropped audit events that it could not store',
     'gossip: node registered': 'registered node {node} at {url}',
@@ -101,7 +107,8 @@ export function actorOf(event: Event): string {
   if (event.event === 'operator: login failed') return String(from);
   if (eventType(event) === 'login') return String(operator);
   if (typeof account === 'string' && account !== 'server') return `account ${account}`;
-  return eventType(event) === 'account' ? String(from ?? 'client') : 'Akamu';
+  const type = eventType(event);
+  return type === 'account' || type === 'denied' ? String(from ?? 'client') : 'Akamu';
 }
 
 /** What the actor did. The odd elements are names of fields, and the even ones text. */

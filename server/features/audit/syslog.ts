@@ -17,6 +17,7 @@ import { parseSyslogAddress, type SyslogAddress } from '../../../io/address.ts';
 import { CLIENT_CERTIFICATE_FIX, connectionError } from '../../../io/connection-error.ts';
 import type { Log } from '../../../io/log.ts';
 import { type ClientTls, hostTls } from '../../../io/pki/client-tls.ts';
+import { within } from '../../../io/timeout.ts';
 import type { AuditSink, PositionedLine } from './feed.ts';
 
 /** RFC 5424 §6.2.1: facility 13, "log audit", and severity 5, "notice". */
@@ -95,7 +96,7 @@ export class Syslog implements AuditSink {
       () => false,
     );
     stream.end();
-    const isGood = await Promise.race([closed, sleep(CLOSE_MS, false, { ref: false })]);
+    const isGood = (await within(CLOSE_MS, closed)) ?? false;
     // A clean close means that the receiver got everything.
     if (isGood) this.#sent = [];
     stream.destroy();

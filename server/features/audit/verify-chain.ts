@@ -32,7 +32,9 @@ export async function verifyChains(
 async function verifyChain(node: string, parts: Parts, forkHashes: Set<string>): Promise<Verdict> {
   const faults: string[] = [];
   let start: { page: number; first: number; oldest: number | undefined } | undefined;
-  let [next, last, hash] = [0, 0, ''];
+  let next = 0;
+  let last = 0;
+  let hash = '';
   for await (const { pages, oldest } of parts) {
     for (const { page, first, before, end, lines } of pages) {
       const isLinked = first === last + 1 && before === hash;

@@ -7,8 +7,11 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { forkName, lineHash } from '../../../core/features/audit/page.ts';
+import { auditLine } from '../../../core/features/audit/trail.ts';
 import { positionLines } from './feed.ts';
-import { readLog, SHA256, verifyCopy } from './verify-copy.ts';
+import { MAX_LINE_LENGTH, readLog } from './read-log.ts';
+import { verifyCopy } from './testing/copy.ts';
+import { SHA256, verifyFile } from './verify-copy.ts';
 
 let hash = '';
 const ENTRIES = ['jane', 'Zoë "Z"\u2028', 'jill'].map((by, index) => {
@@ -59,19 +62,26 @@ test('entries may arrive late or twice, but every copy must be the same', () => 
   ]);
 });
 
-test('a log may be compressed, in UTF-16, or contain bytes that are not text', () => {
+test('a log may be compressed, in UTF-16, or contain bytes that are not text', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'akamu-audit-copy-'));
-  const verify = (bytes: Uint8Array): unknown => {
+  const verify = async (bytes: Uint8Array): Promise<unknown> => {
     writeFileSync(join(directory, 'log'), bytes);
-    return verifyCopy(readLog(join(directory, 'log'))).verdicts;
+    return (await verifyFile(join(directory, 'log'))).verdicts;
   };
   const text = ENTRIES.join('\r\n');
   const latin1 = Buffer.from('Jan  5 10:00:00 ca sshd: Zo\xeb\n', 'latin1');
   try {
-    assert.equal(verify(gzipSync(text)), INTACT);
-    assert.equal(verify(Buffer.from(`\ufeff${text}`, 'utf16le')), INTACT);
-    assert.equal(verify(Buffer.concat([latin1, Buffer.from(text)])), INTACT);
-    assert.throws(() => verify(gzipSync(text).subarray(0, 40)), /corrupted gzip/);
+    assert.equal(await verify(gzipSync(text)), INTACT);
+    assert.equal(await verify(Buffer.from(`\ufeff${text}`, 'utf16le')), INTACT);
+    assert.equal(await verify(Buffer.concat([latin1, Buffer.from(text)])), INTACT);
+    assert.match(
+      String(await verify(gzipSync(text).subarray(0, 40)).catch(String)),
+      /corrupted gzip/,
+    );
+    assert.equal(await verify(gzipSync(`<1> ${'é'.repeat(2 * MAX_LINE_LENGTH)}\n${text}`)), INTACT);
+    for await (const rows of readLog(join(directory, 'log'))) {
+      assert.ok(rows.every(({ length }) => length <= MAX_LINE_LENGTH + 1));
+    }
   } finally {
     rmSync(directory, { recursive: true });
   }
@@ -96,6 +106,33 @@ test('reused line numbers are reported as a fork, unless a fork chain has the ot
     assert.equal(verificationErrors([...start, branch[2]!, ...kept]), []);
     assert.is(verificationErrors([...start, branch[2]!]).length, 1);
   }
+});
+
+function copyOf(lines: readonly string[]): readonly string[] {
+  return positionLines({ chain: 'n1', page: 0, first: 1, before: '', lines }).map(
+    ({ text }) => text,
+  );
+}
+
+test('memory is bounded: ordered entries need little of it, and too many others are refused', () => {
+  const rows = copyOf(Array(2_000).fill(JSON.stringify({ event: 'x'.repeat(200) })));
+  const maxBytes = 40 * rows.length;
+  const [verdict] = verifyCopy([...rows, ...rows].join('\n'), maxBytes).verdicts;
+  assert.equal([verdict?.last, verdict?.faults], [2_000, []]);
+  const reversed = rows.toReversed().join('\n');
+  assert.equal(verifyCopy(reversed).verdicts, [verdict]);
+  assert.throws(() => verifyCopy(reversed, maxBytes), /not enough memory/);
+  assert.equal(verificationErrors(Array(2_000).fill('junk')), [
+    '2000 lines are not audit log entries, starting with line 1',
+  ]);
+});
+
+test('control characters are escaped in a copy, which still verifies', () => {
+  const by = 'a\x1b\x7f\x85\x9b\u2028\u202eb';
+  const [row] = copyOf([auditLine(0, { name: 'logged in', fields: { by } })]);
+  assert.match(row!, /^[ -~]+$/);
+  assert.is(JSON.parse(row!).event.by, by);
+  assert.equal(verificationErrors([row!]), []);
 });
 
 test.run();

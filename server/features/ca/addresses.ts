@@ -60,6 +60,12 @@ function listenerOf({ caListenAddr, baseUrl }: Config): string | undefined {
   return `http://${new URL(baseUrl).hostname}${port}`;
 }
 
+/** `base_url`, if this CA issues the server's own certificate. */
+export function certifiedUrl({ tls, ca, baseUrl }: Config, id: string): string | undefined {
+  const isDefault = ca.some((each) => each.id === id && each.isDefault);
+  return isDefault && tls.enabled && tls.certFile === undefined ? baseUrl : undefined;
+}
+
 /** The name that a listener at this URL needs a certificate for. */
 export function hostOf(baseUrl: string): Identifier {
   const host = new URL(baseUrl).hostname.replace(/^\[|\]$/g, '');

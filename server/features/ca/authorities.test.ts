@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { createLog, type Log } from '../../../io/log.ts';
@@ -68,7 +68,7 @@ function configOf(directory: string, database: string, ids: readonly string[]): 
   return read.config;
 }
 
-function certificate(id: string, ca: string): Record {
+function certificate(id: string, ca: string): StoredRecord {
   const made = { stamp: '1', value: { ca, notAfterMs: 1, identifiers: [] } };
   return { kind: 'certificate', id, fields: { made }, dot: { origin: 'n.1', seq: 1 } };
 }

@@ -3,42 +3,41 @@
 // used with a different one.
 
 import { hash, randomBytes } from 'node:crypto';
-import { existsSync, statSync } from 'node:fs';
-import { toHex } from '../../../core/lib/bytes.ts';
-import { chainConstraintError } from '../../../core/lib/names/name-constraints.ts';
+import { existsSync } from 'node:fs';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
-import { readAnyPrivateKey } from '../../../io/pki/credentials.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
-import { passwordFileOf } from '../../../io/pki/signer/password.ts';
-import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import { implausibleClockError } from '../../host/build-date.ts';
 import { databaseName } from '../../node/store.ts';
-import { caAddresses, hostOf, successorAddresses } from './addresses.ts';
-import { buildCa, type CertificateAuthority, type OpenedCa, openCa } from './authority/ca.ts';
+import { caAddresses, successorAddresses } from './addresses.ts';
+import { buildCa, type OpenedCa, openCa } from './authority/ca.ts';
 import { firstSecret, readSecretFile } from './authority/cluster-secret-file.ts';
 import { CaError, type CaConfig as PlainCaConfig } from './authority/config.ts';
 import type { CaHistory, KeyCopy } from './authority/create.ts';
 import type { Lineage } from './authority/database-match.ts';
 import { crlsIn } from './authority/derive.ts';
 import { copyOf, withHistory } from './authority/replaced-key.ts';
+import { installedCertificates } from './installed-certificates.ts';
 import type { Authorities } from './issuers.ts';
 import { localCopy, sharedCopy } from './key-copies.ts';
 import { weakerProtection } from './key-protection.ts';
+import { type CaMarker, withMarker } from './marker.ts';
 import { NextKeys } from './next-keys.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
+import { startWarnings } from './start-warnings.ts';
 import { readStoredCas, type StoredCas } from './stored.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const METADATA_PREFIX = 'ca/';
 
 /** What the CAs are opened with, besides their own files. */
-export interface CaSource extends StoredCas {
+export interface CaSource extends StoredCas, Pick<CaHistory, 'planned'> {
   readonly nextKeys: NextKeys;
   readonly secret: ClusterSecret;
+  readonly marker?: CaMarker | undefined;
 }
 
 /** Whether the database has a certificate from this CA. */
@@ -50,30 +49,30 @@ export async function openAuthorities(
   store: Store,
   log: Log,
   hasIssued: HasIssued,
+  marker?: CaMarker,
 ): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const metadata = await store.meta();
-  const stored = { ...(await readStoredCas(store)), nextKeys: new NextKeys(log) };
+  const stored = { ...(await readStoredCas(store)), nextKeys: new NextKeys(log), marker };
   stored.nextKeys.scan(config.ca, false);
   const authorities = new Map<string, OpenedCa>();
   let secret = readSecretFile(clusterSecretFile(config), config.ca)?.secret;
   for (const ca of defaultFirst(config.ca)) {
-    const keyIds =
-      keyIdsIn(metadata.get(METADATA_PREFIX + ca.id)) ??
-      (await forgottenKeyIds(ca, store, hasIssued));
+    const keyIds = knownKeyIds(ca.id, metadata) ?? (await forgottenKeyIds(ca, store, hasIssued));
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
     const history = { ...historyOf(ca.id, stored, localCopy(ca.id, metadata)), secret };
     const authority = openOne(config, ca, history, lineage, log);
     if (history.first === undefined) warnOfOtherKey(authority, lineage, log);
     secret ??= firstSecret(authority.issuer.key);
     refuseReplacedKey(config, ca, authority, { ...stored, secret });
-    warnOfLimits(authority, certifiedUrl(config, ca.id), log);
     authorities.set(ca.id, authority);
   }
-  warnOfNames(authorities, log);
   const source = { ...stored, secret: secret! };
   // The `cert_file` of one CA may have a CRL that revokes another.
   for (const { id } of config.ca.length > 1 ? config.ca : []) {
     authorities.set(id, rebuildAuthority(config, authorities, id, source));
+  }
+  for (const { id, message, fields, fix } of startWarnings(config, authorities, Date.now())) {
+    log.warn('ca', message, { id, ...fields, fix });
   }
   return { authorities, source };
 }
@@ -107,15 +106,12 @@ export function rebuildAuthority(
 ): OpenedCa {
   const ca = plainConfig(config, config.ca.find((each) => each.id === id)!);
   const { issuer, history: before } = authorities.get(id)!;
-  const { files, secret } = source;
+  const { secret } = source;
   const onDisk = [...authorities.values()].flatMap((each) =>
     each.history ? crlsIn(each.history.loaded) : [],
   );
-  const history = {
-    ...historyOf(id, source, copyOf(issuer, secret)),
-    secret,
-    crls: [...files, ...onDisk],
-  };
+  const stored = historyOf(id, source, copyOf(issuer, secret));
+  const history = { ...stored, secret, crls: [...(stored.crls ?? []), ...onDisk] };
   return buildCa(ca, withHistory(before!.loaded, ca, history, Date.now()), history);
 }
 
@@ -130,14 +126,26 @@ export async function rememberAuthorities(store: Store, authorities: Authorities
   if (meta.size > 0) await store.commit({ records: [], forget: [], meta });
 }
 
+/** What `rememberAuthorities` has recorded, by CA. */
+export function storedKeyIds(metadata: ReadonlyMap<string, string>): Map<string, string[]> {
+  const entries = [...metadata].filter(([name]) => name.startsWith(METADATA_PREFIX));
+  return new Map(
+    entries.map(([name, ids]) => [name.slice(METADATA_PREFIX.length), ids.split(' ')]),
+  );
+}
+
 function historyOf(
   id: string,
-  { files, records, nextKeys }: Omit<CaSource, 'secret'>,
+  { files, records, planned, nextKeys, marker }: Omit<CaSource, 'secret'>,
   ownCopy: KeyCopy | undefined,
 ): CaHistory {
   const later = files.filter((file) => file.ca === id);
   const first = sharedCopy(id, files) ?? ownCopy;
-  return { later, records, crls: files, nextKeys: nextKeys.of(id), first };
+  const installed = installedCertificates(id, files);
+  return withMarker(
+    { later, installed, records, planned, crls: files, nextKeys: nextKeys.of(id), first },
+    marker,
+  );
 }
 
 /** After the files are replaced, other nodes could get both keys only through the database. */
@@ -160,8 +168,12 @@ function refuseReplacedKey(
   );
 }
 
-function keyIdsIn(stored: string | undefined): ReadonlySet<string> | undefined {
-  return stored === undefined ? undefined : new Set(stored.split(' '));
+export function knownKeyIds(
+  id: string,
+  metadata: ReadonlyMap<string, string>,
+): ReadonlySet<string> | undefined {
+  const keyIds = storedKeyIds(metadata).get(id);
+  return keyIds && new Set(keyIds);
 }
 
 /**
@@ -198,27 +210,7 @@ function openOne(
     });
   }
   log.info('ca', 'opened', { id, key_type: keyType, expires: new Date(expiresMs).toISOString() });
-  for (const { message, fix } of authority.warnings(Date.now())) {
-    log.warn('ca', message, { id, file: ca.certFile, fix });
-  }
-  if (!isTokenUri(ca.keyFile)) warnOfKeyFile(ca, log);
   return authority;
-}
-
-function warnOfKeyFile(ca: CaConfig, log: Log): void {
-  if (readAnyPrivateKey(ca.keyFile).isEncrypted) return;
-  if (passwordFileOf(ca) !== undefined) {
-    const fix = `akamu ca encrypt --ca ${ca.id}`;
-    log.warn('ca', 'a password is configured, but the key file is not encrypted', {
-      file: ca.keyFile,
-      fix,
-    });
-  }
-  if ((statSync(ca.keyFile).mode & 0o077) !== 0) {
-    log.warn('ca', 'the key file is readable by other users; chmod it to 600', {
-      file: ca.keyFile,
-    });
-  }
 }
 
 /** A CA created while the clock is years behind would already have expired. */
@@ -245,31 +237,6 @@ export function fingerprint(pem: string): string {
   return digest.toUpperCase().replace(/..(?=.)/g, '$&:');
 }
 
-/** `ownUrl`: our own listener's URL, if this CA issues its certificate. */
-function warnOfLimits(
-  { id, limits }: CertificateAuthority,
-  ownUrl: string | undefined,
-  log: Log,
-): void {
-  if (!limits.allowsPurpose('serverAuth')) {
-    const fix = 'reissue it without extendedKeyUsage, or with serverAuth';
-    log.warn(
-      'ca',
-      'the CA certificate does not allow TLS server certificates; all orders will be rejected',
-      {
-        id,
-        fix,
-      },
-    );
-  }
-  const reason = ownUrl && chainConstraintError(limits.names, hostOf(ownUrl));
-  if (reason === undefined || reason === '') return;
-  const fix =
-    'set [tls] cert_file and key_file to a certificate from another CA, ' +
-    'or change the host in base_url';
-  log.warn('ca', "clients will reject this server's certificate", { id, reason, fix });
-}
-
 /** Earlier releases kept no copy of the key, so files that change during the upgrade lose it. */
 function warnOfOtherKey({ id, keyIds }: OpenedCa, lineage: Lineage | undefined, log: Log): void {
   const [own] = keyIds;
@@ -278,27 +245,6 @@ function warnOfOtherKey({ id, keyIds }: OpenedCa, lineage: Lineage | undefined, 
     'the CA has a new key: earlier EAB keys stop working, as do CRL and OCSP for earlier certificates';
   const fix = 'restore the previous files and the database, start once, then replace the files';
   log.warn('ca', message, { id, fix });
-}
-
-/** GnuTLS accepts a revoked certificate if it also has the CRL of another CA with that name. */
-function warnOfNames(authorities: Authorities, log: Log): void {
-  const ids = new Map<string, string>();
-  for (const [id, { issuer, successors }] of authorities) {
-    const name = toHex((successors.at(-1)?.issuer ?? issuer).certificate.subject);
-    const other = ids.get(name);
-    ids.set(name, id);
-    if (other === undefined) continue;
-    const fix = `akamu ca renew --new-key --ca ${id}`;
-    log.warn('ca', 'two CAs have the same name, so some clients will confuse their CRLs', {
-      ...{ id, other, fix },
-    });
-  }
-}
-
-/** `base_url`, if this CA issues the server's own certificate. */
-export function certifiedUrl({ tls, ca, baseUrl }: Config, id: string): string | undefined {
-  const isDefault = ca.some((each) => each.id === id && each.isDefault);
-  return isDefault && tls.enabled && tls.certFile === undefined ? baseUrl : undefined;
 }
 
 /** The settings with which a CA's files are opened. */

@@ -2,7 +2,7 @@
 
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
-import { JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS } from '../../cli/options.ts';
+import { DRY_RUN, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 
 export const CA_OPTION: Option = {
   name: 'ca',
@@ -67,6 +67,7 @@ export const CA_COMMANDS: readonly Command[] = [
       },
       OUTPUT,
       JSON_OPTION,
+      DRY_RUN,
     ],
     run: lazy(async () => (await import('./cli/renewal.ts')).renewCa),
   },
@@ -85,6 +86,7 @@ export const CA_COMMANDS: readonly Command[] = [
         doc: 'Use a new key: the last of next_key_files, or else one that replicates.',
       },
       JSON_OPTION,
+      DRY_RUN,
     ],
     run: lazy(async () => (await import('./cli/import.ts')).writeRequest),
   },
@@ -105,6 +107,8 @@ export const CA_COMMANDS: readonly Command[] = [
       DELAY,
       OUTPUT,
       JSON_OPTION,
+      DRY_RUN,
+      YES,
     ],
     run: lazy(async () => (await import('./cli/import.ts')).importCa),
   },
@@ -128,6 +132,8 @@ export const CA_COMMANDS: readonly Command[] = [
       },
       DELAY,
       JSON_OPTION,
+      DRY_RUN,
+      YES,
     ],
     run: lazy(async () => (await import('./cli/renewal.ts')).createRoot),
   },
@@ -143,8 +149,20 @@ export const CA_COMMANDS: readonly Command[] = [
       CA_OPTION,
       { name: 'back', doc: 'Make the cross-signed chain the default again.' },
       JSON_OPTION,
+      DRY_RUN,
+      YES,
     ],
     run: lazy(async () => (await import('./cli/renewal.ts')).changeRoot),
+  },
+  {
+    words: ['ca', 'retire-root'],
+    summary: 'Stop trusting and offering an earlier root CA.',
+    details: [
+      "Run it after `akamu ca switch-root`, with the old root's key. That root permanently revokes",
+      'itself and its intermediates, and ARI tells clients to renew their certificates.',
+    ],
+    options: [SERVER_CONFIG, CA_OPTION, ROOT_KEY, ROOT_PASSWORD, JSON_OPTION, DRY_RUN, YES],
+    run: lazy(async () => (await import('./cli/root-crl.ts')).retireRoot),
   },
   {
     words: ['ca', 'root-list'],
@@ -169,9 +187,12 @@ export const CA_COMMANDS: readonly Command[] = [
         choices: Object.keys(REVOCATION_REASONS),
         doc: 'Revocation reason, as for `akamu revoke`. Default: cACompromise.',
       },
+      { name: 'force', doc: 'Accept an unknown serial number that looks like a mistake.' },
       { name: 'json', doc: 'Print the revoked serial numbers as JSON.' },
+      DRY_RUN,
+      YES,
     ],
-    run: lazy(async () => (await import('./cli/renewal.ts')).renewRootCrl),
+    run: lazy(async () => (await import('./cli/root-crl.ts')).renewRootCrl),
   },
   {
     words: ['ca', 'encrypt'],
@@ -188,6 +209,7 @@ export const CA_COMMANDS: readonly Command[] = [
         value: 'FILE',
         doc: 'To change the password: the file with the previous one.',
       },
+      DRY_RUN,
     ],
     run: lazy(async () => (await import('./cli/keys.ts')).encryptKeys),
   },
@@ -209,6 +231,7 @@ export const CA_COMMANDS: readonly Command[] = [
       { name: 'new-ca', doc: 'Like --adopt, and also create the certificates of a new CA.' },
       { name: 'next', doc: 'Set up the last key of next_key_files instead of key_file.' },
       { name: 'root', doc: 'Set up the key of root_key_file instead of key_file.' },
+      DRY_RUN,
     ],
     run: lazy(async () => (await import('./cli/keys.ts')).prepareToken),
   },

@@ -1,15 +1,28 @@
 // Applies this node's revoked intermediates to the certificates that others present to it. OpenSSL
 // alone would accept them, because their root is still trusted.
 
-import { X509Certificate } from 'node:crypto';
+import { constants, X509Certificate } from 'node:crypto';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import { keyHash } from './authority/derive.ts';
+import { type KnownIssuer, uniqueCertificates } from './authority/issuers.ts';
 
-/** The certificates of the CAs' revoked keys. */
+type IssuerCertificates = Pick<KnownIssuer, 'id' | 'certificates'>;
+
+/** The certificates of the CAs' revoked and withdrawn keys, and of their retired roots. */
 export function revokedIssuers(cas: readonly OpenedCa[]): readonly X509Certificate[] {
-  return allKeys(cas)
-    .flatMap(({ issuer, revocation }) =>
-      revocation ? [revocation.certificate, issuer.certificate] : [],
-    )
+  const histories = cas.flatMap(({ history }) => history ?? []);
+  const held = allKeys(cas);
+  const revoked = [
+    ...held.flatMap(({ revocation }) => revocation?.certificate ?? []),
+    ...histories.flatMap(({ retiredRoots }) => retiredRoots),
+    ...histories
+      .flatMap(({ issuers }) => issuers.filter(({ status }) => status !== 'trusted'))
+      .flatMap(({ certificates }) => certificates),
+  ];
+  // A revoked cross-certificate has the key of a root that is still in use.
+  const inUse = held.flatMap(({ revocation, spkiHashes }) => (revocation ? [] : [...spkiHashes]));
+  return uniqueCertificates(revoked)
+    .filter((each) => !inUse.includes(keyHash(each)))
     .map(({ der }) => new X509Certificate(der));
 }
 
@@ -27,6 +40,9 @@ export function revokedChainError(
   );
 }
 
+/** For TLS servers that check `presentedChain`, because a resumed session has only the leaf. */
+export const NO_RESUMPTION = { secureOptions: constants.SSL_OP_NO_TICKET };
+
 /** A client's certificate, and the parents that it sent. */
 export function presentedChain(leaf: X509Certificate): readonly X509Certificate[] {
   const chain = new Set([leaf]);
@@ -36,9 +52,38 @@ export function presentedChain(leaf: X509Certificate): readonly X509Certificate[
 
 /** Whether a key of these CAs has signed the certificate, so that its serial number is ours. */
 export function isOwnLeaf(leaf: X509Certificate, cas: readonly OpenedCa[]): boolean {
-  return allKeys(cas).some(({ issuer }) =>
-    isSignedWith(leaf, new X509Certificate(issuer.certificate.der)),
-  );
+  return allIssuers(cas).some((issuer) => hasSigned(issuer, leaf));
+}
+
+/** The IDs of the issuers that did not sign it. They may have used the same serial number. */
+export function otherIssuers(leaf: X509Certificate, cas: readonly OpenedCa[]): readonly string[] {
+  return allIssuers(cas)
+    .filter((issuer) => !hasSigned(issuer, leaf))
+    .map(({ id }) => id);
+}
+
+/** `issuers` have revoked its serial number. An unknown one counts, as a CA's ID can change. */
+export function isRevokedBy(
+  issuers: readonly string[],
+  leaf: X509Certificate,
+  cas: readonly OpenedCa[],
+): boolean {
+  return issuers.some((id) => !otherIssuers(leaf, cas).includes(id));
+}
+
+/** Includes those whose keys this node does not have. */
+function allIssuers(cas: readonly OpenedCa[]): readonly IssuerCertificates[] {
+  const held = allKeys(cas).map(({ id, issuer }) => ({ id, certificates: [issuer.certificate] }));
+  const absent = cas
+    .flatMap(({ history }) => history?.issuers ?? [])
+    .filter(
+      ({ id, certificates }) => certificates.length > 0 && held.every((each) => each.id !== id),
+    );
+  return [...held, ...absent];
+}
+
+function hasSigned({ certificates }: IssuerCertificates, leaf: X509Certificate): boolean {
+  return certificates.some(({ der }) => isSignedWith(leaf, new X509Certificate(der)));
 }
 
 /** Node.js cannot load every type of key, such as ML-DSA. TLS accepts no chain with such a key. */

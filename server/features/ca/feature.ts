@@ -5,6 +5,7 @@ import { CA_COMMANDS } from './commands.ts';
 
 export const caFeature: Feature = {
   name: 'ca',
+  checks: async () => (await import('./checks.ts')).CA_CHECKS,
   commands: CA_COMMANDS,
   settings: async () => (await import('./settings/cas.ts')).settings,
   routes: async () => [

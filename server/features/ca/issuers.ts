@@ -2,6 +2,7 @@
 
 import { lacksIssuingKey } from '../../../core/features/ca/hierarchy.ts';
 import type { IssueAnswer, IssueRequest, Unavailable } from '../../../core/features/ca/issuance.ts';
+import type { IssuerPolicy } from '../../../core/features/ca/policy.ts';
 import { activeIssuer, canIssue } from '../../../core/features/ca/rollover.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
@@ -16,8 +17,8 @@ declare module '../../api/route.ts' {
 /** The opened CAs by id. */
 export type Authorities = ReadonlyMap<string, OpenedCa>;
 
-declare module '../../node/jobs.ts' {
-  interface JobContext {
+declare module '../../health/check.ts' {
+  interface CheckContext {
     readonly authorities: Authorities;
   }
 }
@@ -32,6 +33,12 @@ export function serialFingerprints(authorities: Authorities): Fingerprints {
     return [`serial_seed.${ca.id}.${issuer.key.publicKey.spkiHash.slice(0, 6)}`, serialFingerprint];
   });
   return Object.fromEntries(entries);
+}
+
+/** Every key that these CAs have had, with its standing. */
+export function issuerStandings(authorities: Authorities): readonly IssuerPolicy[] {
+  const issuers = [...authorities.values()].flatMap(({ history }) => history?.issuers ?? []);
+  return issuers.map(({ id, keyId, untrusted }) => ({ id, keyId, untrusted }));
 }
 
 /** Looks up a configured CA, or one of its successors, by ID. */

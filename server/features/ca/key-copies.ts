@@ -6,6 +6,7 @@ import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import type { Batch, Store } from '../../../io/store/store.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { readableCertificates } from './authority/chain-record.ts';
 import type { KeyCopy } from './authority/create.ts';
@@ -16,9 +17,11 @@ import type { CaConfig } from './settings/cas.ts';
 
 /** The metadata entry `ca-key/ID` holds this node's copy, as JSON. */
 const LOCAL = 'ca-key/';
+/** Set while the database's files may still contain a deleted copy, so that a crash cannot leave it. */
+const ERASURE_DUE = 'ca-key-erasure-due';
 
 /** The copy that a node has shared, if any. The database may hold other text under its name. */
-export function sharedCopy(id: string, files: readonly CaFile[]): KeyCopy | undefined {
+export function sharedCopy(id: string, files: readonly CaFile[]): CaFile | undefined {
   return files
     .filter(({ ca, key }) => ca === sharedName(id) && key !== undefined)
     .sort((a, b) => a.atMs - b.atMs)
@@ -41,6 +44,31 @@ export function localCopies(
     return [id, weakerProtection(cas, id, secret) ? { pem: copy.pem } : copy] as const;
   });
   return new Map(copies.map(([id, copy]) => [LOCAL + id, JSON.stringify(copy)]));
+}
+
+/** Stores the result of `localCopies`, and erases from SQLite's files any key that it now omits. */
+export async function saveCopies(
+  store: Store,
+  copies: ReadonlyMap<string, string>,
+  log: Log,
+): Promise<void> {
+  const commit = (meta: Batch['meta']) => store.commit({ records: [], forget: [], meta });
+  const before = await store.meta();
+  const dropsKey = [...copies.keys()]
+    .map((name) => name.slice(LOCAL.length))
+    .some((id) => localCopy(id, before)?.key && !localCopy(id, copies)?.key);
+  if (!store.vacuum || !(dropsKey || before.has(ERASURE_DUE))) return commit(copies);
+  await commit(new Map([...copies, [ERASURE_DUE, 'true']]));
+  log.info('ca', 'rewriting the database to erase its copy of a CA key');
+  try {
+    await store.vacuum();
+  } catch (error) {
+    return log.warn('ca', 'cannot erase the copy of a CA key from the database files', {
+      reason: (error as Error).message,
+      fix: 'close other SQLite clients, free up space next to the database and in TMPDIR, and restart',
+    });
+  }
+  await commit(new Map([[ERASURE_DUE, null]]));
 }
 
 /**
@@ -71,7 +99,8 @@ export async function shareCopies(
     await share(sharedName(id), replacement.first);
     if (replacement.next === undefined) continue;
     const isNext = ({ key }: { key: string }) => key === loaded.issuer.key.publicKey.spkiHash;
-    const [issuers, chains] = [records.issuers.filter(isNext), records.chains.filter(isNext)];
+    const issuers = records.issuers.filter(isNext);
+    const chains = records.chains.filter(isNext);
     await share(id, replacement.next, { issuers, chains, revocations: [] });
     const message =
       'found a new intermediate, which takes over in two minutes; the previous one keeps ' +

@@ -12,15 +12,16 @@ import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../io/pki/x509/summary.ts';
 import type { Infer } from '../../api/schema.ts';
 import type { Config } from '../../config/config.ts';
+import { nextStep } from '../../health/check.ts';
 import { caAddresses, successorAddresses } from './addresses.ts';
 import type { CA } from './api/schemas.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { predatesRotation } from './authority/sealed-key.ts';
+import { unfinishedChanges } from './checks.ts';
 import { type Authorities, issuingFrom } from './issuers.ts';
 import { buildProfiles } from './profiles.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { isRetired, issuesWithoutProfile } from './settings/profiles.ts';
-import { stateWarnings, waitingText } from './warnings.ts';
 
 export type ChainCertificate = CaDetails['chain'][number];
 export type Endpoint = CaDetails['crl'];
@@ -88,10 +89,7 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
 }
 
 function warningsOf({ waitsFor }: CaSource, opened: OpenedCa): readonly string[] {
-  const newest = opened.history?.successors.at(-1);
-  const lacking = (newest && waitsFor?.get(newest.key)) ?? [];
-  const warnings = stateWarnings(opened).map(({ message, fix }) => `${message}; ${fix}`);
-  return lacking.length === 0 ? warnings : [...warnings, waitingText(lacking)];
+  return unfinishedChanges(opened, waitsFor).map((each) => `${each.message}; ${nextStep(each)}`);
 }
 
 function profilesFor({ config, authorities }: CaSource, id: string, nowMs: number): string[] {

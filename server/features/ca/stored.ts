@@ -1,7 +1,7 @@
 // Reads what the database holds about the CAs: the files that were added, and the records.
 
 import { existsSync } from 'node:fs';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { CA_FILE, type CaFile, isFileInUse, readCaFile } from '../../../core/features/ca/files.ts';
 import {
   CA_CHAIN,
@@ -15,6 +15,7 @@ import type { Reader } from '../../../io/store/reader.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { recordsWhere } from '../../api/find.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
+import type { OperatorSide } from '../../node/engine.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import { openReader } from '../../node/store.ts';
 
@@ -23,9 +24,29 @@ export interface StoredCas {
   readonly records: CaRecords;
 }
 
+const RECORD_KINDS = [CA_REVOCATION, CA_ISSUER, CA_CHAIN];
+
+/** Reads from a running node, but queries its database only after a change or a restart. */
+export class StoredCasCache {
+  #last: { store: OperatorSide['records']; changes: number; stored: StoredCas } | undefined;
+
+  async read(node: Pick<OperatorSide, 'records' | 'changeCount'>): Promise<StoredCas> {
+    const { records: store, changeCount } = node;
+    // Counted first, so that a commit during the read causes another read.
+    const changes = [CA_FILE, ...RECORD_KINDS].reduce(
+      (sum, { name }) => sum + changeCount(name),
+      0,
+    );
+    if (this.#last?.store !== store || this.#last.changes !== changes) {
+      this.#last = { store, changes, stored: await readStoredCas(store) };
+    }
+    return this.#last.stored;
+  }
+}
+
 export function readStoredCas(store: Pick<Store, 'select'>): Promise<StoredCas> {
   return readAll(async (kind) => {
-    const found: Record[] = [];
+    const found: StoredRecord[] = [];
     for await (const record of scanRecords(store, kind)) found.push(record);
     return found;
   });
@@ -54,11 +75,12 @@ export async function peek<T>(
   }
 }
 
-async function readAll(read: (kind: string) => Promise<readonly Record[]>): Promise<StoredCas> {
+async function readAll(
+  read: (kind: string) => Promise<readonly StoredRecord[]>,
+): Promise<StoredCas> {
   const files = (await read(CA_FILE.name)).filter(isFileInUse).map(readCaFile);
-  // This runs every second, and most CAs have no files.
-  const kinds = files.length === 0 ? [CA_REVOCATION] : [CA_REVOCATION, CA_ISSUER, CA_CHAIN];
-  const records: (readonly Record[])[] = [];
+  const kinds = files.length === 0 ? [CA_REVOCATION] : RECORD_KINDS;
+  const records: (readonly StoredRecord[])[] = [];
   for (const { name } of kinds) records.push(await read(name));
   return { files, records: readCaRecords(records.flat()) };
 }

@@ -1,7 +1,7 @@
 import { setImmediate as settle } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../../../io/log.ts';
+import { createLog, type Log } from '../../../io/log.ts';
 import type { Authorities } from './issuers.ts';
 import { TokenWatch } from './token-watch.ts';
 
@@ -23,6 +23,22 @@ test('failed keys reconnect one at a time, and changing module output is logged 
   }
   await settle();
   assert.is(lines.length, cas.size);
+});
+
+test('an idle node signs once in five minutes, and pings its token in between', async () => {
+  const calls = { probe: 0, ping: 0 };
+  const key = {
+    lastError: () => undefined,
+    probe: async () => calls.probe++,
+    ping: async () => calls.ping++,
+  };
+  const cas = new Map([['a', { id: 'a', issuer: { key }, successors: [] }]]);
+  const watch = new TokenWatch(cas as unknown as Authorities, () => {}, {} as Log);
+  for (let secs = 0; secs < 600; secs += 2) {
+    watch.check();
+    await settle();
+  }
+  assert.equal(calls, { probe: 2, ping: 98 });
 });
 
 test.run();

@@ -1,7 +1,7 @@
 // Probes the tokens of a node's CAs, so that an idle node notices an outage and every node notices
 // its end, and keeps a signed CRL of each such CA in memory to serve during an outage.
 // Invariant: each change is logged once. Never here: what happens to orders and CRLs during an
-// outage (core/features/acme/signer-outage.ts).
+// outage (core/features/acme/issuance/signer-outage.ts).
 
 import { caUrl } from '../../../core/features/ca/paths.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
@@ -11,7 +11,9 @@ import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';
 import type { Authorities } from './issuers.ts';
 
 /** In checks, which are two seconds apart. A token that has failed is probed at every check. */
-const PROBE_EVERY = 3;
+const PING_EVERY = 3;
+/** Rare, as cloud services bill and log signatures. Needed, as modules may answer pings from a cache. */
+const PROBE_EVERY = 150;
 const CRL_EVERY = 30;
 
 export class TokenWatch {
@@ -44,18 +46,20 @@ export class TokenWatch {
   check(): void {
     const count = this.#checks++;
     for (const [id, key] of this.#keys()) {
-      if (count % PROBE_EVERY === 0 || key.lastError() !== undefined) void this.#probe(id, key);
+      if (count % PING_EVERY === 0 || key.lastError() !== undefined) {
+        void this.#probe(id, key, count % PROBE_EVERY === 0);
+      }
       if (count % CRL_EVERY !== 0) continue;
       const target = caUrl('', 'crl-of', id);
       this.#request({ method: 'GET', target, contentType: '', body: '' });
     }
   }
 
-  async #probe(id: string, key: TokenKey): Promise<void> {
+  async #probe(id: string, key: TokenKey, isSignatureDue: boolean): Promise<void> {
     this.#report(id, key.lastError());
     if (this.#probing.has(id)) return;
     this.#probing.add(id);
-    if (key.lastError() === undefined) await key.probe();
+    if (key.lastError() === undefined) await (isSignatureDue ? key.probe() : key.ping());
     else {
       this.#reconnects = this.#reconnects.then(key.probe);
       await this.#reconnects;

@@ -5,7 +5,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { type CaRecords, NO_CA_RECORDS, newRecords } from '../../../core/features/ca/records.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
-import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
@@ -13,11 +12,17 @@ import type { Config } from '../../config/config.ts';
 import type { OperatorSide, OperatorView } from '../../node/engine.ts';
 import { type CaSource, rebuildAuthorities, rebuildAuthority } from './authorities.ts';
 import type { OpenedCa } from './authority/ca.ts';
-import { readStoredCas } from './stored.ts';
-import { logCaWarnings, measureCas } from './warnings.ts';
+import { measureCas } from './metrics.ts';
+import { StoredCasCache } from './stored.ts';
 
 declare module '../../api/route.ts' {
   interface ServerSide {
+    readonly caWatch: CaWatch;
+  }
+}
+
+declare module '../../health/check.ts' {
+  interface CheckContext {
     readonly caWatch: CaWatch;
   }
 }
@@ -27,13 +32,16 @@ export interface Watched {
   readonly authorities: Map<string, OpenedCa>;
   readonly node: () => OperatorView;
   readonly secret: () => ClusterSecret;
-  /** Recomputes and applies the policy. */
-  readonly changed: () => void;
+  /** Recomputes and applies the policy. It may store further files. */
+  readonly changed: () => Promise<void>;
   readonly log: Log;
   readonly metrics: Metrics;
 }
 
-/** Short, because a revoked intermediate issues until the next check. */
+/**
+ * Short, because a revoked intermediate issues until the next check. Key files and the clock change
+ * without notice, so this needs a timer. A check that finds no change makes no database query.
+ */
 const CHECK_MS = 1_000;
 /** In checks: how often tokens are asked for a key that this node lacks. */
 const TOKENS_EVERY = 10;
@@ -42,11 +50,11 @@ const MAX_BATCH = 200;
 
 export class CaWatch {
   readonly #watched: Watched;
+  readonly #stored = new StoredCasCache();
   #source: CaSource;
   #waitsFor = new Map<string, readonly string[]>();
   #namesByUrl = new Map<string, string | undefined>();
   #issuing: string;
-  #warnedDay = dayOf(Date.now());
   #lastCheck: Promise<void> = Promise.resolve();
 
   constructor(watched: Watched, source: CaSource) {
@@ -73,7 +81,8 @@ export class CaWatch {
 
   /** Starts the periodic checks. Returns a function that stops them. */
   start(): () => void {
-    let [checks, isBusy] = [0, false];
+    let checks = 0;
+    let isBusy = false;
     measureCas(this.#watched);
     const timer = setInterval(async () => {
       if (isBusy) return;
@@ -89,7 +98,11 @@ export class CaWatch {
   /** Applies everything that is stored by now. Never rejects. */
   refresh(retriesTokens = false): Promise<void> {
     this.#lastCheck = this.#lastCheck
-      .then(() => this.#check(retriesTokens))
+      .then(async () => {
+        const hasChanged = await this.#check(retriesTokens);
+        // A backup made right after a command must include what follows from it.
+        if (hasChanged) await this.#check(false);
+      })
       .catch((error: unknown) => {
         this.#watched.log.error('ca', 'cannot check the CAs', { reason: String(error) });
       });
@@ -106,24 +119,23 @@ export class CaWatch {
     return newRecords(after.history!.records, before.records);
   }
 
-  async #check(retriesTokens: boolean): Promise<void> {
+  async #check(retriesTokens: boolean): Promise<boolean> {
     const { config, authorities, secret, changed, log } = this.#watched;
     const node = this.#watched.node();
     // While the database is unavailable, a scheduled key still takes over.
-    const stored = node === 'stopped' ? {} : await readStoredCas(node.records).catch(() => ({}));
+    const stored = node === 'stopped' ? {} : await this.#stored.read(node).catch(() => ({}));
     const source = { ...this.#source, ...stored, secret: secret() };
     const isNew = source.nextKeys.scan(config().ca, retriesTokens) || !isSame(source, this.#source);
     this.#source = source;
     if (isNew) rebuildAuthorities(config(), authorities, source, log);
     const issuing = this.#issuingIds();
     if (isNew || issuing !== this.#issuing) {
-      changed();
       measureCas(this.#watched);
+      await changed();
     }
     this.#issuing = issuing;
-    if (isNew || dayOf(Date.now()) !== this.#warnedDay) logCaWarnings(this.#watched, Date.now());
-    this.#warnedDay = dayOf(Date.now());
     if (node !== 'stopped') await this.#report(node);
+    return isNew;
   }
 
   /** Stores the records that only this node has, and which local keys it holds. */
@@ -165,8 +177,4 @@ function isSame(a: CaSource, b: CaSource): boolean {
   // A key may arrive before the secret that opens it.
   if (a.secret.fingerprint !== b.secret.fingerprint && a.files.length > 0) return false;
   return isDeepStrictEqual([a.files, a.records], [b.files, b.records]);
-}
-
-function dayOf(ms: number): number {
-  return Math.floor(ms / DAY_MS);
 }

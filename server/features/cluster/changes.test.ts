@@ -1,16 +1,16 @@
-// Paging and filters of the list of changes. cli/rekey.test.ts undoes changes on real servers.
+// Paging and filters of the list of changes. cli/rekey.slow.test.ts undoes changes on real servers.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HLC_ZERO, nextTimestamp } from '../../../core/crdt/hlc.ts';
 import { first } from '../../../core/crdt/lattice.ts';
-import { type Fields, NO_EVENT, type Record } from '../../../core/crdt/record.ts';
+import { type Fields, NO_EVENT, type StoredRecord } from '../../../core/crdt/record.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { findChanges } from './changes.ts';
 
 function eabKeys(all: readonly Fields[]): OperatorSide['records'] {
-  const records = all.map((fields, index): Record => {
+  const records = all.map((fields, index): StoredRecord => {
     return { kind: 'eab', id: String(index).padStart(6, '0'), fields, dot: NO_EVENT };
   });
   return {

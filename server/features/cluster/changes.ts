@@ -1,12 +1,13 @@
 // Lists the changes of authority that are in force: everything through which a thief could keep
-// access. It reads the records, because a stolen member can leave out audit lines.
+// access or do harm later. It reads the records, because a stolen member can leave out audit lines.
 // Invariant: without a filter, no timestamp can hide a record, because a member can forge them.
 
 import { hash } from 'node:crypto';
 import { storedStatus } from '../../../core/crdt/fields.ts';
 import { isTimestamp, type Timestamp, timestampMs, timestampNode } from '../../../core/crdt/hlc.ts';
-import { keyText, type Record } from '../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
 import { ACCOUNT, eabPolicyOf } from '../../../core/features/acme/records/kinds.ts';
+import { endKey, isEnded, recallOf } from '../../../core/features/acme/records/recall.ts';
 import { eabKeyOf } from '../../../core/features/acme/records/records.ts';
 import {
   CHAIN_LABEL,
@@ -15,17 +16,19 @@ import {
   readCaFile,
 } from '../../../core/features/ca/files.ts';
 import { CA_CHAIN, CA_ISSUER } from '../../../core/features/ca/records.ts';
-import { shownOperator } from '../../../core/features/operators/operator.ts';
-import { descriptorFromRecord } from '../../../core/gossip/descriptor.ts';
+import { credentialHash, shownOperator } from '../../../core/features/operators/operator.ts';
+import { descriptorFromRecord } from '../../../core/gossip/members/descriptor.ts';
 import { isJsonObject } from '../../../core/lib/json.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
-import { formatDuration } from '../../../core/lib/time.ts';
+import { formatDuration, pluralize } from '../../../core/lib/time.ts';
 import { formatSubject, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
-import type { Page } from '../../api/find.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import { groupBy, type Page } from '../../api/find.ts';
 import { BadRequest } from '../../api/shape.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { readChainRecords } from '../ca/authority/chain-record.ts';
 import { readStoredCas } from '../ca/stored.ts';
+import { type Cursor, recalledAfter } from '../revocation/queries.ts';
 import type { Change } from './schemas.ts';
 
 interface ChangeSearch {
@@ -38,7 +41,7 @@ interface ChangeSearch {
 /** A change, with all the writes that it rests on. */
 type Candidate = Omit<Change, 'atMs' | 'node'> & { readonly writes: readonly Timestamp[] };
 type Store = OperatorSide['records'];
-type Source = (page: readonly Record[], store: Store) => Candidate[] | Promise<Candidate[]>;
+type Source = (page: readonly StoredRecord[], store: Store) => Candidate[] | Promise<Candidate[]>;
 
 /** By record kind. Operators come last, so that callers who undo in order keep their own access. */
 const SOURCES = new Map<string, Source>([
@@ -69,6 +72,32 @@ export async function findChanges(store: Store, search: ChangeSearch): Promise<P
   return { items, next: null };
 }
 
+/** Reads every recalled certificate, because a thief may have added some to an honest recall. */
+export async function findRecallChanges(
+  store: Store,
+  reader: Reader,
+  search: ChangeSearch,
+): Promise<Change[]> {
+  const writesByRecall = new Map<string, Timestamp[]>();
+  let cursor: Cursor | undefined;
+  do {
+    const { records, next } = await recalledAfter(reader, cursor, Date.now());
+    for (const [id, group] of groupBy(records, (record) => recallOf(record)!.id)) {
+      const [end] = await store.load([endKey(id)]);
+      const active = group.filter((record) => !isEnded(recallOf(record)!, end));
+      if (active.length === 0) continue;
+      const writes = writesByRecall.get(id) ?? [];
+      writes.push(...active.flatMap((record) => timestamps(record, 'recall')));
+      writesByRecall.set(id, writes);
+    }
+    cursor = next;
+  } while (cursor !== undefined);
+  return [...writesByRecall].flatMap(([id, writes]) => {
+    const summary = `${id}, ${pluralize(writes.length, 'certificate')}`;
+    return applyFilters({ type: 'recall', id, summary, writes }, search);
+  });
+}
+
 /** Dates a change by its latest matching write. One without any timestamp always matches. */
 function applyFilters(
   { writes, ...change }: Candidate,
@@ -81,14 +110,14 @@ function applyFilters(
   return latest ? [{ ...change, atMs: timestampMs(latest), node: timestampNode(latest) }] : [];
 }
 
-function timestamps(record: Record | undefined, ...fields: readonly string[]): Timestamp[] {
+function timestamps(record: StoredRecord | undefined, ...fields: readonly string[]): Timestamp[] {
   return fields.flatMap((field) => {
     const register = record?.fields[field];
     return isJsonObject(register) && isTimestamp(register['at']) ? [register['at']] : [];
   });
 }
 
-function nodeChanges(record: Record): Candidate[] {
+function nodeChanges(record: StoredRecord): Candidate[] {
   if (storedStatus(record, 'status') === 'removed') return [];
   const { id } = record;
   const summary = `${id} at ${descriptorFromRecord(record)?.url ?? 'an unknown URL'}`;
@@ -96,7 +125,7 @@ function nodeChanges(record: Record): Candidate[] {
 }
 
 /** Any node may derive a key or chain from a file, so the file's write counts too. */
-async function caKeyChanges(page: readonly Record[], store: Store): Promise<Candidate[]> {
+async function caKeyChanges(page: readonly StoredRecord[], store: Store): Promise<Candidate[]> {
   const { chains } = (await readStoredCas(store)).records;
   const changes: Candidate[] = [];
   for (const record of page.filter((each) => !CA_ISSUER.read(each, 'withdrawn'))) {
@@ -111,7 +140,7 @@ async function caKeyChanges(page: readonly Record[], store: Store): Promise<Cand
   return changes;
 }
 
-async function caChainChanges(page: readonly Record[], store: Store): Promise<Candidate[]> {
+async function caChainChanges(page: readonly StoredRecord[], store: Store): Promise<Candidate[]> {
   const signed = readChainRecords((await readStoredCas(store)).files);
   const files = await store.load(page.map(({ id }) => ({ kind: 'ca-file', id })));
   return page.flatMap((record, index) => {
@@ -131,7 +160,7 @@ async function caChainChanges(page: readonly Record[], store: Store): Promise<Ca
 }
 
 /** Keys and chains that could take effect later. */
-async function caFileChanges(page: readonly Record[], store: Store): Promise<Candidate[]> {
+async function caFileChanges(page: readonly StoredRecord[], store: Store): Promise<Candidate[]> {
   const chains = await store.load(page.map(({ id }) => ({ kind: 'ca-chain', id })));
   return page.flatMap((record, index) => {
     const file = readCaFile(record);
@@ -141,33 +170,43 @@ async function caFileChanges(page: readonly Record[], store: Store): Promise<Can
   });
 }
 
-function eabKeyChanges(record: Record): Candidate[] {
+function eabKeyChanges(record: StoredRecord): Candidate[] {
   if (storedStatus(record, 'status') === 'revoked') return [];
   const summary = record.id + grantsSuffix(eabPolicyOf(record).grants);
   return [{ type: 'eab-key', id: record.id, summary, writes: timestamps(record, ...EAB_FIELDS) }];
 }
 
 /** An account also matches through its EAB key, wherever it registered. */
-async function accountChanges(page: readonly Record[], store: Store): Promise<Candidate[]> {
+async function accountChanges(page: readonly StoredRecord[], store: Store): Promise<Candidate[]> {
   const primitives = { sha256: (data: string | Uint8Array) => hash('sha256', data, 'buffer') };
   const bound = page.filter((record) => {
     return ACCOUNT.read(record, 'status') === 'valid' && ACCOUNT.read(record, 'eab');
   });
-  const keys = await store.load(bound.map((record) => eabKeyOf(primitives, record)!));
+  const keyIds = bound.map((record) => eabKeyOf(primitives, record)!);
+  const keys = await store.load(keyIds);
   return bound.map((record, index) => {
     const { kid, grants } = ACCOUNT.read(record, 'eab')!;
     const summary = `${record.id}, EAB key ${kid}${grantsSuffix(grants)}`;
     const writes = [...timestamps(record, 'eab', 'key'), ...timestamps(keys[index], ...EAB_FIELDS)];
-    return { type: 'account', id: record.id, summary, writes };
+    return { type: 'account', id: record.id, eabKey: keyIds[index]!.id, summary, writes };
   });
 }
 
-function operatorChanges(record: Record): Candidate[] {
-  const { id, name, role, cas, status, hasCertificate, certificateFingerprint } =
+function operatorChanges(record: StoredRecord): Candidate[] {
+  const { id, name, role, cas, status, hasCertificate, certificateFingerprint, ssoIssuer } =
     shownOperator(record);
   if (status !== 'active') return [];
+  // A stolen node could add credentials to such an operator, or an issuer to one of its own.
+  const isSsoOnly =
+    ssoIssuer !== undefined && !hasCertificate && credentialHash(record, 'credential') === '';
   const change = (type: Change['type'], summary: string, ...fields: string[]): Candidate => {
-    return { type, id, summary, writes: timestamps(record, ...fields) };
+    return {
+      type,
+      id,
+      summary,
+      ...(isSsoOnly && { isSsoOnly }),
+      writes: timestamps(record, ...fields),
+    };
   };
   const rights = `${name}, ${role}${cas ? ` for ${cas.join(' ')}` : ''}`;
   const created = change('operator', rights, 'made');
@@ -181,7 +220,7 @@ function operatorChanges(record: Record): Candidate[] {
     created,
     ...(assigned.writes.some((at) => !created.writes.includes(at)) ? [assigned] : []),
     ...(hasCertificate ? [certificate] : []),
-    change('token', name, 'credential'),
+    ...(isSsoOnly ? [] : [change('token', name, 'credential')]),
   ];
 }
 

@@ -2,6 +2,7 @@
 
 import { type Command, lazy, type Option } from '../../cli/command.ts';
 import {
+  DRY_RUN,
   FORCE,
   JSON_OPTION,
   NEW_CONFIG,
@@ -121,9 +122,9 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     words: ['cluster', 'changes'],
     summary: 'List changes of authority, and undo those of a thief.',
     details: [
-      'Lists the nodes, CA keys and chains, EAB keys and their accounts, and operators with their',
-      'roles and credentials. A stolen node can forge the time and origin of a change, so only the',
-      'list without --since and --node is complete. Undoing a change is permanent.',
+      'Lists the recalls, nodes, CA keys and chains, EAB keys and their accounts, and operators with',
+      'their roles and credentials. A stolen node can forge the time and origin of a change, so only',
+      'the list without --since and --node is complete. Undoing a change is permanent.',
     ],
     options: [
       ...SERVER_OPTIONS,
@@ -134,6 +135,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       },
       { name: 'node', value: 'ID', doc: 'Only changes made by this node (name, ID or ID prefix).' },
       { name: 'undo', doc: 'Offer to undo each change.' },
+      DRY_RUN,
       YES,
       JSON_OPTION,
     ],
@@ -188,7 +190,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       ...SERVER_OPTIONS,
       {
         name: 'force',
-        doc: 'Remove the node even if it is running. It is notified and stops serving.',
+        doc: 'Remove the node even if it is running, or if that ends the issuance log.',
       },
     ],
     run: lazy(async () => (await import('./cli/node.ts')).removeNode),

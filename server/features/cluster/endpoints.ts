@@ -4,6 +4,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { supersedes } from '../../../core/gossip/members/duplicates.ts';
 import { formatHttpDate } from '../../../core/lib/time.ts';
 import type { Relayed, WebResponse } from '../../../core/lib/web.ts';
 import type { PeerRequest } from '../../../core/runtime/host/peer-calls.ts';
@@ -37,7 +38,7 @@ const TEXT = 'text/plain; charset=utf-8';
 export interface PeerSide {
   readonly channel: Channel;
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
-  readonly calls: Pick<Calls, 'met' | 'calledBy' | 'clockError' | 'clocks'>;
+  readonly calls: Pick<Calls, 'noteHandshake' | 'calledBy' | 'clockError' | 'clocks'>;
   readonly handover: Handover;
   readonly clusterSecret: Uint8Array;
   /** The cluster's shared settings, for a joining node. */
@@ -80,10 +81,10 @@ const ENDPOINTS = {
   },
   identity: async ({ channel, driver, calls }, { boot }, body) => {
     const { descriptor, isOutdated, body: answer } = channel.answerHandshake(body);
-    if (descriptor.node !== channel.node && !isOutdated) {
-      calls.met(descriptor.node, boot);
+    const isPeer = descriptor.node !== channel.node && !isOutdated;
+    if (isPeer) calls.noteHandshake(descriptor.node, boot);
+    if (isPeer || supersedes(descriptor, channel.descriptor))
       driver.submit({ kind: 'handshake', url: null, descriptor });
-    }
     return answer;
   },
   settings: async ({ driver, clusterSecret, settings }, _, body) => {
@@ -198,7 +199,7 @@ export class Endpoints {
     const result = await this.#intake.take(message, maxBytes, (body) =>
       this.#work(name, side, caller, body),
     );
-    if (result === 'gone') return undefined;
+    if (result === 'disconnected') return undefined;
     if (result === 'too large') {
       const refusal = new ChannelRefusal('size', `more than ${maxBytes} bytes`);
       return response(name, this.#refused(caller, refusal), identityHeaders);
@@ -211,7 +212,8 @@ export class Endpoints {
   openMux(message: IncomingMessage): MuxEndpoint | undefined {
     const side = this.#side();
     if (typeof side === 'string') return undefined;
-    const [caller, address] = [callerOf(message), message.socket.remoteAddress];
+    const caller = callerOf(message);
+    const address = message.socket.remoteAddress;
     const buffer = this.#intake.admit(address);
     const answer = async (body: Uint8Array): Promise<EndpointResponse | undefined> => {
       const now = this.#side();
@@ -314,7 +316,8 @@ function clockHeaders(
 }
 
 function callerOf(message: IncomingMessage): Caller {
-  const [node, boot] = [headerOf(message, NODE_ID_HEADER), headerOf(message, BOOT_HEADER)];
+  const node = headerOf(message, NODE_ID_HEADER);
+  const boot = headerOf(message, BOOT_HEADER);
   return { socket: message.socket, node, boot };
 }
 

@@ -9,6 +9,7 @@ import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts'
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
+import { stableAddress } from '../../../io/stable-address.ts';
 import { checkFormat } from '../../config/setting/format.ts';
 import type { JoinRoute, JoinSettings } from './joined-config.ts';
 
@@ -46,8 +47,9 @@ export async function fetchJoinConfig(
   try {
     const joinRequest = makeJoinRequest(clusterSecret);
     const answer = await post(GOSSIP_PATHS.settings.path, joinRequest);
-    const { own: ownAddress = '', peer } = client.addresses;
-    const reason = refusalIn(answer) ?? (ownAddress === peer ? SAME_MACHINE : undefined);
+    const { own = '', peer } = client.addresses;
+    const ownAddress = stableAddress(own);
+    const reason = refusalIn(answer) ?? (own === peer ? SAME_MACHINE : undefined);
     if (reason !== undefined) throw new OperatorError(`${url}: ${reason}`);
     if (answer.status === 200) {
       const settings = readJoinSettings(url, () =>

@@ -2,9 +2,9 @@
 // client for calling peers, and the core's gossip options. Invariant: keys are durable before any
 // peer sees them, and belong to the node permanently.
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../../core/gossip/gossip.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
+import { DUPLICATE_FIX } from '../../../core/gossip/members/duplicates.ts';
 import type { Result } from '../../../core/runtime/result.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
@@ -22,6 +22,7 @@ import {
 import { PeerLog } from '../../../io/peer/peer-log.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Store } from '../../../io/store/store.ts';
+import { within } from '../../../io/timeout.ts';
 import type { GossipConfig } from '../../config/node/gossip.ts';
 import type { NodeSecret } from './node-secret.ts';
 import { channelLimits, gossipOptions } from './options.ts';
@@ -37,7 +38,10 @@ declare module '../../node/engine.ts' {
 
 export interface ClusterSide {
   readonly descriptor: NodeDescriptor;
-  readonly calls: Pick<Calls, 'skewSecs' | 'clockError' | 'reasons' | 'identify'>;
+  readonly calls: Pick<Calls, 'skewSecs' | 'skewedPeers' | 'clockError' | 'reasons' | 'identify'>;
+  /** The URL of the running copy that this node has yielded to, if any. */
+  readonly duplicateUrl: string | undefined;
+  readonly servesIncompleteData: () => boolean;
   /** Rotates the node's KEM key. Resolves to undefined if the node stopped first. */
   readonly rotate: (by?: string) => Promise<Result | undefined>;
 }
@@ -57,7 +61,7 @@ export interface ClusterOptions {
 }
 
 /** The parts of a clustered node outside its core. */
-export interface Membership {
+export interface ClusterConnection {
   /** The descriptor that the node currently sends in handshakes. */
   readonly descriptor: NodeDescriptor;
   readonly gossip: GossipOptions;
@@ -77,7 +81,7 @@ export async function joinCluster(
   options: ClusterOptions,
   secret: NodeSecret,
   hooks: Required<Pick<ChannelOptions, 'died' | 'outdated'>>,
-): Promise<Membership> {
+): Promise<ClusterConnection> {
   const { config, log, metrics } = options;
   const notices = new PeerLog(log);
   const known = readNodeKeys(await store.meta(), ...secret.current.keys('membership'));
@@ -129,7 +133,7 @@ export async function joinCluster(
 export async function leaveCluster({
   calls,
   channel,
-}: Pick<Membership, 'calls' | 'channel'>): Promise<void> {
+}: Pick<ClusterConnection, 'calls' | 'channel'>): Promise<void> {
   calls.close();
   await channel.close();
 }
@@ -137,6 +141,7 @@ export async function leaveCluster({
 /**
  * A copied database (from a cloned machine, or to add a node) has the identity of the original.
  * Refuses to start if the original is running at this node's previous or configured URL.
+ * Copies that meet later are handled in core/gossip/members/duplicates.ts.
  */
 async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> {
   const answers = [...new Set(urls)].map(async (url) => {
@@ -146,13 +151,11 @@ async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> 
     );
     return error instanceof DuplicateNodeError ? url : undefined;
   });
-  const late = sleep(COPY_WAIT_MS, undefined, { ref: false });
-  const url = (await Promise.race([Promise.all(answers), late]))?.find(
+  const url = (await within(COPY_WAIT_MS, Promise.all(answers)))?.find(
     (each) => each !== undefined,
   );
   if (url === undefined) return;
   throw new OperatorError(
-    `this node is already running at ${url}, so this database is a copy; ` +
-      'stop that node, or start this one with an empty database to make it a new node',
+    `this node is already running at ${url}, so this database is a copy; ${DUPLICATE_FIX}`,
   );
 }

@@ -1,7 +1,8 @@
 // The metrics of gossip and of calls to peers.
 
 import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
-import type { Drift } from '../../../core/gossip/settings-drift.ts';
+import type { NodeNames } from '../../../core/gossip/contract.ts';
+import type { Drift } from '../../../core/gossip/versions/settings-drift.ts';
 import type { Input } from '../../../core/modules.ts';
 import type { Gauges } from '../../../core/node.ts';
 import { labelOf } from '../../../core/runtime/labels.ts';
@@ -65,6 +66,12 @@ export function showSecretRotations(
 ): void {
   const usage = generation / MAX_SECRET_ROTATIONS;
   metrics.set('akamu_limit_usage_ratio', usage, { limit: 'secret_rotations' });
+}
+
+export function showPeerNames(metrics: Metrics, { lags }: Gauges, names: NodeNames): void {
+  metrics.clear('akamu_gossip_peer_info');
+  for (const peer of lags.keys())
+    metrics.set('akamu_gossip_peer_info', 1, { peer, name: names[peer] ?? peer });
 }
 
 function showGauges(metrics: Metrics, { lags, leases, origins, setAside }: Gauges): void {

@@ -108,7 +108,8 @@ class Session {
   }
 
   #receive(chunk: Buffer): void {
-    const [reader, nowMs] = [this.#reader, performance.now()];
+    const reader = this.#reader;
+    const nowMs = performance.now();
     const before = reader.buffered;
     const frames = reader.read(chunk);
     if (before === 0 || frames?.length) this.#frameStartedMs = nowMs;

@@ -22,7 +22,7 @@ import type { Authorities } from '../ca/issuers.ts';
 import { clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 
 /** The metadata entry with the fingerprint of the secret that the database was last used with. */
-const FINGERPRINT = 'cluster-secret';
+export const SECRET_FINGERPRINT = 'cluster-secret';
 
 export const MAKE_WRITABLE: string =
   'make its directory writable, or set [server] cluster_secret_file to a writable path';
@@ -78,7 +78,7 @@ export class NodeSecret {
 
   /** The metadata that binds a database to the durable secret. */
   get metadata(): Map<string, string> {
-    return new Map([[FINGERPRINT, this.durable.fingerprint]]);
+    return new Map([[SECRET_FINGERPRINT, this.durable.fingerprint]]);
   }
 
   /** Saves the secret and binds the database to it. Call after startup has succeeded. */
@@ -107,7 +107,7 @@ export async function openSecret(
   // A new node may start from a read-only copy next to its key.
   const target = config.server.clusterSecretFile ?? file;
   const saved = readSecretFile(file, config.ca);
-  const fingerprint = (await store.meta()).get(FINGERPRINT);
+  const fingerprint = (await store.meta()).get(SECRET_FINGERPRINT);
   const cas = defaultFirst(config.ca).map(({ id }) => authorities.get(id)!);
   const caKeyIds = cas.flatMap(({ keyIds }) => [...keyIds]);
   if (saved !== undefined) {
@@ -130,6 +130,17 @@ export async function openSecret(
   const secret = new NodeSecret(target, { secret: firstSecret(key), caKeyIds }, config.ca);
   if (!hasStableSeed(key)) saveGenerated(secret, log);
   return secret;
+}
+
+/** For `akamu config check`: throws if the database was used with none of these secrets. */
+export function requireKnownSecret(
+  config: Config,
+  metadata: ReadonlyMap<string, string>,
+  candidates: readonly ClusterSecret[],
+): void {
+  const fingerprint = metadata.get(SECRET_FINGERPRINT);
+  if (fingerprint === undefined || candidates.some((each) => each.includes(fingerprint))) return;
+  throw mismatch(config, clusterSecretFile(config), fingerprint);
 }
 
 /** A random secret cannot be derived again, so it is saved before anything depends on it. */

@@ -4,7 +4,7 @@
 import type { DigestKey } from '../../../core/crdt/digest.ts';
 import type { DeltaLimits } from '../../../core/crdt/serve.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { assert } from '../../../core/lib/assert.ts';
 import type { AttestationRoots } from '../../../core/lib/attestation.ts';
 import type { ClusterOptions as GossipOptions } from '../../../core/runtime/contract.ts';
@@ -52,7 +52,7 @@ export function gossipOptions(
     self,
     peers: config.peers,
     discovery: config.discovery,
-    isGenuine: (descriptor) => !('fault' in readDescriptor(descriptor)),
+    isGenuine: (descriptor) => !('error' in readDescriptor(descriptor)),
     intervalMs: config.intervalSecs * 1000,
     fanOut: config.fanOut,
     durability: config.durability,

@@ -9,9 +9,12 @@ import { listLinks, OneWayLinks } from '../../../io/peer/one-way-links.ts';
 export class PeerWatch {
   readonly #log: Log;
   readonly #oneWayLinks: OneWayLinks;
+  readonly #yieldTo: (url: string) => void;
   #clockError: string | undefined;
 
-  constructor(log: Log) {
+  /** `yieldTo` stops the node in favor of its copy at that URL. */
+  constructor(log: Log, yieldTo: (url: string) => void) {
+    this.#yieldTo = yieldTo;
     this.#log = log;
     this.#oneWayLinks = new OneWayLinks(log);
   }
@@ -28,7 +31,8 @@ export class PeerWatch {
       this.#log.info('node', 'the clock is back in sync with the other nodes');
     }
     this.#clockError = error;
-    void calls?.checkOwnUrl();
+    if (gossip?.membership.isStopped) return;
+    void calls?.checkOwnUrl(this.#yieldTo);
     const { monoMs } = hostNow();
     if (gossip !== undefined) this.#oneWayLinks.check(listLinks(gossip, monoMs), monoMs);
   }

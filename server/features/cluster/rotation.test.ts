@@ -57,6 +57,8 @@ class Host {
     return done({ announced: true });
   }) as Driver['command'];
 
+  readonly submit: Driver['submit'] = ({ kind }) => void this.did.push(kind);
+
   readonly fail = (error: unknown): void => {
     this.failure = error;
   };
@@ -137,17 +139,16 @@ test('a key whose descriptor cannot be built is rejected with an error', async (
   assert.match(host.logged.join(), /^warn the database predates .* could not be generated$/);
 });
 
-test('an outdated node rotates only a limited number of times, since a clone would do the same', async () => {
+test('an outdated node rotates twice, and then yields to the copy that keeps overtaking it', async () => {
   const host = new Host();
-  for (let n = 1; n <= 4; n++) {
+  for (const n of [1, 2, 2]) {
     await host.renew(NOW + n * 86_400_000);
   }
   assert.is(host.did.filter((what) => what === 'commit').length, 2);
   assert.is(host.logged.filter((line) => /^warn .*generated a new key$/.test(line)).length, 2);
-  assert.is(
-    host.logged.filter((line) => /^error .*with a copy of this database/.test(line)).length,
-    2,
-  );
+  assert.is(host.did.at(-1), 'rotated', 'a repeated report proves nothing');
+  await host.renew(NOW + 3 * 86_400_000);
+  assert.is(host.did.at(-1), 'duplicate');
 });
 
 test('the next rotation begins with the keys of the last one', async () => {

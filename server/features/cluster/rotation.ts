@@ -21,13 +21,10 @@ export interface RotationOptions {
 const MESSAGES = {
   renewed: "the database predates this node's latest KEM key; generated a new key",
   failed: "the database predates this node's latest KEM key, and a new key could not be generated",
-  cloned:
-    'peers keep reporting a newer KEM key for this node; if another node is running with a ' +
-    'copy of this database, stop it and start it with an empty one, then restart this node',
 } as const;
 
 export function createRotation(
-  driver: Pick<Driver, 'command' | 'fail'>,
+  driver: Pick<Driver, 'command' | 'submit' | 'fail'>,
   { keys: current, keep, channel, wallMs, notices }: RotationOptions,
 ): KeyRotation {
   // After an error the stored key is unknown, so the node restarts from the database.
@@ -45,9 +42,8 @@ export function createRotation(
       current = keys;
       channel.renew(keys).then(done).catch(fail);
     },
-    report: (outcome, details) => {
-      notices.log(outcome === 'cloned' ? 'error' : 'warn', MESSAGES[outcome], undefined, details);
-    },
+    report: (outcome, details) => notices.log('warn', MESSAGES[outcome], undefined, details),
+    yieldTo: (url) => driver.submit({ kind: 'duplicate', url }),
   });
   return rotation;
 }

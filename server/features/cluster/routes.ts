@@ -2,18 +2,17 @@
 // reports on all of them.
 
 import { SINGLE_NODE } from '../../../core/features/cluster/commands.ts';
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
-import type { ValueOf } from '../../../core/modules.ts';
-import { done, refusal } from '../../../core/runtime/result.ts';
-import { OWN_URL } from '../../../io/peer/contact-errors.ts';
+import { done } from '../../../core/runtime/result.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
 import { readDescriptor } from '../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../io/peer/identity/node-id.ts';
-import { route, type ServerSide } from '../../api/route.ts';
+import { route } from '../../api/route.ts';
 import { parseTimeParameter } from '../../api/search.ts';
 import { BadRequest, optionalFlag, optionalText } from '../../api/shape.ts';
-import type { OperatorSide } from '../../node/engine.ts';
-import { findChanges } from './changes.ts';
+import { findChanges, findRecallChanges } from './changes.ts';
+import { removeMember } from './removal.ts';
 import {
   CHANGE_PAGE,
   CLUSTER_STATUS,
@@ -21,13 +20,7 @@ import {
   NODE_IDENTITY,
   SECRET_STATUS,
 } from './schemas.ts';
-import { isSyncOverdue } from './sync-overdue.ts';
-
-const STILL_RUNNING = refusal(
-  'conflict',
-  'that node is still running',
-  'stop it first, or use --force ("force": true in the API)',
-);
+import { withReasons } from './status.ts';
 
 declare module '../../api/route.ts' {
   interface RouteLists {
@@ -46,7 +39,7 @@ export const CLUSTER_ROUTES = [
     run: async ({ node: { command, cluster }, server }) => {
       const answer = await command({ kind: 'status' });
       return answer?.ok && cluster
-        ? done(withReasons(answer.value, cluster.calls, server))
+        ? done(withReasons(answer.value, cluster.calls, server.config(), server.unreadyReason()))
         : answer;
     },
   }),
@@ -100,14 +93,16 @@ export const CLUSTER_ROUTES = [
         example: 'ID',
         doc: 'Node ID, as shown by `akamu cluster status --json`.',
       },
-      force: optionalFlag(false, 'Remove the node even if it is still running.'),
+      force: optionalFlag(
+        false,
+        'Remove the node even if it is still running, or the issuance log needs it.',
+      ),
     },
     run: async ({ node: side, body: { node, force } }) => {
       if (!NODE_ID.test(node)) {
         throw new BadRequest('invalid node ID', 'check the ID with: akamu cluster status --json');
       }
-      if (force !== true && (await isResponding(side, node))) return STILL_RUNNING;
-      return side.command({ kind: 'remove', node });
+      return removeMember(side, node, force === true);
     },
   }),
   route({
@@ -160,51 +155,21 @@ export const CLUSTER_ROUTES = [
         maxLength: 600,
       },
     },
-    run: async ({ node, query: { since, ...rest } }) => {
-      const sinceMs = parseTimeParameter('since', since);
-      return done(await findChanges(node.records, { ...rest, sinceMs }));
+    run: async ({ node, server, query: { since, ...rest } }) => {
+      const search = { ...rest, sinceMs: parseTimeParameter('since', since) };
+      const page = await findChanges(node.records, search);
+      // An in-memory database cannot be searched, so its recalls revoke nothing.
+      const isInMemory = parseDatabaseUrl(server.config().database.url)?.kind === 'memory';
+      if (search.after !== undefined || isInMemory) return done(page);
+      const recalls = await findRecallChanges(node.records, server.reader, search);
+      return done({ ...page, items: [...recalls, ...page.items] });
     },
   }),
 ];
 
 function descriptorFromRecord(body: object): NodeDescriptor {
   const read = readDescriptor(body);
-  if (!('fault' in read)) return read;
+  if (!('error' in read)) return read;
   const fix = 'export it on that node with: akamu node identity --json';
-  throw new BadRequest(`invalid node identity: ${read.fault}`, fix);
-}
-
-/** Whether a member responds at its URL. Checks now, because the last sync may be old. */
-async function isResponding({ command, cluster }: OperatorSide, node: string): Promise<boolean> {
-  const answer = cluster && (await command({ kind: 'status' }));
-  if (!answer?.ok) return false;
-  const url = answer.value.members.find((member) => member.node === node)?.url;
-  if (url === undefined) return false;
-  const found = await cluster?.calls.identify(url).catch(() => undefined);
-  return found?.node === node;
-}
-
-/**
- * Adds the details that the core does not have: each peer's clock skew, whether a sync is overdue,
- * and the connection error for each failing URL.
- */
-function withReasons(
-  status: ValueOf<'status'>,
-  { skewSecs, clockError, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
-  server: ServerSide,
-): object {
-  const { gossip } = server.config();
-  const members = status.members.map((member) => {
-    const syncOverdue =
-      gossip !== undefined && isSyncOverdue(member.lastExchangeMs, status.members.length, gossip);
-    return { ...member, clockSkewSecs: skewSecs.get(member.node) ?? null, syncOverdue };
-  });
-  const away = status.members.filter(({ reachable }) => reachable !== true);
-  // Any other error at our own URL is about a member there, such as this node's old identity.
-  const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
-  const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
-  const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
-  const reason = clockError ?? server.unreadyReason();
-  const readiness = reason === undefined ? {} : { ready: false, reason };
-  return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
+  throw new BadRequest(`invalid node identity: ${read.error}`, fix);
 }

@@ -1,6 +1,6 @@
 // Response schemas for cluster status and membership.
 
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import * as s from '../../api/schema.ts';
 
 export type ClusterStatus = s.Infer<typeof CLUSTER_STATUS>;
@@ -115,6 +115,7 @@ export const MEMBERSHIP = s.object('Membership', "The node's new membership stat
   node: NODE,
   status: s.choice(['member', 'removed'], 'Membership state.'),
   successor: s.optional(s.text("ID of the member that now uses the removed node's URL, if any.")),
+  endsLog: s.optional(s.flag('True if a forced removal has ended the issuance log.')),
 });
 
 const SECRET_HOLDER = s.object('SecretHolder', 'A node, and its part in the last rotation.', {
@@ -147,10 +148,13 @@ const CHANGE = s.object('Change', 'A change of authority that is in force.', {
       'role',
       'certificate',
       'token',
+      'recall',
     ],
     'What was added or changed.',
   ),
   id: s.text("Its ID. For a role, client certificate or token, the operator's ID."),
+  eabKey: s.optional(s.text('For an account, the ID of its EAB key.')),
+  isSsoOnly: s.optional(s.flag('True for an operator who can log in only with single sign-on.')),
   summary: s.text('A description for people.'),
   atMs: s.nullable(s.time('Time of the change, as its writer claims')),
   node: s.nullable(s.text('The node that made the change, as its writer claims.')),

@@ -1,4 +1,4 @@
-// The cluster secret after many rotations. server/features/cluster/cli/rekey.test.ts covers the command.
+// The cluster secret after many rotations. server/features/cluster/cli/rekey.slow.test.ts covers the command.
 
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';

@@ -3,7 +3,7 @@
 // Invariant: a node encrypts its own keys under a new secret only once the file is durable.
 
 import { randomBytes } from 'node:crypto';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { MEMBERS_CHANGED, SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
 import { SecretFollower } from '../../../core/features/cluster/secret-follower.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
@@ -15,7 +15,7 @@ import { openShare, sealShare } from '../../../io/peer/identity/secret-share.ts'
 import type { Store } from '../../../io/store/store.ts';
 import type { Driver } from '../../driver.ts';
 import { scanRecords } from '../../node/scan-records.ts';
-import type { Membership } from './join.ts';
+import type { ClusterConnection } from './join.ts';
 import { MAKE_WRITABLE, type NodeSecret } from './node-secret.ts';
 import type { SecretStatus } from './schemas.ts';
 
@@ -30,7 +30,7 @@ export interface SecretRotationOptions {
   readonly driver: Pick<Driver, 'command'>;
   readonly store: Pick<Store, 'select' | 'commit'>;
   /** Undefined in single-node mode. */
-  readonly membership: Membership | undefined;
+  readonly membership: ClusterConnection | undefined;
   readonly log: Log;
 }
 
@@ -95,7 +95,7 @@ export class SecretRotation {
     const { driver, store, membership } = this.#options;
     if (membership === undefined) return;
     const { node } = membership.descriptor;
-    const shares: Record[] = [];
+    const shares: StoredRecord[] = [];
     for await (const share of scanRecords(store, SECRET_SHARE.name, shareId(node, '')))
       shares.push(share);
     const fingerprint = this.#follower.follow(node, shares);
@@ -104,7 +104,7 @@ export class SecretRotation {
     await driver.command({ kind: 'confirm-secret', fingerprint });
   }
 
-  #adopt({ keys, channel }: Membership, sealed: string): void {
+  #adopt({ keys, channel }: ClusterConnection, sealed: string): void {
     const { secret, log } = this.#options;
     const opened = openShare(keys(), sealed);
     if (opened === undefined) {

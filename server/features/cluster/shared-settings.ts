@@ -89,7 +89,8 @@ export function sharedSettings(config: Config): SharedSettings {
 function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject {
   const shown: { [key: string]: Json } = {};
   for (const [key, setting] of Object.entries(keys)) {
-    const [value, ordinary] = [fields[fieldName(key)], usual[fieldName(key)]];
+    const value = fields[fieldName(key)];
+    const ordinary = usual[fieldName(key)];
     if (value === undefined || isDeepStrictEqual(value, ordinary)) continue;
     if (!isSection(setting)) {
       if (!isHostSpecific(setting)) shown[key] = plain(asWritten(setting, value));

@@ -1,8 +1,8 @@
-// Keeps a cluster node's start budget (core/gossip/start-budget.ts) in its database.
+// Keeps a cluster node's start budget (core/gossip/sync/start-budget.ts) in its database.
 // Invariant: a damaged entry counts as an empty budget, so the node waits and loses its free starts.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { planStart, type StartBudget } from '../../../core/gossip/start-budget.ts';
+import { planStart, type StartBudget } from '../../../core/gossip/sync/start-budget.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Boot } from '../../node/supervisor.ts';

@@ -9,7 +9,7 @@ import { OperatorError } from '../../../io/operator-error.ts';
 import type { Progress } from '../../../io/progress.ts';
 import { COUNT_RECORDS, copyAll, UNFINISHED } from '../../../io/store/copy.ts';
 import { openSqlite } from '../../../io/store/sql/sqlite.ts';
-import { copySqlite, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
+import { type Backup, copySqlite, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
 import { databaseLocation, openSnapshot, openStore } from '../../node/store.ts';
@@ -20,19 +20,22 @@ export async function backUp(
   file: string,
   sealed: Uint8Array | undefined,
   progress?: Progress,
+  check?: (backup: Backup) => Promise<void>,
 ): Promise<void> {
   const target = parseDatabaseUrl(database.url);
   if (target?.kind === 'memory') throw new OperatorError('cannot back up an in-memory database');
-  await writeBackup(file, sealed, async (unfinished) => {
+  const fill = async (unfinished: string): Promise<void> => {
     if (target?.kind === 'sqlite') return copySqlite(target.path, unfinished, progress);
-    const [source, copy] = [await openSnapshot(database), await openSqlite(SCHEMA, unfinished)];
+    const source = await openSnapshot(database);
+    const copy = await openSqlite(SCHEMA, unfinished);
     try {
       const total = progress && Number((await source.query(COUNT_RECORDS, []))[0]?.[0]);
       await copyAll(source, copy, (records) => progress?.(records, total!));
     } finally {
       await Promise.all([source.end(), copy.close()]);
     }
-  });
+  };
+  await writeBackup(file, sealed, fill, check);
 }
 
 /** Opens the database to restore into. An interrupted restore of the same backup is resumed. */

@@ -1,17 +1,25 @@
-// `akamu backup`. Invariant: no existing file is overwritten without --force.
+// `akamu backup`. Invariant: a backup that could not be restored fails, and replaces nothing.
 // Never here: the contents of a backup (backup-file.ts, node-files.ts).
 
 import { existsSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import { readIfPresent } from '../../../io/files/durable-files.ts';
 import { readPassphrase, requireLength } from '../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
+import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { requireThisHost } from '../../cli/remote.ts';
 import { requireConfig, show, warn } from '../../cli/server-command.ts';
+import type { Config } from '../../config/config.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { auditKeyExport } from '../ca/cli/key-export.ts';
+import { markerFile } from '../ca/marker.ts';
+import { checkReplacement, resolveDestination } from './backup-destination.ts';
 import { backUp } from './backup-file.ts';
+import { checkKeys } from './backup-keys.ts';
+import { saveBackupTime } from './last-backup.ts';
+import { readMarker } from './marker/file.ts';
 import { sealFiles } from './node-files.ts';
 import { thisSystem } from './systemd/system.ts';
 
@@ -22,8 +30,9 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
   requireThisHost(values, context.env);
   const loaded = requireConfig(await context.schema(), textOption(values, 'config'), 'database');
   const { config } = loaded;
-  requireDestination(file, values.has('force'));
+  const destination = resolveDestination(config, file, values.has('force'));
   const passphrase = passphraseOption(values);
+  const startedMs = Date.now();
   let sealed: Uint8Array | undefined;
   if (passphrase !== undefined) {
     requireLength(passphrase);
@@ -34,10 +43,27 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
   } else if (context.isTerminal) {
     warn(context, 'without --ca-files, this backup has neither the CA keys nor the config file');
   }
+  // Read before the snapshot, which then has all of it unless the database has lost something.
+  const { entries } = readMarker(markerFile(config), (message) => warn(context, message));
+  const check = async (backup: Backup): Promise<void> => {
+    if (sealed !== undefined) await requireKeys(backup, config);
+    await checkReplacement(destination, backup, entries, (message) => warn(context, message));
+  };
   await withProgress(context, 'backing up', (progress) => {
     // A database server has to count its records for this.
-    return backUp(config.database, file, sealed, context.canRedraw ? progress : undefined);
+    return backUp(
+      config.database,
+      destination,
+      sealed,
+      context.canRedraw ? progress : undefined,
+      check,
+    );
   });
+  try {
+    if (sealed !== undefined) saveBackupTime(config, startedMs);
+  } catch (error) {
+    warn(context, `akamu status will not know of this backup: ${errorMessage(error)}`);
+  }
   const what =
     sealed === undefined ? '' : `${loaded.file ? ', the config file' : ''} and the CA files`;
   const saved = { file, database: databaseLocation(config.database), bytes: statSync(file).size };
@@ -47,18 +73,12 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
   });
 }
 
-function requireDestination(file: string, isForced: boolean): void {
-  const existing = statSync(file, { throwIfNoEntry: false });
-  if (existing === undefined && !existsSync(dirname(file))) {
-    throw new OperatorError(`the directory for ${file} does not exist; create it first`);
-  }
-  if (existing === undefined) return;
-  // Otherwise a device file would be replaced by a regular file.
-  if (!existing.isFile())
-    throw new OperatorError(`${file} is not a regular file; choose another name`);
-  if (isForced) return;
+async function requireKeys(backup: Backup, config: Config): Promise<void> {
+  const { missing } = await checkKeys(backup, config, readIfPresent);
+  if (missing.length === 0) return;
   throw new OperatorError(
-    `${file} already exists; choose another name, or overwrite it with --force`,
+    `no backup was made, because this node lacks ${missing.join(', ')}; ` +
+      'copy that from another node, or restore it from an earlier backup',
   );
 }
 

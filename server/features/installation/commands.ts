@@ -8,6 +8,7 @@ import {
   NEW_CONFIG,
   SERVER_CONFIG,
   SERVER_OPTIONS,
+  YES,
 } from '../../cli/options.ts';
 import { addressOption } from '../cluster/commands.ts';
 
@@ -91,13 +92,16 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     words: ['config', 'check'],
     summary: 'Validate a config file and report all errors.',
     details: [
-      'Exits with 0 if the config is valid and 1 if it is not. Warnings do not affect the exit',
-      'code. The certificate and key files that the config refers to are checked too, if you can',
-      'read them. With --json, prints the effective config or the errors to standard output.',
+      'Exits with 1 if the config is invalid, if the server could not use the files that it names,',
+      'or if clients would reject its certificate. Warnings do not affect the exit code. Files are',
+      "checked as the service's user if the config is the service's, and otherwise as you. Ports",
+      'and PKCS#11 tokens are not tried. With --json, prints the effective config or the errors to',
+      'standard output.',
     ],
     options: [
       SERVER_CONFIG,
       { name: 'json', doc: 'Print the result as JSON, with secrets redacted.' },
+      { name: 'start-only', doc: 'Only warn of problems that do not prevent a start.' },
     ],
     run: lazy(async () => (await import('./config-check.ts')).checkConfig),
   },
@@ -134,7 +138,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         value: 'FILE',
         doc: 'Include the CA keys, the config file and the files that it names, encrypted with the passphrase in FILE.',
       },
-      FORCE,
+      { name: 'force', doc: 'Replace an earlier backup of this CA.' },
       JSON_OPTION,
     ],
     run: lazy(async () => (await import('./backup.ts')).saveBackup),
@@ -143,6 +147,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     words: ['restore'],
     summary: 'Restore a stopped or lost node from a backup.',
     details: [
+      'First verifies the checksum, and that the backup fits the CA files and the key password.',
       'The database must be empty. In a cluster, the node catches up from its peers when it',
       'starts. In single-node mode, changes made after the backup are lost.',
     ],
@@ -155,8 +160,25 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         doc: 'Also restore the missing keys, config file and service, using the passphrase in FILE.',
       },
       { name: 'force', doc: 'Rename an existing SQLite database and restore in its place.' },
+      { name: 'dry-run', doc: 'Verify the backup and show what it lacks, but change nothing.' },
+      YES,
       JSON_OPTION,
     ],
     run: lazy(async () => (await import('./restore.ts')).restoreBackup),
+  },
+  {
+    words: ['node', 'accept-loss'],
+    summary: "Accept that a node's database has lost data.",
+    details: [
+      'Lists the revocations, operators and CA keys that the node had before its database was',
+      'restored or replaced, and stops reporting them. A revoked CA key stays revoked.',
+    ],
+    options: [
+      ...SERVER_OPTIONS,
+      { name: 'dry-run', doc: 'Only list what is missing.' },
+      YES,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./marker/cli.ts')).acceptLoss),
   },
 ];

@@ -1,7 +1,9 @@
-// `akamu config check`: reports whether the server would accept a configuration, and any errors.
+// `akamu config check`: predicts whether the server would start, and clients could verify it.
 // Invariant: it reads what `akamu serve` reads and changes nothing; no secret is printed; warnings
 // change neither the exit code nor the last line.
 
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { parseListenAddress } from '../../../io/address.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import {
@@ -12,24 +14,58 @@ import {
   textOption,
 } from '../../cli/command.ts';
 import type { Config } from '../../config/config.ts';
+import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import { effectiveConfig } from '../../config/effective.ts';
 import { type ConfigError, renderErrors } from '../../config/error.ts';
-import { loadConfig } from '../../config/load.ts';
+import { DEFAULT_CONFIG_FILE, loadConfig } from '../../config/load.ts';
 import { sharesAdminPort } from '../../config/peer-address.ts';
+import type { Violation } from '../../config/violation.ts';
 import { collectWarnings } from '../../config/warnings.ts';
+import { accessErrors } from './access-check.ts';
+import { CheckReport } from './check-report.ts';
+import { InstalledService } from './systemd/installed-service.ts';
+import { type System, thisSystem } from './systemd/system.ts';
 
-export async function checkConfig(values: OptionValues, context: Context): Promise<ExitCode> {
-  const loaded = loadConfig(await context.schema(), textOption(values, 'config'));
+type Output = Pick<Context, 'print' | 'stderr'>;
+
+export function checkConfig(values: OptionValues, context: Context): Promise<ExitCode> {
+  return checkOn(thisSystem(), values, context);
+}
+
+export async function checkOn(
+  system: System,
+  values: OptionValues,
+  context: Output & Pick<Context, 'schema'>,
+): Promise<ExitCode> {
+  let path = textOption(values, 'config');
+  const service = InstalledService.using(path ?? DEFAULT_CONFIG_FILE, system);
+  if (service !== undefined) {
+    path = resolve(path ?? DEFAULT_CONFIG_FILE);
+    // Relative paths start there. Before the first start, systemd has yet to create it.
+    process.chdir(existsSync(service.directory) ? service.directory : '/');
+  } else if (InstalledService.find(path ?? DEFAULT_CONFIG_FILE, system) !== undefined) {
+    context.stderr("warning: with DynamicUser, the service's access to files cannot be checked\n");
+  }
+  const loaded = loadConfig(await context.schema(), path);
   const asJson = values.has('json');
   if (!loaded.ok) return refuse(loaded.errors, context, asJson);
+  const { config, file, text } = loaded;
+  const locator = new DiagnosticLocator(config.schema, text, file ?? 'the built-in defaults');
+  const locate = (found: readonly Violation[]) =>
+    locator.toErrors(found.map((each) => locator.toDiagnostic(each)));
+  const denied = accessErrors(loaded, service);
+  if (denied.length > 0) return refuse(locate(denied), context, asJson);
+  const report = new CheckReport({
+    isStartOnly: values.has('start-only'),
+    hasCredentials: service?.hasCredentials,
+  });
   // Imported lazily: errors in the text can be reported without the certificate code.
-  const { checkNamedFiles: fileFaults } = await import('./named-files.ts');
-  const named = fileFaults(loaded, Date.now());
-  if (named.errors.length > 0) return refuse(named.errors, context, asJson);
-  const { config, file } = loaded;
+  const { checkNamedFiles } = await import('./named-files.ts');
+  await checkNamedFiles(loaded, report, Date.now());
+  if (report.errors.length > 0) return refuse(locate(report.errors), context, asJson);
   const { suggestRetention } = await import('../retention/suggestion.ts');
   const suggestions = await suggestRetention(loaded);
-  const warnings = [...collectWarnings(loaded), ...named.warnings, ...suggestions];
+  const warnings = [...collectWarnings(loaded), ...locate(report.warnings), ...suggestions];
   if (asJson) {
     const known = { ok: true, file: file ?? null, config: effectiveConfig(config) };
     printJson(context, {
@@ -58,7 +94,7 @@ function describeAdminAccess(config: Config): string {
   );
 }
 
-function refuse(errors: readonly ConfigError[], context: Context, asJson: boolean): ExitCode {
+function refuse(errors: readonly ConfigError[], context: Output, asJson: boolean): ExitCode {
   if (asJson) printJson(context, { ok: false, errors: errors.map(plainError) });
   else context.stderr(renderErrors(errors));
   return EXIT.failure;
@@ -69,6 +105,6 @@ function plainError({ file, line, column, message, fix }: ConfigError): object {
   return { file, line, column, message, fix };
 }
 
-function printJson(context: Context, value: object): void {
+function printJson(context: Output, value: object): void {
   context.print(`${JSON.stringify(value, undefined, 2)}\n`);
 }

@@ -5,7 +5,11 @@ import { INSTALLATION_COMMANDS } from './commands.ts';
 
 export const installationFeature: Feature = {
   name: 'installation',
+  checks: async () => (await import('./checks.ts')).INSTALLATION_CHECKS,
   commands: INSTALLATION_COMMANDS,
-  routes: async () => (await import('./routes.ts')).CONFIG_ROUTES,
+  routes: async () => [
+    ...(await import('./routes.ts')).CONFIG_ROUTES,
+    ...(await import('./marker/routes.ts')).DATA_LOSS_ROUTES,
+  ],
   pages: async () => (await import('./page.ts')).SETTINGS_PAGES,
 };

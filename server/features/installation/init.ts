@@ -201,7 +201,8 @@ async function answerTo<T>(
 function earlierCa(schema: Schema): CaName | undefined {
   const defaults = readConfig(schema, '', 'defaults');
   const subject = defaults.ok ? readSubject(defaults.config.ca[0]!.certFile) : undefined;
-  const [caName, organization] = [subject?.['CN'], subject?.['O']];
+  const caName = subject?.['CN'];
+  const organization = subject?.['O'];
   const isOurs = typeof caName === 'string' && typeof organization === 'string';
   return isOurs ? { caName, organization } : undefined;
 }

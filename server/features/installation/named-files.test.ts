@@ -6,8 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import { readConfig } from '../../testing/config.ts';
 import { openCa } from '../ca/authority/ca.ts';
+import { CheckReport } from './check-report.ts';
 import { checkNamedFiles } from './named-files.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-named-'));
@@ -31,22 +33,28 @@ writeFileSync(at('garbage.pem'), 'what was here before?');
 mkdirSync(at('folder'));
 
 /** Errors and warnings, one line each, with what is under the caret. */
-function messages(text: string, nowMs: number = NOW_MS): readonly string[] {
+async function messages(text: string, nowMs: number = NOW_MS): Promise<readonly string[]> {
   const config = text.replaceAll('@', `${directory}/`);
   const read = readConfig(config, 'test');
   assert.ok(read.ok, JSON.stringify(read));
-  const { errors, warnings } = checkNamedFiles({ ...read, file: 'test', text: config }, nowMs);
-  const lines = { error: errors, warning: warnings };
-  return Object.entries(lines).flatMap(([kind, found]) => {
-    return found.map(({ line, message, fix }) => `${kind} ${line} ${message}; ${fix}`);
-  });
+  const report = new CheckReport({});
+  await checkNamedFiles({ ...read, file: 'test', text: config }, report, nowMs);
+  const locator = new DiagnosticLocator(read.config.schema, config, 'test');
+  return Object.entries({ error: report.errors, warning: report.warnings }).flatMap(
+    ([kind, found]) => {
+      const located = locator.toErrors(found.map((each) => locator.toDiagnostic(each)));
+      return located.map(({ line, message, fix }) => `${kind} ${line} ${message}; ${fix}`);
+    },
+  );
 }
 
-test('valid files, and files that startup would create, are not reported', () => {
+test('valid files, and files that startup would create, are not reported', async () => {
   const before = readdirSync(directory);
-  assert.equal(messages('[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n'), []);
-  assert.equal(messages('[ca]\nkey_file = "@new/key.pem"\ncert_file = "@new/cert.pem"\n'), []);
-  assert.equal(messages('[ca]\nkey_file = "@elsewhere.pem"\ncert_file = "@cert.pem"\n'), []);
+  assert.equal(await messages('[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n'), []);
+  assert.equal(
+    await messages('[ca]\nkey_file = "@new/key.pem"\ncert_file = "@new/cert.pem"\n'),
+    [],
+  );
   assert.equal(readdirSync(directory), before, 'and nothing is made');
 });
 
@@ -55,17 +63,22 @@ const LOG =
   '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\n';
 const COSIGNER = `${LOG}[[mtc.cosigners]]\nurl = "https://witness.example.org"\ncosigner_id_cert_pem = `;
 
-test('a standalone node generates its own log key', () => {
-  assert.equal(messages(LOG), []);
+test('a standalone node generates its own log key', async () => {
+  assert.equal(await messages(LOG), []);
 });
 
 const WRONG: readonly (readonly [text: string, said: RegExp])[] = [
+  ['[ca]\nkey_file = "@none.pem"\ncert_file = "@cert.pem"\n', /^error 3 .*none.pem is missing/],
+  [
+    '[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\ncommon_name = "New"\n',
+    /^warning 4 .*common_name = "CA"[^\n]*$/,
+  ],
   [
     `${LOG}[gossip]\npeers = ["http://127.0.0.2:8081"]\n`,
     /^warning 5 the issuance log key is missing: .*log-key.pem; copy it .* akamu log create$/,
   ],
   [`${LOG}[mtc.signing_key]\nkey_file = "@other.pem"\n`, /^error 8 .*must be ml-dsa-44; move/],
-  [`${COSIGNER}"@none.txt"\n`, /^warning 9 .*none.txt/],
+  [`${COSIGNER}"@none.txt"\n`, /^error 9 .*none.txt/],
   [`${COSIGNER}"@garbage.pem"\n`, /^error 9 .*garbage.pem: it has no ML-DSA-44 key; ask for/],
   [
     '[attestation]\nstep_roots = ["@cert.pem", "@garbage.pem"]\n',
@@ -87,10 +100,10 @@ const WRONG: readonly (readonly [text: string, said: RegExp])[] = [
     '[tls]\nkey_file = "@garbage.pem"\ncert_file = "@cert.pem"\n',
     /^error 2 .*contains no private key/,
   ],
-  ['[tls]\nkey_file = "@none.pem"\ncert_file = "@cert.pem"\n', /^warning 2 .*no such file; check/],
+  ['[tls]\nkey_file = "@none.pem"\ncert_file = "@cert.pem"\n', /^error 2 .*no such file; check/],
   [
     '[tls]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n',
-    /^warning 3 .*does not match the host in base_url/,
+    /^error 3 .*does not match the host in base_url/,
   ],
   [
     '[database]\nurl = "postgres://h/d?sslrootcert=@garbage.pem"\n',
@@ -99,25 +112,31 @@ const WRONG: readonly (readonly [text: string, said: RegExp])[] = [
 ];
 
 for (const [text, pattern] of WRONG) {
-  test(`${text.replaceAll('\n', ' ')}is reported at its line`, () => {
-    assert.match(messages(text).join('\n'), pattern);
+  test(`${text.replaceAll('\n', ' ')}is reported at its line`, async () => {
+    assert.match((await messages(text)).join('\n'), pattern);
   });
 }
 
-test('an expired CA is only a warning: its next certificate may be in the database', () => {
+test('an expired CA stops a single node, but a peer may have its next certificate', async () => {
   const text = '[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n';
-  const lines = messages(text, NOW_MS + 11 * YEAR_MS);
+  const lines = await messages(`${text}[gossip]\n[tls]\nenabled = false`, NOW_MS + 11 * YEAR_MS);
+  assert.match((await messages(text, NOW_MS + 11 * YEAR_MS)).join(), /^error 3 .* expired at 20/);
   assert.match(lines.join('\n'), /^warning 3 the certificate of "CN=CA" expired at 20/);
 });
 
-test('checking the files does not complete an interrupted start', () => {
+test('checking the files does not complete an interrupted start', async () => {
   const cert = readFileSync(files.certFile);
   rmSync(files.certFile);
   writeFileSync(`${files.certFile}.new`, cert);
-  assert.equal(messages('[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n'), []);
+  assert.equal(await messages('[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n'), []);
   assert.ok(readdirSync(directory).includes('cert.pem.new'));
 });
 
-test.after(() => rmSync(directory, { recursive: true }));
+const cwd = process.cwd();
+test.before(() => process.chdir(directory));
+test.after(() => {
+  process.chdir(cwd);
+  rmSync(directory, { recursive: true });
+});
 
 test.run();

@@ -79,10 +79,13 @@ export function sealFiles(
   });
   for (const { name, path } of otherFiles(config)) {
     try {
-      if (statSync(path, { throwIfNoEntry: false })?.isFile()) entries.push([name, read(path)]);
+      if (statSync(path).isFile()) entries.push([name, read(path)]);
     } catch (error) {
       warn(`${path} is not in the backup: ${errorMessage(error)}`);
     }
+  }
+  if (config.mtc.enabled && !existsSync(logKeyFile(config))) {
+    warn(`${logKeyFile(config)} is missing, so this backup cannot restore the issuance log`);
   }
   const service = servicePaths(system);
   const installation: Installation = {

@@ -1,12 +1,9 @@
 // `akamu restore`: brings back a node's database and, on an empty host, its files and its service.
-// Invariant: no file is overwritten, and an existing config file wins over the backup's. The records
-// come after the files, so a node with its data never lacks its keys or its policy.
+// Invariant: nothing changes until the plan (restore-plan.ts) has passed its checks, and no file is
+// overwritten. The records come after the files, so a node with its data never lacks its keys.
 
-import { existsSync } from 'node:fs';
-import { isIP } from 'node:net';
-import { networkInterfaces } from 'node:os';
-import { dirname, resolve } from 'node:path';
-import { isLoopback, isWildcard, parseListenAddress } from '../../../io/address.ts';
+import { dirname } from 'node:path';
+import { pluralize } from '../../../core/lib/time.ts';
 import type { NewFile } from '../../../io/files/durable-files.ts';
 import {
   createNodeDirectory,
@@ -15,93 +12,123 @@ import {
   withoutPublicAccess,
 } from '../../../io/files/ownership.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
+import type { Progress } from '../../../io/progress.ts';
 import { backupFingerprint, copyAll } from '../../../io/store/copy.ts';
 import { readBackup } from '../../../io/store/sql/sqlite-backup.ts';
-import { type Context, InvalidConfig, type OptionValues, textOption } from '../../cli/command.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  textOption,
+} from '../../cli/command.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { requireThisHost } from '../../cli/remote.ts';
-import { requireConfig, show, warn } from '../../cli/server-command.ts';
-import type { Config, Schema } from '../../config/config.ts';
-import { renderErrors } from '../../config/error.ts';
+import { confirm, requireConfig, show, warn } from '../../cli/server-command.ts';
+import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
-import { readConfig } from '../../config/read.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { databaseLocation } from '../../node/store.ts';
-import { logRestoreWarnings } from '../issuance-log/files.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
-import {
-  isCaSecret,
-  missingCredentials,
-  missingFiles,
-  type SavedFiles,
-  unsealFiles,
-} from './node-files.ts';
+import { entryText, summarize } from './marker/entries.ts';
+import { isCaSecret, missingCredentials, missingFiles, type SavedFiles } from './node-files.ts';
+import { planRestore, type RestorePlan, readTarget, type Target } from './restore-plan.ts';
 import { resolvePermissions } from './saved-permissions.ts';
 import { installOn } from './service.ts';
+import { planServiceAccess } from './service-access.ts';
+import { InstalledService } from './systemd/installed-service.ts';
 import { createUser } from './systemd/service.ts';
-import { isCredential, type System, servicePaths, thisSystem } from './systemd/system.ts';
+import { type System, servicePaths, thisSystem } from './systemd/system.ts';
 
-/** The config file that says where everything goes. */
-interface Target {
-  /** Undefined in trial mode. */
-  readonly file: string | undefined;
-  readonly text: string;
-  /** It comes from the backup, and is still to be written. */
-  readonly isNew: boolean;
-  readonly needsService: boolean;
+const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
+
+export async function restoreBackup(values: OptionValues, context: Context): Promise<ExitCode> {
+  requireThisHost(values, context.env);
+  const options = {
+    system: thisSystem(),
+    schema: await context.schema(),
+    passphrase: passphraseOption(values),
+    configFile: textOption(values, 'config'),
+  };
+  return readBackup(textOption(values, 'FILE')!, async (backup) => {
+    const plan = await planRestore(backup, options);
+    const losses = describeLosses(plan);
+    for (const loss of losses) warn(context, loss);
+    if (values.has('dry-run')) {
+      showPlan(plan, values, context);
+      return EXIT.ok;
+    }
+    // Without --force, a database that has records is refused whatever the answer.
+    const willRefuse = plan.isOccupied && !values.has('force');
+    const mustAsk = losses.length > 0 && !willRefuse && context.prompt !== undefined;
+    if (mustAsk && !(await confirm(values, context, QUESTION, 'nothing was restored'))) {
+      return EXIT.failure;
+    }
+    await applyPlan(options.system, plan, values, context);
+    return EXIT.ok;
+  });
 }
 
-export async function restoreBackup(values: OptionValues, context: Context): Promise<void> {
-  requireThisHost(values, context.env);
-  const [system, schema, passphrase] = [
-    thisSystem(),
-    await context.schema(),
-    passphraseOption(values),
-  ];
-  const warnings = new Set<string>();
-  const { config, target, ...restored } = await withProgress(context, 'restoring', (progress) =>
-    readBackup(textOption(values, 'FILE')!, async (source, sealed, total) => {
-      const saved: SavedFiles =
-        passphrase === undefined ? { contents: new Map() } : unsealFiles(sealed, passphrase);
-      const target = chooseTarget(system, schema, saved, textOption(values, 'config'));
-      const former = resolvePermissions(system, saved.permissions ?? [], (name) => {
-        warnings.add(`this host has no user or group ${name}; check who owns the restored files`);
-      });
-      if (target.needsService) enterService(system, former);
-      const { config, secrets } = loadTarget(schema, target, saved, former);
-      const missing = missingFiles(config, saved);
-      for (const warning of configWarnings(config, target, saved)) warnings.add(warning);
-      if (target.file === undefined && sealed !== undefined && passphrase === undefined)
-        warnings.add(
-          "the backup also has the node's files; to restore them, repeat this with --ca-files and --force",
-        );
-      const mark = await backupFingerprint(source);
-      const { store, before } = await emptyStore(
-        config.database,
-        mark,
-        values.has('force'),
-        former,
-      );
-      try {
-        const files = [...secrets, ...writeFiles(config, missing, former)];
-        if (target.isNew) files.push(writeConfig(config, target, saved, former));
-        const records = await copyAll(source, store, (copied) => progress(copied, total));
-        return { config, target, records, files, before };
-      } finally {
-        await store.close();
-      }
-    }),
+function describeLosses({ config, missing, newerCertificates }: RestorePlan): readonly string[] {
+  const unless = config.gossip ? ', unless a peer still has the data' : '';
+  const losses: string[] = [];
+  if (newerCertificates > 0) {
+    const count = pluralize(newerCertificates, 'unexpired certificate');
+    losses.push(`the backup lacks ${count}, which this node will be unable to revoke${unless}`);
+  }
+  if (missing.length > 0) {
+    losses.push(
+      `the backup lacks ${summarize(missing)} that this node had; akamu status will report an error${unless}`,
+    );
+  }
+  return losses;
+}
+
+function showPlan(plan: RestorePlan, values: OptionValues, context: Context): void {
+  const { backup, target, records, files, newerCertificates } = plan;
+  const { hasChecksum } = backup;
+  const missing = plan.missing.map(entryText);
+  show(values, context, { hasChecksum, records, files, newerCertificates, missing }, (shown) => {
+    const lines = [
+      `the backup is ${hasChecksum ? 'intact' : 'readable'}; nothing was changed`,
+      `would restore ${records} records`,
+      ...shown.files.map((file) => `would restore ${file}`),
+      ...(target.needsService ? ['would install the service'] : []),
+      ...shown.missing.map((entry) => `would lose ${entry}`),
+    ];
+    return `${lines.join('\n')}\n`;
+  });
+  for (const warning of plan.warnings) warn(context, warning);
+  if (plan.isOccupied && !values.has('force')) {
+    const fix = 'stop the node, then add --force (SQLite) or recreate the database';
+    warn(context, `the database is not empty; to restore, ${fix}`);
+  }
+}
+
+async function applyPlan(
+  system: System,
+  plan: RestorePlan,
+  values: OptionValues,
+  context: Context,
+): Promise<void> {
+  const warnings = new Set(plan.warnings);
+  const former = resolvePermissions(system, plan.saved.permissions ?? [], (name) => {
+    warnings.add(`this host has no user or group ${name}; check who owns the restored files`);
+  });
+  if (plan.target.needsService) enterService(system, former);
+  const { database, ...restored } = await withProgress(context, 'restoring', (progress) =>
+    writeNode(plan, former, values.has('force'), progress),
   );
   show(values, context, restored, ({ records, files, before }) => {
-    const lines = [`restored ${records} records to ${databaseLocation(config.database)}`];
+    const lines = [`restored ${records} records to ${databaseLocation(database)}`];
     for (const each of files) lines.push(`restored ${each}`);
     if (before !== undefined) lines.push(`the previous database was kept as ${before}`);
     return `${lines.join('\n')}\n`;
   });
-  for (const warning of [...warnings, ...logRestoreWarnings(config)]) warn(context, warning);
-  if (!target.needsService) return;
+  for (const warning of warnings) warn(context, warning);
+  if (!plan.target.needsService) return requireServiceAccess(system, plan, context);
   await installOn(system, new Map([['config', servicePaths(system).config]]), context).catch(
     (error) => {
       throw new OperatorError(
@@ -111,27 +138,49 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
   );
 }
 
-/** `option` is the value of --config, or the config file of an installed service. */
-function chooseTarget(
+/** An installed service must be able to read what the operator has put back, such as the password. */
+function requireServiceAccess(
   system: System,
-  schema: Schema,
-  { config, isService = false }: SavedFiles,
-  option: string | undefined,
-): Target {
-  const service = servicePaths(system);
-  const file =
-    option ??
-    (isService && !existsSync(DEFAULT_CONFIG_FILE) ? service.config : DEFAULT_CONFIG_FILE);
-  const isNew = config !== undefined && !existsSync(file);
-  const needsService =
-    isService && resolve(file) === service.config && (isNew || !existsSync(service.unit));
-  if (isNew)
-    return { file: needsService ? service.config : file, text: config.text, isNew, needsService };
-  return {
-    ...requireConfig(schema, existsSync(file) ? file : option, 'none'),
-    isNew,
-    needsService,
-  };
+  { config, target }: RestorePlan,
+  context: Context,
+): void {
+  if (target.file === undefined || !InstalledService.find(target.file, system)) return;
+  try {
+    const loaded = requireConfig(config.schema, target.file, 'database');
+    for (const { step, apply } of planServiceAccess(loaded, system)) {
+      apply();
+      context.stderr(`${step}\n`);
+    }
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    throw new OperatorError(
+      `the data is restored, but ${error.message}\nthen run: akamu config check`,
+    );
+  }
+}
+
+async function writeNode(
+  plan: RestorePlan,
+  former: FormerPermissions,
+  isForced: boolean,
+  progress: Progress,
+) {
+  const { backup, target, saved } = plan;
+  // The database URL may be in one of these files, and may name more of them.
+  const files = [...writeFiles(plan.config, missingCredentials(plan.config, saved), former)];
+  const config = readTarget(plan.config.schema, target, 'database');
+  files.push(...writeFiles(config, missingCredentials(config, saved), former));
+  const missing = missingFiles(config, saved);
+  const mark = await backupFingerprint(backup);
+  const { store, before } = await emptyStore(config.database, mark, isForced, former);
+  try {
+    files.push(...writeFiles(config, missing, former));
+    if (target.isNew) files.push(writeConfig(config, target, saved, former));
+    const records = await copyAll(backup, store, (copied) => progress(copied, plan.records));
+    return { database: config.database, records, files, before };
+  } finally {
+    await store.close();
+  }
 }
 
 /** Creates the service's user and its working directory, where relative paths start. */
@@ -144,26 +193,6 @@ function enterService(system: System, former: FormerPermissions): void {
   createUser(system);
   createNodeDirectory(servicePaths(system).state, former);
   process.chdir(servicePaths(system).state);
-}
-
-/** Reads the configuration, and restores the files that it takes to open the database. */
-function loadTarget(
-  schema: Schema,
-  { file = DEFAULT_CONFIG_FILE, text, isNew }: Target,
-  saved: SavedFiles,
-  former: FormerPermissions,
-): { readonly config: Config; readonly secrets: readonly string[] } {
-  const secrets: string[] = [];
-  const load = (wanted: 'none' | 'database'): Config => {
-    const read = readConfig(schema, text, file, wanted);
-    if (!read.ok) throw new InvalidConfig(renderErrors(read.errors));
-    if (isNew) requirePasswords(read.config);
-    secrets.push(...writeFiles(read.config, missingCredentials(read.config, saved), former));
-    return read.config;
-  };
-  // The database URL may be in one of those files, and may name more of them.
-  load('none');
-  return { config: load('database'), secrets };
 }
 
 /** Returns their paths. */
@@ -198,43 +227,4 @@ function writeConfig(
     former(path === file ? saved.config!.file : path),
   );
   return file;
-}
-
-function requirePasswords({ ca }: Config): void {
-  for (const { keyPasswordFile: file } of ca) {
-    if (file === undefined || isCredential(file) || existsSync(file)) continue;
-    throw new OperatorError(
-      `a backup does not contain the password of the CA keys; put it in ${resolve(file)}, then run this command again`,
-    );
-  }
-}
-
-function configWarnings(
-  config: Config,
-  { file, text, isNew }: Target,
-  saved: SavedFiles,
-): readonly string[] {
-  if (file === undefined) {
-    return [
-      'there is no config file, so the node would start in trial mode, without your policy; if it had an akamu.toml, put that back first',
-    ];
-  }
-  if (!isNew)
-    return (saved.config?.text ?? text) === text
-      ? []
-      : [`kept ${file}, which differs from the config file in the backup`];
-  const own = Object.values(networkInterfaces()).flatMap((infos = []) =>
-    infos.map(({ address }) => address),
-  );
-  return [
-    config.listenAddr,
-    config.caListenAddr,
-    config.admin.listenAddr,
-    config.gossip?.listenAddr,
-  ].flatMap((address = '') => {
-    const listener = parseListenAddress(address);
-    const host = listener?.kind === 'tcp' ? listener.host : '';
-    if (!isIP(host) || isWildcard(host) || isLoopback(host) || own.includes(host)) return [];
-    return `${host} is not an address of this host; change it in ${file} before you start the node`;
-  });
 }

@@ -15,7 +15,8 @@ export type SavedPermissions = readonly {
 }[];
 
 export function savePermissions(system: System, files: readonly string[]): SavedPermissions {
-  const [users, groups] = [readAccounts(system, 'passwd'), readAccounts(system, 'group')];
+  const users = readAccounts(system, 'passwd');
+  const groups = readAccounts(system, 'group');
   const paths = new Set(files);
   // The loop also visits what it adds, up to "/" or ".".
   for (const path of paths) paths.add(dirname(path));

@@ -10,9 +10,7 @@ import * as assert from 'uvu/assert';
 import { describeError } from '../../../io/operator-error.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
-import { withServiceConfig } from '../../cli/service-config.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
-import { COMMANDS } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { installOn } from './service.ts';
 import type { System } from './systemd/system.ts';
@@ -150,6 +148,7 @@ test('a program in a home directory is copied with the versions of its dependenc
   put({
     ...packageAt('node_modules/akamu', { a: '1', b: '2', absent: '1' }),
     'node_modules/akamu/dist/server/main.test.js': '',
+    'node_modules/akamu/dist/server/.compile-cache/code': '',
     'node_modules/akamu/node_modules/b/package.json': '{"version":2}',
     'node_modules/a/package.json': manifest({ b: '1' }),
     'node_modules/b/package.json': manifest({ a: '1' }),
@@ -225,18 +224,6 @@ test('if the service would not start, the node stays where it is', async () => {
   assert.match(await install({ failing: /config check/ }), 'would not start:\nit failed');
   assert.equal(filesIn(root), files);
   assert.ok(existsSync('data/akamu.db'));
-});
-
-test('commands find the service, except for serve and next to another node', async () => {
-  const serviceConfig = `${root}/etc/akamu/akamu.toml`;
-  const configOf = (word: string) => {
-    const command = COMMANDS.find(({ words }) => words[0] === word)!;
-    return withServiceConfig(command, new Map(), { serviceConfig }).get('config');
-  };
-  await install();
-  assert.equal(['reload', 'serve', 'init'].map(configOf), [serviceConfig, undefined, undefined]);
-  put({ 'data/akamu.db': 'a trial' });
-  assert.is(configOf('reload'), undefined);
 });
 
 test.run();

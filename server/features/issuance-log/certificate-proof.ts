@@ -103,7 +103,8 @@ export function entryOf(der: Uint8Array): Uint8Array {
 
 /** Its possible entries: a log that did not issue an MTC records it as an ordinary certificate. */
 export function entriesFor(der: Uint8Array): readonly Uint8Array[] {
-  const [own, ordinary] = [entryOf(der), certificateEntry(sha256, der)];
+  const own = entryOf(der);
+  const ordinary = certificateEntry(sha256, der);
   return equalBytes(own, ordinary) ? [own] : [own, ordinary];
 }
 

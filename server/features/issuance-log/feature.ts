@@ -6,6 +6,7 @@ import { LOG_METRICS } from './metric-table.ts';
 
 export const issuanceLogFeature: Feature = {
   name: 'issuance-log',
+  checks: async () => (await import('./checks.ts')).LOG_CHECKS,
   commands: LOG_COMMANDS,
   metrics: LOG_METRICS,
   settings: async () => (await import('./settings.ts')).settings,

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { NO_EVENT, type Record } from '../../../core/crdt/record.ts';
+import { NO_EVENT, type StoredRecord } from '../../../core/crdt/record.ts';
 import { batchKey, loggedText } from '../../../core/features/issuance-log/rows.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
@@ -10,7 +10,7 @@ import { LogReader } from './log-reader.ts';
 async function storeWith(lengths: readonly number[]): Promise<MemoryStore> {
   const store = new MemoryStore(SCHEMA);
   let index = 0;
-  const records = lengths.map((length): Record => {
+  const records = lengths.map((length): StoredRecord => {
     const entries = Array.from({ length }, (_, at) => {
       return loggedText({ serial: '', entry: Uint8Array.of((index + at) % 256) });
     });

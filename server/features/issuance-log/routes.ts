@@ -2,7 +2,8 @@
 // itself is public (server/features/issuance-log/endpoints.ts), but host names are not. Invariant: a response
 // holds at most a few hundred certificates.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
+import { isImported } from '../../../core/features/ca/imported.ts';
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
 import { serialOf } from '../../../core/features/issuance-log/rows.ts';
 import { entryHash } from '../../../core/features/issuance-log/tree-hash.ts';
@@ -43,7 +44,7 @@ export interface IssuedCertificates {
   /** The kind of their records, whose IDs are serial numbers. */
   readonly kind: string;
   /** Undefined for a partial record, whose certificate has not arrived. */
-  read(record: Record): { readonly der: string; readonly notBeforeMs: number } | undefined;
+  read(record: StoredRecord): { readonly der: string; readonly notBeforeMs: number } | undefined;
   /** The latest certificates with this serial number or part of a name. */
   find(text: string, limit: number): Promise<Page<Omit<IndexedCertificate, 'place'>>>;
 }
@@ -128,7 +129,7 @@ export const LOG_ROUTES = [
 
 async function showLog(
   log: LogReader,
-  standing: ValueOf<'log-status'>,
+  { requiredVoters: _, ...standing }: ValueOf<'log-status'>,
   { certificates, cosigners }: ServerSide,
   find: string | undefined,
 ): Promise<LogStatus> {
@@ -157,9 +158,12 @@ async function placed(
   return { certificates: await Promise.all(indexed), isTruncated: next !== null };
 }
 
-function knownCertificate(source: IssuedCertificates, record: Record): readonly KnownCertificate[] {
+function knownCertificate(
+  source: IssuedCertificates,
+  record: StoredRecord,
+): readonly KnownCertificate[] {
   const certificate = source.read(record);
-  if (certificate === undefined) return [];
+  if (certificate === undefined || isImported(record)) return [];
   const { der, notBeforeMs } = certificate;
   const read = attempt('the certificate', () => entriesFor(Buffer.from(der, 'base64')));
   const entries = read.ok ? read.value : [];

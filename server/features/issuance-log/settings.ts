@@ -220,6 +220,7 @@ function logErrors({ mtc, ca }: Config): readonly Violation[] {
 }
 
 function logWarnings({ mtc }: Config): readonly Violation[] {
+  if (!mtc.enabled) return [];
   const { signingKey, landmarkIntervalSecs, cosigners } = mtc;
   const found = cosigners.flatMap(({ cosignerIdCertPem: file }, index): Violation[] => {
     if (file !== undefined) return [];

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { joinLines } from '../../../core/lib/text.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
+import { within } from '../../../io/timeout.ts';
 import type { Config } from '../../config/config.ts';
 import type { TlsFor } from '../acme/own-certificates/outbound-tls.ts';
 import { type SmtpServer, sendMail } from '../acme/validate/mailer.ts';
@@ -80,7 +81,7 @@ export function testChannels(
   const late = { ok: false, detail: `timed out after ${TEST_TIMEOUT_MS / 1000} s` };
   const tests = channels.map(async ({ name, target, send }) => {
     const sent = send(message).catch((error) => ({ ok: false, detail: errorMessage(error) }));
-    const delivery = await Promise.race([sent, sleep(TEST_TIMEOUT_MS, late, { ref: false })]);
+    const delivery = (await within(TEST_TIMEOUT_MS, sent)) ?? late;
     return { channel: name, target, ...delivery };
   });
   return Promise.all(tests);

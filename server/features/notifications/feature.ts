@@ -5,6 +5,7 @@ import { NOTIFICATION_COMMANDS } from './commands.ts';
 
 export const notificationsFeature: Feature = {
   name: 'notifications',
+  checks: async () => (await import('./checks.ts')).NOTIFICATION_CHECKS,
   jobs: async (context) => (await import('./job.ts')).notificationJobs(context),
   commands: NOTIFICATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,

@@ -10,25 +10,29 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import type { Command } from '../../../core/modules.ts';
-import { done, refusal } from '../../../core/runtime/result.ts';
+import { refusal } from '../../../core/runtime/result.ts';
 import { createLog } from '../../../io/log.ts';
 import { hostTls } from '../../../io/pki/client-tls.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import type { Config } from '../../config/config.ts';
-import type { DiskSpace } from '../../host/disk.ts';
-import type { OperatorSide } from '../../node/engine.ts';
+import type { Check } from '../../health/check.ts';
+import { HealthMonitor } from '../../health/monitor.ts';
+import type { OperatorSide, OperatorView } from '../../node/engine.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
+import { checkContext, codesOf } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
+import { CERTIFICATE_CHECK } from '../acme/checks/certificates.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
+import { diskCheck, NODE_CHECKS } from '../overview/checks.ts';
 import { createChannels } from './channels.ts';
-import { noticeTasks } from './job.ts';
+import { NOTIFICATION_CHECKS } from './checks.ts';
+import { Notifier } from './job.ts';
 import { buildMessage } from './message.ts';
 
 const MINUTE_MS = 60_000;
-const DISK_SPACE: DiskSpace = { freeBytes: 50e9, diskBytes: 100e9 };
+const DISK_SPACE = { freeBytes: 50e9, diskBytes: 100e9 };
 let directory = '';
 let member: Member;
 let reader: Reader;
@@ -90,23 +94,46 @@ test.after(async () => {
 /** A process that runs the job at a given time, and may hold the lease again later. */
 function node(
   config: Config,
-  space: DiskSpace = DISK_SPACE,
-  side: () => OperatorSide = () => member.engine.operator() as OperatorSide,
+  space = DISK_SPACE,
+  side: () => OperatorView = () => member.engine.operator(),
+  engine: object = {},
 ): (nowMs: number) => Promise<void> {
   let nowMs = Date.now();
-  const tasks = noticeTasks({
-    ...{ config: () => config, authorities: new Map(), reader, diskSpace: async () => space },
-    channels: () => createChannels(config.notices, () => tls),
-    log: createLog({
-      ...{ level: 'error', format: 'text', timestamps: false, now: Date.now, write: () => {} },
-    }),
-    nowMs: () => nowMs,
+  const monoMs = () => nowMs;
+  const { host } = new URL(config.baseUrl);
+  const log = createLog({
+    level: 'error',
+    format: 'text',
+    timestamps: false,
+    now: Date.now,
+    write: () => {},
   });
+  const disk = diskCheck(async () => ({
+    bavail: space.freeBytes,
+    blocks: space.diskBytes,
+    bsize: 1,
+  }));
+  const checks: Check[] = [CERTIFICATE_CHECK, NODE_CHECKS[0]!, disk];
+  const context = () =>
+    checkContext({ nowMs, config, reader, engine, node: side(), self: { name: host, host } });
+  const health = new HealthMonitor({ checks, context, log, monoMs });
+  const channels = () => createChannels(config.notices, () => tls);
+  const notifier = new Notifier({ config: () => config, channels, health, log, monoMs });
   return async (moment) => {
     nowMs = moment;
-    for (const { run } of tasks) await run(side());
+    await health.refresh();
+    for (const scope of ['cluster', 'node'] as const) await notifier.notify(side(), scope);
   };
 }
+
+test('a node without a channel is advised to have one', async () => {
+  const found = (config: Config) => codesOf(NOTIFICATION_CHECKS, { config });
+  assert.equal(await Promise.all([configure(''), byHook, byMail].map(found)), [
+    ['no-notifications'],
+    [],
+    [],
+  ]);
+});
 
 test('a certificate that lasts only hours is reported before it expires', async () => {
   const start = Date.now();
@@ -140,57 +167,32 @@ test('an unrenewed certificate is reported once, whichever node holds the jobs l
   assert.is(hooked.length, 1);
 });
 
-test('a stalled log is reported once with advice, and again if it recovers and stalls', async () => {
-  const voter = {
-    node: 'n2',
-    url: 'http://node2:8081',
-    votes: false,
-    reason: 'it is unreachable',
-  };
-  let stopped: string | null = 'a majority of the 2 voting nodes is required, but only 1 can vote';
-  const side = member.engine.operator() as OperatorSide;
-  const command = (async (received: Command, by?: string) => {
-    if (received.kind !== 'log-status') return side.command(received, by);
-    return done({ stopped, voters: [voter] });
-  }) as OperatorSide['command'];
-  const log = {} as NonNullable<OperatorSide['log']>;
-  const look = node(byHook, DISK_SPACE, () => ({ ...side, command, log }));
+test('after a clock that was ahead is corrected, an overdue certificate is reported once', async () => {
+  const start = Date.now();
+  await node(byHook)(start + 80 * DAY_MS);
+  hooked.length = 0;
+  const look = node(byHook);
+  for (const minutes of [45, 46, 50]) await look(start + minutes * MINUTE_MS);
+  assert.is(hooked.length, 1);
+  assert.match(hooked[0]!.text, / brief\.example\.com /);
+});
+
+test('a failed database is reported once without that database, and again if it recurs', async () => {
+  const engine = { unreadyReason: 'disk I/O error' as string | undefined, isDatabaseDown: true };
+  const side = () => (engine.unreadyReason ? 'stopped' : member.engine.operator());
+  const look = node(byHook, DISK_SPACE, side, engine);
   const start = Date.now();
   hooked.length = 0;
   for (const minutes of [0, 4]) await look(start + minutes * MINUTE_MS);
-  assert.equal(hooked, [], 'some minutes are a restart');
-  for (const minutes of [5, 6, 60]) await look(start + minutes * MINUTE_MS);
+  assert.equal(hooked, [], 'a few minutes may be a restart');
+  for (const minutes of [5, 6, 10]) await look(start + minutes * MINUTE_MS);
   assert.is(hooked.length, 1);
-  for (const part of [
-    /log is stalled/,
-    /a majority/,
-    /node2:8081: it is unreachable/,
-    /To fix: /,
-  ]) {
-    assert.match(hooked[0]!.text, part);
-  }
-  stopped = null;
-  await look(start + 61 * MINUTE_MS);
-  stopped = 'again';
-  for (const minutes of [62, 70]) await look(start + minutes * MINUTE_MS);
-  assert.is(hooked.length, 2);
-});
-
-test('a node that cannot write its vote file reports that itself', async () => {
-  const side = member.engine.operator() as OperatorSide;
-  let logError: string | undefined = 'cannot write to /ca: EROFS';
-  const withLog = configure(
-    `webhook_url = "${byHook.notices.webhookUrl}"\n[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"`,
-  );
-  const look = node(withLog, DISK_SPACE, () => ({ ...side, logError }));
-  const start = Date.now();
-  hooked.length = 0;
-  for (const seconds of [0, 30]) await look(start + seconds * 1000);
-  assert.is(hooked.length, 1);
-  assert.match(hooked[0]!.text, /log is paused on ca\.test[\s\S]*EROFS[\s\S]*To fix: /);
-  logError = undefined;
-  await look(start + 60_000);
-  assert.is(hooked.length, 1);
+  assert.match(hooked[0]!.text, /cannot use its database.*\n +disk I\/O error\n +To fix: /);
+  engine.unreadyReason = undefined;
+  await look(start + 11 * MINUTE_MS);
+  engine.unreadyReason = 'disk I/O error';
+  for (const minutes of [12, 17]) await look(start + minutes * MINUTE_MS);
+  assert.is(new Set(hooked.map(({ id }) => id)).size, 2, 'no mail server drops it');
 });
 
 test('a full disk is reported by its own node, and again only after it has recovered', async () => {
@@ -202,7 +204,8 @@ test('a full disk is reported by its own node, and again only after it has recov
   assert.is(hooked.length, before + 1);
   assert.match(hooked.at(-1)!.text, /database disk on ca\.test is almost full/);
   space.freeBytes = 50e9;
-  await look(start + 90_000);
+  // The operator has restarted the node in order to enlarge the disk.
+  await node(byHook, space)(start + 90_000);
   space.freeBytes = 9e9;
   await look(start + 120_000);
   assert.is(hooked.length, before + 2);

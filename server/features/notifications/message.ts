@@ -3,22 +3,29 @@
 
 import { hash } from 'node:crypto';
 import { printable } from '../../../io/printable.ts';
-import type { Finding } from './alerts.ts';
+
+/** A finding as receivers get it. */
+export interface Alert {
+  /** Identifies the problem, and is the same on every node. */
+  readonly id: string;
+  readonly title: string;
+  readonly lines: readonly string[];
+}
 
 export interface Message {
   /** Lets receivers detect duplicates. A problem that recurs after resolving gets a new ID. */
   readonly id: string;
   readonly server: string;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly Alert[];
 }
 
-/** `overMs`: when each finding was last resolved, or 0 if never. */
+/** `occurrence` tells this message from others with the same alert IDs. */
 export function buildMessage(
   server: string,
-  findings: readonly Finding[],
-  overMs: readonly number[] = [],
+  findings: readonly Alert[],
+  occurrence: readonly unknown[] = [],
 ): Message {
-  const content = JSON.stringify([server, findings, overMs]);
+  const content = JSON.stringify([server, findings.map(({ id }) => id), occurrence]);
   return { id: hash('sha256', content).slice(0, 32), server, findings };
 }
 

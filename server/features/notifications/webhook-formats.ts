@@ -4,7 +4,7 @@
 
 import type { Json } from '../../../core/lib/json.ts';
 import { printable } from '../../../io/printable.ts';
-import { LOG_ALERT } from '../issuance-log/alerts.ts';
+import { LOG_ALERT } from '../issuance-log/checks.ts';
 import { type Message, subjectOf, textOf } from './message.ts';
 import type { WebhookFormat } from './settings.ts';
 
@@ -77,7 +77,7 @@ function teams(message: Message): readonly Json[] {
 function alertmanager({ server, findings }: Message, nowMs: number): readonly Json[] {
   const alerts = findings.map(({ id, title, lines }) => ({
     labels: {
-      alertname: ALERT_NAMES.get(id.split('/', 1)[0]!) ?? 'Akamu',
+      alertname: ALERT_NAMES.get(id.split('/', 1)[0]!) ?? 'AkamuFinding',
       severity: 'warning',
       instance: new URL(server).host,
       finding: id,

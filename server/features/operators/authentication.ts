@@ -10,6 +10,7 @@ import type { AdminErrorCode } from '../../../core/admin/errors.ts';
 import { httpStatus } from '../../../core/admin/response.ts';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
 import { operatorEvent } from '../../../core/features/operators/events.ts';
+import { isSsoSession } from '../../../core/features/operators/identify.ts';
 import type { Report } from '../../../core/lib/event.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
@@ -41,6 +42,10 @@ export interface AuthenticationOptions {
   readonly sender: (message: IncomingMessage) => Sender;
   /** Whether a client certificate depends on a CA that Akamu has revoked. */
   readonly hasRevokedIssuer: (certificate: X509Certificate) => boolean;
+  /** The IDs of our issuers that did not sign a client certificate. */
+  readonly otherIssuers: (certificate: X509Certificate) => readonly string[];
+  /** Where single sign-on starts, if it is configured. */
+  readonly ssoUrl: () => string | undefined;
 }
 
 type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
@@ -63,6 +68,8 @@ export class Authentication implements Authenticator {
   readonly #lockouts = new Lockouts();
   /** Logins are rate-limited in the audit log, which drops its oldest lines to make room. */
   readonly #logins = new RateLimitedLog(LOG_RATE, () => performance.now());
+  /** Node.js returns the parents of a client's certificate only once for each connection. */
+  readonly #certificates = new WeakMap<object, X509Certificate | undefined>();
   readonly #cookie: SessionCookie;
 
   constructor(options: AuthenticationOptions) {
@@ -95,7 +102,6 @@ export class Authentication implements Authenticator {
   async begin(message: IncomingMessage, token: string): Promise<Answer | undefined> {
     const known = await this.#ofToken(message, token);
     if (known === undefined || !('id' in known)) return known?.refused;
-    this.#reportLogin(message, known);
     return this.#welcome(message, known);
   }
 
@@ -103,7 +109,7 @@ export class Authentication implements Authenticator {
   async beginFirst(message: IncomingMessage, secret: string): Promise<Answer | undefined> {
     const { first, settings } = this.#options;
     if (!first.isGood(secret, Date.now())) {
-      this.#fail(message, 'the link was wrong');
+      this.reportFailure(message, 'the link was wrong');
       const fix = "on the node's host, run: akamu operator create NAME --role administrator";
       return refusal(
         'invalid_credentials',
@@ -114,8 +120,12 @@ export class Authentication implements Authenticator {
     const { text, operator, credential } = newToken();
     const created = await this.#command(
       {
-        ...{ kind: 'create-operator', operator, name: settings().bootstrapOperatorName },
-        ...{ role: 'administrator', credential, isFirst: true },
+        kind: 'create-operator',
+        operator,
+        name: settings().bootstrapOperatorName,
+        role: 'administrator',
+        credential,
+        isFirst: true,
       },
       LINK,
     );
@@ -123,7 +133,6 @@ export class Authentication implements Authenticator {
     first.close();
     const known = await this.#find({ kind: 'token', operator, credential });
     if (known === undefined || !('id' in known)) return known?.refused;
-    this.#reportLogin(message, known);
     return this.#welcome(message, known, { token: text });
   }
 
@@ -133,6 +142,30 @@ export class Authentication implements Authenticator {
     const ended = id && (await this.#command({ kind: 'end-sessions', operator: id, sinceMs }));
     if (ended && !ended.ok) return ended;
     return withCookie(done({ ended: true }), this.#cookie.none);
+  }
+
+  /** Audits the login of an authenticated operator, and returns the Set-Cookie value. */
+  startSession(message: IncomingMessage, { id, name, mark, sinceMs }: Omit<Known, 'cas'>): string {
+    const login = { operator: name, id, ...this.#options.sender(message) };
+    this.#logins.add(id, (count) => {
+      this.#options.report(
+        operatorEvent({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined }),
+      );
+    });
+    return this.#cookieFor(message, { operator: id, mark, sinceMs, usedMs: Date.now() });
+  }
+
+  reportFailure(message: IncomingMessage, reason: string, operator?: string): void {
+    const failure = { operator, ...this.#options.sender(message), reason };
+    this.#logins.add('failed', (count) => {
+      this.#options.report(
+        operatorEvent({
+          kind: 'login-failed',
+          ...failure,
+          suppressed: count - 1 || undefined,
+        }),
+      );
+    });
   }
 
   /** Whether the request comes from a local process that has the cluster secret. */
@@ -151,7 +184,7 @@ export class Authentication implements Authenticator {
   ): Promise<Known | { readonly refused: Refusal } | undefined> {
     const proof = readToken(text);
     if (proof === undefined) {
-      this.#fail(message, 'the token was malformed');
+      this.reportFailure(message, 'the token was malformed');
       return refused(
         'invalid_credentials',
         'malformed operator token',
@@ -167,7 +200,7 @@ export class Authentication implements Authenticator {
       return known;
     }
     if (known.refused.code === 'token_expired') {
-      this.#fail(message, 'the token has expired', operator);
+      this.reportFailure(message, 'the token has expired', operator);
       return known;
     }
     if (untilMs !== undefined && httpStatus(known.refused) === 401) {
@@ -180,16 +213,18 @@ export class Authentication implements Authenticator {
       const settings = { maxFailures: maxFailedAuth, durationMs: lockoutDurationSecs * 1000 };
       const isOut = this.#lockouts.failed(operator, settings, performance.now());
       const reason = isOut ? 'the token was wrong; locked out' : 'the token was wrong';
-      this.#fail(message, reason, operator);
+      this.reportFailure(message, reason, operator);
     }
     return known;
   }
 
   async #ofCertificate({ socket }: IncomingMessage) {
-    const found = (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
+    const found =
+      this.#certificates.get(socket) ?? (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
+    this.#certificates.set(socket, found);
     // A date that cannot be parsed fails the comparison.
     if (found === undefined || !(Date.now() < Date.parse(found.validTo))) return undefined;
-    const known = await this.#find(certificateProof(found));
+    const known = await this.#find(certificateProof(found, this.#options.otherIssuers(found)));
     const isRevoked = known !== undefined && 'id' in known && this.#options.hasRevokedIssuer(found);
     return isRevoked ? UNKNOWN_CERTIFICATE : known;
   }
@@ -199,7 +234,7 @@ export class Authentication implements Authenticator {
     const times = { lockMs: sessionLockSecs * 1000, ttlMs: sessionTtlSecs * 1000 };
     const nowMs = Date.now();
     const state = stateOf(session, times, nowMs);
-    if (state === 'over')
+    if (state === 'over' || (isSsoSession(session) && this.#options.ssoUrl() === undefined))
       return refused('session_expired', 'the session has expired', 'log in again');
     const known = await this.#find(proofOf(session));
     if (known === undefined || !('id' in known)) return known;
@@ -209,14 +244,14 @@ export class Authentication implements Authenticator {
     }
     const isUse = message.headers['akamu-background'] === undefined;
     if (state === 'good' || !isUse) return { caller: known };
-    return { caller: known, cookie: this.#cookie.write(message, { ...session, usedMs: nowMs }) };
+    return { caller: known, cookie: this.#cookieFor(message, { ...session, usedMs: nowMs }) };
   }
 
-  /** Until the first operator exists, programs on this host need no credentials. */
+  /** Until there is an operator or single sign-on, programs on this host need no credentials. */
   async #identifyAnonymous(message: IncomingMessage): Promise<Identified | undefined> {
     if (isFromBrowser(message))
       return refused('unauthenticated', 'not logged in', 'log in with an operator token');
-    if (!isLocalConnection(message)) return UNAUTHENTICATED;
+    if (!isLocalConnection(message) || this.#options.ssoUrl() !== undefined) return UNAUTHENTICATED;
     if (!isOwnAddress(message, this.#options.names)) {
       return refused(
         'credentials_required',
@@ -252,32 +287,14 @@ export class Authentication implements Authenticator {
   }
 
   #welcome(message: IncomingMessage, known: Known, more: object = {}): WebResponse {
-    const nowMs = Date.now();
-    const { id, name, role, cas = null, mark, sinceMs } = known;
-    const session = { operator: id, mark, sinceMs, usedMs: nowMs };
-    return withCookie(done({ id, name, role, cas, ...more }), this.#cookie.write(message, session));
+    const { id, name, role, cas = null } = known;
+    return withCookie(done({ id, name, role, cas, ...more }), this.startSession(message, known));
   }
 
-  #reportLogin(message: IncomingMessage, { id, name }: Known): void {
-    const login = { operator: name, id, ...this.#options.sender(message) };
-    this.#logins.add(id, (count) => {
-      this.#options.report(
-        operatorEvent({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined }),
-      );
-    });
-  }
-
-  #fail(message: IncomingMessage, reason: string, operator?: string): void {
-    const failure = { operator, ...this.#options.sender(message), reason };
-    this.#logins.add('failed', (count) => {
-      this.#options.report(
-        operatorEvent({
-          kind: 'login-failed',
-          ...failure,
-          suppressed: count - 1 || undefined,
-        }),
-      );
-    });
+  #cookieFor(message: IncomingMessage, session: Session): string {
+    // A browser that returns from the provider sends no Origin header.
+    const origin = isSsoSession(session) ? this.#options.ssoUrl() : message.headers.origin;
+    return this.#cookie.write(message, session, origin);
   }
 }
 
@@ -285,8 +302,13 @@ function refused(code: AdminErrorCode, error: string, fix: string): { readonly r
   return { refused: refusal(code, error, fix) };
 }
 
-function certificateProof(found: X509Certificate): OperatorProof {
+function certificateProof(found: X509Certificate, otherIssuers: readonly string[]): OperatorProof {
   const certificate = Buffer.from(found.fingerprint256.replaceAll(':', ''), 'hex');
   const serial = found.serialNumber.toLowerCase();
-  return { kind: 'certificate', certificate: certificate.toString('base64url'), serial };
+  return {
+    kind: 'certificate',
+    certificate: certificate.toString('base64url'),
+    serial,
+    otherIssuers,
+  };
 }

@@ -130,7 +130,10 @@ function listOf(operators: readonly Operator[]): string {
     const created = createdMs === null ? '-' : formatDate(createdMs);
     return [name, roleOf(operator), status, created, createdBy ?? '-'];
   });
-  const [header, ...lines] = table([['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows]);
+  const [header, ...lines] = table(
+    [['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows],
+    true,
+  );
   const entries = operators.map((operator, index) => {
     return [lines[index], ...loginMethods(operator, Date.now())].join('\n  ');
   });

@@ -5,6 +5,7 @@ import { OPERATOR_COMMANDS } from './commands.ts';
 
 export const operatorsFeature: Feature = {
   name: 'operators',
+  checks: async () => (await import('./checks.ts')).OPERATOR_CHECKS,
   commands: OPERATOR_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => [

@@ -9,6 +9,7 @@ const FINGERPRINT_DIGITS = 16;
 export function loginMethods(operator: Operator, nowMs: number): readonly string[] {
   const { status, tokenExpiresMs: endMs, hasCertificate, certificateFingerprint } = operator;
   if (status !== 'active') return [];
+  if (operator.ssoIssuer !== undefined) return [`single sign-on, ${operator.ssoIssuer}`];
   const expiry = endMs
     ? `${endMs > nowMs ? 'expires' : 'expired'} ${formatDate(endMs)}`
     : 'never expires';

@@ -59,8 +59,17 @@ ${daysField('Never, if left empty')}`,
 ${rows.length === 0 ? empty('No operators yet.') : renderTable(COLUMNS, rows)}`;
 }
 
-function actionsOn({ id, name, role, cas }: Operator): Html {
+function actionsOn({ id, name, role, cas, ssoIssuer }: Operator): Html {
   const path = `/admin/operators/${encodeURIComponent(id)}`;
+  const disable = renderDialog({
+    id: `disable-${id}`,
+    kind: 'destructive',
+    button: 'Disable',
+    title: `Disable ${name} permanently?`,
+    text: 'Their sessions end, and they can no longer log in on any node. You cannot undo this.',
+    call: `POST ${path}/disable`,
+  });
+  if (ssoIssuer !== undefined) return html`<div class="acts">${disable}</div>`;
   return html`<div class="acts">${renderDialog({
     id: `role-${id}`,
     kind: 'plain',
@@ -78,14 +87,7 @@ function actionsOn({ id, name, role, cas }: Operator): Html {
     text: 'The old token stops working, and all of their sessions end.',
     call: `POST ${path}/token`,
     fields: daysField('As before; 0 for never'),
-  })} ${renderDialog({
-    id: `disable-${id}`,
-    kind: 'destructive',
-    button: 'Disable',
-    title: `Disable ${name} permanently?`,
-    text: 'Their token and sessions stop working on every node. You cannot undo this.',
-    call: `POST ${path}/disable`,
-  })}</div>`;
+  })} ${disable}</div>`;
 }
 
 function rightsFields(role: string, cas: readonly string[] | null): Html {

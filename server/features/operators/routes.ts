@@ -94,7 +94,8 @@ export const OPERATOR_ROUTES = [
     body: { role: { ...ROLE, optional: true }, cas: CAS, certificate: CERTIFICATE },
     run: ({ node, server, params, body: { role, cas, certificate } }) => {
       return node.command({
-        ...{ kind: 'change-operator', operator: params.operator },
+        kind: 'change-operator',
+        operator: params.operator,
         ...(role !== undefined && { role }),
         ...(cas !== undefined && { cas: knownCas(cas, server.caIds()) }),
         ...(certificate !== undefined && { certificate: fingerprintOf(certificate) }),

@@ -23,6 +23,7 @@ const MEMBERS = {
   hasCertificate: s.flag('True if a client certificate is registered for mTLS.'),
   certificateFingerprint: s.nullable(s.text('SHA-256 fingerprint of that certificate, in hex.')),
   tokenExpiresMs: s.nullable(s.time('Expiry of the token, if it has one')),
+  ssoIssuer: s.optional(s.text('The identity provider, if the operator uses single sign-on.')),
 };
 
 export const OPERATOR = s.object('Operator', 'An operator.', MEMBERS);

@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isEncrypted } from '../../api/caller.ts';
+import { readCookie } from '../../api/cookie.ts';
 import { openSession, type Session, sealSession } from './session.ts';
 
 const RULES = 'Path=/admin; HttpOnly; SameSite=Strict';
@@ -20,15 +21,14 @@ export class SessionCookie {
   read({ headers: { cookie } }: IncomingMessage): Session | undefined {
     if (cookie === undefined) return undefined;
     const key = this.#key();
-    const name = `${nameOf(key)}=`;
-    const found = cookie.split(/; */).find((each) => each.startsWith(name));
-    return found === undefined ? undefined : openSession(key, found.slice(name.length));
+    const text = readCookie(cookie, nameOf(key));
+    return text === undefined ? undefined : openSession(key, text);
   }
 
   /** The value of a Set-Cookie header. */
-  write(message: IncomingMessage, session: Session): string {
-    // A local proxy may terminate TLS for us; the Origin header shows that.
-    const isSecure = isEncrypted(message) || message.headers.origin?.startsWith('https:') === true;
+  write(message: IncomingMessage, session: Session, origin: string | undefined): string {
+    // A local proxy may terminate TLS for us; the browser's origin shows that.
+    const isSecure = isEncrypted(message) || origin?.startsWith('https:') === true;
     const key = this.#key();
     const value = sealSession(key, session);
     return `${nameOf(key)}=${value}; ${RULES}${isSecure ? '; Secure' : ''}`;

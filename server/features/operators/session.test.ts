@@ -41,4 +41,9 @@ test('an idle session locks and then expires, and an active one expires after a 
   assert.is(at(-MINUTE, 0), 'good', 'the clock of the node before was fast');
 });
 
+test('a session from a clock that was far ahead is over', () => {
+  assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - 10 * MINUTE), 'good');
+  assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - 61 * MINUTE), 'over');
+});
+
 test.run();

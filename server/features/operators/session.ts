@@ -5,10 +5,11 @@
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
+import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
 
 export interface Session {
   readonly operator: string;
-  /** Identifies the token that the operator logged in with. */
+  /** Identifies the token that the operator logged in with, or their role from single sign-on. */
   readonly mark: string;
   readonly sinceMs: number;
   readonly usedMs: number;
@@ -54,6 +55,8 @@ export function stateOf(
   nowMs: number,
 ): 'good' | 'aged' | 'locked' | 'over' {
   const idleMs = nowMs - usedMs;
+  // A cookie from a clock that was ahead would not time out until that time comes.
+  if (idleMs < -CLOCK_GRACE_MS) return 'over';
   if (idleMs >= ttlMs || nowMs - sinceMs >= LONGEST_MS) return 'over';
   if (idleMs >= lockMs) return 'locked';
   return idleMs >= lockMs * RENEWAL ? 'aged' : 'good';

@@ -8,7 +8,7 @@ export const OVERVIEW_COMMANDS: readonly Command[] = [
     words: ['status'],
     summary: 'Show the health of the server, its CAs and the cluster.',
     details: [
-      'Exits with 1 if the node is not ready, a CA certificate has expired, or the cluster is not healthy.',
+      'Lists errors, warnings and advice, each with its next step. Exits with 1 if there is an error.',
       'Leaves out what you are not allowed to see.',
     ],
     options: [...SERVER_OPTIONS, JSON_OPTION],

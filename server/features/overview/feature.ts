@@ -5,6 +5,7 @@ import { OVERVIEW_COMMANDS } from './commands.ts';
 
 export const overviewFeature: Feature = {
   name: 'overview',
+  checks: async () => (await import('./checks.ts')).NODE_CHECKS,
   commands: OVERVIEW_COMMANDS,
   routes: async () => (await import('./routes.ts')).OVERVIEW_ROUTES,
   pages: async () => (await import('./page.ts')).OVERVIEW_PAGES,

@@ -1,4 +1,4 @@
-// The first page: cluster health, upcoming expiries, issuance and failures.
+// The first page: findings, the cluster, upcoming expiries, issuance and failures.
 // Invariant: a figure that is a link leads to what it counts.
 // Never here: counting (server/features/acme/queries/statistics.ts).
 
@@ -10,20 +10,21 @@ import type { ConsolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { barPlot } from '../../console/plots.ts';
 import { empty, renderTable } from '../../console/tables.ts';
+import { MISSED_DAYS } from '../acme/queries/states.ts';
 import type { Statistics, Week } from '../acme/queries/statistics.ts';
 import type { CaList } from '../ca/api/authorities.ts';
 import { caExpiries } from '../ca/pages.ts';
 import { clusterSummary } from '../cluster/console/page.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
-import { retentionNotice } from '../retention/notice.ts';
-import type { Retention } from '../retention/schemas.ts';
+import { findingsCard } from './findings-card.ts';
+import type { FindingList } from './schemas.ts';
 
 export const OVERVIEW_PAGES: readonly ConsolePage[] = [
   {
     path: '/',
     title: 'Overview',
     section: 'Home',
-    routes: ['/admin/stats', '/admin/gossip/status', '/admin/ca', '/admin/retention'],
+    routes: ['/admin/stats', '/admin/gossip/status', '/admin/ca', '/admin/findings'],
     allowsDisabled: true,
     render: overview,
   },
@@ -36,13 +37,13 @@ function overview(
   { nowMs }: Viewer,
   status: ClusterStatus | null | undefined,
   cas: CaList | undefined,
-  retention: Retention | undefined,
+  findings: FindingList | undefined,
 ): Html {
   const { countedMs } = statistics;
   const slow = nowMs - countedMs > 60_000 ? ' Large databases are counted less often.' : '';
   return html`${heading('Overview')}
 <div id="live" data-live="${REFRESH_SECS}">
-${retention && retentionNotice(retention)}
+${findingsCard(findings)}
 ${clusterSummary(status)}
 ${tiles(statistics)}
 <div class="columns">${expiryPlot(statistics)}${issuancePlot(statistics)}</div>
@@ -58,11 +59,12 @@ ${cas && caExpiries(cas, nowMs)}
 </div>`;
 }
 
-function tiles({ valid, accounts, weeks: [week], days }: Statistics): Html {
+function tiles({ valid, accounts, overdue = 0, missed = 0, days }: Statistics): Html {
   const issued = days.reduce((sum, each) => sum + each.issued, 0);
   return html`<div class="tiles">
 <a class="tile" href="${UI}/certificates?state=valid"><span>Valid certificates</span><b>${number(valid)}</b></a>
-<a class="tile${week?.due ? ' alarm' : ''}" href="${listPath(week, true)}"><span>Expiring in 7 days, not renewed</span><b>${number(week?.notRenewed ?? 0)}</b></a>
+<a class="tile${overdue > 0 ? ' alarm' : ''}" href="${UI}/certificates?renewal=overdue&amp;soonest=true"><span>Overdue for renewal</span><b>${number(overdue)}</b></a>
+<a class="tile${missed > 0 ? ' alarm' : ''}" href="${UI}/certificates?renewal=missed"><span>Expired unrenewed in the last ${MISSED_DAYS} days</span><b>${number(missed)}</b></a>
 <div class="tile"><span>Issued in the last 30 days</span><b>${number(issued)}</b></div>
 <a class="tile" href="${UI}/accounts"><span>Accounts</span><b>${number(accounts)}</b></a>
 </div>`;
@@ -70,18 +72,18 @@ function tiles({ valid, accounts, weeks: [week], days }: Statistics): Html {
 
 function expiryPlot({ weeks }: Statistics): Html {
   const bars = weeks.map((week) => {
-    const { fromMs, ending, notRenewed, due } = week;
+    const { fromMs, ending, notRenewed, overdue = 0 } = week;
     // These are counted one after the other while certificates come in, so they can disagree.
     const calm = Math.max(0, ending - notRenewed);
-    const later = Math.max(0, notRenewed - due);
+    const later = Math.max(0, notRenewed - overdue);
     return {
       label: labelOf(fromMs),
-      words: `Week of ${formatDate(fromMs)}: ${ending} expiring, ${notRenewed} not renewed`,
-      counts: { alarm: due, calm, later },
+      words: `Week of ${formatDate(fromMs)}: ${ending} expiring, ${calm} already renewed, ${overdue} overdue`,
+      counts: { alarm: overdue, calm, later },
       href: listPath(week),
     };
   });
-  const legend = { alarm: 'Due for renewal', calm: 'Already renewed', later: 'Not due yet' };
+  const legend = { alarm: 'Overdue', calm: 'Already renewed', later: 'Not overdue' };
   return barPlot({ title: 'Upcoming expiries', unit: 'Certificates per week', legend, bars });
 }
 
@@ -110,14 +112,12 @@ function reasonsOf({ reasons }: Statistics): Html {
   );
 }
 
-function listPath(week: Week | undefined, notRenewed = false): string {
-  if (week === undefined) return `${UI}/certificates`;
+function listPath(week: Week): string {
   const query = new URLSearchParams({
     endsAfter: formatDate(week.fromMs),
     endsBefore: formatDate(week.untilMs),
     soonest: 'true',
     state: 'valid',
-    ...(notRenewed && { notRenewed: 'true' }),
   });
   return `${UI}/certificates?${query.toString()}`;
 }

@@ -40,7 +40,9 @@ test('a single node shows its status and its CA, and a limited operator sees onl
     assert.is(status.code, 0, status.err);
     assert.match(status.out, /^node +ready\nversion +akamu 1\.2\.3\n/);
     assert.match(status.out, /^certificates +1 valid$/m);
+    assert.match(status.out, /^expiring +0 overdue for renewal, 0 recently expired unrenewed$/m);
     assert.match(status.out, /^cluster +single-node mode$/m);
+    assert.match(status.out, /^health +no errors or warnings\n\nadvice: /m);
 
     const { fingerprint256 } = new X509Certificate(member.authority.rootPem!);
     const shown = await akamu('ca', 'show');
@@ -52,8 +54,11 @@ test('a single node shows its status and its CA, and a limited operator sees onl
     assert.equal([unknown.code, /choose one of: default/.test(unknown.err)], [1, true]);
 
     const limited = await operatorOf(member, 'ca_ra', ['lab']);
-    const { cas, certificates, cluster } = JSON.parse((await limited('status', '--json')).out);
-    assert.equal([cas, certificates, cluster], [[], null, null]);
+    const { cas, certificates, cluster, findings } = JSON.parse(
+      (await limited('status', '--json')).out,
+    );
+    assert.equal([cas, certificates, cluster, findings], [[], null, null, []]);
+    assert.match((await limited('status')).out, 'no errors or warnings that you can see');
     assert.not.match((await limited('ca', 'show')).err, 'default');
   }));
 
@@ -69,10 +74,14 @@ test('an unreachable node makes the status fail, and is named', () =>
     };
     await until(shows('healthy, 2 of 2'), () => JSON.stringify(seen));
     assert.is(seen?.code, 0);
+    assert.match(b.metrics(), `akamu_gossip_peer_info{peer="${a.node}",name="a"} 1`);
     await a.kill();
     await until(shows('degraded, 1 of 2'), () => JSON.stringify(seen));
     assert.is(seen?.code, 1);
-    assert.match(seen!.out, new RegExp(`^problem +a at ${a.url} has been unreachable`, 'm'));
+    assert.match(
+      seen!.out,
+      new RegExp(`^error: Node a is unreachable .*\n +a at ${a.url} has been`, 'm'),
+    );
   }));
 
 test('an overdue sync or a skewed clock is not healthy, as in the console', () => {
@@ -85,7 +94,14 @@ test('an overdue sync or a skewed clock is not healthy, as in the console', () =
     all.map(({ healthy }) => healthy),
     [true, false, false],
   );
-  const rest = { healthy: false, ready: true, reason: null, version: null, directoryUrl: null };
+  const rest = {
+    healthy: false,
+    ready: true,
+    reason: null,
+    version: null,
+    directoryUrl: null,
+    findings: null,
+  };
   const text = statusText({ ...rest, cas: [], certificates: null, cluster: all[1]! }, 0);
   assert.match(text, /^cluster +unconfirmed, 1 of 2 nodes reachable\nproblem +beta may be down/m);
   assert.match(text, '[gossip] peers');
@@ -103,7 +119,14 @@ test('the default CA is marked, and neither a retired one nor the log needs rene
     { ...ca, id: 'old', isRetired: true },
     { ...ca, id: 'log', isRevoked: false, expiresMs: NO_EXPIRY_MS },
   ];
-  const rest = { healthy: false, ready: true, reason: null, version: null, directoryUrl: null };
+  const rest = {
+    healthy: false,
+    ready: true,
+    reason: null,
+    version: null,
+    directoryUrl: null,
+    findings: null,
+  };
   const text = statusText({ ...rest, cas, certificates: null, cluster: null }, 0);
   assert.match(text, /^CA +lab \(default\), revoked; run: .*\nCA +old, retired$/m);
   assert.match(text, /^CA +log, never expires$/m);

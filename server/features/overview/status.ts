@@ -1,4 +1,4 @@
-// `akamu status`: readiness, CAs, certificates and cluster of the running server on one screen.
+// `akamu status`: readiness, CAs, certificates, cluster and findings of the running server.
 // Invariant: a part that the server withholds is null, and is never shown as healthy or empty.
 
 import { pluralize } from '../../../core/lib/time.ts';
@@ -13,6 +13,8 @@ import type { CaDetails } from '../ca/queries.ts';
 import { problemRows } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
+import { findingText, summarize } from './findings-text.ts';
+import type { ShownFinding } from './schemas.ts';
 
 /** What --json prints. */
 export interface ServerStatus {
@@ -26,6 +28,8 @@ export interface ServerStatus {
   readonly cas: readonly CaStatus[];
   readonly certificates: CertificateCounts | null;
   readonly cluster: ClusterHealth | null;
+  /** Null from a server of an earlier release, or one that cannot check the caller's token. */
+  readonly findings: readonly ShownFinding[] | null;
 }
 
 type CaStatus = Pick<
@@ -35,8 +39,11 @@ type CaStatus = Pick<
 
 interface CertificateCounts {
   readonly valid: number;
-  /** Those that expire within 7 days and have not been renewed. */
+  /** Those that expire within 7 days and are overdue for renewal. */
   readonly expiring: number;
+  /** As in the statistics. Both are null if the server is too old to count them. */
+  readonly overdue: number | null;
+  readonly missed: number | null;
   /** Since midnight UTC. */
   readonly issuedToday: number;
   readonly failedToday: number;
@@ -85,18 +92,21 @@ async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
     if (status === 403 || (status === 503 && !ready)) return null;
     throw error;
   };
+  const unsupported = (error: unknown): null =>
+    error instanceof AdminFailure && error.status === 404 ? null : withheld(error);
   const list = await callRoute(server, 'GET /admin/ca', {}, 'items').catch(withheld);
   const items = list?.items ?? [];
   const certificates = await fetchCounts(server).catch(withheld);
   const cluster = await fetchCluster(server).catch(withheld);
+  const found = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(unsupported);
+  const findings = found?.findings ?? null;
   const cas = items.map(({ id, name, isDefault, expiresMs, isRevoked, isRetired }) => {
     return { id, name, isDefault, expiresMs, isRevoked, isRetired };
   });
-  const cannotIssue = cas.some(
-    (ca) => !ca.isRetired && (ca.isRevoked || ca.expiresMs <= Date.now()),
-  );
+  const hasError =
+    findings?.some(({ severity }) => severity === 'error') ?? looksBroken(cas, cluster);
   return {
-    healthy: ready && !cannotIssue && cluster?.healthy !== false,
+    healthy: ready && !hasError,
     ready,
     reason: ready ? null : reason.replaceAll('\n', '; '),
     version: items[0]?.version ?? null,
@@ -104,13 +114,23 @@ async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
     cas,
     certificates,
     cluster,
+    findings,
   };
 }
 
+/** The verdict on a server that returns no findings. */
+function looksBroken(cas: readonly CaStatus[], cluster: ClusterHealth | null): boolean {
+  const cannotIssue = (ca: CaStatus) =>
+    !ca.isRetired && (ca.isRevoked || ca.expiresMs <= Date.now());
+  return cas.some(cannotIssue) || cluster?.healthy === false;
+}
+
 async function fetchCounts(server: AdminServer): Promise<CertificateCounts> {
-  const { valid, weeks, days } = await callRoute(server, 'GET /admin/stats', {}, 'weeks');
+  const statistics = await callRoute(server, 'GET /admin/stats', {}, 'weeks');
+  const { valid, overdue = null, missed = null, weeks, days } = statistics;
   const { issued = 0, failed = 0 } = days.at(-1) ?? {};
-  return { valid, expiring: weeks[0]?.notRenewed ?? 0, issuedToday: issued, failedToday: failed };
+  const expiring = weeks[0]?.overdue ?? weeks[0]?.due ?? 0;
+  return { valid, expiring, overdue, missed, issuedToday: issued, failedToday: failed };
 }
 
 async function fetchCluster(server: AdminServer): Promise<ClusterHealth> {
@@ -142,18 +162,27 @@ export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
 
 export function statusText(status: ServerStatus, nowMs: number): string {
   const { ready, reason, version, directoryUrl, cas, certificates: counts, cluster } = status;
-  return formatDetails([
+  const { findings } = status;
+  const summary = formatDetails([
     ['node', ready ? 'ready' : `not ready: ${reason}`],
     ['name', cluster?.name ?? null],
     ['version', version && `akamu ${version}`],
     ['directory', directoryUrl],
     ...cas.map((ca) => ['CA', caText(ca, nowMs)] as const),
     ['certificates', counts && `${counts.valid} valid`],
-    ['expiring', counts && `${counts.expiring} within 7 days and not renewed`],
+    ['expiring', counts && expiringText(counts)],
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
     ['cluster', cluster && clusterText(cluster)],
-    ...problemRows(cluster?.problems ?? []),
+    // An operator who is restricted to some CAs gets no counts, and only some findings.
+    ['health', findings && `${summarize(findings)}${counts || !ready ? '' : ' that you can see'}`],
+    ...(findings === null ? problemRows(cluster?.problems ?? []) : []),
   ]);
+  return summary + (findings ?? []).map(findingText).join('');
+}
+
+function expiringText({ expiring, overdue, missed }: CertificateCounts): string {
+  if (overdue === null) return `${expiring} within 7 days and due for renewal`;
+  return `${overdue} overdue for renewal, ${missed} recently expired unrenewed`;
 }
 
 function caText(ca: CaStatus, nowMs: number): string {

@@ -12,8 +12,11 @@ import * as assert from 'uvu/assert';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { writeNewFile } from '../../cli/new-file.ts';
 import { runCommand } from '../../cli/testing/command.ts';
+import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
+import { configOf } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
+import { mayHavePruned } from './queries.ts';
 
 function commandsFor({ port }: { readonly port: number }, directory: string) {
   const config = join(directory, 'akamu.toml');
@@ -136,7 +139,7 @@ test('an export warns only if pruning may have left a gap, even under a withdraw
     for (const [beforeMs, wasWithdrawn, filter, expected] of [
       [null, true, [], /warning: .* withdrawn/],
       [cutoffMs, true, ['--expires-after', '2020-02-01'], /warning: .* withdrawn/],
-      [cutoffMs, false, [], /warning: certificates that expired before 2020-01-01/],
+      [cutoffMs, false, [], /warning: any certificates that expired before 2020-01-01/],
       [cutoffMs, false, ['--expires-after', '2020-01-01'], /^wrote .*\n$/],
       [cutoffMs, false, ['--within', '7'], /^wrote .*\n$/],
       [cutoffMs, true, ['--state', 'revoked'], /^wrote .*\n$/],
@@ -145,6 +148,21 @@ test('an export warns only if pruning may have left a gap, even under a withdraw
       assert.match((await akamu('cert', 'export', file, ...filter)).err, expected);
       rmSync(file);
     }
+    Object.assign(response, { wasWithdrawn: false, mayHavePruned: false });
+    assert.not.match((await akamu('cert', 'export', file)).err, 'warning');
+  }));
+
+test('a cutoff from before the first audit entry has pruned nothing', () =>
+  withMembers(async (start, atEnd, directory) => {
+    const beforeMs = Date.now() - 1_000;
+    const member = await start('a');
+    await member.ready();
+    const database = `[database]\nurl = "sqlite://${directory}/a.db"`;
+    const reader = openReader(configOf(directory, database).database);
+    atEnd(() => reader.close());
+    await commandsFor(member, directory)('eab', 'create');
+    assert.is(await mayHavePruned(reader, beforeMs), false);
+    assert.is(await mayHavePruned(reader, Date.now() + 1_000), true);
   }));
 
 test('a dry run explains a cutoff that is ahead of the retention', () =>

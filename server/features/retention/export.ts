@@ -55,10 +55,12 @@ async function describeGap(server: AdminServer, query: Query): Promise<string | 
   const { cas } = caller as { readonly cas: readonly string[] | null };
   if (cas !== null) return `you can export only from these CAs: ${printable(cas.join(', '))}`;
   if (query.state === 'revoked') return undefined;
-  const { beforeMs, wasWithdrawn } = await callRoute(server, 'GET /admin/retention', {}, 'days');
+  const retention = await callRoute(server, 'GET /admin/retention', {}, 'days');
+  // A server of an earlier release does not send `mayHavePruned`.
+  const { beforeMs, wasWithdrawn, mayHavePruned = true } = retention;
   const fromMs = parseTimeParameter('endsAfter', query.endsAfter) ?? 0;
-  if (beforeMs !== null && beforeMs > fromMs)
-    return `certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
+  if (mayHavePruned && beforeMs !== null && beforeMs > fromMs)
+    return `any certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
   if (wasWithdrawn) return 'certificates may have been pruned under a cutoff that was withdrawn';
   return undefined;
 }

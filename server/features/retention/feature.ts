@@ -9,6 +9,7 @@ import { RETENTION_METRICS } from './metrics.ts';
 
 export const retentionFeature: Feature = {
   name: 'retention',
+  checks: async () => (await import('./checks.ts')).RETENTION_CHECKS,
   commands: [
     {
       words: ['cert', 'export'],

@@ -6,6 +6,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
 import type { Total } from '../acme/queries/certificate-total.ts';
+import { beganAfter } from '../audit/queries.ts';
 
 const MAX_COUNTED = 1_000_000;
 /** About 25 MB of history is never worth mentioning, and about 250 MB always is. */
@@ -14,6 +15,16 @@ const NOTABLE = { min: 10_000, max: 100_000 };
 export async function countPrunable(reader: Reader, beforeMs: number): Promise<Total> {
   const count = await countByExpiry(reader, '<', beforeMs, MAX_COUNTED + 1);
   return { count: Math.min(count, MAX_COUNTED), isCapped: count > MAX_COUNTED };
+}
+
+/**
+ * Pruning leaves no trace, but a cutoff from before the cluster existed has deleted nothing.
+ * Accounts are never deleted, and may be older than the audit log.
+ */
+export async function mayHavePruned(reader: Reader, beforeMs: number): Promise<boolean> {
+  const sql = 'SELECT 1 FROM search_terms WHERE term = ? AND at_ms < ? LIMIT 1';
+  const olderAccounts = await reader.rows(sql, [TERMS.opened, beforeMs]);
+  return olderAccounts.length > 0 || !(await beganAfter(reader, beforeMs));
 }
 
 /** Whether the suggested retention would delete more certificates than there are valid ones. */

@@ -6,7 +6,7 @@ import { found, parseTimeParameter } from '../../api/search.ts';
 import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
 import { fetchNodeNames } from '../cluster/node-names.ts';
 import { RETENTION_DAYS } from './limits.ts';
-import { countPrunable, isWorthPruning } from './queries.ts';
+import { countPrunable, isWorthPruning, mayHavePruned } from './queries.ts';
 import { CONFIRMED, PREVIEW, RETENTION } from './schemas.ts';
 
 declare module '../../api/route.ts' {
@@ -33,6 +33,8 @@ export const RETENTION_ROUTES = [
       const describe = async () => ({
         days: retentionMs && retentionMs / DAY_MS,
         beforeMs,
+        mayHavePruned:
+          beforeMs !== null && (await mayHavePruned(server.reader, beforeMs).catch(() => true)),
         wasWithdrawn,
         isPruning,
         waitsFor: waitsFor && { ...waitsFor, nodes: waitsFor.nodes.map((id) => names[id] ?? id) },

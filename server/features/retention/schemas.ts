@@ -11,6 +11,7 @@ const CUTOFF = s.time('The expiry before which unrevoked certificates are delete
 export const RETENTION = s.object('Retention', 'The state of pruning.', {
   days: s.nullable(s.integer("This node's retention. Null if it keeps certificates forever.")),
   beforeMs: s.nullable(CUTOFF),
+  mayHavePruned: s.flag('False if `beforeMs` is null, or is known to predate every certificate.'),
   wasWithdrawn: s.flag('True if a cutoff was ever withdrawn. It may have been after `beforeMs`.'),
   isPruning: s.flag('True until this node has deleted the certificates before `beforeMs`.'),
   waitsFor: s.nullable(

@@ -1,8 +1,8 @@
-// The commands that revoke and recall certificates.
+// The commands that revoke, recall and import certificates.
 
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
-import { JSON_OPTION, SERVER_OPTIONS, YES } from '../../cli/options.ts';
+import { DRY_RUN, JSON_OPTION, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 import { CERTIFICATE_FILTERS } from '../acme/commands.ts';
 
 const REASON: Option = {
@@ -16,7 +16,7 @@ const REASON: Option = {
 
 const SERIAL = {
   name: 'SERIAL',
-  doc: 'Serial number in hex, or its first 12 digits as shown by `akamu cert list`.',
+  doc: 'Serial number in hex, its first 12 digits as shown by `akamu cert list`, or a certificate file.',
 };
 
 export const REVOCATION_COMMANDS: readonly Command[] = [
@@ -32,11 +32,28 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificates),
   },
   {
+    words: ['cert', 'import'],
+    summary: 'Import certificates and CRLs signed by this CA.',
+    details: [
+      'Use it after moving from other CA software, or to bring back what a restore has lost. It',
+      'lists what it skips, never replaces a certificate or undoes a revocation, and is safe to',
+      'repeat. Imported revocations are permanent. Needs an administrator.',
+    ],
+    argument: {
+      name: 'PATH',
+      isList: true,
+      doc: 'PEM or DER files, archives from `akamu cert export`, directories, or - for standard input.',
+    },
+    options: [DRY_RUN, ...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./import/cli.ts')).importPaths),
+  },
+  {
     words: ['revoke'],
-    summary: 'Revoke a certificate by serial number.',
+    summary: 'Revoke a certificate by serial number or file.',
     details: [
       "Works for any account's certificate, on any node of a cluster. Revocation is permanent,",
-      'and revoking a certificate again has no effect.',
+      'and revoking a certificate again has no effect. If Akamu does not know the certificate in a',
+      'file, it imports it first, which needs an administrator.',
     ],
     argument: SERIAL,
     options: [...SERVER_OPTIONS, REASON, JSON_OPTION],

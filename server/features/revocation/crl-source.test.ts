@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { toHex } from '../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
@@ -22,7 +22,7 @@ const ORDER = {
 function revoked(
   id: string,
   changes: { ca?: string; reason?: number; notAfterMs?: number },
-): Record {
+): StoredRecord {
   const { ca = 'one', reason = 1, notAfterMs = NOW_MS + DAY_MS } = changes;
   const at = '01a3185c5000-0000-a';
   const fields = {
@@ -34,11 +34,15 @@ function revoked(
 }
 
 /** The CRL that the CA is asked to sign for these records. */
-async function listed(records: readonly Record[], shownMs = ORDER.shownMs): Promise<CrlContent> {
+async function listed(
+  records: readonly StoredRecord[],
+  shownMs = ORDER.shownMs,
+): Promise<CrlContent> {
   const store = new MemoryStore(SCHEMA);
   await store.commit({ records, forget: [], meta: new Map() });
   let request: CrlContent | undefined;
-  const authority: Pick<CertificateAuthority, 'crl'> = {
+  const authority: Pick<CertificateAuthority, 'crl' | 'revokedCas'> = {
+    revokedCas: [],
     crl: async (content) => {
       request = content;
       return new Uint8Array();
@@ -75,7 +79,10 @@ test('key compromises that an older version recorded are reported to the core', 
     { ...noted, fields },
   ];
   await store.commit({ records, forget: [], meta: new Map() });
-  const authority = { crl: () => new Uint8Array() } as unknown as CertificateAuthority;
+  const authority = {
+    crl: () => new Uint8Array(),
+    revokedCas: [],
+  } as unknown as CertificateAuthority;
   assert.equal((await buildRevocationList(store, authority, ORDER)).unnoted, ['01']);
 });
 

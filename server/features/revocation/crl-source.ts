@@ -13,8 +13,13 @@ export async function buildRevocationList(
   order: CrlOrder,
 ): Promise<BuiltCrl> {
   const scan = new CrlScan(order);
-  const batches: Uint8Array[] = [];
-  while (scan.query) batches.push(encodeEntries(scan.take(await store.select(scan.query))));
+  const batches = [encodeEntries(authority.revokedCas)];
+  // An imported CRL may have listed the same intermediates.
+  const listed = new Set(authority.revokedCas.map(({ serial }) => serial));
+  while (scan.query) {
+    const entries = scan.take(await store.select(scan.query));
+    batches.push(encodeEntries(entries.filter(({ serial }) => !listed.has(serial))));
+  }
   const { tag, thisUpdateMs, nextUpdateMs } = order;
   const number = (BigInt(order.number) << 32n) | BigInt(tag);
   const der = await authority.crl({ number, thisUpdateMs, nextUpdateMs, revoked: { batches } });

@@ -1,13 +1,23 @@
-// Adds revocation, CRLs and OCSP to the server.
+// Adds revocation, CRLs, OCSP and imports to the server.
 
 import type { Feature } from '../../feature.ts';
 import { REVOCATION_COMMANDS } from './commands.ts';
 
 export const revocationFeature: Feature = {
   name: 'revocation',
-  jobs: async ({ reader }) => [(await import('./recall-job.ts')).recallTask(reader)],
+  jobs: async ({ reader }) => [
+    (await import('./recall-job.ts')).recallTask(reader),
+    (await import('./import/job.ts')).importedRevocationsTask(reader),
+  ],
+  checks: async () => [
+    (await import('./checks.ts')).RECALL_CHECK,
+    (await import('./refused-crls.ts')).CRL_CHECK,
+  ],
   commands: REVOCATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
-  routes: async () => (await import('./routes.ts')).RECALL_ROUTES,
+  routes: async () => [
+    ...(await import('./routes.ts')).RECALL_ROUTES,
+    ...(await import('./import/routes.ts')).IMPORT_ROUTES,
+  ],
   pages: async () => (await import('./pages.ts')).RECALL_PAGES,
 };

@@ -44,7 +44,7 @@ export function withOcsp(
     const answered =
       request === 'body' ? posted(message, intake, responses) : responses.answer(request);
     answered.then(
-      (answer) => answer !== 'gone' && conclude(answer),
+      (answer) => answer !== 'disconnected' && conclude(answer),
       (error: unknown) => {
         log.error('ca', 'OCSP request failed', { reason: String(error) });
         conclude('internalError');
@@ -62,7 +62,7 @@ async function posted(
   message: IncomingMessage,
   intake: Intake,
   responses: Responses,
-): Promise<OcspAnswer | OcspFailure | 'gone'> {
+): Promise<OcspAnswer | OcspFailure | 'disconnected'> {
   const answer = await intake.take(message, MAX_BYTES, (body) => responses.answer(body));
   if (answer === 'too large') return 'malformedRequest';
   return answer === 'busy' ? 'tryLater' : answer;

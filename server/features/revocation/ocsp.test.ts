@@ -7,16 +7,20 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { test } from 'uvu';
+import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { DAY_MS, formatTime } from '../../../core/lib/time.ts';
+import { skipIf } from '../../../core/testing/skip.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { CaKeyType } from '../../../io/pki/x509/keys.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { type OpenedCa, openCa } from '../ca/authority/ca.ts';
 import { type OcspAnswer, type OcspOptions, OcspResponses } from './ocsp.ts';
+
+const test = skipIf(suite(), NO_OPENSSL);
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-ocsp-'));
 const path = (name: string): string => join(directory, name);

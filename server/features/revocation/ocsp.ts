@@ -233,7 +233,8 @@ function stated(
   nowMs: number,
 ): Omit<SingleResponse, 'certId'> {
   if (standing === 'unknown') {
-    const [thisUpdateMs, nextUpdateMs] = [nowMs - CLOCK_GRACE_MS, nowMs + UNKNOWN_MS];
+    const thisUpdateMs = nowMs - CLOCK_GRACE_MS;
+    const nextUpdateMs = nowMs + UNKNOWN_MS;
     return { status: 'unknown', thisUpdateMs, nextUpdateMs };
   }
   const { status, sinceMs, expiresMs } = standing;

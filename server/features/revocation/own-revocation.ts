@@ -2,6 +2,7 @@
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { recallOf } from '../../../core/features/acme/records/recall.ts';
+import { revokingIssuers, serialKeys } from '../../../core/features/acme/records/revoked-serial.ts';
 import { RevokedScan } from '../../../core/features/revocation/crl-entries.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { OperatorView } from '../../node/engine.ts';
@@ -15,23 +16,24 @@ export async function isWithdrawn(view: OperatorView, serial: string): Promise<b
   );
 }
 
-/** Rejects while the database is unavailable. A recalled certificate is still valid. */
-export async function isRevoked(view: OperatorView, serial: string): Promise<boolean> {
+/** The issuers that have revoked a serial number. Rejects while the database is unavailable. */
+export async function revokedBy(view: OperatorView, serial: string): Promise<readonly string[]> {
   if (view === 'stopped') throw new Error('the database is unavailable');
-  const [record] = await view.records.load([{ kind: 'certificate', id: serial }]);
-  return record !== undefined && CERTIFICATE.read(record, 'status') === 'revoked';
+  return (await view.records.load(serialKeys(serial))).flatMap(revokingIssuers);
 }
 
-/** The serial numbers of all revoked certificates that have not expired. */
+/** The serial numbers of all revoked certificates that have not expired, with their issuers. */
 export async function revokedSerials(
   store: Pick<Store, 'select'>,
   nowMs: number,
-): Promise<ReadonlySet<string>> {
-  const serials = new Set<string>();
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const serials = new Map<string, readonly string[]>();
   const scan = new RevokedScan(nowMs);
   while (scan.query) {
     const page = await store.select(scan.query);
-    for (const { id } of page) serials.add(id);
+    for (const record of page) {
+      serials.set(record.id, revokingIssuers(record).concat(serials.get(record.id) ?? []));
+    }
     scan.advance(page);
   }
   return serials;

@@ -5,7 +5,9 @@ import { badge, dateTime, day, mono, number } from '../../console/format.ts';
 import { heading, may, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
 import type { ConsolePage } from '../../console/page.ts';
+import { UI } from '../../console/paths.ts';
 import { type Column, empty, renderTable } from '../../console/tables.ts';
+import type { RecallProgress } from '../acme/queries/states.ts';
 import type { RecallItem } from './queries.ts';
 
 export const RECALL_PAGES: readonly ConsolePage[] = [
@@ -38,9 +40,9 @@ function recallsPage({ items }: { readonly items: readonly RecallItem[] }, viewe
       mono(id),
       statusOf(item),
       day(atMs),
-      html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress> ${number(waiting)} of ${number(total)} left`,
-      number(replaced),
-      number(revoked),
+      html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress> ${countLink(id, waiting, 'waiting')} of ${countLink(id, total)} waiting`,
+      countLink(id, replaced, 'replaced'),
+      countLink(id, revoked, 'revoked'),
       revokeMs === undefined || isOver ? 'None' : dateTime(revokeMs),
       canEnd ? ending(id) : '',
     ];
@@ -49,6 +51,12 @@ function recallsPage({ items }: { readonly items: readonly RecallItem[] }, viewe
 <div id="live" data-live="${REFRESH_SECS}">
 ${rows.length === 0 ? empty('No recalls.') : renderTable(COLUMNS, rows)}
 </div>`;
+}
+
+function countLink(recall: string, count: number, progress?: RecallProgress): Html {
+  if (count === 0) return html`0`;
+  const query = new URLSearchParams({ recall, ...(progress && { progress }) });
+  return html`<a href="${UI}/certificates?${query.toString()}" title="List ${progress ?? 'all'} certificates">${number(count)}</a>`;
 }
 
 function statusOf({ isOver, isEnding, waiting }: RecallItem): Html {

@@ -2,6 +2,8 @@
 
 import * as assert from 'uvu/assert';
 import type { Reader } from '../../../io/store/reader.ts';
+import { countCertificates } from '../acme/queries/certificate-total.ts';
+import { RECALL_PROGRESS } from '../acme/queries/states.ts';
 import {
   certificateOf,
   counting,
@@ -100,6 +102,16 @@ onEachDatabase('recalls', {
     await exec(`INSERT INTO search_terms
       SELECT 'recall:r', at_ms, id FROM search_terms WHERE term = 'recall:s'`);
     assert.equal(await listed(reader), expected);
+    for (const item of (await findRecalls(reader, NOW)).items) {
+      for (const progress of [undefined, ...RECALL_PROGRESS]) {
+        const { count } = await countCertificates(
+          reader,
+          { recall: item.id, progress, limit: 1 },
+          NOW,
+        );
+        assert.is(count, item[progress ?? 'total'], `${item.id} ${progress}`);
+      }
+    }
     assert.is((await recalledAfter(reader, undefined, NOW)).records.length, 13);
     assert.is((await recalledAfter(reader, undefined, NOW, 'r')).records.length, 2);
   },

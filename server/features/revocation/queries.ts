@@ -1,7 +1,7 @@
 // Queries for recalls: their progress, their certificates, and the candidates for replacing those.
 // It only reads; core/features/revocation/ decides what is replaced and what is revoked.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import {
   endKey,
@@ -20,18 +20,18 @@ import {
   isValid,
 } from '../../../core/features/revocation/replacement.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { groupBy, hasTerm, loadRecords, oneOf } from '../../api/find.ts';
+import { groupBy, loadRecords, oneOf } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
-import { namesOf, REVOKED } from '../acme/queries/certificates.ts';
+import { REPLACED, REVOKED, WAITING } from '../acme/queries/certificates.ts';
 import { resolveTerms } from '../acme/queries/patterns.ts';
-import { queryHits } from '../acme/queries/renewals.ts';
+import { namesOf, queryHits } from '../acme/queries/renewals.ts';
 import type { RECALLS } from './schemas.ts';
 
 export type RecallItem = Infer<typeof RECALLS>['items'][number];
 
 /** One page of recalled certificates, in index order. */
 export interface RecalledPage {
-  readonly records: readonly Record[];
+  readonly records: readonly StoredRecord[];
   /** The cursor for the next page; undefined on the last page. */
   readonly next: Cursor | undefined;
 }
@@ -49,16 +49,13 @@ const SAMPLES = 10;
 const CACHED_FROM = 10;
 const BEYOND = `${TERMS.recall.slice(0, -1)};`;
 
-const REPLACED = hasTerm(`'${TERMS.replaced}'`);
-
 /** All recalls, the newest first. */
 export async function findRecalls(
   reader: Reader,
   nowMs: number,
 ): Promise<{ readonly items: readonly RecallItem[] }> {
   const count = (condition: string): string => `sum(CASE WHEN ${condition} THEN 1 ELSE 0 END)`;
-  const sql = `SELECT t.term, count(*), ${count(REPLACED)}, ${count(REVOKED)},
-      ${count(`t.at_ms > ? AND NOT ${REPLACED} AND NOT ${REVOKED}`)}
+  const sql = `SELECT t.term, count(*), ${count(REPLACED)}, ${count(REVOKED)}, ${count(WAITING)}
     FROM search_terms t WHERE t.term >= ? AND t.term < ? GROUP BY t.term`;
   const rows = await reader.rows(sql, [nowMs, TERMS.recall, BEYOND]);
   const stale = await staleRecallTerms(reader, nowMs);
@@ -136,7 +133,7 @@ async function recallNamed(
   return found && CERTIFICATE.read(found, 'recall');
 }
 
-function recallTermOf(record: Record): string | undefined {
+function recallTermOf(record: StoredRecord): string | undefined {
   const recall = CERTIFICATE.read(record, 'recall');
   return recall && TERMS.recall + recall.id;
 }
@@ -153,6 +150,7 @@ export async function recalledAfter(
     recall === undefined
       ? await resolveTerms(reader, TERMS.recall, '*')
       : oneOf('t.term', [TERMS.recall + recall]);
+  if (recalls.values.length === 0) return { records: [], next: undefined };
   const sql = `SELECT t.term, t.at_ms, t.id FROM search_terms t WHERE ${recalls.sql}
       AND t.term >= ? AND (t.term > ? OR t.at_ms > ? OR (t.at_ms = ? AND t.id > ?))
       AND t.at_ms > ? AND NOT ${REVOKED} ORDER BY t.term, t.at_ms, t.id LIMIT ${PAGE}`;
@@ -172,6 +170,13 @@ export async function recalledAfter(
   };
 }
 
+/** False if no valid certificate is recalled. It does not read the history of past recalls. */
+export async function mayHaveActiveRecall(reader: Reader, nowMs: number): Promise<boolean> {
+  const { records, next } = await recalledAfter(reader, undefined, nowMs);
+  // A page can be empty if it covered only recalls that have ended.
+  return records.length > 0 || next !== undefined;
+}
+
 /** By name, the serial numbers of its recalled certificates that have been replaced. */
 export type ReplacedByName = Map<string, ReadonlySet<string>>;
 
@@ -181,7 +186,7 @@ export type ReplacedByName = Map<string, ReadonlySet<string>>;
  */
 export async function replacedAmong(
   reader: Reader,
-  records: readonly Record[],
+  records: readonly StoredRecord[],
   nowMs: number,
   cache: ReplacedByName = new Map(),
 ): Promise<readonly string[]> {
@@ -229,6 +234,6 @@ async function historyOf(
   return entries;
 }
 
-function isRevoked(record: Record): boolean {
+function isRevoked(record: StoredRecord): boolean {
   return CERTIFICATE.read(record, 'status') === 'revoked';
 }

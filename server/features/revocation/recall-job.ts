@@ -4,39 +4,43 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Reader } from '../../../io/store/reader.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import type { Task } from '../../node/jobs.ts';
-import { type Cursor, type ReplacedByName, recalledAfter, replacedAmong } from './queries.ts';
+import type { ClusterTask } from '../../node/jobs.ts';
+import {
+  type Cursor,
+  mayHaveActiveRecall,
+  type ReplacedByName,
+  recalledAfter,
+  replacedAmong,
+} from './queries.ts';
 
 /** The pause after each page, as a multiple of its duration, so clients are not slowed down. */
 const PAUSES = 9;
 const MIN_PAUSE_MS = 50;
 
-export function recallTask(reader: Reader, nowMs: () => number = Date.now): Task {
+/** Tests set `aheadMs` to reach deadlines sooner. */
+export function recallTask(reader: Reader, aheadMs = 0): ClusterTask {
   return {
     what: 'process recalled certificates',
-    isWanted: async () => {
-      const { records, next } = await recalledAfter(reader, undefined, nowMs());
-      // A page can be empty if it covered only recalls that have ended.
-      return records.length > 0 || next !== undefined;
-    },
-    run: (node) => goThrough(node, reader, nowMs),
+    isWanted: () => mayHaveActiveRecall(reader, Date.now()),
+    run: (node) => goThrough(node, reader, aheadMs),
   };
 }
 
-async function goThrough(node: OperatorSide, reader: Reader, nowMs: () => number): Promise<void> {
+async function goThrough(node: OperatorSide, reader: Reader, aheadMs: number): Promise<void> {
   let cursor: Cursor | undefined;
   const cache: ReplacedByName = new Map();
   for (;;) {
     const startedMs = performance.now();
-    const page = await recalledAfter(reader, cursor, nowMs());
-    const replaced = await replacedAmong(reader, page.records, nowMs(), cache);
+    const page = await recalledAfter(reader, cursor, Date.now());
+    const replaced = await replacedAmong(reader, page.records, Date.now(), cache);
     let serials = page.records.map(({ id }) => id);
     while (serials.length > 0) {
       const result = await node.command({
         kind: 'advance-recalls',
         serials,
         replaced,
-        atMs: nowMs(),
+        skewedPeers: node.cluster?.calls.skewedPeers ?? [],
+        aheadMs,
       });
       // The next pass retries a page that failed.
       serials = result?.ok ? result.value.remaining : [];

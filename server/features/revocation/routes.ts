@@ -60,10 +60,14 @@ export const RECALL_ROUTES = [
       const { serials, reason = 4, explanation, revokeAt, revokeReplaced } = body;
       const revokeMs = parseTimeParameter('revokeAt', revokeAt);
       return node.command({
-        ...{ kind: 'recall', recall: params.recall, serials, reason },
+        kind: 'recall',
+        recall: params.recall,
+        serials,
+        reason,
         ...(explanation !== undefined && { explanationUrl: explanation }),
         ...(revokeMs !== undefined && { revokeMs }),
         ...(revokeReplaced && { revokesReplaced: true }),
+        ...(node.cluster && { skewedPeers: node.cluster.calls.skewedPeers }),
       });
     },
   }),

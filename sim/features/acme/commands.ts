@@ -3,7 +3,7 @@
 // Invariant: an operator picks the target from one node's disk and may send the command to any
 // node. Sending is in operations.ts; responses are checked in sim/features/acme/model/command.ts.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Command } from '../../../core/modules.ts';
 import { type Draws, stream } from '../../lib/prng.ts';
@@ -93,8 +93,8 @@ export function idOf(command: CaCommand): string {
 
 /** The command's target record. */
 export function targetRecord(
-  model: { get(kind: string, id: string): Record | undefined },
+  model: { get(kind: string, id: string): StoredRecord | undefined },
   command: CaCommand,
-): Record | undefined {
+): StoredRecord | undefined {
   return model.get(ACTS[command.kind].record, idOf(command));
 }

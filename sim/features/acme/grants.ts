@@ -9,13 +9,16 @@ import type { Options } from '../../plan/options.ts';
 import type { OperatorDecision, Planner } from '../../plan/plan.ts';
 
 const NODE = stream('grant.node');
-const BROAD = ['*.example', '192.0.2.0/29'];
+/** Every key grants exactly this name. */
+export const GRANTED_NAME = 'granted.test';
+const BROAD = ['*.example', '192.0.2.0/29', GRANTED_NAME];
 const NARROW = [
   'shared-1.example',
   'c0-0.example',
   'c1-1.example',
   '*.c1.example',
   '2001:db8::/32',
+  GRANTED_NAME,
 ];
 
 /** Names just inside and just outside an exact grant and a wildcard grant. */
@@ -51,7 +54,12 @@ export function pickedGrantKey({ grants }: Options, pick: number): string | unde
 
 /** The key that clients register with at this time. */
 export function currentGrantKey(options: Options, nowUs: number): string {
-  return KIDS[Math.floor(nowUs / periodUs(options))] ?? KIDS.at(-1)!;
+  return KIDS[currentGrantPick(options, nowUs)]!;
+}
+
+/** The `pick` that stands for that key. */
+export function currentGrantPick(options: Options, nowUs: number): number {
+  return Math.min(Math.floor(nowUs / periodUs(options)), KIDS.length - 1);
 }
 
 function periodUs({ safetySecs }: Options): number {

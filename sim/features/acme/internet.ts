@@ -155,14 +155,15 @@ export class SimulatedInternet implements Internet {
     const isManual = order.startsWith(`${MANUAL}/`);
     const isFaulty = !this.#isHealed && draws.chance(options.serverFailPpm, PERMIT, which, nowUs);
     if (!isFaulty && !isManual) {
-      answer();
+      if (options.caaLookupMs === 0) answer();
+      else this.#world.schedule(nowUs + options.caaLookupMs * MS, answer);
       return;
     }
     const [afterUs, refusal] = isFaulty
       ? PERMITS[draws.below(PERMITS.length, HOW, which, nowUs)]!
       : [draws.below(TIMEOUT_US / 4, HOW, which, nowUs)];
     this.#inFlight++;
-    this.#world.mark('a certificate had to wait for name servers', node);
+    this.#world.mark('issuance waited for a CAA lookup', node);
     this.#world.schedule(nowUs + afterUs, () => {
       this.#inFlight--;
       answer(refusal);

@@ -43,7 +43,7 @@ export class SimulatedMail {
   /** Delivers a node's challenge email. */
   deliver(mail: ValidationRequest): void {
     const authorization = authorizationIn(mail.mailToken!);
-    if (this.#mails.has(authorization)) this.#world.mark('a mail came twice');
+    if (this.#mails.has(authorization)) this.#world.mark('a challenge email was sent twice');
     this.#mails.set(authorization, mail);
     this.#answer(authorization);
   }
@@ -56,7 +56,8 @@ export class SimulatedMail {
   }
 
   #answer(authorization: string): void {
-    const [mail, half] = [this.#mails.get(authorization), this.#halves.get(authorization)];
+    const mail = this.#mails.get(authorization);
+    const half = this.#halves.get(authorization);
     if (mail === undefined || half === undefined) return;
     const { draws, nowUs, crypto, cluster } = this.#world;
     const token = mail.mailToken!;
@@ -80,7 +81,7 @@ export class SimulatedMail {
       (answer) => {
         this.#inFlight--;
         const isTaken = answer?.kind === 'response' && answer.response.status === 200;
-        if (isTaken) world.mark('an answer came by mail', index);
+        if (isTaken) world.mark('an email reply was accepted', index);
         else this.#later(AGAIN_US, () => this.#handOver(at + 1, reply));
       },
     );

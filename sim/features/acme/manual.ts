@@ -11,7 +11,7 @@ import type { WorldView } from '../../world/world.ts';
 import { planActs } from '../operators/plan.ts';
 import { KEYED } from './profiles.ts';
 
-export type ManualCommand = Extract<Command, { readonly kind: 'issue-manually' }>;
+type ManualCommand = Extract<Command, { readonly kind: 'issue-manually' }>;
 
 const GAP = stream('manual.gap');
 const FLOW = stream('manual.flow');
@@ -35,7 +35,8 @@ export const planManual: Planner = planActs(
   GAP,
   (draws, { nodes }, count) => {
     const sequence = draws.sequence(FLOW, count);
-    const [node, pick] = [sequence.below(nodes), sequence.below(MAX_PICKS)];
+    const node = sequence.below(nodes);
+    const pick = sequence.below(MAX_PICKS);
     if (sequence.below(6) > 0) return { node, operation: 'issue-manually', with: { pick } };
     const what = { of: sequence.below(nodes), pick, reason: sequence.pick(REASONS) };
     return { node, operation: 'revoke', with: what };

@@ -5,7 +5,7 @@
 
 import { stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
-import { forAll, type Operator, type OperatorActions, statusIn } from '../operator.ts';
+import { forAll, job, type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
 import { plainRequest } from './client/request.ts';
 import type { CaCommand } from './commands.ts';
@@ -52,8 +52,11 @@ export const ACME_OPERATIONS: NonNullable<OperatorActions['operations']> = {
     const { world } = operator;
     const index = operator.member(decision.node);
     operator.command(index, taskCommandOf(world, index, kind, decision.with), (reply) => {
-      if (statusIn(reply) === 200) world.mark(`a server was answered: ${kind}`, index);
+      if (statusIn(reply) === 200) world.mark(`a server task succeeded: ${kind}`, index);
     });
+  }),
+  'preview-manually': job((operator, node, pick) => {
+    operator.command(node, { ...manualCommandOf(operator.world, pick), kind: 'preview-manually' });
   }),
   'issue-manually': (operator, { node, with: what }) =>
     issue(operator, node, Number(what['pick'] ?? 0)),
@@ -85,8 +88,8 @@ export function act(operator: Operator, at: number, command: CaCommand): void {
   const what = `${command.kind} ${idOf(command)}`;
   operator.command(index, command, (reply) => {
     const status = statusIn(reply);
-    if (status === 200) world.mark(`an operator was obeyed: ${command.kind}`, index);
-    if (status === 404) world.mark('an operator named what a node did not know', index);
+    if (status === 200) world.mark(`an operator command succeeded: ${command.kind}`, index);
+    if (status === 404) world.mark('an operator command returned 404', index);
     if (status === 200) world.note(`${what}: done`, { node: index });
     else if (!isPossible(world, command)) world.note(`${what}: gone`, { node: index });
     else operator.later(() => act(operator, at + 1, command));

@@ -1,7 +1,7 @@
 // What an answer reveals about the version of a record that its node has read, as a client sees it.
 
 import { sameJson } from '../../../core/crdt/canonical.ts';
-import type { Record, RecordKey } from '../../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../../core/crdt/record.ts';
 import { ACCOUNT } from '../../../core/features/acme/records/kinds.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
@@ -19,7 +19,7 @@ export interface Reading {
   /** The status that the answer shows, or `missing`. */
   readonly status: string;
   /** Whether a node that knew this version could not have given the answer. */
-  predates(version: Record): boolean;
+  predates(version: StoredRecord): boolean;
 }
 
 /** The kind of record that each route is about. */
@@ -48,13 +48,14 @@ export function readingOf(answer: Answer, { schema }: WorldView): Reading | unde
     return isAct(input.command.kind) ? change(input.command as CaCommand, body, answer) : undefined;
   if (response.status >= 300) return denial(input.web, answer);
   const { route, ids } = metadataOf(input.web);
-  const [kind, status] = [KINDS[route], body['status']];
+  const kind = KINDS[route];
+  const status = body['status'];
   if (kind === undefined || typeof status !== 'string' || route === 'challenge') return undefined;
   const key = { kind, id: ids[0] ?? idOf(headerOf(response, 'Location')) };
-  const hasContacts = (account: Record): boolean => {
+  const hasContacts = (account: StoredRecord): boolean => {
     return sameJson(ACCOUNT.read(account, 'contact') ?? [], body['contact'] ?? []);
   };
-  const predates = (version: Record): boolean => {
+  const predates = (version: StoredRecord): boolean => {
     const stored = 'canceled' in version.fields ? 'canceled' : version.fields['status'];
     if (STATUSES[kind]!.indexOf(status) < STATUSES[kind]!.indexOf(stored)) return true;
     if (kind !== 'account' || hasContacts(version)) return false;
@@ -70,12 +71,14 @@ function denial(web: WebRequest, { response, server }: Answer): Reading | undefi
     const key = { kind: 'account', id: defect === undefined ? account : '' };
     return { key, status: 'missing', predates: () => true };
   }
-  const [kind, id] = [KINDS[route], ids[0]];
+  const kind = KINDS[route];
+  const id = ids[0];
   if (response.status !== 404 || !kind || !id || defect !== undefined) return undefined;
   // A 404 for a challenge can just mean that the authorization does not offer it.
   if (route === 'challenge' && server.held({ kind, id })) return undefined;
   // The note that a certificate was replaced can arrive before the certificate.
-  const predates = ({ fields }: Record): boolean => kind !== 'certificate' || 'made' in fields;
+  const predates = ({ fields }: StoredRecord): boolean =>
+    kind !== 'certificate' || 'made' in fields;
   return { key: { kind, id }, status: 'missing', predates };
 }
 

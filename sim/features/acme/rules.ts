@@ -2,7 +2,7 @@
 // and emails. The correct errors are defined in sim/features/acme/model/rules.ts.
 // Invariant: once the limits are lifted, every client can get its last certificate.
 
-import { accountIdsFor } from '../../../core/features/acme/account.ts';
+import { accountIdsFor } from '../../../core/features/acme/accounts/key-holder.ts';
 import type { OrderRules, Rules } from '../../../core/features/acme/contract/rules.ts';
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { cheapCrypto, clientKey } from './crypto.ts';

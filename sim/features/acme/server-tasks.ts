@@ -52,7 +52,8 @@ export const planTasks: Planner = planActs(
   GAP,
   (draws, { nodes }, count) => {
     const sequence = draws.sequence(FLOW, count);
-    const [node, operation] = [sequence.below(nodes), sequence.pick(TASK_KINDS)];
+    const node = sequence.below(nodes);
+    const operation = sequence.pick(TASK_KINDS);
     const what =
       operation === 'take-duty' || operation === 'leave' ? {} : { pick: sequence.below(1000) };
     return { node, operation, with: what };
@@ -92,7 +93,8 @@ export function taskCommandOf(
     case 'create-eab': {
       const kid =
         pickedGrantKey(world.options, number) ?? CREATED_KIDS[number % CREATED_KIDS.length]!;
-      const [secret, grants] = [toBase64Url(createdSecret(kid)), GRANTS.get(kid)];
+      const secret = toBase64Url(createdSecret(kid));
+      const grants = GRANTS.get(kid);
       if (grants !== undefined) return { kind, kid, secret, isShared: true, grants };
       return { kind, kid, secret, isShared: kid.endsWith('shared') };
     }

@@ -6,6 +6,7 @@ import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Environment } from '../../world/environment.ts';
+import { hasFeature, type Versioned } from '../../world/release.ts';
 
 const OUTAGE = stream('signer.outage');
 const STALL = stream('signer.stall');
@@ -21,11 +22,13 @@ const TIMEOUT_US = 10 * SECOND;
 /** How a signature that is requested now turns out; undefined if the key is in memory. */
 export function signingOutcome(
   { options, draws, queue: { nowUs }, phase }: Environment,
-  { index, release }: { readonly index: number; readonly release: object | undefined },
+  node: Versioned & { readonly index: number },
   ca: string,
 ): { readonly afterUs: number; readonly fails: boolean } | undefined {
-  // Earlier releases and the issuance log have key files only.
-  if (options.signerFailPpm === 0 || release !== undefined || ca === LOG_CA) return undefined;
+  const { index } = node;
+  // The issuance log has a key file only.
+  if (options.signerFailPpm === 0 || !hasFeature(node, 'hardware-tokens') || ca === LOG_CA)
+    return undefined;
   const afterUs = draws.exponential(MEAN_US, DELAY, index, nowUs);
   if (phase !== 'safety') return { afterUs, fails: false };
   const fails = draws.chance(options.signerFailPpm, OUTAGE, index, Math.floor(nowUs / PERIOD_US));

@@ -1,7 +1,7 @@
 // Counts ACME's coverage marks that can be read from observations. It reports no violations.
 
 import { storedStatus } from '../../../core/crdt/fields.ts';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { authorizationSpec } from '../../../core/features/acme/records/records.ts';
 import type { Effect } from '../../../core/modules.ts';
 import type { Checker, Observed } from '../../check/checker.ts';
@@ -49,7 +49,7 @@ export function situations(): Checker {
 function seeStep({ input, effects }: Observed<'step'>, count: Count): void {
   if (input.kind === 'boot' || input.kind === 'loaded') {
     for (const { kind } of effects) {
-      if (kind === 'validate' || kind === 'issue') count('work was taken up after a start');
+      if (kind === 'validate' || kind === 'issue') count('work was resumed after a restart');
     }
   }
   const mayWake = input.kind === 'issued' || input.kind === 'validated';
@@ -63,7 +63,7 @@ function issuesNonce(effect: Effect): boolean {
   return headerOf(effect.response, 'Replay-Nonce') !== undefined;
 }
 
-function seeRecord(record: Record, count: Count): void {
+function seeRecord(record: StoredRecord, count: Count): void {
   const name = STATUS_MARKS[`${record.kind}/${storedStatus(record, 'status')}`];
   if (name !== undefined) count(name);
   if (record.kind !== 'authorization') return;
@@ -79,5 +79,5 @@ function seeReply({ reply }: Observed<'reply'>, count: Count): void {
   if (problemOf(response) === 'badNonce') count('a nonce was refused');
   if (problemOf(response) === 'rateLimited') count('a rate limit was hit');
   const isReady = response.route === 'new-order' && response.status === 201;
-  if (isReady && bodyOf(response)['status'] === 'ready') count('an authorization was used again');
+  if (isReady && bodyOf(response)['status'] === 'ready') count('an authorization was reused');
 }

@@ -6,7 +6,7 @@
 import { registerObject } from '../../../core/crdt/fields.ts';
 import type { Last } from '../../../core/crdt/lattice.ts';
 import { WATERMARK, watermarkOf } from '../../../core/crdt/pruning.ts';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { readAuditPage } from '../../../core/features/audit/page.ts';
 import { formatTime } from '../../../core/lib/time.ts';
 import type { EffectOf } from '../../../core/modules.ts';
@@ -15,6 +15,8 @@ import { recordFinding } from '../../check/explanation.ts';
 import { isExempt } from '../../world/release.ts';
 
 const INVARIANT = 'an action and its audit line commit together';
+/** One such line covers all the certificates and revocations in its commit. */
+const IMPORT = 'ca: certificates imported';
 
 /**
  * The event that must record a change, and a text identifying the change (false if none). An exempt
@@ -22,23 +24,31 @@ const INVARIANT = 'an action and its audit line commit together';
  */
 type Change = readonly [event: string, version: string | false, needsNoLine?: boolean];
 
-function changesIn({ kind, id, fields }: Record): readonly Change[] {
+function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
   const has = (field: string): string | false => fields[field] !== undefined && field;
   const is = (status: string): string | false => fields['status'] === status && status;
   const replaced = (field: string): string | false => {
     const register = fields[field] as Last | undefined;
     return register !== undefined && register.version > 1 && register.at;
   };
-  const [made, revocation] = [registerObject(fields['made']), registerObject(fields['revocation'])];
+  const made = registerObject(fields['made']);
+  const revocation = registerObject(fields['revocation']);
   switch (kind) {
     case 'certificate':
       return [
-        [`ca: certificate issued${made['operator'] ? ' manually' : ''}`, has('made')],
+        [
+          made['account'] === 'imported'
+            ? IMPORT
+            : `ca: certificate issued${made['operator'] ? ' manually' : ''}`,
+          has('made'),
+        ],
         ['ca: certificate revoked', is('revoked')],
         // After a revocation for key compromise by an earlier release, any node adds the field.
         ['ca: certificate revoked', has('compromise'), revocation['reason'] === 1],
         ['ca: certificates recalled', has('recall')],
       ];
+    case 'revoked-serial':
+      return (fields['entries'] as readonly string[]).map((entry) => [IMPORT, entry]);
     case 'account':
       return [
         ['acme: account created', has('made')],
@@ -82,7 +92,7 @@ function changesIn({ kind, id, fields }: Record): readonly Change[] {
 export function auditedActions(): Checker {
   const seen = new Set<string>();
   /** The events that this record requires and no earlier record did. */
-  const newIn = (record: Record): readonly string[] => {
+  const newIn = (record: StoredRecord): readonly string[] => {
     return changesIn(record).flatMap(([event, version, needsNoLine]) => {
       const key = `${record.id} ${event} ${version}`;
       if (version === false || seen.has(key)) return [];
@@ -120,5 +130,8 @@ function hasLine({ records, local = [] }: EffectOf<'persist'>, event: string, at
     ...local.flatMap(({ kind, fields }) => (kind === 'audit.backlog' ? fields['lines'] : [])),
   ] as readonly string[];
   const start = `{"at":"${formatTime(atMs).slice(0, -1)}`;
-  return lines.some((line) => line.startsWith(start) && line.includes(`"event":"${event}"`));
+  const names = event === 'ca: certificate revoked' ? [event, IMPORT] : [event];
+  return lines.some(
+    (line) => line.startsWith(start) && names.some((name) => line.includes(`"event":"${name}"`)),
+  );
 }

@@ -2,7 +2,7 @@
 // Detects: a merge that drops the losing branch, and full pages that no head leads to any more.
 // Misses: lines that were only on a replaced disk or a removed node. No run is long enough to fill a ring.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { headId, readAuditPage } from '../../../core/features/audit/page.ts';
 import { type Checker, perDisk, perRow } from '../../check/checker.ts';
 import type { DiskView } from '../../world/observation.ts';
@@ -36,7 +36,7 @@ export function keptAuditLines(): Checker {
 }
 
 /** Whether this is a head, or a page before one. A page can arrive from a node whose head never does. */
-function isReadable(record: Record, disk: DiskView): boolean {
+function isReadable(record: StoredRecord, disk: DiskView): boolean {
   const head = record.kind === 'audit' && disk.get('audit', headId(record.id.split('/')[1]!));
   return !!head && (head.id === record.id || readAuditPage(record).page < readAuditPage(head).page);
 }

@@ -45,7 +45,10 @@ export type SignedFile = ChainFile | CrlFile;
 export const CA = 'default';
 /** What every node has in `cert_file`. */
 export const FIRST: ChainFile = {
-  ...{ id: 'first', number: 0, atMs: 0, notAfterMs: 4_000_000_000_000 },
+  id: 'first',
+  number: 0,
+  atMs: 0,
+  notAfterMs: 4_000_000_000_000,
   path: [{ key: 'first', serial: 'first', parent: 'root' }],
 };
 

@@ -7,13 +7,14 @@ import type { Checker, Observed } from '../../check/checker.ts';
 import { peersIn } from '../../check/peers.ts';
 import { storedBy } from '../../check/writes.ts';
 import { isDisplaced } from '../../invariant/history.ts';
-import type { WorldView } from '../../world/world.ts';
+import type { NodeView, WorldView } from '../../world/world.ts';
 import {
   type ChainFile,
   caIdOf,
   decodeChain,
   decodeFile,
   decodeText,
+  encodeChain,
   FIRST,
   filesIn,
   hasCaChanges,
@@ -109,7 +110,8 @@ export function revokedKeys(): Checker {
       if (known.size > 0) world.judged();
       const used = signing.find((id) => known.has(id));
       if (used !== undefined) return `signs with the revoked ${used}`;
-      const [compromised, listed] = [compromisedIn(sent), serialsIn(sent)];
+      const compromised = compromisedIn(sent);
+      const listed = serialsIn(sent);
       const wrong = cas.find(({ id, isRevoked, chainPem }) => {
         if (!isRevoked) return known.has(id);
         return !compromised.has(id) && !listed.includes(decodeChain(chainPem)[0]!.serial);
@@ -153,10 +155,14 @@ export function rootCrls(): Checker {
 }
 
 export function servedChains(): Checker {
-  return caChecker(
+  /** The IDs of the chains that an operator has tried to withdraw. */
+  const withdrawn = new Set<string>();
+  const checker = caChecker(
     'served-chains',
     'a node serves its latest chain, to a root that clients were given',
-    ({ effects }, { cas, sent, applied, isDue }, world) => {
+    ({ input, effects }, { cas, sent, applied, isDue }, world) => {
+      if (input.kind === 'command' && input.command.kind === 'withdraw-from-ca')
+        withdrawn.add(input.command.id);
       for (const effect of effects) {
         const body = effect.kind === 'respond' && effect.response.body;
         if (typeof body !== 'string' || !body.startsWith('-----BEGIN CERT')) continue;
@@ -169,6 +175,7 @@ export function servedChains(): Checker {
           return `has another key's chain for ${id}`;
         const renewal = applied()
           .filter(isChain)
+          .filter((file) => !withdrawn.has(file.id))
           .find((file) => caIdOf(keyOf(file)) === id && file.notAfterMs > validUntilMs);
         const error = renewal ? `ignores the renewal ${renewal.id}` : chainError(chainPem, sent);
         if (error !== undefined) return error;
@@ -176,6 +183,25 @@ export function servedChains(): Checker {
       return undefined;
     },
   );
+  return {
+    ...checker,
+    unsettled: ({ cluster }) => {
+      const stale = withdrawn.size > 0 ? cluster.find(servesWithdrawnChain) : undefined;
+      return stale && `n${stale.index} serves a withdrawn chain`;
+    },
+  };
+}
+
+/** Switches of the root can repeat a path, so it counts only if all its files are withdrawn. */
+function servesWithdrawnChain(node: NodeView): boolean {
+  const chains = storedFiles({ cluster: [node] }).filter(isChain);
+  return ownKeys(node.policy).some(({ chainPem }) => {
+    const files = chains.filter(({ path }) => encodeChain(path) === chainPem);
+    return (
+      files.length > 0 &&
+      files.every(({ id }) => node.disk.get('ca-chain', id)?.fields['withdrawn'])
+    );
+  });
 }
 
 function chainError(pem: string, sent: readonly SignedFile[]): string | undefined {

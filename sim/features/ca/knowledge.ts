@@ -4,6 +4,7 @@
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import type { Checker, Observed } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
+import type { Invariant } from '../../check/invariants.ts';
 import { storedBy } from '../../check/writes.ts';
 import type { WorldView } from '../../world/world.ts';
 import { CA, decodeFile, FIRST, filesIn, hasCaChanges, type SignedFile } from './files.ts';
@@ -38,7 +39,7 @@ interface AtNode {
   checkedUs: number;
 }
 
-export function caChecker(name: string, invariant: string, judge: Judge): Checker {
+export function caChecker(name: string, invariant: Invariant, judge: Judge): Checker {
   const sent: SignedFile[] = [FIRST];
   const nodes: AtNode[] = [];
   /** When each node's last pause ended, since a paused node checks nothing. */

@@ -8,6 +8,7 @@ import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
+import { hasFeature } from '../../world/release.ts';
 import type { NodeView } from '../../world/world.ts';
 import { forAll, type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
@@ -40,7 +41,8 @@ export const planCaChanges: Planner = planActs(
   GAP,
   (draws, { nodes }, count) => {
     const sequence = draws.sequence(FLOW, count);
-    const [node, operation] = [sequence.below(nodes), sequence.pick(PLANNED)];
+    const node = sequence.below(nodes);
+    const operation = sequence.pick(PLANNED);
     return { node, operation, with: { pick: sequence.below(1000) } };
   },
 );
@@ -60,11 +62,13 @@ export const CA_ACTIONS: OperatorActions = {
         open(operator, 0)?.addKey({ delayMs: PROPAGATION_MS, isLocal: false });
     });
   },
-  operations: forAll(NAMES, (operator, { node, with: what }, name) => {
-    const [session, pick] = [open(operator, node), Number(what['pick'] ?? 0)];
+  operations: forAll([...NAMES, 'withdraw-renewal'], (operator, { node, with: what }, name) => {
+    const session = open(operator, node);
+    const pick = Number(what['pick'] ?? 0);
     const isLocal = pick % 2 === 1;
     const newKey = { isLocal, delayMs: isLocal ? 0 : (pick % 3) * 8000 };
     if (name === 'renew-ca') session?.renew();
+    else if (name === 'withdraw-renewal') session?.withdrawRenewal(pick);
     else if (name === 'switch-root') session?.switchRoot();
     else if (name === 'revoke-intermediate') session?.revoke(pick);
     else session?.addKey(newKey, name === 'new-root', pick);
@@ -72,10 +76,10 @@ export const CA_ACTIONS: OperatorActions = {
   heal: finish,
 };
 
-/** Operators leave the CA alone during an upgrade. Byzantine nodes could corrupt the JSON files. */
+/** Operators wait until every node has CA records. Byzantine nodes could corrupt the JSON files. */
 function open(operator: Operator, at: number): Session | undefined {
   const { nodes, options } = operator.world;
-  const isSafe = options.liars === 0 && nodes.every(({ release }) => release === undefined);
+  const isSafe = options.liars === 0 && nodes.every((node) => hasFeature(node, 'ca-records'));
   return isSafe && hasCaChanges(options)
     ? new Session(operator, nodes[operator.member(at)]!)
     : undefined;
@@ -114,7 +118,8 @@ class Session {
   }
 
   addKey(newKey: NonNullable<ChainFile['newKey']>, hasNewRoot = false, pick = 0): void {
-    const [key, root] = [`k${this.#id}`, `r${this.#id}`];
+    const key = `k${this.#id}`;
+    const root = `r${this.#id}`;
     const file = { ...this.#certify(key), newKey };
     if (newKey.isLocal) this.#copyToAll(key, pick);
     const own = { ...file.path[0], parent: root };
@@ -122,6 +127,20 @@ class Session {
     // A CA moves to one root at a time.
     const moves = hasNewRoot && file.path.length === 1;
     this.#publish(moves ? { ...file, path: [own, cross], alternate: [own] } : file);
+  }
+
+  /** Withdraws one of the last two renewals. */
+  withdrawRenewal(pick: number): void {
+    const renewals = [...this.#view.chains.values()]
+      .filter(({ number, newKey, givenRoot }) => number > 0 && !newKey && !givenRoot)
+      .sort((a, b) => b.number - a.number);
+    const id = (renewals[pick % 2] ?? renewals[0])?.id;
+    if (id === undefined) return;
+    const { index } = this.#node;
+    this.#operator.command(index, { kind: 'withdraw-from-ca', type: 'chain', id }, (reply) => {
+      if (statusIn(reply) === 200)
+        this.#operator.world.mark('a renewal of the CA was withdrawn', index);
+    });
   }
 
   switchRoot(): void {

@@ -11,6 +11,7 @@ import {
   readCaRecords,
 } from '../../../core/features/ca/records.ts';
 import { issuingFirst } from '../../../core/features/ca/rollover.ts';
+import { keyStandings } from '../../../core/features/ca/standing.ts';
 import { toBase64, toUtf8 } from '../../../core/lib/bytes.ts';
 import { type Command, SCHEMA } from '../../../core/modules.ts';
 import { SECOND } from '../../lib/clock.ts';
@@ -53,7 +54,8 @@ export function viewFrom(node: NodeView): CaView {
   const rows = caModule.kinds
     .flatMap(({ name }) => node.disk.select({ kind: name, limit: Infinity }))
     .filter((row) => SCHEMA.invalid(row) === undefined);
-  const [files, stored] = [filesIn(rows), readCaRecords(rows)];
+  const files = filesIn(rows);
+  const stored = readCaRecords(rows);
   const chains = new Map([FIRST, ...files.filter(isChain)].map((file) => [file.id, file]));
   const replicated = [...chains.values()].filter(({ newKey }) => newKey?.isLocal === false);
   const held = new Set([...[FIRST, ...replicated].map(keyOf), ...keyFilesOn(node)]);
@@ -70,15 +72,20 @@ export function servedCrl({ files, hierarchy }: CaView, root: string): CrlFile |
 
 /** The policy with all the node's keys. The issuing one comes first, and is in the CA's profiles. */
 export function withCaKeys(policy: Policy, node: NodeView, view: CaView = viewFrom(node)): Policy {
+  const { keyId } = defaultCa(policy);
+  const standings = keyStandings(view.hierarchy, chainRecord(FIRST), view.keys);
+  const issuers = standings.map(({ key, untrusted }) => ({ id: caIdOf(key), keyId, untrusted }));
+  return { ...withChains(policy, node, view), issuers };
+}
+
+function withChains(policy: Policy, node: NodeView, view: CaView): Policy {
   const { alternate: _, rootListDer: __, ...common } = defaultCa(policy);
   const [issuing, ...idle] = issuingFirst(view.keys, node.now().wallMs).map(
     ({ chain, revocation }): CaPolicy => {
       const { path, alternate } = view.chains.get(chain.id)!;
-      const [id, served, crl] = [
-        caIdOf(chain.key),
-        encodePath(path),
-        servedCrl(view, path[0].parent),
-      ];
+      const id = caIdOf(chain.key);
+      const served = encodePath(path);
+      const crl = servedCrl(view, path[0].parent);
       return {
         ...common,
         ...served,
@@ -106,8 +113,10 @@ export function watchCa(running: Process, machine: Machine): void {
   let open = 0;
   const check = (): void => {
     const view = viewFrom(machine);
-    const next = withCaKeys(machine.policy, machine, view);
-    if (JSON.stringify(next.cas) !== JSON.stringify(machine.policy.cas)) machine.reload(next);
+    const next = withChains(machine.policy, machine, view);
+    if (JSON.stringify(next.cas) !== JSON.stringify(machine.policy.cas)) {
+      machine.reload(withCaKeys(machine.policy, machine, view));
+    }
     for (const command of open === 0 && machine.isReady ? reports(view) : []) {
       open++;
       running.later(0, () => running.host.command(command, () => open--));

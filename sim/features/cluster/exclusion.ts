@@ -2,9 +2,9 @@
 // known node a share or removes it, a node confirms only a secret that it has saved, and a removed
 // node that keeps running learns of its removal.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
-import { NODE } from '../../../core/gossip/descriptor.ts';
+import { NODE } from '../../../core/gossip/members/descriptor.ts';
 import { type Checker, type Observed, perProcess } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
@@ -44,7 +44,7 @@ function mayBeUnrecognized({ secret }: NodeView, world: WorldView): boolean {
 
 /** `known`: the node records that the process has started with or written, by ID. */
 function errorIn(
-  known: Map<string, Record>,
+  known: Map<string, StoredRecord>,
   { node, input, effects }: Observed<'step'>,
   world: WorldView,
 ): string | undefined {

@@ -1,50 +1,59 @@
 // Checks feature gates against the releases that the machines really run.
 // Detects: a first opening while a member or configured peer runs an earlier release; a gated record
 // that is created before any opening, or although the node has stored that a member is older; gates
-// that stay closed in a fully upgraded cluster. Misses: gated messages, which older nodes reject.
+// that stay closed although every node has their version. Misses: gated messages.
 
 import { registerMember, storedStatus } from '../../../core/crdt/fields.ts';
-import { keyText, type Record } from '../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
+import { isImported } from '../../../core/features/ca/imported.ts';
+import { FEATURES, type Feature } from '../../../core/gossip/versions/protocol.ts';
 import { type Checker, type Finding, on } from '../../check/checker.ts';
 import { recordFinding } from '../../check/explanation.ts';
 import { storedBy } from '../../check/writes.ts';
 import { mayCall } from '../../world/peer-urls.ts';
+import { protocolOf } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 
 const INVARIANT = 'a gated feature is used only when every member supports it';
 
-/** By record kind, the members of `made` that earlier releases would ignore. */
-const GATED: { readonly [kind: string]: readonly string[] } = {
-  eab: ['grants', 'profile'],
-  authorization: ['grantedBy'],
-};
+/** By record kind: its feature, and the members of `made` that need it, unless the whole kind does. */
+const GATED = new Map<string, { readonly feature: Feature; readonly members?: readonly string[] }>([
+  ['eab', { feature: 'eab-policy', members: ['grants', 'profile'] }],
+  ['authorization', { feature: 'eab-policy', members: ['grantedBy'] }],
+  ['operator', { feature: 'single-sign-on', members: ['issuer'] }],
+  ['revoked-serial', { feature: 'certificate-import' }],
+]);
 
 export function featureGates(): Checker {
-  let hasOpened = false;
+  /** The highest protocol version whose gates have opened. */
+  let opened = 0;
   const created = new Set<string>();
   const removed = new Set<string>();
 
-  const judge = (record: Record, writer: NodeView, world: WorldView): Finding | undefined => {
+  const judge = (record: StoredRecord, writer: NodeView, world: WorldView): Finding | undefined => {
     if (record.kind === 'node' && storedStatus(record, 'status') === 'removed')
       removed.add(record.id);
-    const opens = !hasOpened && announcesOpening(record);
-    if (!opens && (!isGated(record) || created.has(keyText(record)))) return undefined;
-    hasOpened ||= opens;
+    const opens = openedIn(record) > opened;
+    const needed = opens ? openedIn(record) : protocolFor(record);
+    if (!opens && (needed === 0 || created.has(keyText(record)))) return undefined;
+    if (opens) opened = needed;
     created.add(keyText(record));
     world.judged();
     const older = world.cluster.find((peer) => {
-      if (peer.release === undefined || removed.has(peer.id)) return false;
+      if (protocolOf(peer) >= needed || removed.has(peer.id)) return false;
       // Another machine that has or had the same ID may have announced a different release.
-      if (world.ledger.wasDisplaced(peer.id)) return false;
+      const isShared = world.nodes.some(({ id, index }) => id === peer.id && index !== peer.index);
+      if (isShared || world.ledger.wasDisplaced(peer.id)) return false;
       const known = writer.disk.get('node', peer.id);
-      if (!opens) return known && registerMember(known, 'announcement', 'protocol') === 0;
+      if (!opens)
+        return known && Number(registerMember(known, 'announcement', 'protocol')) < needed;
       return (
         known ?? (writer.peerList === 'all' && mayCall(writer.index, peer.index, world.options))
       );
     });
-    if (hasOpened && older === undefined) return undefined;
+    if (opened >= needed && older === undefined) return undefined;
     const what = opens ? 'opens the gates' : `creates ${keyText(record)}`;
-    const why = older ? `n${older.index} runs an earlier release` : 'no gate has opened';
+    const why = older ? `n${older.index} runs an earlier release` : 'its gate has not opened';
     return recordFinding(world, INVARIANT, writer.index, record, `${what}, but ${why}`);
   };
 
@@ -60,18 +69,26 @@ export function featureGates(): Checker {
     unsettled: ({ nodes, cluster }) => {
       // A configured peer that is gone may never have answered, which blocks the first opening.
       const isComplete = nodes.length > 1 && cluster.length === nodes.length;
-      if (!isComplete || cluster.some(({ release }) => release !== undefined)) return undefined;
-      const closed = cluster.find(({ disk, id }) => !announcesOpening(disk.get('node', id)));
-      return closed && `the gates of n${closed.index} are closed, although no node is older`;
+      if (!isComplete) return undefined;
+      const common = Math.min(...cluster.map(protocolOf));
+      const closed = cluster.find(({ disk, id }) => openedIn(disk.get('node', id)) < common);
+      return (
+        closed && `the gates of n${closed.index} are closed, although all speak protocol ${common}`
+      );
     },
   };
 }
 
-function announcesOpening(record: Record | undefined): boolean {
-  return record?.kind === 'node' && Number(registerMember(record, 'announcement', 'opened')) > 0;
+function openedIn(record: StoredRecord | undefined): number {
+  return record?.kind === 'node'
+    ? Number(registerMember(record, 'announcement', 'opened') ?? 0)
+    : 0;
 }
 
-function isGated(record: Record): boolean {
-  const members = GATED[record.kind] ?? [];
-  return members.some((member) => registerMember(record, 'made', member) !== undefined);
+/** The protocol version that every member needs before this record may be created. */
+function protocolFor(record: StoredRecord): number {
+  if (isImported(record)) return FEATURES['certificate-import'];
+  const { feature, members } = GATED.get(record.kind) ?? {};
+  const isGated = members?.some((name) => registerMember(record, 'made', name) !== undefined);
+  return feature === undefined || isGated === false ? 0 : FEATURES[feature];
 }

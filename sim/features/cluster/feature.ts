@@ -7,12 +7,12 @@ import { featureGates } from './feature-gates.ts';
 import { keyRotation } from './key-rotation.ts';
 import { MUTANTS } from './mutants.ts';
 import { CLUSTER_OPERATIONS, removeLostNodes } from './operations.ts';
-import { rekey } from './rekey.ts';
+import { rekey, showProgress } from './rekey.ts';
 
 export const CLUSTER: Feature = {
   checkers: [keyRotation, exclusion, featureGates],
   mutants: MUTANTS,
-  operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey) },
+  operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey), 'rekey-progress': job(showProgress) },
   heal: removeLostNodes,
   tracer: { commandDetails: (command) => (command.kind === 'remove' ? command.node : undefined) },
 };

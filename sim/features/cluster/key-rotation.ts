@@ -1,7 +1,7 @@
 // Checks each KEM key that a node announces after a rotation. The key must be on the disk already,
 // the previous key must be stored with it, and it must be later than the previous key.
 
-import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { type Checker, perProcess } from '../../check/checker.ts';
 import { recordFinding } from '../../check/explanation.ts';
 import { keysOn, type NodeKeys } from '../../world/node-keys.ts';

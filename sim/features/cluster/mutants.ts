@@ -1,6 +1,6 @@
 // Mutants of feature gates, and of the rotation of KEM keys and the cluster secret.
 
-import { Announcements } from '../../../core/gossip/announcements.ts';
+import { Announcements } from '../../../core/gossip/versions/announcements.ts';
 import { Admission } from '../../../core/runtime/admission.ts';
 import { Transaction } from '../../../core/runtime/transaction.ts';
 import { asObject, type Mutant, onRecord, patch, UNCHANGED } from '../../check/mutant.ts';
@@ -14,7 +14,7 @@ export const MUTANTS: readonly Mutant[] = [
     what: 'a node assumes that every member speaks its own protocol version',
     catchers: ['feature-gates'],
     seeds: 1,
-    options: { older: 1, olderRelease: 2, clients: 1 },
+    options: { older: 1, olderRelease: 4, clients: 1 },
     build: UNCHANGED,
     patches: [
       patch(Announcements, 'of', (real) => {

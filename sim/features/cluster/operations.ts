@@ -1,7 +1,7 @@
 // What operators do with the cluster: they read its status, rotate node keys and remove nodes.
 
 import { registerValue } from '../../../core/crdt/lattice.ts';
-import { NODE, readDescriptor } from '../../../core/gossip/descriptor.ts';
+import { NODE, readDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { readField } from '../../check/read-field.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
@@ -113,7 +113,7 @@ function misregister(operator: Operator, at: number, of: number): void {
   const wrong = { ...descriptor, certificate: 'd3Jvbmc' };
   operator.command(at, { kind: 'register', descriptor: wrong }, (reply) => {
     const status = statusIn(reply);
-    if (status === 200) operator.world.mark('somebody wrote down a wrong key', at);
+    if (status === 200) operator.world.mark('a member record got a wrong key', at);
   });
 }
 
@@ -124,8 +124,8 @@ function rotate(operator: Operator, node: number): void {
     (replied) => world.rotate(world.options.clients, node, replied),
     (reply) => {
       const status = statusIn(reply);
-      if (status === 200) world.mark('a key was replaced', node);
-      if (status === 409) world.mark('a key was not replaced yet', node);
+      if (status === 200) world.mark('a KEM key was rotated', node);
+      if (status === 409) world.mark('a KEM key rotation was postponed', node);
     },
   );
 }

@@ -26,9 +26,9 @@ export function rotationPorts(
       machine.keys = keys;
       done();
     },
+    yieldTo: (url) => running.host.submit({ kind: 'duplicate', url }),
     report: (outcome) => {
-      if (outcome === 'cloned') machine.reportedClone();
-      if (outcome === 'renewed') env.mark('a restored node got another key', machine.index);
+      if (outcome === 'renewed') env.mark('a restored node got a new KEM key', machine.index);
     },
   };
 }

@@ -10,6 +10,7 @@ import type { Planner } from '../../plan/plan.ts';
 import type { Environment } from '../../world/environment.ts';
 import type { Machine } from '../../world/machine.ts';
 import { opens } from '../../world/node-keys.ts';
+import { hasFeature } from '../../world/release.ts';
 import type { Process } from '../../world/shell.ts';
 import type { NodeView } from '../../world/world.ts';
 import { type Operator, statusIn } from '../operator.ts';
@@ -30,7 +31,7 @@ export const planRekeys: Planner = planActs(
 
 export function rekey(operator: Operator, node: number): void {
   const { world } = operator;
-  if (world.nodes[node]!.release !== undefined) return;
+  if (!hasFeature(world.nodes[node]!, 'cluster-rekey')) return;
   operator.command(node, { kind: 'rekey-members' }, (reply) => {
     if (reply?.kind !== 'response' || reply.response.status !== 200) return;
     const { members } = JSON.parse(reply.response.body as string) as ValueOf<'rekey-members'>;
@@ -45,6 +46,11 @@ export function rekey(operator: Operator, node: number): void {
       operator.later(() => handOut(operator, next), WAIT_US);
     });
   });
+}
+
+export function showProgress(operator: Operator, node: number): void {
+  const fingerprint = operator.world.nodes[node]!.secret!.current;
+  operator.command(node, { kind: 'rekey-progress', fingerprint });
 }
 
 /** Copies the file to every machine, for those that got no share and those that will join. */

@@ -67,7 +67,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a restored node votes as if it had forgotten nothing',
     what: 'what the database says of its votes is believed, however old it is',
-    catchers: ['log-content', 'log-consistency', 'log-majority'],
+    catchers: ['log-content', 'log-consistency', 'log-majority', 'log-votes'],
     seeds: 10,
     options: {
       ...OPTIONS,
@@ -126,7 +126,7 @@ export const MUTANTS: readonly Mutant[] = [
     options: OPTIONS,
     build: UNCHANGED,
     patches: [
-      patch(IssuanceLog, 'lacks', (real) => {
+      patch(IssuanceLog, 'enqueue', (real) => {
         return function (this: IssuanceLog, serial, monoMs) {
           if (!/[0-3]$/.test(serial)) real.call(this, serial, monoMs);
         };

@@ -1,7 +1,7 @@
 // Reads the issuance log from simulated disks, for the log checkers.
 // Invariant: reads only durable state.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { DurableVotes } from '../../../core/features/issuance-log/issuance-log.ts';
 import { tileHashes, tileKey } from '../../../core/features/issuance-log/rows.ts';
 import type { Tiles } from '../../../core/features/issuance-log/tiles.ts';
@@ -30,7 +30,7 @@ export function batchesIn(changes: readonly Changes[]): readonly IndexedBatch[] 
   return changes.flatMap(({ local = [] }) => local.flatMap((record) => batchOf(record) ?? []));
 }
 
-function batchOf({ kind, id, fields }: Record): IndexedBatch | undefined {
+function batchOf({ kind, id, fields }: StoredRecord): IndexedBatch | undefined {
   if (kind !== 'log.batch') return undefined;
   return { place: Number(id.slice(LOG.length + 1)), batch: fields as unknown as Batch };
 }
@@ -49,7 +49,7 @@ export function acceptedIn(changes: readonly Changes[]): readonly IndexedBatch[]
   );
 }
 
-function votesOf({ fields }: Pick<Record, 'fields'>): Votes {
+function votesOf({ fields }: Pick<StoredRecord, 'fields'>): Votes {
   return fields['votes'] as unknown as Votes;
 }
 

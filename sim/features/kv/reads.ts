@@ -2,6 +2,7 @@
 // delete stays visible there until another write supersedes it.
 
 import { type Checker, type Finding, type Observed, perDisk } from '../../check/checker.ts';
+import type { Invariant } from '../../check/invariants.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import type { WorldView } from '../../world/world.ts';
 import type { KvCommand } from './clients.ts';
@@ -86,7 +87,7 @@ class History {
     value: unknown,
     shown: Shown,
     world: WorldView,
-  ): string | undefined {
+  ): Invariant | undefined {
     world.judged();
     const puts = this.#puts.get(`${key}=${value}`) ?? 0;
     if (value !== null && puts === 0) return 'a get returns a value that was put';

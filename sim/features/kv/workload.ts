@@ -2,10 +2,12 @@
 // replication checkers as Akamu.
 
 import { situationsChecker } from '../../check/situations.ts';
+import type { DeadEnd } from '../../check/verdict.ts';
 import { convergence } from '../../invariant/convergence.ts';
 import { deletions } from '../../invariant/deletions.ts';
 import { digests } from '../../invariant/digests.ts';
 import { dots } from '../../invariant/dots.ts';
+import { downloadCost } from '../../invariant/download-cost.ts';
 import { durability } from '../../invariant/durability.ts';
 import { durableBeforeVisibleChecker } from '../../invariant/durable-before-visible.ts';
 import { expiryVotes } from '../../invariant/expiry-votes.ts';
@@ -17,6 +19,8 @@ import { leaseChecker } from '../../invariant/leases.ts';
 import { members } from '../../invariant/members.ts';
 import { merges } from '../../invariant/merges.ts';
 import { monotonicityStored } from '../../invariant/monotonicity-stored.ts';
+import { readiness } from '../../invariant/readiness.ts';
+import { repairCost } from '../../invariant/repair-cost.ts';
 import { resurrection } from '../../invariant/resurrection.ts';
 import { selfRepair } from '../../invariant/self-repair.ts';
 import { storms } from '../../invariant/storms.ts';
@@ -41,13 +45,13 @@ const acknowledged: Acknowledges = ({ input, response: { status }, written }) =>
 };
 
 /** New nodes wait for the rest of a download until its source is removed. No command here does that. */
-function deadEnd(world: WorldView): string | undefined {
+function deadEnd(world: WorldView): DeadEnd | undefined {
   const { cluster, nodes } = world;
   const names = cluster.flatMap(({ disk }) => [...disk.metadata.keys()]);
   const isPartial = !names.includes(ESTABLISHED) && names.some((name) => name.startsWith(AHEAD));
   const hasLostMember = cluster.length < nodes.length || nodes.some((node) => node.formerIds?.size);
   return world.excused('nothing-to-copy', isPartial && hasLostMember)
-    ? 'only new nodes are left, with a part of the data'
+    ? { reason: 'only new nodes are left, with a part of the data', blocks: 'everything' }
     : undefined;
 }
 
@@ -80,6 +84,9 @@ export const KV: Workload = {
     storms,
     expiryVotes,
     hungDisk,
+    readiness,
+    repairCost,
+    downloadCost,
     () => historyChecker(acknowledged),
   ],
   deadEnd,

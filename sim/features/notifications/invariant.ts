@@ -1,7 +1,6 @@
 // Checks that a node reports a problem unless it knows that it was reported and is not over yet.
 // Misses: the readings and the delivery, which are the server's.
 
-import type { Reading } from '../../../core/features/notifications/due.ts';
 import type { Checker } from '../../check/checker.ts';
 import { type Call, commandChecker, type Wrong } from '../operators/command-checker.ts';
 
@@ -19,20 +18,17 @@ function judge({ command, status, value, after }: Call<'due-notices'>): Wrong | 
   for (const [id, reading] of Object.entries(command.readings)) {
     const key = `${command.way}/${id}`;
     const { told = 0, over = 0 } = after('notice', key)?.fields ?? {};
-    const isSent = Math.max(Number(told), command.unsaved[key] ?? 0) > Number(over);
-    const [isFailing, isHealthy] = verdictOn(reading);
+    const sentMs = Math.max(Number(told), command.unsaved[key] ?? 0);
+    const isSent = sentMs > Number(over);
+    const isFromFuture = sentMs > (reading?.atMs ?? Infinity) + 600_000;
+    const isCovered = isSent && !isFromFuture && sentMs >= (reading?.staleBeforeMs ?? 0);
+    const isFailing = reading !== null && (reading.lastedMs ?? Infinity) >= 300_000;
     const wrong = (what: string): Wrong => [`notice/${key}`, `${id} is ${what}`];
     const isDue = value.due.some((one) => one.id === id);
-    if (isDue !== (isFailing && !isSent)) return wrong(isDue ? 'wrongly due' : 'not sent');
+    if (isDue !== (isFailing && !isCovered)) return wrong(isDue ? 'wrongly due' : 'not sent');
     const isOver = value.over.includes(id);
-    if (isOver !== (isHealthy && isSent))
+    if (isOver !== (reading === null && isSent))
       return wrong(isOver ? 'wrongly resolved' : 'not resolved');
   }
   return undefined;
-}
-
-function verdictOn(reading: Reading): readonly [isFailing: boolean, isHealthy: boolean] {
-  if (reading.kind === 'fault') return [reading.isPresent, !reading.isPresent];
-  if (reading.kind === 'disk') return [reading.freePart < 0.1, reading.freePart > 0.12];
-  return [(reading.downMs ?? 0) >= 300_000, reading.downMs === null];
 }

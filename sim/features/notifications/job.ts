@@ -7,15 +7,17 @@ import type { Operator } from '../operator.ts';
 
 const CHANNEL = 'webhook';
 /** Values on both sides of each threshold. */
-const DOWN_MS = [null, 299_999, 300_000];
-const FREE_PARTS = [0.09, 0.1, 0.12, 0.13];
+const OUTAGES: readonly Reading[] = [null, { lastedMs: 299_999 }, { lastedMs: 300_000 }];
 
 export function notify(operator: Operator, node: number, pick: number): void {
   const { world } = operator;
+  const atMs = world.nodes[node]!.now().wallMs;
+  const grown = { atMs, staleBeforeMs: atMs - 60_000 };
+  const growing: readonly Reading[] = [grown, { lastedMs: 0 }, { lastedMs: 0 }, null];
   const readings: { readonly [id: string]: Reading } = {
-    log: { kind: 'outage', downMs: DOWN_MS[pick % DOWN_MS.length] ?? null },
-    disk: { kind: 'disk', freePart: FREE_PARTS[pick % FREE_PARTS.length]! },
-    fault: { kind: 'fault', isPresent: pick % 5 < 2 },
+    log: OUTAGES[pick % OUTAGES.length] ?? null,
+    disk: growing[pick % growing.length] ?? null,
+    fault: pick % 5 < 2 ? {} : null,
   };
   const note = (what: 'told' | 'over', names: readonly string[]): void => {
     if (names.length === 0) return;

@@ -57,7 +57,8 @@ export const planLogins: Planner = planActs(
   LOGIN,
   (draws, { nodes }, count) => {
     const node = draws.below(nodes, LOGIN, 1, count);
-    const [of, pick] = [draws.below(nodes, LOGIN, 2, count), draws.below(1000, LOGIN, 3, count)];
+    const of = draws.below(nodes, LOGIN, 2, count);
+    const pick = draws.below(1000, LOGIN, 3, count);
     return { node, operation: 'identify', with: { of, pick } };
   },
 );
@@ -138,6 +139,7 @@ export const ACCOUNT_OPERATIONS: NonNullable<OperatorActions['operations']> = {
     const mayRetry = kind !== 'create-operator' || tombstoneTtlSecs > safetySecs;
     if (command !== undefined) operator.commandAny(node, command, mayRetry);
   }),
+  tokenless: (operator, { node }) => operator.command(node, { kind: 'tokenless' }),
   identify: (operator, { node, with: what }) => login(operator, node, what),
 };
 
@@ -148,7 +150,7 @@ function login(operator: Operator, at: number, what: OperatorDecision['with']): 
   if (command === undefined) return;
   operator.command(index, command, (reply) => {
     const status = statusIn(reply);
-    if (status === 200) world.mark('an operator was let in', index);
+    if (status === 200) world.mark('an operator was authenticated', index);
     if (status === 401) world.mark('an operator was refused', index);
   });
 }

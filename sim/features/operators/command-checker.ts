@@ -1,15 +1,20 @@
 // The frame of a checker that judges the responses to some commands by the node's records.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { Command, ValueOf } from '../../../core/modules.ts';
 import type { Checker } from '../../check/checker.ts';
+import { ClockErrors } from '../../check/clock-errors.ts';
 import { nodeFinding } from '../../check/explanation.ts';
+import type { Invariant } from '../../check/invariants.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
 import { asSeenBy, isExempt } from '../../world/release.ts';
 import type { NodeView } from '../../world/world.ts';
 
-type Lookup = (kind: 'certificate' | 'notice', id: string) => Record | undefined;
+type Lookup = (
+  kind: 'certificate' | 'notice' | 'revoked-serial',
+  id: string,
+) => StoredRecord | undefined;
 
 export interface Call<K extends Command['kind']> {
   readonly command: Extract<Command, { readonly kind: K }>;
@@ -17,6 +22,7 @@ export interface Call<K extends Command['kind']> {
   /** Meaningful only if the status is 200. */
   readonly value: ValueOf<K>;
   readonly wallMs: number;
+  readonly clocks: ClockErrors;
   /** The node's records before and after the command's commit. */
   readonly before: Lookup;
   readonly after: Lookup;
@@ -27,15 +33,19 @@ export type Wrong = readonly [record: string, what: string];
 
 /** `judge` describes the violation, if there is one. `see` gets every record that a node stores. */
 export function commandChecker<K extends Command['kind']>(
-  { name, invariant, kinds }: { name: string; invariant: string; kinds: readonly K[] },
+  { name, invariant, kinds }: { name: string; invariant: Invariant; kinds: readonly K[] },
   judge: (call: Call<K>) => Wrong | undefined,
-  see?: (record: Record) => void,
+  see?: (record: StoredRecord) => void,
 ): Checker {
+  const clocks = new ClockErrors();
   const hooks = perWrite((node, world) => ({
+    step: (step) => clocks.observe(step, world.nowUs),
     write: ({ records }) => void (see && records.forEach(see)),
     reply: ({ input, response, before, after }, { now: { wallMs } }) => {
       if (input.kind !== 'command' || !kinds.includes(input.command.kind as K)) return undefined;
-      const [{ command }, { status }, view] = [input, response, world.nodes[node]!];
+      const { command } = input;
+      const { status } = response;
+      const view = world.nodes[node]!;
       if (status === 503 || isExempt(view, 'answers')) return undefined;
       world.judged();
       const records = { before: lookupIn(before, view), after: lookupIn(after, view) };
@@ -44,6 +54,7 @@ export function commandChecker<K extends Command['kind']>(
         status,
         value: bodyOf(response),
         wallMs,
+        clocks,
         ...records,
       } as Call<K>);
       return (

@@ -3,9 +3,10 @@
 import type { Feature } from '../feature.ts';
 import { ACCOUNT_OPERATIONS } from './accounts.ts';
 import { disabledOperators } from './invariant.ts';
+import { tokenlessAccess } from './tokenless.ts';
 
 export const OPERATORS: Feature = {
-  checkers: [disabledOperators],
+  checkers: [disabledOperators, tokenlessAccess],
   operations: ACCOUNT_OPERATIONS,
   tracer: {
     commandDetails: (command) => {

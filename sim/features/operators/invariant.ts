@@ -2,7 +2,7 @@
 // Detects: logins accepted from stale state, with any kind of credential.
 
 import { storedStatus } from '../../../core/crdt/fields.ts';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { Checker } from '../../check/checker.ts';
 import { recordFinding } from '../../check/explanation.ts';
@@ -39,6 +39,6 @@ export function disabledOperators(): Checker {
   return { name: 'disabled-operators', ...hooks };
 }
 
-function isGone(record: Record): boolean {
+function isGone(record: StoredRecord): boolean {
   return SCHEMA.isTombstone(record) || storedStatus(record, 'status') === 'disabled';
 }

@@ -10,5 +10,11 @@ import { pruningWatermark } from './watermark.ts';
 export const RETENTION: Feature = {
   checkers: [pruning, pruningWatermark],
   mutants: MUTANTS,
-  operations: { prune: job(confirmPruning), 'revoke-oldest': job(revokeOldest) },
+  operations: {
+    prune: job(confirmPruning),
+    'revoke-oldest': job(revokeOldest),
+    'retention-status': job((operator, node) =>
+      operator.command(node, { kind: 'retention-status' }),
+    ),
+  },
 };

@@ -2,8 +2,8 @@
 
 import { Schema } from '../../../core/crdt/schema.ts';
 import { RETENTION_SETTING } from '../../../core/features/retention/app.ts';
-import { Announcements } from '../../../core/gossip/announcements.ts';
 import { Gossip } from '../../../core/gossip/gossip.ts';
+import { Announcements } from '../../../core/gossip/versions/announcements.ts';
 import { Transaction } from '../../../core/runtime/transaction.ts';
 import { type Mutant, onEffect, patch, UNCHANGED } from '../../check/mutant.ts';
 

@@ -3,13 +3,16 @@
 // Misses: a write that is new to a node, which it stores however old the certificate is.
 
 import { WATERMARK_KEY, watermarkOf } from '../../../core/crdt/pruning.ts';
-import type { Record, RecordKey } from '../../../core/crdt/record.ts';
+import type { RecordKey, StoredRecord } from '../../../core/crdt/record.ts';
 import { covers, type VersionVector } from '../../../core/crdt/version-vector.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { isImported } from '../../../core/features/ca/imported.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { type Checker, type Finding, type Observed, on, perDisk } from '../../check/checker.ts';
 import { recordFinding, recordText, vectorOfDisk } from '../../check/explanation.ts';
+import type { Invariant } from '../../check/invariants.ts';
 import type { DiskView } from '../../world/observation.ts';
+import { hasFeature } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 import { LOG } from '../issuance-log/state.ts';
 
@@ -25,15 +28,19 @@ export function pruning(): Checker {
   const durable = ({ node }: Observed<'durable'>, world: WorldView): Finding | undefined => {
     const rows = world.ledger.lastCommit.filter(({ key }) => key.kind === 'certificate');
     if (rows.length === 0) return undefined;
-    const [{ disk, release }, pruned] = [world.nodes[node]!, prunedBy(node, world)];
+    const { disk, release } = world.nodes[node]!;
+    const pruned = prunedBy(node, world);
     const { resets } = watermarkOn(disk);
-    const found = (invariant: string, verb: string, record: Record): Finding => {
+    const found = (invariant: Invariant, verb: string, record: StoredRecord): Finding => {
       return recordFinding(world, invariant, node, record, `${verb} ${recordText(record)}`);
     };
     for (const { key, before, after } of rows) {
       const past = pruned.get(key.id);
       if (before || !after || past?.resets !== resets || !covers(past.vector, after.dot)) continue;
-      if (isDue(after, disk) && !world.excused('earlier-release', release !== undefined))
+      if (
+        isDue(after, disk) &&
+        !world.excused('earlier-release', !hasFeature({ release }, 'pruning'))
+      )
         return found('a pruned certificate never comes back', 'stores again', after);
     }
     for (const { key, before, after } of rows) {
@@ -45,8 +52,12 @@ export function pruning(): Checker {
         !isDue(before, disk) &&
         !world.excused('pruned', resets > 0 && world.ledger.wasPruned(before))
       )
-        return found('only unrevoked certificates below the watermark go', 'deletes', before);
-      if (needsEntry.has(key) && !isLogged(key.id, disk))
+        return found(
+          'only unrevoked certificates below the watermark are pruned',
+          'deletes',
+          before,
+        );
+      if (needsEntry.has(key) && awaitsLog(before, disk))
         return found('no certificate escapes the issuance log', 'deletes the unlogged', before);
     }
     return undefined;
@@ -75,22 +86,23 @@ export function pruning(): Checker {
 
 /** log-completeness.ts reports the certificates that wait for the log. */
 function hasMoreToPrune(node: NodeView): boolean {
-  const { disk, release, policy } = node;
-  if (release || watermarkOn(disk).beforeMs > node.now().wallMs - DAY_MS) return false;
+  const { disk, policy } = node;
+  if (!hasFeature(node, 'pruning')) return false;
+  if (watermarkOn(disk).beforeMs > node.now().wallMs - DAY_MS) return false;
   const due = [...disk.records()].filter((one) => one.kind === 'certificate' && isDue(one, disk));
-  return due.length > 0 && due.every(({ id }) => !policy.log || isLogged(id, disk));
+  return due.length > 0 && due.every((record) => !policy.log || !awaitsLog(record, disk));
 }
 
 function watermarkOn(disk: DiskView) {
   return watermarkOf(disk.get(WATERMARK_KEY.kind, WATERMARK_KEY.id));
 }
 
-function isDue(certificate: Record, disk: DiskView): boolean {
+function isDue(certificate: StoredRecord, disk: DiskView): boolean {
   const { notAfterMs = Infinity } = CERTIFICATE.read(certificate, 'made') ?? {};
   const isRevoked = CERTIFICATE.read(certificate, 'revocation') !== undefined;
   return !isRevoked && notAfterMs < watermarkOn(disk).beforeMs;
 }
 
-function isLogged(serial: string, disk: DiskView): boolean {
-  return disk.get('log.place', `${LOG}/${serial}`) !== undefined;
+function awaitsLog(certificate: StoredRecord, disk: DiskView): boolean {
+  return !isImported(certificate) && !disk.get('log.place', `${LOG}/${certificate.id}`);
 }

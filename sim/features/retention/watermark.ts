@@ -65,7 +65,8 @@ export function pruningWatermark(): Checker {
       const records = effect.kind === 'persist' ? effect.records : [];
       const record = records.find(({ kind }) => kind === WATERMARK.name);
       if (record === undefined) continue;
-      const [position, { beforeMs }] = [WATERMARK.read(record, 'position'), watermarkOf(record)];
+      const position = WATERMARK.read(record, 'position');
+      const { beforeMs } = watermarkOf(record);
       const fault = beforeMs > 0 && !positions.has(position) && faultOf(beforeMs, seen, world);
       world.judged();
       positions.add(position);

@@ -1,11 +1,13 @@
-// CRLs, OCSP and recalls in the simulator.
+// CRLs, OCSP, recalls and imports in the simulator.
 
 import { act } from '../acme/operations.ts';
 import type { Feature } from '../feature.ts';
 import { forAll, job } from '../operator.ts';
+import { runImport } from './imports.ts';
 import { recallAnswers } from './invariant/answers.ts';
 import { crl } from './invariant/crl.ts';
 import { crlEntries } from './invariant/crl-entries.ts';
+import { imports } from './invariant/imports.ts';
 import { ocsp } from './invariant/ocsp.ts';
 import { recalls } from './invariant/recalls.ts';
 import { advanceRecalls, scheduleRecall } from './jobs.ts';
@@ -14,7 +16,7 @@ import { MUTANTS } from './mutants.ts';
 import { RECALL_KINDS, recallCommandOf } from './recalls.ts';
 
 export const REVOCATION: Feature = {
-  checkers: [recallAnswers, crl, crlEntries, recalls, ocsp],
+  checkers: [recallAnswers, crl, crlEntries, recalls, ocsp, imports],
   mutants: MUTANTS,
   operations: {
     ...forAll(RECALL_KINDS, (operator, { node, with: what }, kind) => {
@@ -23,6 +25,7 @@ export const REVOCATION: Feature = {
       else if (command !== undefined) operator.commandAny(node, command);
     }),
     fetch: fetchFile,
+    import: runImport,
     ocsp: requestStatus,
     'schedule-recall': job(scheduleRecall),
     'advance-recalls': job(advanceRecalls),

@@ -23,7 +23,8 @@ export const planJobs: Planner = planActs(
   GAP,
   (draws, { nodes }, count) => {
     const sequence = draws.sequence(FLOW, count);
-    const [node, operation] = [sequence.below(nodes), sequence.pick(KINDS)];
+    const node = sequence.below(nodes);
+    const operation = sequence.pick(KINDS);
     return { node, operation, with: { pick: sequence.below(1000) } };
   },
 );
@@ -58,8 +59,9 @@ export function advanceRecalls(operator: Operator, node: number, pick: number): 
   const serials = pageOf(recalled, pick);
   if (serials.length === 0) return;
   const replaced = findReplaced(issued.map((one) => candidateOf(one, wallMs)));
-  const atMs = wallMs + (pick % 3) * HOUR_MS;
-  operator.command(node, { kind: 'advance-recalls', serials, replaced, atMs });
+  const { skewedPeers = [] } = at;
+  const aheadMs = (pick % 3) * HOUR_MS;
+  operator.command(node, { kind: 'advance-recalls', serials, replaced, skewedPeers, aheadMs });
 }
 
 function pageOf(records: readonly { readonly id: string }[], pick: number): readonly string[] {

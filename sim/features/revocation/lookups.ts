@@ -22,7 +22,8 @@ export const planLookups: Planner = planActs(
   GAP,
   (draws, { nodes }, count) => {
     const sequence = draws.sequence(FLOW, count);
-    const [node, pick] = [sequence.below(nodes), sequence.below(1000)];
+    const node = sequence.below(nodes);
+    const pick = sequence.below(1000);
     if (sequence.below(4) === 0) return { node, operation: 'fetch', with: { pick } };
     return { node, operation: 'ocsp', with: { of: sequence.below(nodes), pick } };
   },

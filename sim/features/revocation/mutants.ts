@@ -95,6 +95,18 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    name: 'an import forgets revocation dates',
+    what: 'every imported revocation gets the same date',
+    catchers: ['imports'],
+    seeds: 2,
+    options: { clients: 0, importsPerHour: 3600 },
+    build: onCommand('import', ({ items }) => ({
+      items: items.map((item) =>
+        item.revocation ? { ...item, revocation: { ...item.revocation, atMs: 0 } } : item,
+      ),
+    })),
+  },
+  {
     name: 'a recall is acknowledged and dropped',
     what: 'a recalled certificate goes to the disk without its recall',
     catchers: ['recall-answers', 'dots'],
@@ -111,7 +123,7 @@ export const MUTANTS: readonly Mutant[] = [
     catchers: ['recalls'],
     seeds: 3,
     options: { jobsPerHour: 7200 },
-    build: onCommand('advance-recalls', ({ atMs }) => ({ atMs: atMs + 3_600_000 })),
+    build: onCommand('advance-recalls', ({ aheadMs }) => ({ aheadMs: aheadMs + 3_600_000 })),
   },
   {
     name: 'a recalled certificate needs no successor',

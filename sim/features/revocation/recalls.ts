@@ -4,7 +4,7 @@
 // Sending is in operator.ts; responses are checked in sim/features/revocation/model.ts.
 
 import { registerValue } from '../../../core/crdt/lattice.ts';
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { recallOf } from '../../../core/features/acme/records/recall.ts';
 import type { RecallCommand } from '../../../core/features/revocation/recall.ts';
 import type { Json } from '../../../core/lib/json.ts';
@@ -77,6 +77,6 @@ export function recallCommandOf(
   return { kind: 'revoke', serial: one.id, reason, recall: registerValue(one.fields['recall'])! };
 }
 
-function serialsOf(records: readonly Record[]): readonly string[] {
+function serialsOf(records: readonly StoredRecord[]): readonly string[] {
   return records.map(({ id }) => id);
 }

@@ -109,7 +109,8 @@ function drawStage(): void {
   const members = startedMachines(view.play);
   for (const [at, { index }] of members.entries()) {
     const angle = (2 * Math.PI * at) / members.length;
-    const [x, y] = [CENTER[0] + 39 * Math.sin(angle), CENTER[1] - 39 * Math.cos(angle)];
+    const x = CENTER[0] + 39 * Math.sin(angle);
+    const y = CENTER[1] - 39 * Math.cos(angle);
     const [oldX, oldY] = layout.get(index) ?? (lastFrameMs === 0 ? [x, y] : CENTER);
     const share = isStill ? 1 : 0.2;
     layout.set(index, [oldX + (x - oldX) * share, oldY + (y - oldY) * share]);

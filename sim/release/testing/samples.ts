@@ -1,6 +1,6 @@
 // Records and messages of the current code, taken from one simulated run.
 
-import type { Record } from '../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import type { Checker } from '../../check/checker.ts';
 import { quiet } from '../../options/table.ts';
@@ -20,9 +20,15 @@ export function watch(options: Partial<Options>, see: (observation: Observation)
 }
 
 /** The versions of each record, in the order in which they were stored. */
-export function sampleRecords(): readonly (readonly Record[])[] {
-  const versions = new Map<string, Map<string, Record>>();
-  watch({ rules: 1, logSecs: 10, jobsPerHour: 600 }, (observation) => {
+export function sampleRecords(): readonly (readonly StoredRecord[])[] {
+  const versions = new Map<string, Map<string, StoredRecord>>();
+  const operators = {
+    jobsPerHour: 600,
+    manualPerHour: 300,
+    caChangesPerHour: 600,
+    secretsPerHour: 120,
+  };
+  watch({ rules: 1, grants: 1, logSecs: 10, ...operators }, (observation) => {
     if (observation.kind !== 'step') return;
     for (const effect of observation.effects) {
       for (const record of effect.kind === 'persist' ? effect.records : []) {

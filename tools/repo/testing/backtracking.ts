@@ -159,13 +159,15 @@ function countSteps(start: State, text: string, isSticky: boolean, limit: number
   let steps = 0;
   /** The end of the match, or -1. */
   const match = (first: State, from: number): number => {
-    const [states, offsets] = [[first], [from]];
+    const states = [first];
+    const offsets = [from];
     const push = (state: State, at: number): void => {
       states.push(state);
       offsets.push(at);
     };
     while (states.length > 0 && ++steps <= limit) {
-      const [state, at] = [states.pop()!, offsets.pop()!];
+      const state = states.pop()!;
+      const at = offsets.pop()!;
       if (state.kind === 'accept') return at;
       if (state.kind === 'choice') {
         for (let i = state.options.length - 1; i >= 0; i--) push(state.options[i]!, at);

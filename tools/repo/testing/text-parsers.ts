@@ -3,9 +3,9 @@
 import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { decodeDelta } from '../../../core/crdt/delta.ts';
-import { aLabelError } from '../../../core/features/acme/a-label.ts';
-import { parseAccountId } from '../../../core/features/acme/account-url.ts';
+import { parseAccountId } from '../../../core/features/acme/accounts/account-url.ts';
 import { readGrant } from '../../../core/features/acme/contract/grant.ts';
+import { aLabelError } from '../../../core/features/acme/orders/a-label.ts';
 import { parseTaggedTarget } from '../../../core/features/acme/records/creator.ts';
 import { parseOuter, parsePayload } from '../../../core/features/acme/web/jws.ts';
 import { CHAIN_LABEL } from '../../../core/features/ca/files.ts';
@@ -39,6 +39,7 @@ import { makeNodeKeys } from '../../../io/peer/identity/node-keys.ts';
 import { fromPem, toPem } from '../../../io/pki/pem.ts';
 import { parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { findCsr, readName } from '../../../io/pki/x509/manual-csr.ts';
+import { readCookie } from '../../../server/api/cookie.ts';
 import { toCsv } from '../../../server/api/csv.ts';
 import { parseCursor } from '../../../server/api/find.ts';
 import { createRouter } from '../../../server/api/router.ts';
@@ -57,7 +58,7 @@ import {
 import { invisibleDifference } from '../../../server/features/acme/validate/invisible-characters.ts';
 import { parseIssueValue } from '../../../server/features/acme/validate/issue-value.ts';
 import { readAnswer } from '../../../server/features/acme/validate/mail-reply.ts';
-import { verifyCopy } from '../../../server/features/audit/verify-copy.ts';
+import { verifyCopy } from '../../../server/features/audit/testing/copy.ts';
 import { parseChainRecord } from '../../../server/features/ca/authority/chain-record.ts';
 import { parseReason } from '../../../server/features/ca/cli/reason.ts';
 import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
@@ -134,6 +135,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   built('unknown query parameters', readSearch, (n) =>
     Array.from({ length: n }, (_, at) => `name${at || ''}=a`).join('&'),
   ),
+  text('cookie', (header) => readCookie(header, 'b'), '«a=1;»« »b=«2»'),
   text('token', readToken, `akamu_${'a'.repeat(64)}«a»`),
   text(
     'parseProxyHeader',

@@ -1,5 +1,5 @@
 // Name policy and rate limits as plain data: global, per EAB key and per account.
-// core/features/acme/rules.ts decides which ones apply.
+// core/features/acme/orders/rules.ts decides which ones apply.
 
 import type { Subtrees } from '../../../lib/names/name-constraints.ts';
 

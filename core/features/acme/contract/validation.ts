@@ -58,7 +58,7 @@ export interface ValidationRequest extends CaaQuestion {
   readonly afterMs: number;
 }
 
-/** What a dns-persist-01 TXT record must contain: see core/features/acme/persistent-record.ts. */
+/** What a dns-persist-01 TXT record must contain: see ../authorizations/persistent-record.ts. */
 export interface WantedRecord {
   /** Where the record is: the name itself or a parent domain. */
   readonly domain: string;

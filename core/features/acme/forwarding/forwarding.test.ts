@@ -258,6 +258,14 @@ test('a client gets badNonce rather than 404 for an object that its creator has 
   assert.is(client.post(unknown, undefined, { nonce: other }).status, 404);
 });
 
+test('the 404 for an unknown challenge of a stored authorization is passed on', () => {
+  const { cluster, client, order } = createFixture();
+  cluster.run(2);
+  const target = `${path(order['authorizations'][0]).replace('authz', 'chall')}/unknown-01`;
+  const nonce = nonceOf(client, cluster.rig('a'));
+  assert.is(client.post(target, undefined, { nonce }).status, 404);
+});
+
 /** A request to `b` with a nonce from `a`, forwarded but not yet answered. */
 function travelling(target: string, payload: JsonBody | undefined): () => Reply | undefined {
   const { cluster, client } = createFixture();

@@ -1,7 +1,8 @@
 // Request forwarding. A request goes to the node that issued its nonce: the client heard from that
 // node last, and single use is one bit there. From there it goes on to the creator of the order or
 // authorization it refers to, which has the latest state. If the node that first received the
-// request is the creator, the nonce's issuer hands it back. When a node does not respond:
+// request is the creator, the nonce's issuer hands it back. It also hands back a new order that
+// would have to queue (acme/routes.ts). When a node does not respond:
 // - The request was certainly not delivered: badNonce, with a nonce from this node, which serves
 //   the client from replicated state from then on.
 // - The response was lost: the same if the request is idempotent, otherwise 503.
@@ -16,9 +17,9 @@
 
 import type { RecordKey } from '../../../crdt/record.ts';
 import { covers, EMPTY_VECTOR } from '../../../crdt/version-vector.ts';
-import { nonceIssuerId } from '../../../gossip/descriptor.ts';
-import { supports } from '../../../gossip/gates.ts';
 import type { Gossip } from '../../../gossip/gossip.ts';
+import { nonceIssuerId } from '../../../gossip/members/descriptor.ts';
+import { supports } from '../../../gossip/versions/gates.ts';
 import { toHex } from '../../../lib/bytes.ts';
 import { nodeTag } from '../../../lib/id.ts';
 import type { Json } from '../../../lib/json.ts';
@@ -27,13 +28,13 @@ import type { Context as RuntimeContext } from '../../../runtime/context.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
-import { parseAccountId } from '../account-url.ts';
+import { parseAccountId } from '../accounts/account-url.ts';
 import type { InputOf, RedeemCall, RelayCall, Transaction } from '../app.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { parseTaggedTarget } from '../records/creator.ts';
 import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
 import { noncesOf } from '../web/nonce.ts';
-import { Problem, parseProblemType, problem } from '../web/problem.ts';
+import { Problem, parseProblemType, problem, UNKNOWN_CHALLENGE } from '../web/problem.ts';
 
 export type ClientRequest = InputOf<'request'>;
 type Ended = CallEnded<RelayCall, Relayed> | CallEnded<RedeemCall, Json>;
@@ -96,7 +97,8 @@ export function startCall(tx: Transaction, call: RelayCall | RedeemCall) {
 
 /** Hands the outcome of a call to its request. */
 export function endCall(tx: Transaction, ended: Ended): void {
-  const [calls, id] = [callsOf(tx.node), `${ended.method} ${ended.request}`];
+  const calls = callsOf(tx.node);
+  const id = `${ended.method} ${ended.request}`;
   const progress = calls.get(id);
   if (progress !== undefined) progress.ended = ended;
   calls.delete(id);
@@ -112,7 +114,8 @@ export function receiveForwarded(tx: Transaction, ended: CallEnded<RelayCall, Re
 }
 
 function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewhere | undefined {
-  const [progress, nonces] = [progressOf(tx.memory), noncesOf(tx.node)];
+  const progress = progressOf(tx.memory);
+  const nonces = noncesOf(tx.node);
   const { web, via } = input;
   const jws = outerOf(tx, web);
   const nonce = jws && nonces.read(jws.nonce, tx.now.monoMs);
@@ -121,7 +124,7 @@ function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewher
   if (nonce === undefined) return undefined;
   if (nonce.ok) {
     const isBackAtCreator = creator !== undefined && creator === via?.from;
-    if (creator === undefined || !(isBackAtCreator || cluster.peers.isAvailable(creator)))
+    if (creator === undefined || !(isBackAtCreator || cluster.links.to(creator).canForward()))
       return undefined;
     nonces.spend(nonce.counter);
     if (isBackAtCreator) return { kind: 'yours' };
@@ -136,8 +139,8 @@ function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewher
     throw problem('badNonce', 'this nonce was forwarded to a node that did not issue it');
   }
   const issuer = cluster.membership.withIssuer(nonce.issuer);
-  if (issuer === undefined || cluster.peers.isLegacy(issuer)) return undefined;
-  if (!cluster.peers.isAvailable(issuer)) throw problem('badNonce', NO_ANSWER);
+  if (issuer === undefined || cluster.links.to(issuer).isLegacy()) return undefined;
+  if (!cluster.links.to(issuer).canForward()) throw problem('badNonce', NO_ANSWER);
   return send(tx, cluster, input, issuer, false);
 }
 
@@ -162,14 +165,14 @@ function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
  * that peer was removed or is a legacy peer: a sync barrier with all peers applies instead.
  */
 function creatorOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): string | undefined {
-  const { membership, rounds } = cluster;
+  const { membership, links } = cluster;
   const { tag, key } = parseTaggedTarget(target) ?? {};
   if (key === undefined || tag === nodeTag(membership.self.node)) return undefined;
   const creator = membership.peers.find((peer) => nodeTag(peer) === tag);
-  if (creator === undefined || cluster.peers.isLegacy(creator)) return undefined;
+  if (creator === undefined || cluster.links.to(creator).isLegacy()) return undefined;
   const dot = tx.stored(key)?.dot;
   if (dot === undefined || dot.origin.startsWith(`${creator}.`)) return creator;
-  return covers(rounds.seenBy(creator) ?? EMPTY_VECTOR, dot) ? creator : undefined;
+  return covers(links.to(creator).seen ?? EMPTY_VECTOR, dot) ? creator : undefined;
 }
 
 /** Whether this node has the object, and would serve a request with its own nonce itself. */
@@ -185,6 +188,13 @@ function deniesKnownAccount(tx: Transaction, answer: Relayed, { kid = '' }: Oute
   if (parseProblemType(answer) !== 'accountDoesNotExist') return false;
   const id = parseAccountId(kid);
   return id !== undefined && tx.get('account', id) !== undefined;
+}
+
+/** Even its creator can lack an object, after a restore from a backup. */
+function deniesStoredObject(tx: Transaction, answer: Relayed, { target }: WebRequest): boolean {
+  if (answer.status !== 404 || String(answer.body).includes(UNKNOWN_CHALLENGE)) return false;
+  const { key } = parseTaggedTarget(target) ?? {};
+  return key !== undefined && tx.stored(key) !== undefined;
 }
 
 function send(
@@ -215,27 +225,34 @@ function conclude(
   if (ended?.method === 'relay' && 'answer' in ended) {
     const isLacking = ended.answer.status === 404 || ended.answer.status === 503;
     const lacksAccount = deniesKnownAccount(tx, ended.answer, jws!);
-    if (lacksAccount && isSpent) {
-      progress.forwarding = { isInstead: true };
+    const isBehind = lacksAccount || deniesStoredObject(tx, ended.answer, web);
+    if (isBehind && isSpent) {
+      progress.forwarding = { isInstead: lacksAccount };
       return undefined;
     }
-    if (lacksAccount || (isLacking && isKnownHereAlone(tx, cluster, web))) {
+    if (isBehind || (isLacking && isKnownHereAlone(tx, cluster, web))) {
       throw problem(
         'badNonce',
         'this resource has not replicated to the node that issued this nonce yet',
       );
     }
-    tx.mark(isSpent ? 'the maker of an object answered' : 'the issuer of a nonce answered');
+    tx.mark(
+      isSpent
+        ? 'a request was forwarded to the creator of its object'
+        : 'a request was forwarded to the issuer of its nonce',
+    );
     return { kind: 'relayed', from: ended.from, answer: ended.answer };
   }
   const why = ended?.method === 'relay' ? ended.why : 'lost';
   progress.forwarding = { isInstead: isSpent };
   if (why === 'yours') {
-    tx.mark('a request came back to the maker of its object');
     progress.isNonceSpent = true;
+    // A new order may depend on the client's latest writes, which are on the nonce's issuer.
+    if (parseTaggedTarget(web.target) === undefined) tx.syncBarrier('a handed-back order');
+    else tx.mark('a request was handed back to the creator of its object');
     return undefined;
   }
-  if (isSpent) tx.mark('a request was served in the place of the maker');
+  if (isSpent) tx.mark('a request was served without the creator of its object');
   if (isSpent || why === 'not understood') return undefined;
   const isOnce = ONCE.test(web.target) && !isPostAsGet(jws!);
   if (why === 'not taken' || !isOnce) throw problem('badNonce', NO_ANSWER);

@@ -1,6 +1,7 @@
 // Keeps a client from seeing an order or authorization go backwards when another node takes over
 // serving it. The node that served it before has pushed every status that it showed to one peer
-// (core/gossip/acknowledgements.ts), but that need not be this one, so this node syncs first.
+// (core/gossip/consistency/acknowledgements.ts), but that need not be this one, so this node syncs
+// first.
 // Invariant: such a request is served only after a sync with all reachable members, or with all
 // members but one.
 
@@ -15,7 +16,7 @@ import { isCreatedBy } from '../records/creator.ts';
 import { BUSY } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
 
-const BEFORE = 'an object that another node has served is shown';
+const BEFORE = 'a read that may be stale';
 
 const barrierOf = slot((_: Memory) => ({ isRepeated: false }));
 
@@ -37,7 +38,7 @@ export function requireFresh(tx: Transaction, key: RecordKey): void {
   });
 }
 
-function mayBeStale(tx: Transaction, { membership, peers }: Gossip, key: RecordKey): boolean {
+function mayBeStale(tx: Transaction, { membership, links }: Gossip, key: RecordKey): boolean {
   // With a single peer, every acknowledged write is on both nodes.
   if (membership.members.size < 2) return false;
   const record = tx.stored(key)!;
@@ -49,5 +50,5 @@ function mayBeStale(tx: Transaction, { membership, peers }: Gossip, key: RecordK
     return isUnfinished && record.dot.origin !== tx.replica.origin;
   }
   // A legacy peer sends its writes along when it redeems a nonce.
-  return membership.peers.some((peer) => isCreatedBy(key.id, peer) && !peers.isLegacy(peer));
+  return membership.peers.some((peer) => isCreatedBy(key.id, peer) && !links.to(peer).isLegacy());
 }

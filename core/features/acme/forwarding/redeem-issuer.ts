@@ -17,7 +17,7 @@ export function answerRedemption(
   { exchange, from, body: { nonces, ask } }: IncomingCall<RedeemCall>,
 ): void {
   const { membership } = tx.node.gossip ?? {};
-  if (membership === undefined || membership.isRemoved || membership.removed.has(from)) return;
+  if (membership === undefined || membership.isStopped || membership.removed.has(from)) return;
   const verdicts = verdictsOf(tx.memory);
   if (tx.memory.isFirstAttempt) verdicts.push(...nonces.map((nonce) => spend(tx, nonce)));
   const limits = { records: ACME_LIMITS.redemptionRecords, bytes: ACME_LIMITS.redemptionBytes };

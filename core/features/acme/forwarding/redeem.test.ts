@@ -79,7 +79,7 @@ test("the response to a redemption does not hide that its sender's own calls fai
     submit(input.kind === 'sync-request' ? { ...input, isReversed: true } : input);
   const { client, nonce } = traveller(cluster);
   cluster.run(2);
-  const blocked = () => b.node.context.gossip!.peers.blocked('a', b.now.monoMs);
+  const blocked = () => b.node.context.gossip!.links.blocked('a', b.now.monoMs);
   assert.is(blocked(), 'incoming');
   assert.is(client.post('/acme/new-order', ORDER, { nonce }).status, 201);
   assert.is(blocked(), 'incoming');

@@ -41,7 +41,8 @@ export function redeem(
   issuer: string,
 ): Wait | undefined {
   const { memory } = tx;
-  const [state, { waited }] = [stateOf(memory), memory];
+  const state = stateOf(memory);
+  const { waited } = memory;
   const { redemption } = state;
   if (redemption === 'done') return undefined;
   if (redemption === undefined) return requestRedemption(tx, cluster, request, nonce, issuer);
@@ -69,7 +70,8 @@ function requestRedemption(
   const peer = membership.withIssuer(issuer);
   if (peer === undefined) throw problem('badNonce', 'the node that issued this nonce is unknown');
   const ask = tx.gossip({ kind: 'piggyback-start', peer })!;
-  const [url, body] = [membership.urlOf(peer), { nonces: [nonce], ask }];
+  const url = membership.urlOf(peer);
+  const body = { nonces: [nonce], ask };
   stateOf(tx.memory).redemption = 'asked';
   return startCall(tx, { kind: 'call', method: 'redeem', request, peer, url, body });
 }

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../crdt/record.ts';
+import type { StoredRecord } from '../../../crdt/record.ts';
 import type { Json } from '../../../lib/json.ts';
 import { Client } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
@@ -14,7 +14,7 @@ function pageOf(records: readonly Json[]): Json {
 }
 
 /** A cluster with a certificate that `a` issued, and its record. */
-function issued(): { readonly cluster: Cluster; readonly record: Record } {
+function issued(): { readonly cluster: Cluster; readonly record: StoredRecord } {
   const cluster = new Cluster(['a', 'b', 'c']);
   cluster.run(3);
   Client.registered(cluster.rig('a')).certificate(['x.example.com']);
@@ -24,7 +24,7 @@ function issued(): { readonly cluster: Cluster; readonly record: Record } {
 }
 
 /** What `b` holds after `c` has sent it a certificate with these members changed. */
-function afterLie(id: (id: string) => string, change: Members): Record | undefined {
+function afterLie(id: (id: string) => string, change: Members): StoredRecord | undefined {
   const { cluster, record } = issued();
   const b = cluster.rig('b');
   const register = record.fields['made'] as { readonly at: string; readonly value: Members };

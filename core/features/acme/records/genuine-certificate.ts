@@ -4,7 +4,7 @@
 // verified: a node that has the CA's key can sign anything.
 // Invariant: a node stores no record that fails this check, because released nodes reject it.
 
-import type { Record } from '../../../crdt/record.ts';
+import type { StoredRecord } from '../../../crdt/record.ts';
 import { fromBase64 } from '../../../lib/bytes.ts';
 import type { CertificateInfo, Primitives } from '../../../lib/primitives.ts';
 import { CERTIFICATE } from './kinds.ts';
@@ -15,8 +15,8 @@ import { type CertificateSpec, certificateSpec } from './records.ts';
  * `held` is this node's record with the same serial, if any.
  */
 export function findCertificateMismatch(
-  theirs: Record,
-  held: Record | undefined,
+  theirs: StoredRecord,
+  held: StoredRecord | undefined,
   { readCertificate }: Pick<Primitives, 'readCertificate'>,
 ): 'certificate.made' | undefined {
   if (theirs.kind !== 'certificate' || !CERTIFICATE.read(theirs, 'made')) return undefined;
@@ -31,7 +31,7 @@ export function findCertificateMismatch(
 }
 
 /** A node that accepted a false early expiry would discard the certificate and its revocation. */
-function matchesSpec(spec: CertificateSpec, info: Omit<CertificateInfo, 'serial'>): boolean {
+export function matchesSpec(spec: CertificateSpec, info: Omit<CertificateInfo, 'serial'>): boolean {
   return (
     spec.spkiHash === info.spkiHash &&
     spec.notBeforeMs === info.notBeforeMs &&

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first, last } from '../../../crdt/lattice.ts';
-import { isLocal, type Record } from '../../../crdt/record.ts';
+import { isLocal, type StoredRecord } from '../../../crdt/record.ts';
 import { deletion } from '../../../crdt/replica.ts';
 import type { Json } from '../../../lib/json.ts';
 import { SCHEMA } from '../../../modules.ts';
@@ -11,7 +11,7 @@ import { Cluster } from '../../../testing/cluster.ts';
 const AT = '000000000001-0000-a';
 
 /** One record of each kind, as nodes write them. */
-function written(): readonly Record[] {
+function written(): readonly StoredRecord[] {
   const secret = new Uint8Array(32).fill(9);
   const policy = { eabKeys: new Map([['key-1', secret]]) };
   const cluster = new Cluster(['a', 'b'], { policy });
@@ -27,12 +27,17 @@ function written(): readonly Record[] {
 
 const RECORDS = written().filter((record) => !isLocal(record));
 
-function one(kind: string): Record {
+function one(kind: string): StoredRecord {
   return RECORDS.find((record) => record.kind === kind)!;
 }
 
 /** A record with one member of a register's value replaced. */
-function withMember(kind: string, field: string, member: string, value: Json | undefined): Record {
+function withMember(
+  kind: string,
+  field: string,
+  member: string,
+  value: Json | undefined,
+): StoredRecord {
   const record = RECORDS.find((each) => each.kind === kind && each.fields[field] !== undefined)!;
   const register = record.fields[field] as { readonly value: { readonly [name: string]: Json } };
   const { [member]: _, ...others } = register.value;

@@ -33,7 +33,7 @@ import type { OfferedType } from '../contract/validation.ts';
 import { accountTerms, certificateTerms, failureTerms, isAccountUpdated } from './search-terms.ts';
 
 /** At most 20 bytes (RFC 5280 §4.1.2.2). */
-const serial = matching(/^(?:[0-9a-f]{2}){1,20}$/);
+export const isSerial = matching(/^(?:[0-9a-f]{2}){1,20}$/);
 const base64 = matching(/^[A-Za-z0-9+/]+={0,2}$/);
 const oid = matching(/^(?=.{1,128}$)[0-2](?:\.\d+)+$/);
 const problem = object({ type: text, detail: string });
@@ -137,14 +137,14 @@ export const ORDER = kind('order', {
         client: optional(text),
         /** The certificate that it replaces (RFC 9773 §5): as the client named it, and its serial. */
         replaces: optional(text),
-        replaced: optional(serial),
+        replaced: optional(isSerial),
       }),
     ),
     status: field.status('pending', 'processing', 'invalid', 'valid'),
     csr: field.first(object({ csr: text, spkiHash: optional(hash), keyType: optional(text) })),
     /** The entry that must be in the issuance log before there is a certificate. */
     entry: field.first(object({ entry: base64 })),
-    certificate: field.first(object({ serial })),
+    certificate: field.first(object({ serial: isSerial })),
     error: field.first(problem),
     /** Its auto-renewal was canceled. */
     canceled: field.first(event),
@@ -166,7 +166,7 @@ export const CERTIFICATE = kind('certificate', {
         /** The STAR order that it belongs to. */
         renewalOf: optional(id),
         account: id,
-        /** The name of the operator who issued it manually. */
+        /** The name of the operator who issued it manually, or imported it. */
         operator: optional(text),
         profile: optional(text),
         identifiers: list(identifier),
@@ -203,7 +203,7 @@ export const CERTIFICATE = kind('certificate', {
   },
   // `replaced` may be written before the certificate itself arrives. CRLs rely on the rest.
   isValid: ({ id, fields: { made, status, revocation } }) => {
-    if (!serial(id)) return false;
+    if (!isSerial(id)) return false;
     if (made === undefined) return status === undefined && revocation === undefined;
     return status !== undefined && (status === 'revoked') === (revocation !== undefined);
   },

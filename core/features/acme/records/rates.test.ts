@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../crdt/record.ts';
+import type { StoredRecord } from '../../../crdt/record.ts';
 import { Rates } from './rates.ts';
 
 const HOUR_MS = 3_600_000;
 const WALL_MS = 1_800_000_000_000;
 
-function order(account: string, atMs: number, client?: string): Record {
+function order(account: string, atMs: number, client?: string): StoredRecord {
   const identifiers = [{ type: 'dns', value: 'a.example' }];
   const value = { account, identifiers, createdMs: WALL_MS + atMs, ...(client && { client }) };
   return {
@@ -15,7 +15,7 @@ function order(account: string, atMs: number, client?: string): Record {
     id: `${account}-${atMs}`,
     fields: { made: { at: '', value } },
     dot: { origin: 'a.1', seq: 1 },
-  } as unknown as Record;
+  } as unknown as StoredRecord;
 }
 
 const at = (ms: number) => ({ wallMs: WALL_MS + ms, monoMs: ms });

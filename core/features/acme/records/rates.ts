@@ -6,10 +6,11 @@
 // LIMITS.rates keys, the least recently used counters are dropped.
 // Invariant: a counted record counts for at least an hour, and at most an hour plus one slot.
 
-import type { Record } from '../../../crdt/record.ts';
+import type { StoredRecord } from '../../../crdt/record.ts';
 import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
 import { mailboxOf } from '../../../lib/names/mail-address.ts';
 import type { Now } from '../../../lib/time.ts';
+import { IMPORTED } from '../../ca/imported.ts';
 import { ACCOUNT, CERTIFICATE } from './kinds.ts';
 import {
   authorizationSpec,
@@ -54,7 +55,7 @@ export class Rates {
   }
 
   /** Counts a record that is new to this node. */
-  note(record: Record, now: Now): void {
+  note(record: StoredRecord, now: Now): void {
     for (const key of keysOf(record, now.wallMs)) this.#add(key, now.monoMs);
   }
 
@@ -91,7 +92,7 @@ function current(counts: readonly Count[], monoMs: number): Count[] {
 }
 
 /** Skips records over an hour old by their creator's clock, which arrive after an outage. */
-function keysOf(record: Record, nowMs: number): readonly RateKey[] {
+function keysOf(record: StoredRecord, nowMs: number): readonly RateKey[] {
   if (record.kind === 'order') {
     const { account, identifiers, createdMs, client, renewalOf } = orderSpec(record);
     if (createdMs < nowMs - HOUR_MS || renewalOf !== undefined) return [];
@@ -101,7 +102,7 @@ function keysOf(record: Record, nowMs: number): readonly RateKey[] {
   if (record.kind === 'certificate') {
     if (!CERTIFICATE.read(record, 'made') || issuedMsOf(record) < nowMs - HOUR_MS) return [];
     const { account, identifiers, order, renewalOf = order } = certificateSpec(record);
-    const isOrdered = account !== SERVER && account !== MANUAL && renewalOf === order;
+    const isOrdered = ![SERVER, MANUAL, IMPORTED].includes(account) && renewalOf === order;
     return isOrdered ? identifiers.map((name) => `issued ${identifierKey(name)}` as const) : [];
   }
   if (record.kind === 'authorization') {

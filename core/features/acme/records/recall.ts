@@ -1,14 +1,14 @@
 // Reads the recall (forced renewal) of a certificate. core/features/revocation/recall.ts writes it.
 
 import type { Value } from '../../../crdt/kind.ts';
-import type { Draft, Record, RecordKey } from '../../../crdt/record.ts';
+import type { Draft, RecordKey, StoredRecord } from '../../../crdt/record.ts';
 import type { Transaction } from '../app.ts';
 import { CERTIFICATE, NOTICE } from './kinds.ts';
 
 export type Recall = Value<typeof CERTIFICATE, 'recall'>;
 
 /** A certificate's active recall, if any. */
-export function recallOf(certificate: Pick<Record, 'fields'>): Recall | undefined {
+export function recallOf(certificate: Pick<StoredRecord, 'fields'>): Recall | undefined {
   const recall = CERTIFICATE.read(certificate, 'recall');
   return recall === undefined || recall.isOver === true ? undefined : recall;
 }
@@ -22,12 +22,12 @@ export function endKey(recall: string): RecordKey & { readonly kind: 'notice' } 
 }
 
 /** Whether a recall started before one with its name was ended. `end` is the `endKey` record. */
-export function isEnded({ atMs }: Recall, end: Pick<Record, 'fields'> | undefined): boolean {
+export function isEnded({ atMs }: Recall, end: Pick<StoredRecord, 'fields'> | undefined): boolean {
   return atMs <= ((end && NOTICE.read(end, 'over')) ?? -1);
 }
 
 /** When a recalled certificate was found to have been replaced, Unix ms. */
-export function replacedMsOf(certificate: Pick<Record, 'fields'>): number | undefined {
+export function replacedMsOf(certificate: Pick<StoredRecord, 'fields'>): number | undefined {
   return CERTIFICATE.read(certificate, 'renewed');
 }
 

@@ -13,6 +13,8 @@ import { LIMITS } from '../../../lib/limits.ts';
 import { identifierKey } from '../../../lib/names/identifier.ts';
 import type { Primitives } from '../../../lib/primitives.ts';
 import { readSender, type Sender } from '../../../lib/sender.ts';
+import { isImported } from '../../ca/imported.ts';
+import { type IssuerStanding, type Standing, standingOf } from '../../ca/standing.ts';
 import type { Transaction } from '../app.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
 import { ACCOUNT, AUTHORIZATION, CERTIFICATE, ORDER } from './kinds.ts';
@@ -65,10 +67,22 @@ export function certificateSpec(certificate: Draft): CertificateSpec {
   return CERTIFICATE.read(certificate, 'made')!;
 }
 
-/** When a certificate was stored; its validity begins earlier. */
+export function certificateStanding(
+  record: Draft,
+  issuers: readonly IssuerStanding[],
+  nowMs: number,
+): Standing {
+  const { ca, notAfterMs } = certificateSpec(record);
+  const isRevoked = CERTIFICATE.read(record, 'status') === 'revoked';
+  return standingOf({ ca, notAfterMs, isRevoked, issuedMs: issuedMsOf(record) }, issuers, nowMs);
+}
+
+/** When a certificate was stored, which is after its notBefore. For an imported one, its notBefore. */
 export function issuedMsOf(record: Draft): number {
   const at = CERTIFICATE.stored(record, 'made')?.at;
-  return isTimestamp(at) ? timestampMs(at) : certificateSpec(record).notBeforeMs;
+  return isTimestamp(at) && !isImported(record)
+    ? timestampMs(at)
+    : certificateSpec(record).notBeforeMs;
 }
 
 /**

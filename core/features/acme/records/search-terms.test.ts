@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MAX_TERM_LENGTH } from '../../../crdt/columns.ts';
-import type { Record } from '../../../crdt/record.ts';
+import type { StoredRecord } from '../../../crdt/record.ts';
 import type { Json } from '../../../lib/json.ts';
 import { SCHEMA } from '../../../modules.ts';
 import { TERMS } from './search-terms.ts';
@@ -11,7 +11,7 @@ function at(value: Json): Json {
   return { at: 'stamp', value };
 }
 
-function terms(kind: string, fields: Record['fields']): string[] {
+function terms(kind: string, fields: StoredRecord['fields']): string[] {
   return (SCHEMA.kind(kind)?.terms?.(fields) ?? []).map(({ term, atMs }) => `${term} ${atMs}`);
 }
 

@@ -5,7 +5,7 @@ import { toBase64Url } from '../../../lib/bytes.ts';
 import { Client, type Reply, read } from '../../../testing/client.ts';
 import { accepted } from '../../../testing/expect.ts';
 import type { Rig } from '../../../testing/rig.ts';
-import type { NewEabKey } from '../commands.ts';
+import type { NewEabKey } from '../accounts/commands.ts';
 
 export const KID = 'team';
 export const SECRET = new Uint8Array(32).fill(7);

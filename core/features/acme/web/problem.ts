@@ -60,7 +60,10 @@ export interface ProblemExtras {
 }
 
 /** For errors that may be due to a recent write on another node, even one that just crashed. */
-export const STALE: ProblemExtras = { syncWith: 'just gone' };
+export const STALE: ProblemExtras = { syncWith: 'all but long-unreachable' };
+
+/** The detail of a 404 for an authorization that exists, but has no such challenge. */
+export const UNKNOWN_CHALLENGE = 'challenge not found';
 
 /** One identifier's share of a problem (RFC 8555 §6.7.1). */
 export interface Subproblem {
@@ -89,7 +92,7 @@ export class Problem extends Error {
 /** Which peers to sync with before sending an error. Not-found errors default to `STALE`. */
 export function coverageOf({ type, status, extras }: Problem): Coverage | 'nobody' {
   const isUnknown = type === 'accountDoesNotExist' || type === 'orderNotReady' || status === 404;
-  return extras.syncWith ?? (isUnknown ? 'just gone' : 'nobody');
+  return extras.syncWith ?? (isUnknown ? 'all but long-unreachable' : 'nobody');
 }
 
 /** Creates a Problem to throw: `throw problem('malformed', 'the payload is not JSON')`. */

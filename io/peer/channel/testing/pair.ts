@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../../core/gossip/members/descriptor.ts';
 import { makeNodeKeys, type NodeKeys } from '../../identity/node-keys.ts';
 import type { Channel, ChannelLimits, FastCall, FastRequest, OpenedSync } from '../channel.ts';
 import { openChannel } from '../open-channel.ts';
@@ -56,7 +56,9 @@ export async function endShared(): Promise<void> {
 }
 
 export function unacquaintedPair(): [alice: Channel, bob: Channel] {
-  const [alice, bob, eve] = [ALICE.descriptor, BOB.descriptor, EVE.descriptor];
+  const alice = ALICE.descriptor;
+  const bob = BOB.descriptor;
+  const eve = EVE.descriptor;
   return [channelOf(ALICE, [bob, eve]), channelOf(BOB, [alice, eve])];
 }
 

@@ -34,7 +34,8 @@ export class SoftTpm {
 
   async start(): Promise<void> {
     const directory = this.#directory;
-    const [bus, pidFile] = [join(directory, 'bus'), join(directory, 'swtpm.pid')];
+    const bus = join(directory, 'bus');
+    const pidFile = join(directory, 'swtpm.pid');
     mkdirSync(directory);
     writeFileSync(this.pinFile, PIN);
     Object.assign(process.env, {

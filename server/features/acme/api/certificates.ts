@@ -5,6 +5,7 @@ import type { Refusal } from '../../../../core/runtime/result.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { BadRequest } from '../../../api/shape.ts';
+import { issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
 import { withRequester } from '../queries/requesters.ts';
@@ -42,6 +43,9 @@ export const CERTIFICATE_ROUTES = [
           'use lowercase hex without colons',
         );
       }
+      if (query.progress !== undefined && query.recall === undefined) {
+        throw new BadRequest('"progress" needs "recall"', 'add the name of a recall');
+      }
       const span = {
         endsAfterMs: parseTimeParameter('endsAfter', endsAfter),
         endsBeforeMs: parseTimeParameter('endsBefore', endsBefore),
@@ -53,6 +57,7 @@ export const CERTIFICATE_ROUTES = [
         serial,
         ...span,
         cas,
+        issuers: issuerStandings(server.authorities),
         ...addressFilter(query),
         ...parsePaging(query),
       };
@@ -68,7 +73,8 @@ export const CERTIFICATE_ROUTES = [
     returns: CERTIFICATE_DETAILS,
     run: async ({ caller: { cas }, params, server }) => {
       const missing = notFound(UNKNOWN);
-      const lookup = showCertificate(server.reader, params.serial, Date.now(), cas);
+      const issuers = issuerStandings(server.authorities);
+      const lookup = showCertificate(server.reader, params.serial, Date.now(), cas, issuers);
       return found(
         lookup.then((shown) => withRequester(server.reader, within(cas, shown, missing), cas)),
         UNKNOWN,

@@ -3,8 +3,8 @@
 // reaches the database, the logs or a recording.
 
 import { notReady } from '../../../../core/admin/errors.ts';
+import type { ManualCommand } from '../../../../core/features/acme/issuance/manual.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
-import type { ManualCommand } from '../../../../core/features/acme/manual.ts';
 import { toBase64, toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Reading } from '../../../../core/lib/json.ts';
 import type { ValueOf } from '../../../../core/modules.ts';

@@ -3,13 +3,19 @@
 
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { optionalFlag, optionalText } from '../../../api/shape.ts';
-import { ACCOUNT_STATES, CERTIFICATE_STATES, ORDER_STATES } from '../queries/states.ts';
+import {
+  ACCOUNT_STATES,
+  CERTIFICATE_STATES,
+  MISSED_DAYS,
+  ORDER_STATES,
+  RECALL_PROGRESS,
+  RENEWAL_STATES,
+} from '../queries/states.ts';
 
 const NAME = {
   value: 'NAME',
   doc: "Filter by name: a substring, or a pattern such as '*.example.com'.",
 };
-const ACCOUNT = optionalText('ID', 'Filter by account ID.', { value: 'ID' });
 const CLIENT = {
   address: optionalText('10.0.0.7', "Filter by the client's IP address.", { value: 'IP' }),
   userAgent: optionalText('certbot', "Filter by a substring of the client's user agent.", {
@@ -27,7 +33,7 @@ export const CERTIFICATE_QUERY = {
     value: 'SERIAL',
     doc: 'Filter by serial number prefix.',
   }),
-  account: ACCOUNT,
+  account: optionalText('ID', 'Filter by account ID, or `imported`.', { value: 'ID' }),
   key: optionalText('hash', 'Filter by the SHA-256 hash of the public key (SPKI), in base64url.', {
     value: 'HASH',
     doc: 'Filter by public key hash, as shown by `akamu cert show`.',
@@ -70,6 +76,21 @@ export const CERTIFICATE_QUERY = {
     'Only unrevoked certificates with a SAN that no later certificate of the same account covers.',
     { doc: 'Only certificates that their account has not renewed.' },
   ),
+  renewal: {
+    ...optionalText(
+      'overdue',
+      `Only unrenewed certificates that need attention: those about to expire (overdue), or that expired in the last ${MISSED_DAYS} days (missed).`,
+      { value: 'STATE' },
+    ),
+    choices: RENEWAL_STATES,
+  },
+  recall: optionalText('incident-7', 'Filter by the name of a recall.', { value: 'RECALL' }),
+  progress: {
+    ...optionalText('waiting', `Filter a recall's certificates: ${RECALL_PROGRESS.join(', ')}.`, {
+      value: 'STATE',
+    }),
+    choices: RECALL_PROGRESS,
+  },
   soonest: optionalFlag(true, 'Sort by earliest expiry first.'),
 };
 
@@ -83,6 +104,9 @@ export const ACCOUNT_QUERY = {
     value: 'HASH',
     doc: 'Filter by account key thumbprint (RFC 7638).',
   }),
+  eabKey: optionalText('web-1', 'Filter by the ID of the EAB key that registered the account.', {
+    value: 'KID',
+  }),
   ...CLIENT,
   state: stateFilter(ACCOUNT_STATES, 'valid', 'Filter by state.'),
 };
@@ -93,7 +117,7 @@ export const ORDER_QUERY = {
     'Filter by identifier. Matches a substring, or the whole value if it contains the wildcard `*`.',
     NAME,
   ),
-  account: ACCOUNT,
+  account: optionalText('ID', 'Filter by account ID.', { value: 'ID' }),
   ...CLIENT,
   state: stateFilter(ORDER_STATES, 'invalid', 'Filter by state. Failed orders are `invalid`.'),
 };

@@ -1,6 +1,7 @@
 // `akamu account`, `akamu order` and `akamu eab`: accounts, their orders and their EAB keys.
 // Invariant: an EAB key's secret is printed only once, at creation.
 
+import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
@@ -27,7 +28,6 @@ export async function listAccounts(values: OptionValues, context: Context): Prom
 export async function listOrders(values: OptionValues, context: Context): Promise<void> {
   const query = readRouteOptions(ORDER_QUERY, values);
   const found = await search(values, context, 'GET /admin/orders', query);
-  // The last column is truncated, so the failure reason goes before the names.
   const isFailed = query.state === 'invalid';
   const titles = isFailed ? ['ID', 'REASON', 'NAMES'] : ['ID', 'CREATED', 'STATE', 'NAMES'];
   showFound(values, context, found, titles, (item) => {
@@ -42,8 +42,9 @@ export async function listOrders(values: OptionValues, context: Context): Promis
 export async function listKeys(values: OptionValues, context: Context): Promise<void> {
   const found = await search(values, context, 'GET /admin/eab', {});
   const titles = ['KEY ID', 'CREATED', 'STATE', 'ACCOUNT'];
-  const rowOf = ({ kid, createdMs, state, account }: BindingItem): readonly string[] => {
-    return [kid, createdMs === null ? '-' : formatDate(createdMs), state, account ?? ''];
+  const rowOf = ({ kid, createdMs, state, account, accounts }: BindingItem): readonly string[] => {
+    const usedBy = isCounted({ account, accounts }) ? pluralize(accounts, 'account') : account;
+    return [kid, createdMs === null ? '-' : formatDate(createdMs), state, usedBy ?? ''];
   };
   // A server of an earlier release sends neither.
   const policyOf = ({ state, grants = [], profile }: BindingItem): readonly string[] => [
@@ -51,6 +52,14 @@ export async function listKeys(values: OptionValues, context: Context): Promise<
     ...grants.map((grant) => `${state === 'revoked' ? 'granted' : 'grants'} ${grant}`),
   ];
   showFound(values, context, found, titles, rowOf, policyOf);
+  if (!values.has('json') && found.items.some(isCounted)) {
+    context.stderr("to list a key's accounts, run: akamu account list --eab-key KID\n");
+  }
+}
+
+/** Whether a key has accounts that it does not name. */
+function isCounted({ account, accounts }: Pick<BindingItem, 'account' | 'accounts'>): boolean {
+  return accounts > (account === null ? 0 : 1);
 }
 
 export async function showAccount(values: OptionValues, context: Context): Promise<void> {
@@ -156,7 +165,7 @@ export async function revokeKey(values: OptionValues, context: Context): Promise
   report(values, context, response, ({ kid, usedBy, changed }) => {
     const user =
       usedBy === null
-        ? `accounts registered with it stay active, without any grants; to find them, run: akamu audit list --text ${kid}`
+        ? `accounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${kid}`
         : `account ${usedBy} registered with it and stays active, without any grants; to deactivate it, run: ` +
           `akamu account deactivate ${usedBy}`;
     return `EAB key ${kid} is revoked${alreadySuffix(changed)}${user}\n`;

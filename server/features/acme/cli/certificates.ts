@@ -1,9 +1,10 @@
 // `akamu cert …`: finds and shows certificates. Never here: the search itself (../queries).
 
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, printableData } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
-import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { readRouteOptions } from '../../../cli/route-options.ts';
 import {
@@ -26,7 +27,8 @@ const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 export const PREVIEW = 20;
 
 export async function listCertificates(values: OptionValues, context: Context): Promise<void> {
-  const [query, limit] = [queryOf(values), limitOption(values)];
+  const query = queryOf(values);
+  const limit = limitOption(values);
   const server = await findServer(values, context);
   const found = await fetchFound(server, 'GET /admin/certs', query, limit);
   showFound(values, context, found, TITLES, rowOf);
@@ -50,9 +52,28 @@ export async function showCertificate(values: OptionValues, context: Context): P
   show(values, context, response, textOf);
 }
 
+/** The matches that are neither revoked nor expired. Some clients still accept an untrusted one. */
+export async function fetchLive(
+  server: AdminServer,
+  query: Api['GET /admin/certs']['input'],
+  limit: number,
+) {
+  const inState = (state: 'valid' | 'untrusted') =>
+    fetchFound(server, 'GET /admin/certs', { ...query, state }, limit);
+  const valid = await inState('valid');
+  try {
+    const { items, next } = await inState('untrusted');
+    return { items: [...valid.items, ...items], next: valid.next ?? next };
+  } catch (error) {
+    // An earlier release lists them as valid.
+    if (error instanceof AdminFailure && error.status === 400) return valid;
+    throw error;
+  }
+}
+
 /** Shows the first few of the affected certificates. */
 export function preview(context: Context, items: readonly CertificateItem[]): void {
-  const shown = table([TITLES, ...printableData(items.slice(0, PREVIEW)).map(rowOf)]);
+  const shown = table([TITLES, ...printableData(items.slice(0, PREVIEW)).map(rowOf)], true);
   const rest = items.length > PREVIEW ? [`and ${items.length - PREVIEW} more`] : [];
   context.stderr(`${[...shown, ...rest].join('\n')}\n`);
 }
@@ -74,13 +95,18 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   const serial = serialText === undefined ? undefined : beginningOf(serialText);
   if (serialText !== undefined && serial === undefined)
     throw new UsageError('--serial must be hexadecimal');
+  if (values.has('progress') && !values.has('recall')) {
+    throw new UsageError('--progress needs --recall; find its name with: akamu recall list');
+  }
   const nowMs = Date.now();
   const at = (ms: number): string => new Date(ms).toISOString();
   return {
     ...readRouteOptions(CERTIFICATE_QUERY, values),
     serial,
     ...(within !== undefined && {
-      ...{ endsAfter: at(nowMs), endsBefore: at(nowMs + days * DAY_MS), soonest: true },
+      endsAfter: at(nowMs),
+      endsBefore: at(nowMs + days * DAY_MS),
+      soonest: true,
     }),
   };
 }
@@ -105,7 +131,7 @@ function textOf(certificate: CertificateDetails): string {
     ['names', names.join(', ')],
     ['state', `${state}${since}`],
     ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
-    ['renewed', renewed ? 'yes (by the same account)' : 'no'],
+    ['renewed', renewed ? `yes${account === IMPORTED ? '' : ' (by the same account)'}` : 'no'],
     ['account', account],
     ['operator', operator],
     ['EAB key', certificate.requester?.binding ?? null],

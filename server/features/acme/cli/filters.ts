@@ -12,7 +12,16 @@ import type { CertificateItem } from '../queries/certificates.ts';
 
 export type Query = Api['GET /admin/certs']['input'];
 
-const TEXT_FILTERS = ['name', 'serial', 'account', 'key', 'address', 'userAgent', 'ca'] as const;
+const TEXT_FILTERS = [
+  'name',
+  'serial',
+  'account',
+  'key',
+  'address',
+  'userAgent',
+  'ca',
+  'recall',
+] as const;
 const REVERSED = '--issued-after is later than --issued-before';
 const LIST_CAS = 'list the CAs with: akamu ca show';
 
@@ -36,6 +45,10 @@ export async function warnAboutFilters(
   { stderr }: Context,
 ): Promise<void> {
   if (isReversed(query)) stderr(`warning: ${REVERSED}\n`);
+  const { recall } = query;
+  if (recall !== undefined && !(await fetchFirst(server, { recall }))) {
+    stderr(`warning: unknown recall ${quote(recall)}; list the recalls with: akamu recall list\n`);
+  }
   const ca = query.ca?.split('.', 1)[0];
   // An older server may be unable to list its CAs.
   if (ca === undefined || (await isConfigured(server, ca).catch(() => true))) return;

@@ -25,6 +25,7 @@ import {
   type Context,
   listOption,
   type OptionValues,
+  operatorPath,
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
@@ -72,7 +73,7 @@ export async function signCsr(values: OptionValues, context: Context): Promise<v
 export async function createCertificate(values: OptionValues, context: Context): Promise<void> {
   const names = listOption(values, 'NAME');
   const terms = termsOf(values);
-  const output = outputOf(values, names[0] ?? '');
+  const output = outputOf(values, context, names[0] ?? '');
   const { format, keyType, out, keyOut, passwordFile } = output;
   const password = passwordFile === undefined ? newPassphrase() : readPassphrase(passwordFile);
   const error = passwordError(password);
@@ -117,13 +118,15 @@ function termsOf(values: OptionValues) {
   const days = textOption(values, 'days');
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new UsageError('--days must be a number of days');
-  const [profile, ca] = [textOption(values, 'profile'), textOption(values, 'ca')];
+  const profile = textOption(values, 'profile');
+  const ca = textOption(values, 'ca');
   return { profile, ca, days: days === undefined ? undefined : Number(days) };
 }
 
 /** What `cert create` generates and where it goes. */
-function outputOf(values: OptionValues, name: string) {
-  const [given, keyGiven] = [textOption(values, 'out'), textOption(values, 'key-out')];
+function outputOf(values: OptionValues, context: Context, name: string) {
+  const given = textOption(values, 'out');
+  const keyGiven = textOption(values, 'key-out');
   const implied = PKCS12_NAME.test(given ?? '') ? 'pkcs12' : 'pem';
   const format = KEY_FORMATS.find((each) => each === (textOption(values, 'format') ?? implied));
   if (format === undefined)
@@ -137,7 +140,8 @@ function outputOf(values: OptionValues, name: string) {
     throw new UsageError('--password-file requires --format pkcs12');
   if (!isPem && keyGiven !== undefined)
     throw new UsageError('--key-out does not apply to PKCS#12; use --out');
-  const out = given ?? `${name.replace(/[^\p{L}\d.@-]/gu, '_')}.${isPem ? 'crt' : 'p12'}`;
+  const defaultName = `${name.replace(/[^\p{L}\d.@-]/gu, '_')}.${isPem ? 'crt' : 'p12'}`;
+  const out = given ?? operatorPath(context, defaultName);
   const keyOut = isPem ? (keyGiven ?? `${out.replace(/\.(?:crt|cer|pem)$/i, '')}.key`) : undefined;
   return { format, keyType, out, keyOut, passwordFile };
 }

@@ -1,6 +1,6 @@
 // Shortens serial numbers for lists, and expands them again.
 
-import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { SERIAL_DIGITS } from '../../ca/cli/serial.ts';
 
@@ -19,8 +19,18 @@ export async function serialFrom(
 ): Promise<string | undefined> {
   const query = { serial: beginning };
   const { items } = await fetchFound(server, 'GET /admin/certs', query, 2);
-  if (items.length > 1) {
-    throw new AdminFailure('more than one serial number has this prefix; give more digits');
+  if (items.length <= 1) return items[0]?.serial;
+  // A short serial number can also be the prefix of others.
+  if (await fetchCertificate(server, beginning)) return beginning;
+  throw new AdminFailure('more than one serial number has this prefix; give more digits');
+}
+
+/** The certificate with exactly this serial number, if there is one. */
+export async function fetchCertificate(server: AdminServer, serial: string) {
+  try {
+    return await callRoute(server, 'GET /admin/certs/{serial}', { serial }, 'pem');
+  } catch (error) {
+    if (error instanceof AdminFailure && error.status === 404) return undefined;
+    throw error;
   }
-  return items[0]?.serial;
 }

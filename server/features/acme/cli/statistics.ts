@@ -6,6 +6,7 @@ import { callRoute } from '../../../cli/admin-client.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { columns } from '../../../cli/layout.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
+import { MISSED_DAYS } from '../queries/states.ts';
 import type { Statistics } from '../queries/statistics.ts';
 
 const BAR = 30;
@@ -19,9 +20,10 @@ export async function showStatistics(values: OptionValues, context: Context): Pr
 export function statisticsPage(statistics: Statistics): string {
   const { valid, accounts, weeks, days, reasons } = statistics;
   const max = Math.max(1, ...weeks.map(({ ending }) => ending));
-  const ends = weeks.map(({ fromMs, ending, notRenewed }) => {
+  const ends = weeks.map(({ fromMs, ending, notRenewed, overdue }) => {
     const bar = '#'.repeat(Math.ceil((BAR * ending) / max));
-    return [formatDate(fromMs), String(ending), String(notRenewed), bar];
+    const renewed = Math.max(0, ending - notRenewed);
+    return [formatDate(fromMs), String(ending), String(renewed), String(overdue ?? '-'), bar];
   });
   const sum = (of: 'issued' | 'failed', last: number): string => {
     return String(days.slice(-last).reduce((total, day) => total + day[of], 0));
@@ -32,10 +34,24 @@ export function statisticsPage(statistics: Statistics): string {
   const why = reasons.map(({ count, words }) => [String(count), words]);
   return `${[
     `${pluralize(valid, 'valid certificate')}, ${pluralize(accounts, 'account')}`,
+    ...renewalLines(statistics),
     '',
-    ...columns([['WEEK OF', 'EXPIRING', 'NOT RENEWED', ''], ...ends]),
+    ...columns([['WEEK OF', 'EXPIRING', 'RENEWED', 'OVERDUE', ''], ...ends]),
     '',
     ...columns([['PERIOD', 'ISSUED', 'FAILED'], ...flow]),
     ...(why.length === 0 ? [] : ['', ...columns([['FAILED', 'REASON (LAST 30 DAYS)'], ...why])]),
   ].join('\n')}\n`;
+}
+
+function renewalLines({ untrusted, overdue, missed }: Statistics): readonly string[] {
+  const list = 'akamu cert list --renewal';
+  return [
+    ...(untrusted
+      ? [`${untrusted} with a chain that no longer verifies: akamu cert list --state untrusted`]
+      : []),
+    ...(overdue ? [`${overdue} overdue for renewal: ${list} overdue`] : []),
+    ...(missed
+      ? [`${missed} expired unrenewed in the last ${MISSED_DAYS} days: ${list} missed`]
+      : []),
+  ];
 }

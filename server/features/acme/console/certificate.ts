@@ -2,6 +2,7 @@
 // Invariant: names in a certificate stay text, whatever they hold.
 
 import { MANUAL, SERVER } from '../../../../core/features/acme/records/records.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import {
   type Choice,
@@ -37,11 +38,13 @@ const SAN_TYPES: ReadonlyMap<string, string> = new Map([
 
 export function certificatePage(certificate: CertificateDetails, viewer: Viewer): Html {
   const { serial, names, state, pem, revokedMs, reason } = certificate;
-  const canRevoke = state === 'valid' && may(viewer, 'POST /admin/revoke');
+  const canRevoke =
+    (state === 'valid' || state === 'untrusted') && may(viewer, 'POST /admin/revoke');
   const actions = html`${certificateButtons(pem, serial)}
 ${canRevoke ? revocation(certificate) : undefined}`;
   return html`${heading(namesText(names, 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
 ${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.</p>`}
+${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
 ${renderDetails(contentsOf(certificate, viewer))}
 <h2>Issuance</h2>
 ${renderDetails(issuanceOf(certificate, viewer))}
@@ -86,10 +89,10 @@ function issuanceOf(certificate: CertificateDetails, viewer: Viewer): Detail[] {
     ['Requested by', renderRequester(certificate, viewer)],
     ...clientRows(certificate, '/certificates'),
     eabKeyRow(requester?.binding),
-    ['Order', account === SERVER || account === MANUAL ? null : orderLink],
+    ['Order', [SERVER, MANUAL, IMPORTED].includes(account) ? null : orderLink],
     ['CA', html`<a href="${UI}/cas/${encodeURIComponent(caId)}">${ca}</a>`],
     ['Profile', profile],
-    ['Renewed', renewed ? 'Yes, its account has newer certificates for all of its names' : 'No'],
+    ['Renewed', renewed ? 'Yes, all of its names have newer certificates' : 'No'],
   ];
 }
 

@@ -28,7 +28,7 @@ import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateList } from '../api/certificate-list.ts';
 import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
-import { CERTIFICATE_STATES } from '../queries/states.ts';
+import { CERTIFICATE_STATES, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
 import { manualDialogs } from './manual.ts';
 import { renderRequester } from './requester.ts';
 
@@ -40,9 +40,12 @@ const COLUMNS: readonly Column[] = [
   'Expires',
   ['Requested by', 'cut'],
 ];
-const STATES: readonly Choice[] = [
+const STATES = anyOf(CERTIFICATE_STATES);
+const PROGRESS = anyOf(RECALL_PROGRESS);
+const RENEWALS: readonly Choice[] = [
   ['', 'Any'],
-  ...CERTIFICATE_STATES.map((state) => [state, capitalized(state)] as const),
+  ['overdue', 'Overdue'],
+  ['missed', `Missed (last ${MISSED_DAYS} days)`],
 ];
 const SOURCES: readonly Choice[] = [
   ['users', 'Clients and operators'],
@@ -59,8 +62,10 @@ const ORDERS: readonly Choice[] = [
 /** The API query. It excludes Akamu's own certificates unless the search could be for one. */
 export function certificateQuery(query: URLSearchParams): URLSearchParams {
   const params = new URLSearchParams(query);
-  const isExact = ['serial', 'key', 'account'].some((name) => query.get(name));
+  const isExact = ['serial', 'key', 'account', 'recall'].some((name) => query.get(name));
   if (!query.get('source')) params.set('source', isExact ? 'all' : 'users');
+  // The form still sends it after its recall field was cleared.
+  if (!query.get('recall')) params.delete('progress');
   params.delete('format');
   params.set('total', 'true');
   return params;
@@ -88,7 +93,7 @@ ${results}`;
 }
 
 export function statusBadge({ state, renewed }: CertificateItem): Html {
-  return html`${badge(state)}${state === 'valid' && renewed ? html` <span class="note">renewed</span>` : undefined}`;
+  return html`${badge(state)}${(state === 'valid' || state === 'untrusted') && renewed ? html` <span class="note">renewed</span>` : undefined}`;
 }
 
 function totalOf({ items, total }: CertificateList): Html | undefined {
@@ -106,8 +111,13 @@ function exportLink(query: URLSearchParams): Html {
   return html`<a class="button" href="/admin/certs?${search.toString()}">Export CSV</a>`;
 }
 
+function anyOf(states: readonly string[]): readonly Choice[] {
+  return [['', 'Any'], ...states.map((state) => [state, capitalized(state)] as const)];
+}
+
 function filters(query: URLSearchParams): Html {
   const isChecked = query.get('notRenewed') === 'true';
+  const progress = html`<label>Progress ${renderSelect('progress', PROGRESS, query.get('progress'))}</label>`;
   return filterForm(
     searchField(query, 'name', 'Name', '*.example.com'),
     searchField(query, 'address', 'Client address', '10.0.0.7'),
@@ -119,8 +129,11 @@ function filters(query: URLSearchParams): Html {
       ['ca', 'CA'],
       ['issuedAfter', 'Issued from'],
       ['issuedBefore', 'Issued before'],
+      ['recall', 'Recall'],
     ]),
+    ...(query.get('recall') ? [progress] : []),
     html`<label>Status ${renderSelect('state', STATES, query.get('state'))}</label>`,
+    html`<label>Renewal ${renderSelect('renewal', RENEWALS, query.get('renewal'))}</label>`,
     html`<label>Requested by ${renderSelect('source', SOURCES, query.get('source'))}</label>`,
     dateField(query, 'endsAfter', 'Expires from'),
     dateField(query, 'endsBefore', 'Expires before'),

@@ -2,6 +2,7 @@
 // Invariant: it links to the account only if the viewer may open it.
 
 import { MANUAL, SERVER } from '../../../../core/features/acme/records/records.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { mono } from '../../../console/format.ts';
 import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
@@ -22,6 +23,7 @@ export function renderRequester(
 ): Html {
   if (account === SERVER) return html`<span class="note">Akamu itself</span>`;
   if (account === MANUAL) return html`${operator} <span class="note">manually</span>`;
+  if (account === IMPORTED) return html`<span class="note">imported by</span> ${operator}`;
   if (!may(viewer, 'GET /admin/accounts/{account}')) return mono(account);
   const { contact = [], binding = null } = requester ?? {};
   const name = contactText(contact) || (binding && `EAB key ${binding}`) || address;

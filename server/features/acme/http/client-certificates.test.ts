@@ -68,7 +68,7 @@ async function withListener(
   keys: string,
   run: (attempt: Try, tls: ListenerTls, lines: readonly string[]) => Promise<void>,
   ours: OpenedCa = own,
-  isRevoked = async (_serial: string) => false,
+  revokedBy = async (_serial: string): Promise<string[]> => [],
 ): Promise<void> {
   const text = `base_url = "https://localhost"\n[tls.client_auth]\n${keys}`;
   const read = readConfig(text, 'test');
@@ -84,7 +84,7 @@ async function withListener(
     trust,
   );
   const server = createServer((_, reply) => void reply.end('hello'), log, tls.options);
-  admitClients(server, read.config, () => [ours], isRevoked, log);
+  admitClients(server, read.config, () => [ours], revokedBy, log);
   tls.keep(server as Server);
   const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
   const attempt: Try = (identity) => {
@@ -192,16 +192,16 @@ test('a revoked intermediate admits no client, even if its root is in ca_files',
 test('a client certificate is rejected if it was revoked, or if that cannot be checked', () => {
   const { serial } = parseCertificate(fromPem(ofOwn.cert)[0]!.der);
   const revoked = ['another', serial];
-  const isRevoked = async (given: string): Promise<boolean> => {
+  const revokedBy = async (given: string): Promise<string[]> => {
     // The request arrives meanwhile.
     await setTimeout(20);
     if (revoked.length === 0) throw new Error('no database');
-    return revoked.shift() === given;
+    return revoked.shift() === given ? [own.id] : [];
   };
   const run = async (attempt: Try): Promise<void> => {
     for (const expected of [200, 'refused', 'refused']) assert.is(await attempt(ofOwn), expected);
   };
-  return withListener('', run, own, isRevoked);
+  return withListener('', run, own, revokedBy);
 });
 
 test.run();

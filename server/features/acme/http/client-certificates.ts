@@ -12,10 +12,16 @@ import { PeerLog } from '../../../../io/peer/peer-log.ts';
 import { readTrustAnchors, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
 import type { OpenedCa } from '../../ca/authority/ca.ts';
-import { isOwnLeaf, presentedChain, revokedChainError } from '../../ca/distrust.ts';
+import {
+  isOwnLeaf,
+  isRevokedBy,
+  NO_RESUMPTION,
+  presentedChain,
+  revokedChainError,
+} from '../../ca/distrust.ts';
 
-/** Whether our certificate with this serial number was revoked. Rejects if that is unknown. */
-type IsRevoked = (serial: string) => Promise<boolean>;
+/** The IDs of the issuers that have revoked this serial number. Rejects if that is unknown. */
+type RevokedBy = (serial: string) => Promise<readonly string[]>;
 
 /** TLS options for client authentication. `own`: our CAs. Throws if a CA file is unusable. */
 export function clientTrust(
@@ -28,7 +34,12 @@ export function clientTrust(
     const anchors =
       caFiles.length === 0 ? [...own()].flatMap(issuersOf) : caFiles.flatMap(readTrustAnchors);
     // `admitClients` does the rejecting.
-    return { requestCert: true, rejectUnauthorized: false, ca: tlsTrust(anchors) };
+    return {
+      ...NO_RESUMPTION,
+      requestCert: true,
+      rejectUnauthorized: false,
+      ca: tlsTrust(anchors),
+    };
   };
 }
 
@@ -37,7 +48,7 @@ export function admitClients(
   server: Server,
   { tls }: Pick<Config, 'tls'>,
   own: () => Iterable<OpenedCa>,
-  isRevoked: IsRevoked,
+  revokedBy: RevokedBy,
   log: Log,
 ): void {
   const { clientAuth } = tls;
@@ -48,7 +59,7 @@ export function admitClients(
   server.on('secureConnection', async (socket: TLSSocket) => {
     // The client may disconnect during the lookup.
     socket.on('error', () => {});
-    const reason = await refusalOf(socket, clientAuth, [...own()], isRevoked).catch(
+    const reason = await refusalOf(socket, clientAuth, [...own()], revokedBy).catch(
       (error: unknown) => `cannot check whether it was revoked: ${errorMessage(error)}`,
     );
     if (socket.destroyed) return;
@@ -71,7 +82,7 @@ async function refusalOf(
   socket: TLSSocket,
   { required, caFiles }: NonNullable<Config['tls']['clientAuth']>,
   own: readonly OpenedCa[],
-  isRevoked: IsRevoked,
+  revokedBy: RevokedBy,
 ): Promise<string | undefined> {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
@@ -84,7 +95,8 @@ async function refusalOf(
   if (chainError !== undefined) return chainError;
   if (isOwnLeaf(certificate, own)) {
     const serial = certificate.serialNumber.toLowerCase();
-    return (await isRevoked(serial)) ? `certificate ${serial} was revoked` : undefined;
+    const isRevoked = isRevokedBy(await revokedBy(serial), certificate, own);
+    return isRevoked ? `certificate ${serial} was revoked` : undefined;
   }
   // An imported CA, such as a company's root, may also have signed other CAs.
   return caFiles.length > 0

@@ -12,6 +12,7 @@ import { HTTP_LIMITS } from '../../../http/server.ts';
 import { ListenerTls, type Withdrawn } from '../../../http/tls.ts';
 import { hostOf } from '../../ca/addresses.ts';
 import type { CertificateAuthority } from '../../ca/authority/ca.ts';
+import { NO_RESUMPTION } from '../../ca/distrust.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 
@@ -65,6 +66,7 @@ export class AdminTls {
       const { chainPem, rootPem = '', alternate } = issuing();
       // Browsers offer only client certificates that chain to these, and don't prompt otherwise.
       return {
+        ...NO_RESUMPTION,
         requestCert: true,
         rejectUnauthorized: false,
         ca: chainPem + rootPem + (alternate?.rootPem ?? ''),

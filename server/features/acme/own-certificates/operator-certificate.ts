@@ -59,7 +59,10 @@ export function issueToOperator(
   };
   const der = signCertificate(
     {
-      ...{ serial, ...validity, spki, issuer: issuer.certificate.subject },
+      serial,
+      ...validity,
+      spki,
+      issuer: issuer.certificate.subject,
       subject: encodeName({ commonName: name.slice(0, MAX_NAME_PART) }),
       extensions: [
         keyUsage(['digitalSignature']),
@@ -73,7 +76,9 @@ export function issueToOperator(
     issuer.key,
   );
   const certificate = {
-    ...{ serial: serialText(serial), der: Buffer.from(der).toString('base64'), ...validity },
+    serial: serialText(serial),
+    der: Buffer.from(der).toString('base64'),
+    ...validity,
     spkiHash: hash('sha256', spki, 'base64url'),
   };
   return {

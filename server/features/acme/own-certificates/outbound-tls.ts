@@ -22,7 +22,7 @@ import {
   type Withdrawn,
 } from '../../../http/tls.ts';
 import type { CertificateAuthority, OpenedCa } from '../../ca/authority/ca.ts';
-import { isOwnLeaf, revokedChainError, revokedIssuers } from '../../ca/distrust.ts';
+import { isOwnLeaf, isRevokedBy, revokedChainError, revokedIssuers } from '../../ca/distrust.ts';
 import type { Destination } from '../settings/outbound.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
@@ -41,6 +41,12 @@ declare module '../../../api/route.ts' {
   }
 }
 
+declare module '../../../health/check.ts' {
+  interface CheckContext {
+    readonly tlsFor: TlsFor;
+  }
+}
+
 export interface OutboundOptions {
   readonly config: Config;
   readonly authorities: ReadonlyMap<string, OpenedCa>;
@@ -48,8 +54,8 @@ export interface OutboundOptions {
   readonly issuing: () => CertificateAuthority;
   readonly issued: (own: OwnCertificate) => void;
   readonly isRevoked: Withdrawn;
-  /** The serial numbers of all revoked certificates that have not expired. */
-  readonly revokedSerials: () => Promise<ReadonlySet<string>>;
+  /** The serial numbers of all revoked certificates that have not expired, with their issuers. */
+  readonly revokedSerials: () => Promise<ReadonlyMap<string, readonly string[]>>;
   readonly log: Log;
 }
 
@@ -65,7 +71,7 @@ export class OutboundTls {
   #identity: TlsIdentity | undefined;
   #revoked: TlsIdentity | undefined;
   /** Kept in memory, because a handshake cannot wait for the database. */
-  #revokedSerials: ReadonlySet<string> = new Set();
+  #revokedSerials: ReadonlyMap<string, readonly string[]> = new Map();
   #retryAtMs = 0;
 
   /** Throws an OperatorError if the configured certificate files are unusable. */
@@ -124,7 +130,8 @@ export class OutboundTls {
   #checkLeaf({ raw }: PeerCertificate, cas: readonly OpenedCa[]): Error | undefined {
     const leaf = new X509Certificate(raw);
     const serial = leaf.serialNumber.toLowerCase();
-    if (!this.#revokedSerials.has(serial) || !isOwnLeaf(leaf, cas)) return undefined;
+    const issuers = this.#revokedSerials.get(serial) ?? [];
+    if (!isRevokedBy(issuers, leaf, cas) || !isOwnLeaf(leaf, cas)) return undefined;
     return new Error(`certificate ${serial} was revoked; renew the server's certificate`);
   }
 

@@ -2,8 +2,8 @@
 // Invariant: its key never leaves the memory of this process.
 
 import { randomBytes } from 'node:crypto';
-import { gate, type OwnApplication } from '../../../../core/features/acme/gate.ts';
-import type { OwnCertificateCommand } from '../../../../core/features/acme/own-certificate.ts';
+import { gate, type OwnApplication } from '../../../../core/features/acme/issuance/gate.ts';
+import type { OwnCertificateCommand } from '../../../../core/features/acme/issuance/own-certificate.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import { type Identifier, sortIdentifiers } from '../../../../core/lib/names/identifier.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
@@ -76,9 +76,13 @@ export function placeholderIdentity(nowMs: number): TlsIdentity {
   const key = generateCaKey('ec:P-256', randomBytes);
   const name = encodeName({ commonName: 'Akamu (the intermediate CA was revoked)' });
   const plan = {
-    ...{ serial: positiveSerial(randomBytes(16)), issuer: name, subject: name },
-    ...{ notBeforeMs: floorToSecond(nowMs), notAfterMs: floorToSecond(nowMs + LIFETIME_MS) },
-    ...{ spki: key.publicKey.spki, extensions: [basicConstraintsLeaf()] },
+    serial: positiveSerial(randomBytes(16)),
+    issuer: name,
+    subject: name,
+    notBeforeMs: floorToSecond(nowMs),
+    notAfterMs: floorToSecond(nowMs + LIFETIME_MS),
+    spki: key.publicKey.spki,
+    extensions: [basicConstraintsLeaf()],
   };
   return { cert: toPem('CERTIFICATE', signCertificate(plan, key)), key: key.toPem() };
 }

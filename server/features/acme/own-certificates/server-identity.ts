@@ -29,7 +29,8 @@ function fromCa(
   validityDays: number,
   issued: (own: OwnCertificate) => void,
 ): IdentitySource {
-  let [beginsMs, renewAtMs] = [0, 0];
+  let beginsMs = 0;
+  let renewAtMs = 0;
   let chainPem: string | undefined;
   return (nowMs, isWithdrawn = false) => {
     const authority = issuing();

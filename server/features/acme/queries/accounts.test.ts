@@ -2,7 +2,7 @@
 
 import * as assert from 'uvu/assert';
 import { registerObject } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { changesOf } from '../../../../io/store/changes.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
@@ -13,7 +13,12 @@ import { countAll } from './statistics.ts';
 import { certificateOf, NOW, onEachDatabase } from './testing/databases.ts';
 
 /** Version 0 is the new account. */
-function account(version: number, contact: readonly string[], key = 'K0', createdMs = 5): Record {
+function account(
+  version: number,
+  contact: readonly string[],
+  key = 'K0',
+  createdMs = 5,
+): StoredRecord {
   const at = `stamp ${version}`;
   const fields = {
     made: { at: 'stamp 0', value: { createdMs } },
@@ -50,7 +55,7 @@ onEachDatabase('account search', {
   },
 
   'accounts and certificates are found by their client': async ({ reader, write }) => {
-    const withSender = (record: Record): Record => {
+    const withSender = (record: StoredRecord): StoredRecord => {
       const sender = { from: '2001:db8::7', agent: "Lego's \\ 100%" };
       const made = { at: 'stamp 0', value: { ...registerObject(record.fields['made']), sender } };
       return { ...record, fields: { ...record.fields, made } };

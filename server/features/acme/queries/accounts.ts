@@ -1,7 +1,7 @@
 // Searches and shows ACME accounts for operators, from this node's database. Invariant: contacts
 // are client input, and are only ever treated as text.
 
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { ACCOUNT } from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
@@ -28,6 +28,7 @@ import type { Inputs } from '../../../api/shape.ts';
 import type { ACCOUNT_QUERY } from '../api/parameters.ts';
 import type { ACCOUNT_DETAILS, ACCOUNT_PAGE } from '../api/schemas/accounts.ts';
 import { clientDetails, matchesClient } from './clients.ts';
+import { accountKeysQuery } from './eab-keys.ts';
 import { isLike, termsLike } from './patterns.ts';
 import { recordSource } from './record-reader.ts';
 import { requesterOf } from './requesters.ts';
@@ -50,7 +51,7 @@ async function findPage(
   search: AccountSearch,
   nowMs: number,
 ): Promise<Page<AccountItem>> {
-  const { contact, key, address, state, limit } = search;
+  const { contact, key, eabKey, address, state, limit } = search;
   const exact = [
     ...(key === undefined ? [] : [TERMS.thumbprint + key]),
     ...(address === undefined ? [] : [TERMS.accountAddress + address]),
@@ -63,6 +64,7 @@ async function findPage(
     base,
     ...exact.map((term) => ({ sql: hasTerm('?'), values: [term] })),
     ...(state === undefined ? [] : [inState(state)]),
+    ...(eabKey === undefined ? [] : [registeredWith(reader, eabKey)]),
     afterCursor(search.after, 'DESC'),
   ]);
   const sql = `SELECT DISTINCT t.at_ms, t.id FROM search_terms t WHERE ${conditions.sql}
@@ -78,7 +80,7 @@ async function findPage(
 }
 
 /** Earlier releases never deleted terms, so a hit counts only if the current record confirms it. */
-function matches(record: Record, { contact, key, ...client }: AccountSearch): boolean {
+function matches(record: StoredRecord, { contact, key, ...client }: AccountSearch): boolean {
   if (!matchesClient(clientDetails(record), client)) return false;
   const terms = accountTerms(record.fields).map(({ term }) => term);
   if (key !== undefined && !terms.includes(TERMS.thumbprint + key)) return false;
@@ -105,11 +107,16 @@ function inState(state: string): Sql {
   return { sql, values: [state] };
 }
 
+function registeredWith(reader: Reader, kid: string): Sql {
+  const sql = `t.id IN (SELECT id FROM ${accountKeysQuery(reader)} bound WHERE bound.value = ?)`;
+  return { sql, values: [kid] };
+}
+
 async function itemsOf(
   reader: Reader,
   ids: readonly string[],
   nowMs: number,
-): Promise<ReadonlyMap<string, { readonly item: AccountItem; readonly record: Record }>> {
+): Promise<ReadonlyMap<string, { readonly item: AccountItem; readonly record: StoredRecord }>> {
   const accounts = await loadRecords(reader, 'account', ids);
   const bindings = [...accounts.values()].flatMap((account) => {
     return eabKeyOf({ sha256 }, account)?.id ?? [];

@@ -1,7 +1,7 @@
 // Totals, exports and the bounds on their work, in each database.
 
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { parseCursor } from '../../../api/find.ts';
 import { exportCertificates } from './certificate-export.ts';
 import { countCertificates } from './certificate-total.ts';
@@ -34,7 +34,12 @@ const RECORDS = Array.from({ length: 18 }, (_, n) => {
   });
 });
 
-function record(kind: string, id: string, seq: number, fields: Record['fields']): Record {
+function record(
+  kind: string,
+  id: string,
+  seq: number,
+  fields: StoredRecord['fields'],
+): StoredRecord {
   return { kind, id, dot: { origin: 'm.1', seq }, fields };
 }
 
@@ -94,7 +99,7 @@ onEachDatabase('totals and exports', {
   },
 
   "Akamu's own certificates are in no statistic": async ({ reader, write }) => {
-    const isOwn = (_: Record, n: number): boolean => n < 12 && n % 4 === 0;
+    const isOwn = (_: StoredRecord, n: number): boolean => n < 12 && n % 4 === 0;
     await write(...RECORDS.filter((each, n) => !isOwn(each, n)));
     const before = await countAll(reader, NOW);
     await write(...RECORDS.filter(isOwn));

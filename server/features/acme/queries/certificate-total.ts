@@ -30,9 +30,9 @@ export async function countCertificates(
   nowMs: number,
   caps: Caps = CAPS,
 ): Promise<Total> {
-  const { cas, notRenewed, ca, userAgent, issuedAfterMs, issuedBeforeMs } = search;
-  const needsRecords = (ca ?? userAgent ?? issuedAfterMs ?? issuedBeforeMs) !== undefined;
-  if (!needsRecords && cas === undefined && notRenewed !== true) {
+  const { cas, notRenewed, renewal, ca, userAgent, recall, issuedAfterMs, issuedBeforeMs } = search;
+  const needsRecords = (ca ?? userAgent ?? recall ?? issuedAfterMs ?? issuedBeforeMs) !== undefined;
+  if (!needsRecords && cas === undefined && notRenewed !== true && renewal === undefined) {
     const { sql, values } = all(await filtersOf(reader, search, nowMs));
     const counting = `SELECT count(*) FROM
       (SELECT DISTINCT t.at_ms, t.id FROM search_terms t WHERE ${sql} LIMIT ?) found`;

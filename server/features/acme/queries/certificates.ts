@@ -2,16 +2,19 @@
 // read-only. With `cas`, no part of a result depends on certificates of other CAs. Never here:
 // HTTP, core commands, what counts as renewed (renewals.ts).
 
-import type { Record } from '../../../../core/crdt/record.ts';
-import { revocationReason } from '../../../../core/features/acme/compromise.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { revocationReason } from '../../../../core/features/acme/certificates/compromise.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import {
   certificateSpec,
+  certificateStanding,
   issuedMsOf,
   MANUAL,
   SERVER,
 } from '../../../../core/features/acme/records/records.ts';
-import { MAX_VALUES, TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
+import { MAX_VALUES, TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
+import type { IssuerStanding } from '../../../../core/features/ca/standing.ts';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
@@ -38,8 +41,10 @@ import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
 import { clientDetails, matchesClient } from './clients.ts';
 import { resolveTerms } from './patterns.ts';
-import { type Hit, queryHits, Renewals } from './renewals.ts';
+import { type Hit, nameHits, namesOf, queryHits, Renewals } from './renewals.ts';
 import type { CertificateSource } from './states.ts';
+import { expiryRange, renewalFilter } from './unrenewed.ts';
+import { hasUntrustedChain } from './untrusted.ts';
 
 type DateFilter = 'issuedAfter' | 'issuedBefore' | 'endsAfter' | 'endsBefore';
 type ParsedDates = { readonly [name in `${DateFilter}Ms`]?: number | undefined };
@@ -52,6 +57,8 @@ export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilte
     readonly pem?: boolean | undefined;
     /** The only CAs that the caller may know about. */
     readonly cas?: readonly string[] | undefined;
+    /** Without them, no certificate is untrusted. */
+    readonly issuers?: readonly IssuerStanding[];
   };
 
 /** A search that rejects many rows reads them in growing batches, so other searches can run in between. */
@@ -99,7 +106,7 @@ export async function itemsAt(
   const matching = [...records.values()].filter((record) => matchesFilters(record, search));
   const renewed = await renewedAmong(reader, notRenewed ? [] : matching, nowMs, cas);
   const items = matching.map((each) => ({
-    ...itemOf(each, nowMs, renewed.has(each.id)),
+    ...itemOf(each, nowMs, renewed.has(each.id), search.issuers),
     ...(search.pem && contents(each)),
   }));
   return new Map(items.map((item) => [item.serial, item]));
@@ -114,9 +121,10 @@ export async function findPositions(
   search: CertificateSearch,
   nowMs: number,
 ): Promise<readonly Position[]> {
-  const { limit, cas, notRenewed } = search;
+  const { limit, cas, notRenewed, renewal } = search;
   const direction = search.soonest ? 'ASC' : 'DESC';
   const filters = await filtersOf(reader, search, nowMs);
+  const filterByRenewal = renewal && (await renewalFilter(reader, renewal, nowMs, cas));
   const positions = new Map<string, Position>();
   let { after } = search;
   // A certificate has a row for each matching name. Every batch has room for a whole certificate.
@@ -131,6 +139,7 @@ export async function findPositions(
     const cutOff = rows[size - 1]?.id;
     let hits: readonly Hit[] = rows.filter(({ id }) => id !== cutOff);
     after = hits.at(-1);
+    if (filterByRenewal) hits = await filterByRenewal(hits);
     if (notRenewed && search.name === undefined) hits = await expandToNames(reader, hits);
     const renewals = new Renewals(reader, nowMs, cas);
     if (notRenewed) hits = await renewals.notRenewed(hits);
@@ -144,10 +153,12 @@ export async function findPositions(
 
 /** Applies the filters that the search index cannot answer. */
 export function matchesFilters(
-  record: Record,
-  { ca, userAgent, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
+  record: StoredRecord,
+  { ca, userAgent, recall, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
 ): boolean {
   if (!matchesClient(clientDetails(record), { userAgent })) return false;
+  // The index may still have a certificate under the recall that it was moved from.
+  if (recall !== undefined && CERTIFICATE.read(record, 'recall')?.id !== recall) return false;
   const issuedMs = issuedMsOf(record);
   const { ca: own } = certificateSpec(record);
   // `ca` may also name one specific key of a CA.
@@ -164,15 +175,18 @@ export async function showCertificate(
   serial: string,
   nowMs: number,
   cas?: readonly string[],
+  issuers?: readonly IssuerStanding[],
 ): Promise<CertificateDetails | undefined> {
   const record = (await loadRecords(reader, 'certificate', [serial])).get(serial);
   if (record === undefined || CERTIFICATE.read(record, 'made') === undefined) return undefined;
   const renewed = await renewedAmong(reader, [record], nowMs, cas);
   const x509 = summarize(Buffer.from(certificateSpec(record).der, 'base64'));
-  return { ...itemOf(record, nowMs, renewed.has(serial)), ...contents(record), x509 };
+  return { ...itemOf(record, nowMs, renewed.has(serial), issuers), ...contents(record), x509 };
 }
 
-function contents(record: Record): Pick<CertificateDetails, 'profile' | 'order' | 'key' | 'pem'> {
+function contents(
+  record: StoredRecord,
+): Pick<CertificateDetails, 'profile' | 'order' | 'key' | 'pem'> {
   const { order, profile, spkiHash, der } = certificateSpec(record);
   const pem = toPem('CERTIFICATE', Buffer.from(der, 'base64'));
   return { ...(profile !== undefined && { profile }), order, key: spkiHash, pem };
@@ -187,19 +201,20 @@ export async function filtersOf(
   return [
     ...(await sourceOf(reader, search)),
     ...(search.serial === undefined ? [] : await serialConditions(reader, search.serial)),
-    ...conditionsOf(search, nowMs),
+    ...conditionsOf(reader, search, nowMs),
   ];
 }
 
 /** The conditions on index terms, starting from the most selective one. */
 async function sourceOf(reader: Reader, search: CertificateSearch): Promise<readonly Sql[]> {
-  const { name, account, key, address, state, source } = search;
+  const { name, account, key, address, recall, state, source } = search;
   const exact = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
     ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
     ...(account === undefined ? [] : [TERMS.account + account]),
     ...(key === undefined ? [] : [TERMS.key + key]),
     ...(address === undefined ? [] : [TERMS.address + address]),
+    ...(recall === undefined ? [] : [TERMS.recall + recall]),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
   const first =
@@ -221,22 +236,39 @@ async function serialConditions(reader: Reader, prefix: string): Promise<readonl
   return [range, oneOf('t.at_ms', times.filter(Number.isSafeInteger))];
 }
 
-function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] {
-  const { state, source, endsAfterMs, endsBeforeMs, notRenewed } = search;
+function conditionsOf(reader: Reader, search: CertificateSearch, nowMs: number): readonly Sql[] {
+  const { state, source, endsAfterMs, endsBeforeMs, notRenewed, renewal, progress } = search;
   const found: Sql[] = [];
   const add = (sql: string, ...values: Sql['values']): void => void found.push({ sql, values });
-  if (state === 'valid') add(`t.at_ms > ? AND NOT ${REVOKED}`, nowMs);
+  if (state === 'valid' || state === 'untrusted') {
+    const { sql, values } = hasUntrustedChain(reader, search.issuers ?? [], nowMs);
+    add(`t.at_ms > ? AND NOT ${REVOKED}`, nowMs);
+    add(state === 'valid' ? `NOT ${sql}` : sql, ...values);
+  }
   if (state === 'expired') add(`t.at_ms <= ? AND NOT ${REVOKED}`, nowMs);
   if (endsAfterMs !== undefined) add('t.at_ms >= ?', endsAfterMs);
   if (endsBeforeMs !== undefined) add('t.at_ms < ?', endsBeforeMs);
   if (notRenewed) add(`NOT ${REVOKED}`);
-  const excluded = source === 'acme' ? [SERVER, MANUAL] : source === 'users' ? [SERVER] : [];
+  if (progress === 'waiting') add(WAITING, nowMs);
+  if (progress === 'replaced') add(REPLACED);
+  if (progress === 'revoked') add(REVOKED);
+  if (renewal !== undefined) {
+    const { afterMs, untilMs } = expiryRange(renewal, nowMs);
+    add('t.at_ms > ? AND t.at_ms <= ?', afterMs, untilMs);
+  }
+  const excluded =
+    source === 'acme' ? [SERVER, MANUAL, IMPORTED] : source === 'users' ? [SERVER] : [];
+  // Akamu replaces its own certificates when it next needs them.
+  if (state === 'untrusted' && notRenewed) excluded.push(SERVER);
   for (const account of excluded) add(`NOT ${hasTerm('?')}`, TERMS.account + account);
   return found;
 }
 
 /** The condition that the certificate of `search_terms t` is revoked. */
 export const REVOKED = hasTerm(`'${TERMS.revoked}'`);
+export const REPLACED = hasTerm(`'${TERMS.replaced}'`);
+/** A recall is still waiting for its replacement. The parameter is the current time. */
+export const WAITING = `t.at_ms > ? AND NOT ${REPLACED} AND NOT ${REVOKED}`;
 
 /** Replaces each hit with one for every name of its certificate. */
 async function expandToNames(reader: Reader, hits: readonly Hit[]): Promise<readonly Hit[]> {
@@ -244,35 +276,36 @@ async function expandToNames(reader: Reader, hits: readonly Hit[]): Promise<read
   const records = await loadRecords(reader, 'certificate', ids);
   return hits.flatMap((hit) => {
     const record = records.get(hit.id);
-    return record && CERTIFICATE.read(record, 'made') ? nameHits(record, hit.atMs) : [];
+    return record && CERTIFICATE.read(record, 'made') ? nameHits(record) : [];
   });
-}
-
-function nameHits(record: Record, atMs: number): readonly Hit[] {
-  return namesOf(record).map((name) => ({ term: termOf(TERMS.name, name), atMs, id: record.id }));
 }
 
 /** The serial numbers of the certificates that have names, all of which were renewed. */
 async function renewedAmong(
   reader: Reader,
-  records: readonly Record[],
+  records: readonly StoredRecord[],
   nowMs: number,
   cas: readonly string[] | undefined,
 ): Promise<ReadonlySet<string>> {
-  const hits = records.flatMap((record) => nameHits(record, certificateSpec(record).notAfterMs));
+  const hits = records.flatMap(nameHits);
   const renewals = new Renewals(reader, nowMs, cas);
   const renewed = new Set((await renewals.visible(hits)).map(({ id }) => id));
   for (const { id } of await renewals.notRenewed(hits)) renewed.delete(id);
   return renewed;
 }
 
-function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateItem {
+function itemOf(
+  record: StoredRecord,
+  nowMs: number,
+  renewed: boolean,
+  issuers: readonly IssuerStanding[] = [],
+): CertificateItem {
   const { notBeforeMs, notAfterMs, account, operator, ca } = certificateSpec(record);
   const isRevoked = CERTIFICATE.read(record, 'status') === 'revoked';
   return {
     serial: record.id,
     names: namesOf(record),
-    state: isRevoked ? 'revoked' : notAfterMs > nowMs ? 'valid' : 'expired',
+    state: certificateStanding(record, issuers, nowMs),
     issuedMs: issuedMsOf(record),
     notBeforeMs,
     notAfterMs,
@@ -286,11 +319,7 @@ function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateIte
   };
 }
 
-export function namesOf(record: Record): readonly string[] {
-  return certificateSpec(record).identifiers.map(({ value }) => value);
-}
-
-function reasonOf(record: Record): string {
+function reasonOf(record: StoredRecord): string {
   const code = revocationReason(record) ?? REVOCATION_REASONS.unspecified;
   return reasonName(code) ?? String(code);
 }

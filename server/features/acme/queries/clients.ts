@@ -1,6 +1,6 @@
 // Shows, and filters by, the address and user agent of the client that requested a record.
 
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { storedSender } from '../../../../core/features/acme/records/records.ts';
 import { canonicalIp, mappedIpv4 } from '../../../../core/lib/names/ip-address.ts';
 import { BadRequest } from '../../../api/shape.ts';
@@ -12,7 +12,7 @@ export interface ClientDetails {
 
 type ClientFilter = { readonly [name in keyof ClientDetails]?: string | undefined };
 
-export function clientDetails(record: Record): ClientDetails {
+export function clientDetails(record: StoredRecord): ClientDetails {
   const { from, agent } = storedSender(record) ?? {};
   return { ...(from && { address: from }), ...(agent && { userAgent: agent }) };
 }

@@ -2,7 +2,7 @@
 // from the records.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import {
   agreedFingerprint,
   entriesOf,
@@ -10,7 +10,8 @@ import {
 } from '../../../../core/features/acme/records/eab-listing.ts';
 import { EAB, eabPolicyOf } from '../../../../core/features/acme/records/kinds.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { type Page, recordsWhere } from '../../../api/find.ts';
+import { fieldQuery } from '../../../../io/store/sql/views.ts';
+import { oneOf, type Page, recordsWhere } from '../../../api/find.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { Config } from '../../../config/config.ts';
 import type { EAB_KEY_PAGE } from '../api/schemas/accounts.ts';
@@ -25,6 +26,7 @@ export interface BindingSearch {
 }
 
 export type BindingItem = Infer<typeof EAB_KEY_PAGE>['items'][number];
+type KeyDetails = Omit<BindingItem, 'accounts'>;
 
 export async function findBindings(
   reader: Reader,
@@ -35,13 +37,37 @@ export async function findBindings(
   const rows = await recordsWhere(reader, 'eab', sql, [after ?? '', patternOf('kid:', kid ?? '')]);
   const records = rows.slice(0, limit);
   const isMore = rows.length > limit;
+  const items = records.map((record) => itemOf(record, config));
+  const counts = await countAccounts(reader, items);
   return {
-    items: records.map((record) => itemOf(record, config)),
+    items: items.map((item) => {
+      return { ...item, accounts: counts.get(item.kid) ?? Number(item.account !== null) };
+    }),
     next: isMore ? records.at(-1)!.id : null,
   };
 }
 
-function itemOf(record: Record, config: Config | undefined): BindingItem {
+/** A subquery for the `id` of each account, with the ID of its EAB key as `value`. */
+export function accountKeysQuery({ dialect }: Reader): string {
+  return fieldQuery(dialect, 'account', ['eab', 'value', 'kid']);
+}
+
+/** A key that is or was shared does not record its accounts, so this scans them. */
+async function countAccounts(
+  reader: Reader,
+  keys: readonly KeyDetails[],
+): Promise<ReadonlyMap<string, number>> {
+  const kids = keys.filter(({ state }) => state !== 'used').map(({ kid }) => kid);
+  const { sql, values } = oneOf('bound.value', kids);
+  const rows = await reader.rows(
+    `SELECT bound.value, count(*) FROM ${accountKeysQuery(reader)} bound
+      WHERE ${sql} GROUP BY bound.value`,
+    values,
+  );
+  return new Map(rows.map(([kid, count]) => [String(kid), Number(count)]));
+}
+
+function itemOf(record: StoredRecord, config: Config | undefined): KeyDetails {
   const { grants = [], profile = null } = eabPolicyOf(record);
   const createdBy = registerMember(record, 'made', 'by');
   return {
@@ -55,7 +81,7 @@ function itemOf(record: Record, config: Config | undefined): BindingItem {
   };
 }
 
-function stateOf(record: Record, shared: readonly string[]): BindingItem['state'] {
+function stateOf(record: StoredRecord, shared: readonly string[]): BindingItem['state'] {
   if (EAB.read(record, 'status') === 'revoked') return 'revoked';
   const isDisabled = agreedFingerprint(entriesOf(record)) === REMOVED;
   if (isDisabled && EAB.read(record, 'used') === undefined) return 'disabled';

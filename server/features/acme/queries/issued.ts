@@ -1,6 +1,7 @@
 // Issued certificates, for the features that ACME builds on and that cannot read its records.
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { scanRecords } from '../../../node/scan-records.ts';
 import type { HasIssued } from '../../ca/authorities.ts';
@@ -18,10 +19,11 @@ export function certificateSource(reader: Reader): IssuedCertificates {
   return {
     kind: CERTIFICATE.name,
     read: (record) => CERTIFICATE.read(record, 'made'),
-    find: (text, limit) => {
+    find: async (text, limit) => {
       const serial = normalizeSerial(text);
       const search = { ...(serial ? { serial } : { name: text }), limit };
-      return findCertificates(reader, search, Date.now());
+      const { items, next } = await findCertificates(reader, search, Date.now());
+      return { items: items.filter(({ account }) => account !== IMPORTED), next };
     },
   };
 }

@@ -1,7 +1,7 @@
 // Searches and shows recent orders for operators, with the reasons why they failed. Expired orders
 // are removed a day later. Invariant: the status is the one that an ACME client would see.
 
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { AUTHORIZATION, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import {
   authorizationSpec,
@@ -118,7 +118,7 @@ async function detailsOf(
   const parts = complete.flatMap((order) => orderSpec(order).authorizations);
   const authorizations = await loadRecords(reader, 'authorization', parts);
   const source = recordSource(authorizations.values(), nowMs);
-  const show = (order: Record): OrderDetails => {
+  const show = (order: StoredRecord): OrderDetails => {
     const { identifiers, account, profile, createdMs, expiresMs } = orderSpec(order);
     const state = orderStatus(source, order);
     const items = orderSpec(order).authorizations.flatMap((id) => {
@@ -128,8 +128,13 @@ async function detailsOf(
     const why = parseFailure(ORDER.read(order, 'error')) ?? items.find(isLost)?.failure ?? null;
     const certificate = ORDER.read(order, 'certificate')?.serial ?? null;
     return {
-      ...{ id: order.id, names: identifiers.map(({ value }) => value), state, account },
-      ...{ createdMs, expiresMs, certificate },
+      id: order.id,
+      names: identifiers.map(({ value }) => value),
+      state,
+      account,
+      createdMs,
+      expiresMs,
+      certificate,
       ...clientDetails(order),
       ...(profile !== undefined && { profile }),
       failure: state === 'invalid' ? why : null,
@@ -143,7 +148,7 @@ function isLost({ failure, state }: AuthorizationItem): boolean {
   return state === 'invalid' && failure !== null;
 }
 
-function authorizationItem(record: Record, nowMs: number): AuthorizationItem {
+function authorizationItem(record: StoredRecord, nowMs: number): AuthorizationItem {
   const { identifier, wildcard, challenges } = authorizationSpec(record);
   const states = challenges.map((type) => [type, challengeStatus(record, type)]);
   return {

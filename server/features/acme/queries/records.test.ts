@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
@@ -36,7 +36,7 @@ function at(value: Json): Json {
   return { at: 'stamp', value };
 }
 
-function record(kind: string, id: string, fields: Record['fields']): Record {
+function record(kind: string, id: string, fields: StoredRecord['fields']): StoredRecord {
   return { kind, id, fields, dot: { origin: ORIGIN, seq: ++seq } };
 }
 
@@ -45,9 +45,9 @@ function certificate(
   id: string,
   names: string,
   days: number,
-  more: Record['fields'] = {},
+  more: StoredRecord['fields'] = {},
   lasts: number = 90,
-): Record {
+): StoredRecord {
   const identifiers = names.split(' ').map((value) => ({ type: 'dns', value }));
   const times = { notBeforeMs: NOW + (days - lasts) * DAY, notAfterMs: NOW + days * DAY };
   const spec = { ca: 'default', order: 'o', account: 'ann', spkiHash: `K${id}`, der: 'MIIB' };
@@ -59,8 +59,8 @@ function account(
   id: string,
   contact: string,
   minutes: number,
-  more: Record['fields'] = {},
-): Record {
+  more: StoredRecord['fields'] = {},
+): StoredRecord {
   const key = { thumbprint: `T${id}`, spkiHash: 'x', jwk: {} };
   const made = at({ createdMs: NOW - minutes * 60_000 });
   const fields = { made, key: at(key), contact: at([contact]), status: 'valid', ...more };
@@ -70,14 +70,19 @@ function account(
 const REVOKED = { status: 'revoked', revocation: at({ atMs: NOW - 5, reason: 4 }) };
 const FAILURE = { type: 'urn:ietf:params:acme:error:connection', detail: 'refused <b>' };
 
-function authorization(id: string, name: string, more: Record['fields']): Record {
+function authorization(id: string, name: string, more: StoredRecord['fields']): StoredRecord {
   const identifier = { type: 'dns', value: name };
   const times = { createdMs: NOW - DAY, expiresMs: NOW + DAY };
   const spec = { account: 'ann', identifier, wildcard: false, challenges: ['http-01'], ...times };
   return record('authorization', id, { made: at(spec), ...more });
 }
 
-function order(id: string, name: string, authorizations: string[], more: Record['fields']): Record {
+function order(
+  id: string,
+  name: string,
+  authorizations: string[],
+  more: StoredRecord['fields'],
+): StoredRecord {
   const identifiers = name.split(' ').map((value) => ({ type: 'dns', value }));
   // The later one uses an older authorization, with which it expires.
   const times = { createdMs: NOW - DAY + seq, expiresMs: NOW + DAY - seq };
@@ -92,11 +97,11 @@ function order(id: string, name: string, authorizations: string[], more: Record[
   return record('order', id, { made: at(spec), ...more });
 }
 
-const recalled = (id: string, more: object = {}): Record['fields'] => {
+const recalled = (id: string, more: object = {}): StoredRecord['fields'] => {
   return { recall: at({ id, atMs: NOW - DAY, reason: 4, ...more }) };
 };
 
-const RECORDS: readonly Record[] = [
+const RECORDS: readonly StoredRecord[] = [
   certificate('01', 'old.example.com', 3, recalled('r1')),
   certificate('02', 'old.example.com', 63),
   certificate('03', 'db.example.com www.example.com', 4),
@@ -108,7 +113,7 @@ const RECORDS: readonly Record[] = [
   certificate('09', 'lost.example.com', 60, REVOKED),
   account('ann', 'mailto:Ann@example.com', 5),
   account('bob', 'mailto:<script>@example.com', 4, { eab: at({ kid: 'k1', jws: {} }) }),
-  account('cat', 'mailto:cat@example.com', 3, { status: 'deactivated' }),
+  account('cat', 'mailto:cat@example.com', 3, { status: 'deactivated', eab: at({ kid: 'k2' }) }),
   record('eab', 'k1', {
     made: at({ createdMs: 1 }),
     status: 'active',
@@ -129,7 +134,7 @@ const RECORDS: readonly Record[] = [
 ];
 
 /** Short- and long-lived certificates, by name: the original first, then its successors. */
-const MIXED: readonly Record[] = [
+const MIXED: readonly StoredRecord[] = [
   certificate('a1', 'shorter.test', 60),
   certificate('a2', 'shorter.test', 2, {}, 6),
   certificate('b1', 'chain.test', 4),
@@ -281,6 +286,17 @@ const CASES: { readonly [title: string]: Run } = {
     assert.is((await findBindings(reader, { kid: '*3', limit: 9 })).items.length, 1);
   },
 
+  'the accounts of a shared key are counted, and found by its exact ID': async (reader) => {
+    const { items } = await findBindings(reader, { limit: 9 });
+    assert.equal(
+      items.map(({ accounts }) => accounts),
+      [1, 1, 0, 0],
+    );
+    const found = async (eabKey: string) =>
+      (await findAccounts(reader, { eabKey, limit: 9 }, NOW)).items.map(({ id }) => id);
+    assert.equal([await found('k2'), await found('K2')], [['cat'], []]);
+  },
+
   'statistics count expiring and unrenewed certificates, and failure reasons': async (reader) => {
     const { valid, accounts, weeks, days, reasons } = await countAll(reader, NOW);
     assert.equal([valid, accounts], [6, 3]);
@@ -350,7 +366,7 @@ const SUCCESSOR_CASES: typeof CASES = {
 function defineOn(
   test: (title: string, run: Callback) => void,
   url: () => Promise<string>,
-  [records, cases]: readonly [readonly Record[], typeof CASES],
+  [records, cases]: readonly [readonly StoredRecord[], typeof CASES],
 ): Callback {
   let reader: Reader | undefined;
   const opened = async (): Promise<Reader> => {

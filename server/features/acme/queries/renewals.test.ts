@@ -15,15 +15,16 @@ const SAMPLE: fc.Arbitrary<Sample> = fc
     from: fc.integer({ min: -12, max: -1 }),
     lasts: fc.integer({ min: 1, max: 18 }),
     names: fc.uniqueArray(fc.constantFrom('a', 'b', 'Mixed@c', LONG), { maxLength: 2 }),
-    account: fc.constantFrom('ann', 'ann', 'Ann'),
+    account: fc.constantFrom('ann', 'ann', 'Ann', 'imported'),
     isRevoked: fc.integer({ min: 0, max: 4 }).map((draw) => draw === 0),
   })
   .map(({ lasts, ...rest }) => ({ ...rest, to: rest.from + lasts }));
 
 function hasSuccessor(old: Sample, name: string, samples: readonly Sample[]): boolean {
   return samples.some(({ names, account, from, to, isRevoked }) => {
-    if (account !== old.account) return false;
-    return names.includes(name) && from > old.from && to > Math.min(old.to, 0) && !isRevoked;
+    if (account !== old.account && old.account !== 'imported') return false;
+    const isNewer = from + (account === old.account ? 0 : 1) > old.from;
+    return names.includes(name) && isNewer && to > Math.min(old.to, 0) && !isRevoked;
   });
 }
 
@@ -119,6 +120,13 @@ onEachDatabase('renewals', {
     counted.count = 0;
     await findCertificates(counted, { soonest: true, limit: 5 }, NOW);
     assert.ok(counted.count < 130, `${counted.count} rows`);
+  },
+
+  'a backdated certificate renews a recent imported one': async ({ reader, write }) => {
+    const imported = { names: ['a'], from: -0.1, to: 9, account: 'imported' };
+    await write(...recordsOf([imported, { names: ['a'], from: -1, to: 9 }]));
+    assert.equal(await serialsOf(reader, { notRenewed: true, limit: 9 }), [1]);
+    assert.is((await countAll(reader, NOW)).weeks[0]!.notRenewed, 1);
   },
 
   'a comma in a name does not make it two names': async ({ reader, write }) => {

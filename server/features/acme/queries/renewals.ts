@@ -2,12 +2,17 @@
 // the statistics, which cover all certificates at once.
 // Invariant: a name of a certificate counts as renewed if the same account has another certificate for
 // it that was issued later, is not revoked, and expires later or is still valid. (Clients switch between
-// long-lived and short-lived certificates.)
+// long-lived and short-lived certificates.) For an imported certificate, any account will do,
+// and its notBefore counts as an hour earlier, because other CAs backdate less than we do.
 // Never here: a self-join, which is quadratic when many certificates share a name.
 
 import { MAX_TERM_LENGTH } from '../../../../core/crdt/columns.ts';
-import { SERVER } from '../../../../core/features/acme/records/records.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { certificateSpec, SERVER } from '../../../../core/features/acme/records/records.ts';
+import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
+import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { groupBy, paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
 
@@ -43,13 +48,21 @@ export class Renewals {
   readonly #reader: Reader;
   readonly #nowMs: number;
   readonly #cas: readonly string[] | undefined;
+  /** Whether a revoked certificate counts as a renewal too. */
+  readonly #countsRevoked: boolean;
   /** Undefined for a certificate that is missing or belongs to another CA. */
   readonly #summaries = new Map<string, Summary | undefined>();
 
-  constructor(reader: Reader, nowMs: number, cas: readonly string[] | undefined) {
+  constructor(
+    reader: Reader,
+    nowMs: number,
+    cas: readonly string[] | undefined,
+    { countsRevoked = false } = {},
+  ) {
     this.#reader = reader;
     this.#nowMs = nowMs;
     this.#cas = cas;
+    this.#countsRevoked = countsRevoked;
   }
 
   /** The hits whose certificate exists and belongs to one of the CAs. */
@@ -63,7 +76,7 @@ export class Renewals {
         if (typeof ca !== 'string' || !isWithin(this.#cas, ca)) continue;
         const summary = {
           account: String(account),
-          notBeforeMs: Number(notBeforeMs),
+          notBeforeMs: Number(notBeforeMs) - (account === IMPORTED ? CLOCK_GRACE_MS : 0),
           isRevoked: status === 'revoked',
         };
         this.#summaries.set(String(id), summary);
@@ -103,13 +116,26 @@ export class Renewals {
     const isRenewed = ({ atMs, id }: Hit): boolean => {
       while (unseen.length > 0 && unseen.at(-1)!.atMs > Math.min(atMs, this.#nowMs)) {
         const { account, notBeforeMs, isRevoked } = this.#summaries.get(unseen.pop()!.id)!;
-        if (!isRevoked) newest.set(account, Math.max(newest.get(account) ?? 0, notBeforeMs));
+        if (isRevoked && !this.#countsRevoked) continue;
+        for (const owner of account === SERVER ? [account] : [account, IMPORTED]) {
+          newest.set(owner, Math.max(newest.get(owner) ?? -Infinity, notBeforeMs));
+        }
       }
       const { account, notBeforeMs } = this.#summaries.get(id)!;
-      return (newest.get(account) ?? 0) > notBeforeMs;
+      return (newest.get(account) ?? -Infinity) > notBeforeMs;
     };
     return hits.toSorted((a, b) => b.atMs - a.atMs).filter(isRenewed);
   }
+}
+
+export function namesOf(record: StoredRecord): readonly string[] {
+  return certificateSpec(record).identifiers.map(({ value }) => value);
+}
+
+/** A hit for each name of a certificate. */
+export function nameHits(record: StoredRecord): readonly Hit[] {
+  const atMs = certificateSpec(record).notAfterMs;
+  return namesOf(record).map((name) => ({ term: termOf(TERMS.name, name), atMs, id: record.id }));
 }
 
 /** Runs a statement that selects term, time and id. */
@@ -126,7 +152,7 @@ export async function queryHits(
  * `notBeforeMs` and `identifiers` are NULL for a damaged row. `head` is the first name in the JSON array
  * `rest`, and `tail` is the array without it.
  */
-const DIALECTS = {
+export const DIALECTS = {
   sqlite: {
     integer: 'INTEGER',
     notBeforeMs: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.notBeforeMs') END`,
@@ -137,7 +163,7 @@ const DIALECTS = {
   postgres: {
     integer: 'BIGINT',
     // Finding text is faster than parsing JSON.
-    notBeforeMs: `substring(split_part(fields, '"notBeforeMs":', 2) from '^[0-9]+')`,
+    notBeforeMs: `substring(split_part(fields, '"notBeforeMs":', 2), '^[0-9]+')`,
     identifiers: `akamu_json(fields) #> '{made,value,identifiers}'`,
     head: `(rest #>> '{0,value}') COLLATE "C"`,
     tail: 'rest - 0',
@@ -172,7 +198,11 @@ export function notRenewedAt({ dialect }: Reader, nowMs: number): Sql {
         FROM live WHERE ${head} IS NOT NULL)
     SELECT DISTINCT at_ms, id, CASE WHEN 3 * (at_ms - ?) <= at_ms - began_ms THEN 1 ELSE 0 END AS is_due
     FROM (SELECT at_ms, id, began_ms,
-      rank() OVER (PARTITION BY ${bounded('lower(name)')}, account ORDER BY began_ms DESC) AS place
+      CASE WHEN account = '${IMPORTED}'
+        THEN rank() OVER (PARTITION BY ${bounded('lower(name)')} ORDER BY
+          began_ms - CASE WHEN account = '${IMPORTED}' THEN ${CLOCK_GRACE_MS} ELSE 0 END DESC)
+        ELSE rank() OVER (PARTITION BY ${bounded('lower(name)')}, account ORDER BY began_ms DESC)
+      END AS place
       FROM live WHERE name IS NOT NULL) ranked
     WHERE place = 1 AND at_ms >= ? AND at_ms < ?`;
   return { sql, values: [nowMs, nowMs] };

@@ -1,7 +1,7 @@
 // Adds the contacts and the EAB key of the ordering account to certificates and orders.
 // Invariant: accounts belong to no CA, so an operator who is limited to some CAs gets none of this.
 
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { ACCOUNT } from '../../../../core/features/acme/records/kinds.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { loadRecords } from '../../../api/find.ts';
@@ -27,7 +27,7 @@ export async function withRequesters<T extends { readonly account: string }>(
   });
 }
 
-export function requesterOf(account: Record): Requester {
+export function requesterOf(account: StoredRecord): Requester {
   const contact = ACCOUNT.read(account, 'contact');
   const binding = ACCOUNT.read(account, 'eab')?.kid ?? null;
   return { contact: (Array.isArray(contact) ? contact : []).map(String), binding };

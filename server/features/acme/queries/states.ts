@@ -1,7 +1,7 @@
 // The states that operators can filter by. They are in their own file so that the CLI and the web
 // console can list them without loading the search code.
 
-export const CERTIFICATE_STATES = ['valid', 'expired', 'revoked'] as const;
+export const CERTIFICATE_STATES = ['valid', 'untrusted', 'expired', 'revoked'] as const;
 
 export const ACCOUNT_STATES = ['valid', 'deactivated', 'revoked'] as const;
 
@@ -11,3 +11,12 @@ export type OrderState = (typeof ORDER_STATES)[number];
 /** Who asked for a certificate: an ACME client, an operator, either one, Akamu itself, or anyone. */
 export const CERTIFICATE_SOURCES = ['acme', 'manual', 'users', 'server', 'all'] as const;
 export type CertificateSource = (typeof CERTIFICATE_SOURCES)[number];
+
+/** An unrenewed certificate is `overdue` near its expiry, then `missed` for `MISSED_DAYS` after it. */
+export const RENEWAL_STATES = ['overdue', 'missed'] as const;
+export type RenewalState = (typeof RENEWAL_STATES)[number];
+export const MISSED_DAYS = 7;
+
+/** The counts of a recall. A certificate can be both replaced and revoked. */
+export const RECALL_PROGRESS = ['waiting', 'replaced', 'revoked'] as const;
+export type RecallProgress = (typeof RECALL_PROGRESS)[number];

@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SERVER } from '../../../../core/features/acme/records/records.ts';
 import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { type IssuerStanding, standingOf } from '../../../../core/features/ca/standing.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import type { Sql } from '../../../api/find.ts';
@@ -13,6 +14,8 @@ import type { Infer } from '../../../api/schema.ts';
 import type { STATISTICS } from '../api/schemas/statistics.ts';
 import { describeProblem } from './problems.ts';
 import { notRenewedAt } from './renewals.ts';
+import { findUnrenewed, needingRenewal } from './unrenewed.ts';
+import { countUntrusted, hasUntrustedChain } from './untrusted.ts';
 
 declare module '../../../api/route.ts' {
   interface ServerSide {
@@ -47,11 +50,19 @@ interface CacheEntry<T> {
 export class StatisticsService {
   readonly #reader: Reader;
   readonly #nowMs: () => number;
+  #issuers: readonly IssuerStanding[] = [];
   readonly #cache = new WeakMap<Count<unknown>, CacheEntry<unknown>>();
+  readonly #countAll: Count<Statistics> = (reader, nowMs) => countAll(reader, nowMs, this.#issuers);
 
   constructor(reader: Reader, nowMs: () => number = Date.now) {
     this.#reader = reader;
     this.#nowMs = nowMs;
+  }
+
+  /** The cached result of `countAll`. */
+  all(issuers: readonly IssuerStanding[]): Promise<Statistics> {
+    this.#issuers = issuers;
+    return this.get(this.#countAll);
   }
 
   /** On a large database, returns the cached figures while new ones are being computed. */
@@ -82,16 +93,27 @@ export class StatisticsService {
   }
 }
 
-export async function countAll(reader: Reader, nowMs: number): Promise<Statistics> {
+export async function countAll(
+  reader: Reader,
+  nowMs: number,
+  issuers: readonly IssuerStanding[] = [],
+): Promise<Statistics> {
   const todayMs = nowMs - (nowMs % DAY_MS);
   const firstMs = todayMs - (DAYS - 1) * DAY_MS;
+  const except = hasUntrustedChain(reader, issuers, nowMs);
   const weekly = (rows: Sql, ...more: string[]): Promise<Counts> => {
-    const spans = { firstMs: todayMs, spanMs: WEEK_MS, spans: WEEKS };
+    const spans = { firstMs: todayMs, spanMs: WEEK_MS, spans: WEEKS, except };
     return perSpan(reader, rows, spans, nowMs, ...more);
   };
   const ending = await weekly(ofTerm(TERMS.ends, nowMs));
   const revoked = await weekly(ofTerm(TERMS.revoked, nowMs));
   const notRenewed = await weekly(notRenewedAt(reader, nowMs), 'sum(is_due)');
+  const unrenewed = await findUnrenewed(reader, nowMs);
+  const overdue = needingRenewal(unrenewed, 'overdue');
+  const overdueWeeks = overdue
+    .filter((each) => standingOf({ ...each, isRevoked: false }, issuers, nowMs) === 'valid')
+    .map(({ notAfterMs }) => Math.floor((notAfterMs - todayMs) / WEEK_MS));
+  const untrusted = await countUntrusted(reader, issuers, nowMs);
   const issued = await issuedPerDay(reader, firstMs);
   const failed = await perSpan(reader, FAILED, { firstMs, spanMs: DAY_MS, spans: DAYS });
   const count = async (term: string, sinceMs: number): Promise<number> => {
@@ -102,7 +124,10 @@ export async function countAll(reader: Reader, nowMs: number): Promise<Statistic
   const accounts = 'SELECT count(DISTINCT id) FROM search_terms WHERE term = ?';
   return {
     countedMs: nowMs,
-    valid: (await count(TERMS.ends, nowMs)) - (await count(TERMS.revoked, nowMs)),
+    valid: (await count(TERMS.ends, nowMs)) - (await count(TERMS.revoked, nowMs)) - untrusted,
+    untrusted,
+    overdue: overdue.length,
+    missed: needingRenewal(unrenewed, 'missed').length,
     accounts: Number((await reader.rows(accounts, [TERMS.opened]))[0]?.[0]),
     weeks: Array.from({ length: WEEKS }, (_, at) => ({
       fromMs: todayMs + at * WEEK_MS,
@@ -110,6 +135,7 @@ export async function countAll(reader: Reader, nowMs: number): Promise<Statistic
       ending: countOf(ending, at) - countOf(revoked, at),
       notRenewed: countOf(notRenewed, at),
       due: at < WEEKS_DUE ? countOf(notRenewed, at, 1) : 0,
+      overdue: overdueWeeks.filter((week) => week === at).length,
     })),
     days: Array.from({ length: DAYS }, (_, at) => ({
       fromMs: firstMs + at * DAY_MS,
@@ -132,7 +158,7 @@ const OWN = `SELECT own.id FROM search_terms own
   WHERE own.term = '${TERMS.account}${SERVER}' AND own.at_ms >= ?`;
 
 function ofTerm(term: string, nowMs: number): Sql {
-  const sql = `SELECT at_ms FROM search_terms
+  const sql = `SELECT at_ms, id FROM search_terms
     WHERE term = ? AND id NOT IN (${OWN}) AND at_ms >= ? AND at_ms < ?`;
   return { sql, values: [term, nowMs] };
 }
@@ -164,24 +190,29 @@ function countOf(counts: Counts, span: number, which = 0): number {
   return counts.get(span)?.[which] ?? 0;
 }
 
+interface Spans {
+  readonly firstMs: number;
+  readonly spanMs: number;
+  readonly spans: number;
+  /** The condition under which the row `t` is left out. */
+  readonly except?: Sql;
+}
+
 /** Counts the rows in each span and computes `sums`. The first span starts at `sinceMs`. */
 async function perSpan(
   reader: Reader,
   rows: Sql,
-  {
-    firstMs,
-    spanMs,
-    spans,
-  }: { readonly firstMs: number; readonly spanMs: number; readonly spans: number },
+  { firstMs, spanMs, spans, except }: Spans,
   sinceMs: number = firstMs,
   ...sums: readonly string[]
 ): Promise<Counts> {
   // Integer division differs between databases, but the remainder does not.
   const sql = `SELECT span, ${['count(*)', ...sums].join(', ')} FROM
-    (SELECT found.*, (at_ms - ?) - (at_ms - ?) % ${spanMs} AS span FROM (${rows.sql}) found) spans
+    (SELECT t.*, (at_ms - ?) - (at_ms - ?) % ${spanMs} AS span FROM (${rows.sql}) t
+      ${except ? `WHERE NOT ${except.sql}` : ''}) spans
     GROUP BY span`;
   const values = [firstMs, firstMs, ...rows.values, sinceMs, firstMs + spans * spanMs];
-  const counts = await reader.rows(sql, values);
+  const counts = await reader.rows(sql, [...values, ...(except?.values ?? [])]);
   return new Map(counts.map(([span, ...found]) => [Number(span) / spanMs, found.map(Number)]));
 }
 

@@ -6,7 +6,7 @@ import { requiredTogether, type Violation } from '../../../config/violation.ts';
 import { LOG_DESTINATION } from '../../issuance-log/settings.ts';
 
 /** The kinds of server that a node connects to over TLS. */
-const DESTINATIONS = ['smtp', 'webhook', 'syslog', LOG_DESTINATION, 'peers'] as const;
+const DESTINATIONS = ['smtp', 'webhook', 'syslog', LOG_DESTINATION, 'peers', 'oidc'] as const;
 export type Destination = (typeof DESTINATIONS)[number];
 
 const OUTBOUND = {

@@ -1,8 +1,8 @@
 // ACME's settings in [server], and the list of all its sections and checks.
 // Invariant: every default is valid and safe to start with.
 
+import { issuerNames } from '../../../../core/features/acme/authorizations/persistent-record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import { issuerNames } from '../../../../core/features/acme/persistent-record.ts';
 import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
 import { widensPolicy } from '../../../../io/http/address-policy.ts';
 import { quote } from '../../../../io/printable.ts';

@@ -91,7 +91,8 @@ function parseResult(tokens: readonly Token[]): Result {
 function tokenize(text: string): { readonly tokens: Token[]; readonly isComplete: boolean } {
   const tokens: Token[] = [];
   let word: string | undefined;
-  let [depth, isQuoted] = [0, false];
+  let depth = 0;
+  let isQuoted = false;
   const endWord = (): void => {
     if (word !== undefined) tokens.push({ text: word, isWord: true });
     word = undefined;

@@ -1,5 +1,5 @@
 // dns-persist-01 against the test DNS server. Unless noted, section numbers refer to the draft
-// cited in core/features/acme/persistent-record.ts.
+// cited in core/features/acme/authorizations/persistent-record.ts.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,5 +1,6 @@
 // The dns-persist-01 challenge: a persistent TXT record names the CA and the account that are
-// authorized for a domain. core/features/acme/persistent-record.ts says which draft this follows.
+// authorized for a domain.
+// core/features/acme/authorizations/persistent-record.ts says which draft this follows.
 // Invariant: a single record must meet every requirement. Malformed records and those of other CAs
 // are ignored. Never here: whether the record has expired, which the core's clock decides.
 

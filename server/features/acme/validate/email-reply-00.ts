@@ -1,6 +1,6 @@
 // The email-reply-00 challenge (RFC 8823 §3.1): sends the challenge email.
 // Invariant: the recipient address is the only part that the client controls.
-// Never here: the reply (mail-reply.ts), rate limits on sending (core/features/acme/rules.ts).
+// Never here: the reply (mail-reply.ts), rate limits (core/features/acme/orders/rules.ts).
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';

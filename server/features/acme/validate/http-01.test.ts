@@ -9,8 +9,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ValidationResult } from '../../../../core/features/acme/contract/validation.ts';
 import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
+import { skipIf } from '../../../../core/testing/skip.ts';
 import { withHeldTimeouts } from '../../../../io/testing/timeouts.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { NO_IPV6, NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import {
   ATTEMPT_MS,
   CHALLENGE_PATH,
@@ -20,6 +22,9 @@ import {
   KEY_AUTHORIZATION,
 } from './testing/challenge-world.ts';
 import type { ValidatorOptions } from './validator.ts';
+
+const ipv6Test = skipIf(test, NO_IPV6);
+const loopbackTest = skipIf(test, NO_LOOPBACK_RANGE);
 
 const world = new ChallengeWorld();
 const CHUNKED = 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n';
@@ -158,7 +163,7 @@ test('a refused connection names the address', async () => {
   );
 });
 
-test('an unresponsive address costs one connect timeout, and then the next is tried', async () => {
+loopbackTest('an unresponsive address costs one timeout, and then the next is tried', async () => {
   // A thread that listens, fills its own backlog and then blocks: further connections hang.
   const blocked = new Worker(
     `const net = require('node:net');
@@ -239,7 +244,7 @@ test('a name with a private address, and a private address, are refused unless a
   );
 });
 
-test('every address and redirect is checked against the allowed networks', async () => {
+loopbackTest('every address and redirect is checked against the allowed networks', async () => {
   const named = { allowPrivateIps: [parseNetwork('127.0.0.1')!] };
   let strays = 0;
   const stray = await world.listen(
@@ -322,14 +327,13 @@ test('IPv6 is tried first, and IPv4 when it does not connect', async () => {
   world.dns.set('both.test', 'AAAA', ['::1']);
   world.dns.set('both.test', 'A', ['127.0.0.1']);
   assert.equal(await run(right, {}, 'both.test'), { ok: true });
-  world.dns.set('both.test', 'A', ['127.0.0.2']);
   const server = net.createServer();
   const httpPort = await world.listen(server);
   await new Promise((resolve) => server.close(resolve));
   const failing = await world
     .validator({ httpPort })
     .validate(world.request('http-01', 'both.test'));
-  expectFailure(failing, 'connection', /\[::1\]:\d+: .*; 127\.0\.0\.2:\d+: /);
+  expectFailure(failing, 'connection', /\[::1\]:\d+: .*; 127\.0\.0\.1:\d+: /);
 });
 
 test('RFC 8738 §4: an IP address is contacted directly, with the literal as Host', async () => {
@@ -342,7 +346,7 @@ test('RFC 8738 §4: an IP address is contacted directly, with the literal as Hos
   assert.is(host, `127.0.0.1:${world.httpPort}`);
 });
 
-test('RFC 8738 §4: an IPv6 literal is in brackets in Host', async () => {
+ipv6Test('RFC 8738 §4: an IPv6 literal is in brackets in Host', async () => {
   let host: string | undefined;
   const server = createServer((request, response) => {
     host = request.headers.host;

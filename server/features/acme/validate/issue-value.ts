@@ -2,7 +2,7 @@
 // Invariant: anything outside the grammar is invalid, except for a trailing semicolon, which real
 // zones often have.
 
-import { parseAccountId } from '../../../../core/features/acme/account-url.ts';
+import { parseAccountId } from '../../../../core/features/acme/accounts/account-url.ts';
 import { trimBlanks } from './blanks.ts';
 
 export interface IssueValue {

@@ -1,9 +1,9 @@
 // Parses and authenticates a reply to an email-reply-00 challenge (RFC 8823 §3.2), as delivered by
 // a mail server: which challenge it answers, who sent it and the response that it contains.
 // Invariant: anything ambiguous is rejected, with a reason that says what to do.
-// Never here: whether the response is correct (core/features/acme/mail-reply.ts).
+// Never here: whether the response is correct (core/features/acme/authorizations/mail-reply.ts).
 
-import type { MailReplyCommand } from '../../../../core/features/acme/mail-reply.ts';
+import type { MailReplyCommand } from '../../../../core/features/acme/authorizations/mail-reply.ts';
 import { bad } from '../../../../core/lib/json.ts';
 import { readIdentifier } from '../../../../core/lib/names/identifier.ts';
 import { domainOf } from '../../../../core/lib/names/mail-address.ts';

@@ -57,10 +57,13 @@ export async function sendMail(
   const { createTransport } = await import('nodemailer');
   const transport = createTransport({
     url: isLocal ? url.href : server.url,
-    ...{ connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS },
+    connectionTimeout: TIMEOUT_MS,
+    greetingTimeout: TIMEOUT_MS,
+    socketTimeout: TIMEOUT_MS,
     requireTLS: isStartTls && url.username !== '' && !isLocal,
     tls: { ...server.tls(), rejectUnauthorized: !isLocal },
-    ...{ disableFileAccess: true, disableUrlAccess: true },
+    disableFileAccess: true,
+    disableUrlAccess: true,
   });
   started({ destroy: () => transport.close() });
   try {

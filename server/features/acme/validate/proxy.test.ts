@@ -7,6 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
 import { proxyAt } from '../../../../io/http/proxy.ts';
+import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { ChallengeWorld, expectFailure, KEY_AUTHORIZATION } from './testing/challenge-world.ts';
 import type { ValidatorOptions } from './validator.ts';
 
@@ -106,7 +107,7 @@ test("a proxy's errors say whose fault they are, and never cause a direct connec
     answer = response;
     expectFailure(await validate('near.test'), problem, detail);
   }
-  const proxy = proxyAt(`http://127.0.0.9:${port}`, []);
+  const proxy = proxyAt(`http://127.0.0.1:${await freeStablePort()}`, []);
   expectFailure(await validate('near.test', { proxy }), 'serverInternal', /proxy is unreachable/);
 });
 

@@ -7,8 +7,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ValidationResult } from '../../../../core/features/acme/contract/validation.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
+import { skipIf } from '../../../../core/testing/skip.ts';
 import { withHeldTimeouts } from '../../../../io/testing/timeouts.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { NO_IPV6 } from '../../../../tools/rig/requirements.ts';
 import {
   type ChallengeCertificateOptions,
   makeChallengeCertificate,
@@ -20,6 +22,8 @@ import {
   KEY_AUTHORIZATION,
 } from './testing/challenge-world.ts';
 import { serverNameOf } from './tls-alpn-01.ts';
+
+const ipv6Test = skipIf(test, NO_IPV6);
 
 const world = new ChallengeWorld();
 const GOOD: Identifier = { type: 'dns', value: 'good.test' };
@@ -164,7 +168,7 @@ test('RFC 8738 §6: an IPv4 address is sent in SNI as its in-addr.arpa name', as
   assert.is(seen.serverName, '1.0.0.127.in-addr.arpa');
 });
 
-test('RFC 8738 §6: an IPv6 address is sent in SNI as its ip6.arpa name', async () => {
+ipv6Test('RFC 8738 §6: an IPv6 address is sent in SNI as its ip6.arpa name', async () => {
   const seen: Seen = {};
   const names: readonly Identifier[] = [{ type: 'ip', value: '::1' }];
   assert.equal(await run({ names }, { name: '::1', address: '::1', seen }), { ok: true });

@@ -1,14 +1,16 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Machine } from '../../../host/machine.ts';
 import { loadConfig, readConfig } from '../../../testing/config.ts';
 import { greeting } from './greeting.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-'));
+/** The greeting shows this path, and the usual temporary directory of macOS would fill a line. */
+const directory = mkdtempSync('/tmp/akamu-');
 const before = process.cwd();
 const root = join(directory, 'root.pem');
 const MACHINE: Machine = {
@@ -55,6 +57,18 @@ test('a missing root is not mentioned', () => {
   const text = greetingOf('[server]\nvalidation_networks = ["127.0.0.1"]\n');
   assert.not.match(text, 'root');
   assert.match(text, '\n    sudo certbot certonly --standalone -d localhost \\\n');
+});
+
+test('the root file is named only while it holds the current root', () => {
+  const [first, second] = rootCertificates
+    .slice(0, 2)
+    .map((pem) => toPem('CERTIFICATE', fromPem(pem)[0]!.der));
+  writeFileSync(root, first!);
+  assert.match(greeting(withoutFile(), MACHINE, first), `root certificate  ${root}`);
+  const moved = greeting(withoutFile(), MACHINE, second);
+  assert.not.match(moved, root);
+  assert.match(moved, 'root certificate  https://localhost:8443/ca/root');
+  assert.match(moved, 'trust this CA first');
 });
 
 test('JSON logs contain no help text', () => {

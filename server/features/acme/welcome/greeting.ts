@@ -9,25 +9,35 @@ import { readDnsName } from '../../../../core/lib/names/identifier.ts';
 import { parseListenAddress } from '../../../../io/address.ts';
 import { allowedBy, checkAddress } from '../../../../io/http/address-policy.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
 import type { Config } from '../../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
 import type { Machine } from '../../../host/machine.ts';
+import { readCertFile } from '../../ca/authority/checks.ts';
 import { BLANKS, certbotLines, directoryUrl } from './client-commands.ts';
 
-/** The text to print; empty if no person would read it. */
-export function greeting(config: Config, machine: Machine): string {
+/** The text to print; empty if no person would read it. `rootPem` is the current root, if known. */
+export function greeting(config: Config, machine: Machine, rootPem?: string): string {
   if (config.log.format === 'json') return '';
   const root = resolve(config.ca.find(({ isDefault }) => isDefault)!.rootCertFile);
-  const rootFile = existsSync(root) ? root : undefined;
+  const rootFile = holdsRoot(root, rootPem) ? root : undefined;
+  const location = rootFile ?? (rootPem && `${config.baseUrl}/ca/root`);
   const lines = [
     `ACME directory    ${directoryUrl(config)}`,
-    ...(rootFile === undefined ? [] : [`root certificate  ${rootFile}`]),
+    ...(location === undefined ? [] : [`root certificate  ${location}`]),
     `setup guide       ${config.baseUrl}/`,
     '',
     ...firstCertificate(config, machine, rootFile),
     ...(isLocal(config) && !existsSync(DEFAULT_CONFIG_FILE) ? ['', ...forOthers(machine)] : []),
   ];
   return `\n${lines.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}\n\n`;
+}
+
+/** After a move to a new root, `root_cert_file` still holds the first one. */
+function holdsRoot(file: string, rootPem: string | undefined): boolean {
+  if (rootPem === undefined) return existsSync(file);
+  const certificates = readCertFile('root certificate file', file)?.certificates ?? [];
+  return certificates.some(({ der }) => toPem('CERTIFICATE', der) === rootPem);
 }
 
 function firstCertificate(
@@ -78,6 +88,7 @@ function firstCertificate(
     ...(needsBalancer(config)
       ? ['(start the load balancer first: see "akamu cluster balancer --help")']
       : []),
+    ...(rootFile === undefined ? ['(make certbot trust this CA first: see the setup guide)'] : []),
     ...blanks.map((blank) => `(replace ${blank})`),
     '',
     ...certbotLines(config, { rootFile, name, isRoot: machine.isRoot, folder }).map(

@@ -69,6 +69,15 @@ test('config values are escaped', () => {
   assert.match(body, 'href="https://ca.test/?a=&#39;&quot;&gt;&lt;b&gt;&amp;c"');
 });
 
+test('each profile is described at the anchor that the directory links to', () => {
+  const offering = { ...subject(), profiles: new Map([['short', { description: '< 7 days' }]]) };
+  const body = htmlStartPage(offering).body as string;
+  assert.match(body, /id="profile-short">\s*<h3>short<\/h3>\s*<p dir="auto">&lt; 7 days</);
+  assert.match(body, 'https://ca.test/acme/profile/short/directory');
+  assert.match(textStartPage(offering).body as string, 'short: < 7 days');
+  assert.not.match(htmlStartPage(subject()).body as string, 'Certificate profiles');
+});
+
 test('external account binding is mentioned only if it is required', () => {
   const bound = htmlStartPage(subject('[server]\nexternal_account_required = true\n'))
     .body as string;

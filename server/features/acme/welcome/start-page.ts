@@ -6,6 +6,11 @@
 import { hash, X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
 import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
+import {
+  directoryPrefix,
+  type Profile,
+  profileAnchor,
+} from '../../../../core/features/ca/profile.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { subjectParts } from '../../../../io/pki/subject.ts';
@@ -29,6 +34,8 @@ const CONTENT_SECURITY_POLICY: string = [
   "frame-ancestors 'none'",
 ].join('; ');
 
+type Profiles = ReadonlyMap<string, Pick<Profile, 'description'>>;
+
 /** The CA that the page describes. */
 export interface Subject {
   readonly config: Config;
@@ -36,12 +43,14 @@ export interface Subject {
   readonly issuer: X509Certificate;
   /** The trust anchor, or the topmost known certificate. */
   readonly root: X509Certificate;
+  /** The profiles that the directory lists. */
+  readonly profiles?: Profiles | undefined;
 }
 
 /** Answers `GET /`, and leaves everything else to `next`. */
 export function withStartPage(
   config: () => Config,
-  ca: () => Pick<CaPolicy, 'chainPem' | 'rootPem'>,
+  ca: () => Pick<CaPolicy, 'chainPem' | 'rootPem'> & Pick<Subject, 'profiles'>,
   next: RequestListener,
 ): RequestListener {
   return (message, reply) => {
@@ -50,13 +59,13 @@ export function withStartPage(
       next(message, reply);
       return;
     }
-    // Both may have been renewed since the last request.
-    const { chainPem, rootPem } = ca();
+    // These may have changed since the last request.
+    const { chainPem, rootPem, profiles } = ca();
     const issuer = new X509Certificate(fromPem(chainPem)[0]!.der);
     const root = new X509Certificate(fromPem(rootPem).at(-1)!.der);
     const isBrowser = /\btext\/html\b/i.test(message.headers.accept ?? '');
     const answerTo = isBrowser ? htmlStartPage : textStartPage;
-    send(message, reply, answerTo({ config: config(), issuer, root }));
+    send(message, reply, answerTo({ config: config(), issuer, root, profiles }));
   };
 }
 
@@ -69,7 +78,7 @@ export function htmlStartPage(subject: Subject): WebResponse {
 }
 
 /** The plain-text response, which points a client that was given the base URL to the directory. */
-export function textStartPage({ config, issuer, root }: Subject): WebResponse {
+export function textStartPage({ config, issuer, root, profiles }: Subject): WebResponse {
   const directory = directoryUrl(config);
   const lines = [
     `${nameOf(issuer)}: a private ACME certificate authority (RFC 8555)`,
@@ -77,6 +86,9 @@ export function textStartPage({ config, issuer, root }: Subject): WebResponse {
     `ACME directory    ${directory}`,
     `root certificate  ${config.baseUrl}/ca/root`,
     `  SHA-256         ${root.fingerprint256}`,
+    ...[...(profiles ?? [])].map(
+      ([name, { description }]) => `profile           ${name}: ${description}`,
+    ),
     '',
     'Open this URL in a browser for setup instructions.',
   ];
@@ -98,7 +110,7 @@ function answer(
   return { status, headers: [...common, ...headers], body, route: 'start' };
 }
 
-function startPage({ config, issuer, root }: Subject): Html {
+function startPage({ config, issuer, root, profiles }: Subject): Html {
   const name = nameOf(issuer);
   return html`<!doctype html>
 <html lang="en">
@@ -118,6 +130,7 @@ ${styleElement(STYLE)}
 ${aboutRoot(config, root)}
 ${aboutTrust(config, root)}
 ${aboutClients(config)}
+${profiles?.size ? aboutProfiles(config, profiles) : undefined}
 </main>
 ${footer(config)}
 ${scriptElement(COPY_BUTTONS)}
@@ -163,6 +176,20 @@ ${
     : undefined
 }
 ${choices(clients(config))}`;
+}
+
+function aboutProfiles({ baseUrl }: Config, profiles: Profiles): Html {
+  const sections = [...profiles].map(
+    ([name, { description }]) => html`<section class="profile" id="${profileAnchor(name)}">
+<h3>${name}</h3>
+<p dir="auto">${description}</p>
+<div class="snippet"><div class="value">${baseUrl}${directoryPrefix({ profile: name })}/directory</div></div>
+</section>
+`,
+  );
+  return html`<h2>Certificate profiles</h2>
+<p>To get another kind of certificate, give your client the name of a profile, or use that profile’s directory URL. Some profiles may be limited to certain accounts or names.</p>
+${sections}`;
 }
 
 /** The texts and URLs come from the configuration, which allows only http and https URLs. */

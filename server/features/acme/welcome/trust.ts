@@ -8,7 +8,9 @@ import type { Advice } from './clients.ts';
 /** Downloads the certificate to `file`, and prints its fingerprint only if it matches. */
 export function fetchLines(url: string, file: string, fingerprint: string): readonly string[] {
   return [
-    `curl -fsSko ${shellWord(file)} ${shellWord(url)}`,
+    // The fingerprint covers only the first certificate, but a trust store would take them all.
+    `curl -fsSk ${shellWord(url)} |`,
+    `  openssl x509 > ${shellWord(file)}`,
     `openssl x509 -in ${shellWord(file)} -noout -fingerprint -sha256 | grep -i \\`,
     fingerprint,
   ];

@@ -136,6 +136,7 @@ function describeState(
   return {
     records: history.records,
     crls: newestCrls.map(({ der }) => toPem(CRL_LABEL, der)),
+    certificates: history.certificates.map(({ der }) => toPem('CERTIFICATE', der)),
     nextKeys: source.nextKeys.of(ca).map(({ publicKey }) => publicKey.spkiHash),
     newest: {
       certificate: certificateId(issuer.certificate),

@@ -108,6 +108,7 @@ const CHAIN = s.object<CaChain>('CaChain', 'A chain for one key.', {
   ...CHANGE,
   id: s.text('ID of the file that defines it.'),
   notAfterMs: s.time('Expiry of the intermediate'),
+  withdrawnMs: s.optional(s.time('When it was withdrawn')),
   isRenewal: s.flag('False if the key had this certificate before.'),
   path: s.list(CERTIFICATE_REF, 'The default chain.'),
   own: s.list(CERTIFICATE_REF, 'The certificates of the key itself.'),
@@ -126,6 +127,7 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
     revocations: s.list(REVOCATION, "What the CA's parents have revoked, for any CA."),
   }),
   crls: s.texts("Each parent's CRL with the highest number, in PEM format."),
+  certificates: s.addedLater(s.texts('Every certificate that its chains have had, in PEM format.')),
   nextKeys: s.texts(`The keys that this node has from next_key_files: ${KEY_HASH}.`),
   newest: s.object('NewestCaKey', 'The newest key that this node has.', {
     certificate: s.text('SHA-256 of its certificate, in base64url.'),
@@ -138,4 +140,12 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
 
 export const CA_WITHDRAWAL = s.object('CaWithdrawal', 'The key, chain or file is withdrawn.', {
   changed: s.flag('False if it was already withdrawn.'),
+});
+
+export const CA_IMPACT = s.object('CaImpact', 'What a change to a CA would do.', {
+  untrusted: s.nullable(
+    s.integer('Valid certificates that would become untrusted. Null if they cannot be counted.'),
+  ),
+  stoppedCas: s.texts('The CAs that would have no key left to issue with.'),
+  certified: s.texts("The IDs in `withdraw` that the CA's own root has certified."),
 });

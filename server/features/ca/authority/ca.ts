@@ -1,7 +1,6 @@
 // An opened certificate authority: issues leaf certificates and signs CRLs.
 // Invariant: once open, it needs no file or clock, only its signer.
 
-import { hash } from 'node:crypto';
 import type { IssueRequest, IssueResult } from '../../../../core/features/ca/issuance.ts';
 import { assert } from '../../../../core/lib/assert.ts';
 import { chainConstraintError } from '../../../../core/lib/names/name-constraints.ts';
@@ -15,13 +14,14 @@ import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
 import { deriveSecret } from '../../../../io/pki/x509/signer.ts';
-import { alternateChain } from './chain.ts';
+import { alternateChain, rootCrlSigner } from './chain.ts';
 import { type ChainLimits, chainLimits } from './chain-limits.ts';
 import type { ChainWarning } from './chain-warnings.ts';
 import { firstSecret } from './cluster-secret-file.ts';
 import type { CaConfig } from './config.ts';
 import type { CaContext, CaFiles, CaHistory, Revocation } from './create.ts';
 import { keyIdsOf } from './database-match.ts';
+import { keyHash } from './derive.ts';
 import { openCaFiles } from './files.ts';
 import { issueLeaf, issueLeafAsync } from './issue.ts';
 import type { KeyHistory } from './issuers.ts';
@@ -47,6 +47,10 @@ export interface CertificateAuthority {
   readonly rootList: RevocationList | undefined;
   /** All that it has revoked, which after a partition may be more than `rootList` has. */
   readonly rootRevoked: readonly RevokedEntry[];
+  /** The hash of the key that signs `rootList`. */
+  readonly rootCrlKey: string | undefined;
+  /** The intermediates that this key has revoked: a self-signed CA is the parent of its new keys. */
+  readonly revokedCas: readonly RevokedEntry[];
   /** SHA-256 of the SubjectPublicKeyInfo of every key of this CA, unpadded base64url. */
   readonly spkiHashes: ReadonlySet<string>;
   /** Identifiers of those keys and of their parent's key, used to recognize the CA later. */
@@ -127,9 +131,8 @@ export function buildAuthority(
   const alternate = alternateChain(issuer.certificate, files);
   const all = [issuer.certificate, ...parents];
   const top = all.at(-1)!;
-  const spkiHashes = new Set(
-    [...all, ...(alternate ?? [])].map(({ spki }) => hash('sha256', spki, 'base64url')),
-  );
+  const crlSigner = rootCrlSigner(files);
+  const spkiHashes = new Set([...all, ...(alternate ?? [])].map(keyHash));
   const serialSecret =
     secret?.key('serial numbers') ?? deriveSecret(issuer.key, 'certificate serial numbers');
   const limits = chainLimits(all);
@@ -148,6 +151,8 @@ export function buildAuthority(
     },
     rootList,
     rootRevoked: files.rootRevoked ?? [],
+    rootCrlKey: crlSigner && keyHash(crlSigner),
+    revokedCas: files.revokedCas ?? [],
     spkiHashes,
     serialFingerprint: Buffer.from(hkdfExpand(serialSecret, 'fingerprint')).toString('hex', 0, 8),
     keyIds: keyIdsOf(all),

@@ -38,6 +38,8 @@ export function saveKey(
 ): void {
   const file = { path, content, mode: 0o600 };
   saveFile(path, remedy, () => {
+    // Time has passed since the command looked, and two of its options may name one file.
+    if (existsSync(path)) throw new Error('it exists');
     if (owner === 'server') return createNodeFile(file);
     dropPending(path);
     writePending(file);

@@ -5,15 +5,19 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'uvu';
+import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { IssueResult } from '../../../../core/features/ca/issuance.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
+import { skipIf } from '../../../../core/testing/skip.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { type CertificateAuthority, openCa } from './ca.ts';
+
+const test = skipIf(suite(), NO_OPENSSL);
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-limits-'));
 const path = (name: string): string => join(directory, name);

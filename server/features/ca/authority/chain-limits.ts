@@ -30,12 +30,14 @@ export interface ChainLimits {
   readonly policies: readonly DottedOid[] | undefined;
 }
 
+interface Constraints {
+  readonly names: NameConstraints;
+  readonly hasSubjects: boolean;
+}
+
 /** The intersection of these certificates' constraints. Throws Refusal or DerError. */
 export function chainLimits(chain: readonly Certificate[]): ChainLimits {
-  const constraints = chain.flatMap(({ extensions }) => {
-    const found = findExtension(extensions, 'nameConstraints');
-    return found === undefined ? [] : [readNameConstraints(found.value)];
-  });
+  const constraints = chain.flatMap(constraintsIn);
   const purposes = chain.flatMap(({ extensions }) => {
     const found = findExtension(extensions, 'extKeyUsage');
     return found === undefined ? [] : [readPurposes(found.value)];
@@ -55,7 +57,15 @@ export function readPurposes(value: Uint8Array): ReadonlySet<string> {
   return new Set(purposes.map((purpose) => readObjectIdentifier(purpose, 'a purpose')));
 }
 
-function readNameConstraints(value: Uint8Array): { names: NameConstraints; hasSubjects: boolean } {
+/** The name constraints of a certificate, if it has any. */
+export function constraintsIn({
+  extensions,
+}: Pick<Certificate, 'extensions'>): readonly Constraints[] {
+  const found = findExtension(extensions, 'nameConstraints');
+  return found === undefined ? [] : [readNameConstraints(found.value)];
+}
+
+function readNameConstraints(value: Uint8Array): Constraints {
   const what = 'nameConstraints';
   const fields = readSequence(value, what);
   const permitted = basesOf(fields.optional(contextTag(0, 'constructed'), 'permittedSubtrees'));
@@ -86,7 +96,9 @@ function subtreesOf(
   networksOf: (network: readonly string[] | undefined) => readonly string[],
 ): Subtrees {
   const of = (wanted: number): readonly DerValue[] => bases.filter(({ tag }) => tag === wanted);
-  const [dns, ip, email] = [of(GENERAL_NAME.dns), of(GENERAL_NAME.ip), of(GENERAL_NAME.email)];
+  const dns = of(GENERAL_NAME.dns);
+  const ip = of(GENERAL_NAME.ip);
+  const email = of(GENERAL_NAME.email);
   return {
     ...(dns.length > 0 && { dns: dns.map(({ content }) => textOf(content)) }),
     // The local part can be case-sensitive.

@@ -4,16 +4,20 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'uvu';
+import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { constraintViolation } from '../../../../core/lib/names/name-constraints.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import { skipIf } from '../../../../core/testing/skip.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
+import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { issueToServer } from '../../acme/own-certificates/own-certificate.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import type { CaConfig } from './config.ts';
 import { leafOf } from './testing/leaf.ts';
+
+const test = skipIf(suite(), NO_OPENSSL);
 
 const pki = new OpensslPki(mkdtempSync(join(tmpdir(), 'akamu-policies-')));
 const [A, B, C] = ['1.3.6.1.4.1.32473.1', '1.3.6.1.4.1.32473.2', '1.3.6.1.4.1.32473.3'];

@@ -5,11 +5,15 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'uvu';
+import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import { skipIf } from '../../../../core/testing/skip.ts';
+import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import { CaError } from './config.ts';
+
+const test = skipIf(suite(), NO_OPENSSL);
 
 /** All certificates created here are valid by this time. */
 const NOW_MS = Date.now() + DAY_MS / 24;
@@ -68,11 +72,19 @@ function make(name: string, making: RecordedOptions = {}): string {
 }
 let serial = 1;
 
-const root = make('root');
-const policy = make('policy', { by: 'root' });
-const issuing = make('issuing', { by: 'policy' });
-const unrelated = make('stranger');
-const direct = make('direct', { by: 'root', key: 'issuing.key' });
+let root: string;
+let policy: string;
+let issuing: string;
+let unrelated: string;
+let direct: string;
+
+test.before(() => {
+  root = make('root');
+  policy = make('policy', { by: 'root' });
+  issuing = make('issuing', { by: 'policy' });
+  unrelated = make('stranger');
+  direct = make('direct', { by: 'root', key: 'issuing.key' });
+});
 
 /** Opens the CA whose files have these texts. */
 function open(cert: string, rootCert: string = '', days = 0): OpenedCa {

@@ -97,7 +97,8 @@ export function crossSignedIntermediate({
   parents,
   alternate,
 }: Partial<Chain>): Certificate | undefined {
-  const [parent, first] = [parents?.[0], alternate?.[0]];
+  const parent = parents?.[0];
+  const first = alternate?.[0];
   return parent && first && !equalBytes(parent.spki, first.spki) ? first : undefined;
 }
 
@@ -132,10 +133,14 @@ export function rootCrlSigner(chains: Partial<Chain>): Certificate | undefined {
   return parentsOf(chains).find(isSelfIssued) ?? chains.parents?.at(-1);
 }
 
+/** Loading a key costs more than verifying with it, and an import verifies many certificates. */
+const ISSUER_KEYS = new WeakMap<Certificate, ReturnType<typeof readPublicKey>>();
+
 /** Whether `upper` signed `lower`, for any key type that OpenSSL supports. */
 export function isSignedBy(lower: Certificate, upper: Certificate): boolean {
   if (!isSameName(lower.issuer, upper.subject)) return false;
-  const key = readPublicKey(upper.spki);
+  const key = ISSUER_KEYS.get(upper) ?? readPublicKey(upper.spki);
+  ISSUER_KEYS.set(upper, key);
   const algorithm = attempt('it', () => readSignatureAlgorithm(lower.signatureAlgorithm, 'it'));
   if (key.ok && algorithm.ok) {
     return verifySignature(algorithm.value, key.value, lower.tbs, lower.signature);

@@ -55,8 +55,15 @@ export function readSecretFile(
   file: string,
   cas: KeySettings = [],
 ): (SavedSecret & { readonly protection: Protection }) | undefined {
-  if (!existsSync(file)) return undefined;
-  const { protection, der } = blockIn(file);
+  return existsSync(file) ? parseSecret(file, secretBlock(readTextFile(file)), cas) : undefined;
+}
+
+/** Throws an OperatorError that names `file`. */
+export function parseSecret(
+  file: string,
+  { protection, der }: ReturnType<typeof secretBlock>,
+  cas: KeySettings,
+): SavedSecret & { readonly protection: Protection } {
   const saved = unsealSecret(der, protection, cas, decode);
   if (saved !== undefined) return { ...saved, protection };
   throw new CaError(`${file} ${FAILURES[protection]}`);
@@ -64,7 +71,7 @@ export function readSecretFile(
 
 /** Undefined if the file does not exist. Needs no token or password. */
 export function secretFileProtection(file: string): Protection | undefined {
-  return existsSync(file) ? blockIn(file).protection : undefined;
+  return existsSync(file) ? secretBlock(readTextFile(file)).protection : undefined;
 }
 
 /** The file's content for a backup or an invitation, which must open without this node's token. */
@@ -91,8 +98,11 @@ export function writeSecretFile(file: string, saved: SavedSecret, cas: KeySettin
   settle(file);
 }
 
-function blockIn(file: string): { readonly protection: Protection; readonly der: Uint8Array } {
-  for (const { label, der } of fromPem(readTextFile(file))) {
+export function secretBlock(text: string): {
+  readonly protection: Protection;
+  readonly der: Uint8Array;
+} {
+  for (const { label, der } of fromPem(text)) {
     const protection = (Object.keys(LABELS) as Protection[]).find((each) => LABELS[each] === label);
     if (protection !== undefined) return { protection, der };
   }

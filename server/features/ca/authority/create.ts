@@ -56,6 +56,10 @@ export interface CaHistory {
   /** Certificates and CRLs signed for this CA since its files were created. */
   readonly later?: readonly LaterFile[];
   readonly records?: CaRecords | undefined;
+  /** Revocations to apply as if a CRL had them, to see what they would do. */
+  readonly planned?: CaRecords['revocations'] | undefined;
+  /** The certificates that have been in some node's `cert_file` (../installed-certificates.ts). */
+  readonly installed?: readonly LaterFile[];
   /** The files of other CAs, which may have CRLs of the same root. */
   readonly crls?: readonly Pick<LaterFile, 'pem'>[];
   /** The keys in `next_key_files`. */
@@ -97,6 +101,7 @@ export interface CaFiles {
   readonly rootList?: RevocationList | undefined;
   /** All that this root has revoked, which may be more than `rootList` has. */
   readonly rootRevoked?: readonly RevokedEntry[];
+  readonly revokedCas?: readonly RevokedEntry[];
   /** Set if this key was revoked. */
   readonly revocation?: Revocation;
   /** Reasons why clients may reject issued certificates. */

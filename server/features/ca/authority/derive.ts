@@ -36,6 +36,10 @@ export interface Derived {
   readonly first: CaChain;
   /** The chains that this node can sign with, by ID. */
   readonly chains: ReadonlyMap<string, CaFiles>;
+  /** The certificates of every chain by its ID, the key's own first, even without the private key. */
+  readonly certificates: ReadonlyMap<string, readonly Certificate[]>;
+  /** The chains that have been in some node's `cert_file`. They are neither served nor stored. */
+  readonly installed: readonly CaChain[];
   /** The CRLs of each parent, by the hash of its key. */
   readonly crls: ReadonlyMap<string, readonly RevocationList[]>;
 }
@@ -63,7 +67,14 @@ export function deriveRecords(
   );
   const base = withRenewedRoot(files, later);
   const candidates = findCandidates(base, later);
-  const first = { ca, id: ca, number: 0, atMs: 0, isRenewal: false, ...describe(base) };
+  const first = {
+    ca,
+    id: ca,
+    number: 0,
+    atMs: 0,
+    isRenewal: false,
+    ...describe(base.issuer.certificate, base),
+  };
   const signers = new Map([[first.key, base.issuer.key]]);
   const issuers = candidates.flatMap((candidate): CaIssuer[] => {
     const { certificate, atMs, delayMs } = candidate;
@@ -87,21 +98,33 @@ export function deriveRecords(
       const signer = signers.get(keyHash(certificate));
       if (signer === undefined) return [];
       const chain = { issuer: makeIssuer(signer, certificate.der), parents, alternate };
-      const id = caFileId(ca, hash('sha256', pem, 'buffer'));
+      const id = fileId(ca, pem);
       const isRenewal = !seen.has(certificateId(certificate));
-      const record = { ca, id, number, atMs, isRenewal, ...describe(chain) };
+      const record = { ca, id, number, atMs, isRenewal, ...describe(certificate, chain) };
       for (const each of certificatesOf(chain)) seen.add(certificateId(each));
       chains.set(id, chain);
       return [record];
     },
   );
+  const installed = findCandidates(base, history.installed ?? []);
+  const certificates = new Map([[first.id, certificatesOf(base)]]);
+  for (const { pem, certificate, parents, alternate = [] } of [...installed, ...candidates]) {
+    certificates.set(fileId(ca, pem), [certificate, ...parents, ...alternate]);
+  }
   const crls = findCrls(
-    [...chains.values()],
+    [...certificates.values()],
     [...crlsIn(files), ...later, ...(history.crls ?? [])],
   );
   return {
     first,
     chains,
+    certificates,
+    installed: installed.map((each) => ({
+      ...first,
+      ...describe(each.certificate, each),
+      id: `installed/${certificateId(each.certificate)}`,
+      atMs: each.atMs,
+    })),
     crls,
     records: { issuers, chains: described, revocations: entriesOf(crls) },
   };
@@ -149,9 +172,17 @@ function findCandidates(base: CaFiles, later: readonly LaterFile[]): readonly Ca
   return [...bare, ...recorded];
 }
 
-function describe(chain: CaFiles): Pick<CaChain, 'key' | 'notAfterMs' | 'path' | 'own'> {
-  const { certificate } = chain.issuer;
-  const [key, all] = [keyHash(certificate), certificatesOf(chain)];
+/** Also the ID of the chain that the file defines. */
+export function fileId(ca: string, pem: string): string {
+  return caFileId(ca, hash('sha256', pem, 'buffer'));
+}
+
+function describe(
+  certificate: Certificate,
+  { parents, alternate = [] }: Pick<CaFiles, 'parents' | 'alternate'>,
+): Pick<CaChain, 'key' | 'notAfterMs' | 'path' | 'own'> {
+  const key = keyHash(certificate);
+  const all = [certificate, ...parents, ...alternate];
   const references = (certificates: readonly Certificate[]) =>
     certificates.flatMap((each) => {
       const parent = all.find((upper) => isSignedBy(each, upper));
@@ -160,7 +191,7 @@ function describe(chain: CaFiles): Pick<CaChain, 'key' | 'notAfterMs' | 'path' |
   return {
     key,
     notAfterMs: Math.max(0, certificate.notAfterMs),
-    path: references([certificate, ...chain.parents]),
+    path: references([certificate, ...parents]),
     own: references(all.filter((each) => keyHash(each) === key)),
   };
 }
@@ -177,10 +208,10 @@ function unseal(
 }
 
 function findCrls(
-  chains: readonly CaFiles[],
+  chains: readonly (readonly Certificate[])[],
   files: readonly Pick<LaterFile, 'pem'>[],
 ): Derived['crls'] {
-  const all = chains.flatMap((chain) => certificatesOf(chain).slice(1));
+  const all = chains.flatMap((chain) => chain.slice(1));
   const parents = new Map(all.map((parent) => [keyHash(parent), parent]));
   const pems = [...new Set(files.map(({ pem }) => pem))].filter((pem) => pem.includes(CRL_LABEL));
   return new Map(

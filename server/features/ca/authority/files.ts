@@ -42,20 +42,26 @@ function openOrCreate(config: CaConfig, paths: CaPaths, caContext: CaContext): K
   const waitMs = caContext.lockWaitMs ?? LOCK_WAIT_MS;
   for (let waitedMs = 0; waitedMs <= waitMs; waitedMs += LOCK_POLL_MS) {
     const files = loadIfPresent(paths) ?? createCa(config, paths, caContext);
-    if (files !== undefined) {
-      const chain = [files.issuer.certificate, ...files.parents];
-      requireSame(caContext.lineage, config.id, paths, chain);
-      const complete = withHistory(files, config, caContext, caContext.nowMs);
-      const { issuer, parents } = latestGeneration(complete);
-      // A later key is in the database, so it can be renewed only while the server runs.
-      if (caContext.hasPeers || complete.successors.length > 0)
-        checkCa(issuer.certificate, paths.cert);
-      else checkIssuing(issuer.certificate, paths.cert, caContext.nowMs, parents);
-      return complete;
-    }
+    if (files !== undefined) return checkedHistory(config, files, caContext);
     block(LOCK_POLL_MS);
   }
   throw creationInProgress(paths);
+}
+
+/** Adds the CA's history to its files. Throws CaError if a node cannot start with them. */
+export function checkedHistory(
+  config: CaConfig,
+  files: CaFiles,
+  caContext: Omit<CaContext, 'random'>,
+): KeyHistory {
+  const paths = caPaths(config);
+  requireSame(caContext.lineage, config.id, paths, [files.issuer.certificate, ...files.parents]);
+  const complete = withHistory(files, config, caContext, caContext.nowMs);
+  const { issuer, parents } = latestGeneration(complete);
+  // A later key is in the database, so it can be renewed only while the server runs.
+  if (caContext.hasPeers || complete.successors.length > 0) checkCa(issuer.certificate, paths.cert);
+  else checkIssuing(issuer.certificate, paths.cert, caContext.nowMs, parents);
+  return complete;
 }
 
 /** Loads the CA; undefined if neither key nor certificate exists. */
@@ -67,6 +73,12 @@ export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
     const files = loadCa(paths, key, cert);
     return settled === undefined ? { ...files, created: COMPLETED } : files;
   }
+  requireNeither(paths, key, cert);
+  return undefined;
+}
+
+/** Throws CaError for a key without its certificate, or a certificate without its key. */
+export function requireNeither(paths: CaPaths, key?: Signer, cert?: CertFile): void {
   if (key !== undefined) {
     const restart = isTokenUri(paths.key) ? 'run akamu ca token --new-ca' : 'move the key away';
     throw new CaError(
@@ -82,7 +94,6 @@ export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
           : 'restore the key, or move the certificate away to create a new CA'),
     );
   }
-  return undefined;
 }
 
 /** Recovers from a start that was interrupted just before its final rename. */
@@ -98,7 +109,7 @@ function pendingCert(paths: CaPaths, key: Signer): CertFile | undefined {
   return { certificates: reading.ok ? reading.value : [], pem };
 }
 
-function loadCa(paths: CaPaths, key: Signer, { certificates, pem }: CertFile): CaFiles {
+export function loadCa(paths: CaPaths, key: Signer, { certificates, pem }: CertFile): CaFiles {
   const issuer = matchIssuer(key, certificates, paths.key, paths.cert);
   const issuing = certificates.find(({ der }) => der === issuer.certificate.der)!;
   const besides = readCertFile('root certificate file', paths.rootCert)?.certificates ?? [];

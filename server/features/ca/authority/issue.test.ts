@@ -23,7 +23,8 @@ import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { type CaKey, generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
-import { issueLeaf, type LeafAuthority, serialText } from './issue.ts';
+import { SignatureRefused, SignerUnavailable } from '../../../../io/pki/x509/signer.ts';
+import { issueLeaf, issueLeafAsync, type LeafAuthority, serialText } from './issue.ts';
 import { leafSerial, leewayMs, planRoot, positiveSerial } from './profile.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);
@@ -320,6 +321,18 @@ test('the common name of a device is its serial number, unless it looks like a h
   };
   assert.is(commonName('C02XK1ABCD/1.2.3'), 'CN=C02XK1ABCD');
   assert.is(commonName('www.example.com'), '');
+});
+
+test('a signature that the token refuses fails the order, but an outage does not', async () => {
+  const failWith = (error: Error) =>
+    issueLeafAsync(authority({ ...caKey, signAsync: () => Promise.reject(error) }), request());
+  refused(
+    await failWith(new SignatureRefused('too long')),
+    'serverInternal',
+    /too long.*fewer names/,
+  );
+  const outage = new SignerUnavailable('unplugged');
+  assert.is(await failWith(outage).catch((error) => error), outage);
 });
 
 test.run();

@@ -16,7 +16,7 @@ import {
 import { readFullCsr } from '../../../../io/pki/x509/csr.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
 import { readManualCsr } from '../../../../io/pki/x509/manual-csr.ts';
-import { SignerUnavailable } from '../../../../io/pki/x509/signer.ts';
+import { SignatureRefused, SignerUnavailable } from '../../../../io/pki/x509/signer.ts';
 import { type LeafPolicy, leafKeyUsages, termsForMail, validityMsOf } from './leaf-policy.ts';
 import { lintLeaf } from './lint.ts';
 import { type LeafCsr, leafSerial, leafValidity, planLeaf } from './profile.ts';
@@ -60,6 +60,9 @@ export async function issueLeafAsync(
     const der = await signCertificateAsync(planned.plan, authority.issuer.key);
     return checked(planned, der, authority.issuer, request);
   } catch (error) {
+    if (error instanceof SignatureRefused) {
+      return refused('serverInternal', `${error.message}; try an order with fewer names`);
+    }
     if (error instanceof SignerUnavailable) throw error;
     return refused('serverInternal', errorMessage(error));
   }
@@ -130,7 +133,8 @@ export function checked(
     certificate: {
       serial: serialText(serial),
       der: Buffer.from(der).toString('base64'),
-      ...{ notBeforeMs, notAfterMs },
+      notBeforeMs,
+      notAfterMs,
       spkiHash: csr.spkiHash,
     },
   };

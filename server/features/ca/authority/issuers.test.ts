@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { standingOf } from '../../../../core/features/ca/standing.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { createSigner } from '../../../../io/pki/signer/open.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { readConfig } from '../../../testing/config.ts';
@@ -14,7 +16,8 @@ import { buildPolicy } from '../../acme/policy.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';
 import type { LaterFile } from './create.ts';
-import { renewalFiles, rootListFile } from './testing/ceremony.ts';
+import { latestGeneration } from './issuers.ts';
+import { newRootFiles, renewalFiles, rootListFile, switchFiles } from './testing/ceremony.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const YEAR_MS = 365 * 86_400_000;
@@ -59,6 +62,42 @@ test('a certificate for the same key replaces the old one, even if that has expi
   assert.throws(() => openCa(config, at(NOW_MS + 2.5 * YEAR_MS)), /the certificate expired/);
 });
 
+test('after a change of hostname, whatever our roots sign has the new one in its URLs', () => {
+  const plain = createConfig('hostname');
+  const on = (host: string, rootKeyFile = plain.rootKeyFile): CaConfig => ({
+    ...plain,
+    rootKeyFile,
+    rootCrlUrl: `http://${host}/ca/default/root.crl`,
+    successorAddresses: (id) => ({ rootCrlUrl: `http://${host}/ca/${id}/root.crl` }),
+  });
+  const later: LaterFile[] = [];
+  const context = () => ({ ...at(NOW_MS + (later.length + 1) * 3_600_000), later });
+  /** Publishes the files, and returns the CRL URLs in the default chain. */
+  const urlsAfter = (files: readonly LaterFile[]) => {
+    later.push(...files);
+    const { issuer, parents } = latestGeneration(openCa(plain, context()).history!);
+    const chain = Buffer.concat([issuer.certificate, ...parents].map(({ der }) => der));
+    return chain.toString('latin1').match(/http:[\w./]{1,60}\.crl/g)!;
+  };
+  for (const host of ['a', 'b']) {
+    assert.equal(urlsAfter(renewalFiles(on(host), context())), [on(host).rootCrlUrl]);
+  }
+  assert.equal(urlsAfter(renewalFiles(plain, context())), [on('b').rootCrlUrl]);
+
+  const rootKeyFile = join(directory, 'hostname', 'root-key-2.pem');
+  const { key: rootKey, content } = createSigner(rootKeyFile, plain.keyType, {}, random);
+  writeFileSync(rootKeyFile, content!, { mode: 0o600 });
+  const [laterRootUrl, crossUrl] = urlsAfter(newRootFiles(on('c'), context(), rootKey));
+  assert.is(crossUrl, on('c').rootCrlUrl);
+  for (const [host, hasNewKey] of [
+    ['d', false],
+    ['e', true],
+  ] as const) {
+    const [url] = urlsAfter(renewalFiles(on(host, rootKeyFile), context(), hasNewKey));
+    assert.is(url, laterRootUrl.replace('//c/', `//${host}/`));
+  }
+});
+
 test('a CA whose later key has expired still opens, so that the key can be renewed', () => {
   const config = createConfig('expired');
   const later = [signed(config, NOW_MS, true)];
@@ -69,6 +108,24 @@ test('a CA whose later key has expired still opens, so that the key can be renew
     later: [...later, ...renewalFiles(config, caContext)],
   });
   assert.ok(renewed.successors[0]!.expiresMs > caContext.nowMs);
+});
+
+test('an expired cross-certificate makes certificates untrusted, once renewing them would help', () => {
+  const config = createConfig('cross');
+  const { rootExpiresMs } = openCa(config, at(NOW_MS));
+  const movedMs = rootExpiresMs - YEAR_MS;
+  const switchedMs = rootExpiresMs - YEAR_MS / 10;
+  const moved = newRootFiles(config, at(movedMs));
+  const switched = [...moved, ...switchFiles(config, { ...at(switchedMs), later: moved })];
+  const standing = (later: readonly LaterFile[], issuedMs: number, nowMs: number) => {
+    const { successors, history } = openCa(config, { ...at(switchedMs), later });
+    const leaf = { ca: successors[0]!.id, issuedMs, notAfterMs: nowMs + 1, isRevoked: false };
+    return standingOf(leaf, history!.issuers, nowMs);
+  };
+  assert.is(standing(switched, switchedMs - 1, rootExpiresMs), 'untrusted');
+  assert.is(standing(switched, switchedMs - 1, rootExpiresMs - 1), 'valid');
+  assert.is(standing(switched, rootExpiresMs - 1, rootExpiresMs), 'valid');
+  assert.is(standing(moved, switchedMs - 1, rootExpiresMs), 'valid');
 });
 
 test('a new key creates a separate CA under the same root, and every node can open it', () => {

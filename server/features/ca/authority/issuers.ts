@@ -9,16 +9,23 @@ import {
   type KeyState,
   type ScheduledIssuer,
 } from '../../../../core/features/ca/hierarchy.ts';
+import type { IssuerPolicy } from '../../../../core/features/ca/policy.ts';
 import {
+  type CaChain,
   type CaRecords,
   type CertificateRef,
   mergeRecords,
   NO_CA_RECORDS,
 } from '../../../../core/features/ca/records.ts';
-import { toHex } from '../../../../core/lib/bytes.ts';
-import { isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
+import { type KeyStanding, keyStandings } from '../../../../core/features/ca/standing.ts';
+import { toBase64Url, toHex } from '../../../../core/lib/bytes.ts';
+import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
+import { subjectKeyId } from '../../../../io/pki/x509/issuer.ts';
+import { readPublicKey } from '../../../../io/pki/x509/public-key.ts';
+import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
-import { rootCrlSigner } from './chain.ts';
+import { isSignedBy, rootCrlSigner } from './chain.ts';
+import { certificateId } from './chain-record.ts';
 import { chainWarnings } from './chain-warnings.ts';
 import type { CaFiles, CaHistory, Replacement } from './create.ts';
 import { certificatesOf, type Derived, deriveRecords, keyHash } from './derive.ts';
@@ -27,6 +34,12 @@ export interface Successor extends ScheduledIssuer {
   /** Distinguishes the successors of one CA. */
   readonly tag: string;
   readonly files: CaFiles;
+}
+
+/** A key that the CA has had, whether or not this host has the private key. */
+export interface KnownIssuer extends KeyStanding, IssuerPolicy {
+  /** Every certificate for the key. */
+  readonly certificates: readonly Certificate[];
 }
 
 export interface KeyHistory {
@@ -38,6 +51,13 @@ export interface KeyHistory {
   readonly successors: readonly Successor[];
   /** The later keys that this host does not have. */
   readonly missing: CaKeys['missing'];
+  readonly issuers: readonly KnownIssuer[];
+  /** The certificates of each chain, by its ID. */
+  readonly chains: Derived['certificates'];
+  /** All those certificates, each once. */
+  readonly certificates: readonly Certificate[];
+  /** The roots among them that have revoked themselves, as `akamu ca retire-root` has them do. */
+  readonly retiredRoots: readonly Certificate[];
   /** The CA's records, including those that follow from its files but are not stored yet. */
   readonly records: CaRecords;
   readonly crls: Derived['crls'];
@@ -51,10 +71,17 @@ export function buildKeyHistory(
   history: CaHistory,
   own?: Signer,
 ): KeyHistory {
-  const { first, chains, crls, records: derived } = deriveRecords(ca, files, history, own);
-  const stored = withoutRootRevocations(history.records ?? NO_CA_RECORDS, [...chains.values()]);
-  const all = mergeRecords(stored, derived);
-  const hierarchy = new Hierarchy(all);
+  const derived = deriveRecords(ca, files, history, own);
+  const { first, chains, crls, installed } = derived;
+  const certificates = uniqueCertificates([
+    ...certificatesOf(files),
+    ...[...derived.certificates.values()].flat(),
+  ]);
+  const stored = withoutRootRevocations(history.records ?? NO_CA_RECORDS, certificates);
+  const all = mergeRecords(stored, derived.records);
+  const revocations = [...all.revocations, ...(history.planned ?? [])];
+  const hierarchy = new Hierarchy({ ...all, revocations, chains: [...all.chains, ...installed] });
+  const isRevoked = (each: Certificate) => isListedIn(revocations, each, certificates);
   const keys = hierarchy.keys(first, ({ id }) => chains.has(id));
   const filesOf = ({ chain, revocation }: KeyState): CaFiles => {
     const found = chains.get(chain.id)!;
@@ -65,6 +92,8 @@ export function buildKeyHistory(
     const certificate = path[chain.path.findIndex(isListed)] ?? path[0]!;
     return {
       ...found,
+      revokedCas: hierarchy.revokedBy(chain.key),
+      ...(!revocation && found.alternate?.some(isRevoked) && { alternate: undefined }),
       ...(found !== files && { warnings: (nowMs) => chainWarnings(path, nowMs) }),
       ...(revocation && { revocation: { ...revocation, certificate } }),
       ...(signer && {
@@ -82,15 +111,78 @@ export function buildKeyHistory(
     chains: all.chains.filter((chain) => chain.ca === ca),
     revocations: all.revocations.filter(({ parent }) => crls.has(parent)),
   };
-  return { loaded: files, files: filesOf(keys), successors, missing: keys.missing, records, crls };
+  return {
+    loaded: files,
+    files: filesOf(keys),
+    successors,
+    missing: keys.missing,
+    issuers: knownIssuers(hierarchy, keys, derived, certificates),
+    chains: derived.certificates,
+    certificates,
+    retiredRoots: certificates.filter((each) => isSelfIssued(each) && isRevoked(each)),
+    records,
+    crls,
+  };
+}
+
+/** Whether one of the entries names the certificate. Its signer must be one of `parents`. */
+export function isListedIn(
+  entries: readonly CertificateRef[],
+  certificate: Certificate,
+  parents: readonly Certificate[],
+): boolean {
+  return entries.some(({ parent, serial }) => {
+    if (serial !== certificate.serial) return false;
+    return parents.some((each) => keyHash(each) === parent && isSignedBy(certificate, each));
+  });
+}
+
+export function uniqueCertificates(certificates: readonly Certificate[]): readonly Certificate[] {
+  return [...new Map(certificates.map((each) => [certificateId(each), each])).values()];
+}
+
+function knownIssuers(
+  hierarchy: Hierarchy,
+  keys: CaKeys,
+  { first, installed }: Derived,
+  all: readonly Certificate[],
+): readonly KnownIssuer[] {
+  const { atMs } = installed.find(({ own }) => own[0]?.serial === first.own[0]?.serial) ?? first;
+  const standings = keyStandings(hierarchy, { ...first, atMs }, keys, (chain) =>
+    chainExpiry(chain, all),
+  );
+  const issuers = standings.flatMap((standing) => {
+    const certificates = all.filter((each) => keyHash(each) === standing.key);
+    const keyId = certificates[0] && readKeyId(certificates[0]);
+    if (!keyId?.ok) return [];
+    const id = standing.key === first.key ? first.ca : `${first.ca}.${tagOf(keyId.value)}`;
+    return [{ ...standing, id, keyId: toBase64Url(keyId.value), certificates }];
+  });
+  // A thief can give a key the identifier of an honest one, which must not share its fate.
+  const trusted = issuers.filter(({ status }) => status === 'trusted');
+  const others = issuers.filter(({ id }) => trusted.every((each) => each.id !== id));
+  return [...trusted, ...others];
+}
+
+function chainExpiry({ path, notAfterMs }: CaChain, all: readonly Certificate[]): number {
+  const earlier = all.filter((each) => each.notAfterMs < notAfterMs && isListedIn(path, each, all));
+  return Math.min(notAfterMs, ...earlier.map((each) => each.notAfterMs));
+}
+
+function readKeyId(certificate: Certificate) {
+  const key = readPublicKey(certificate.spki);
+  return key.ok ? attempt('it', () => subjectKeyId(certificate, key.value.bits)) : key;
 }
 
 /**
  * A stolen member can forge a record, and no new intermediate would recover from one that revokes
  * the root. So that takes a signed CRL.
  */
-function withoutRootRevocations(records: CaRecords, chains: readonly CaFiles[]): CaRecords {
-  const roots = chains.flatMap(certificatesOf).filter(isSelfIssued);
+function withoutRootRevocations(
+  records: CaRecords,
+  certificates: readonly Certificate[],
+): CaRecords {
+  const roots = certificates.filter(isSelfIssued);
   const revocations = records.revocations.filter(({ parent, serial }) => {
     return !roots.some((root) => root.serial === serial && keyHash(root) === parent);
   });

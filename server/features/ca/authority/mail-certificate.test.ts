@@ -4,7 +4,7 @@
 import { X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { mailTerms } from '../../../../core/features/acme/profile.ts';
+import { mailTerms } from '../../../../core/features/acme/orders/profile.ts';
 import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';

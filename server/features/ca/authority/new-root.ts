@@ -19,26 +19,33 @@ import { pathLengthLimit } from './chain-warnings.ts';
 import { type CaConfig, CaError } from './config.ts';
 import { type CaContext, type CaFiles, lifetimeMs } from './create.ts';
 import { generationsOf, tagOf } from './issuers.ts';
-import { urlExtensions } from './leaf-policy.ts';
 import { nameConstraints } from './name-constraints.ts';
 import { planRoot, positiveSerial } from './profile.ts';
 import type { Proposal } from './proposal.ts';
-import { extensionsOf, planSuccessor, URL_EXTENSIONS } from './reissue.ts';
-import { type Ceremony, datedName, signed, successorParts } from './renewal.ts';
+import { planSuccessor } from './reissue.ts';
+import {
+  type Ceremony,
+  datedName,
+  laterRootUrls,
+  rootUrls,
+  signed,
+  successorParts,
+} from './renewal.ts';
 import { signRootCrl } from './root-list.ts';
 
 /** A root for `rootKey`, its cross-certificate, and an intermediate for `key`. Throws CaError. */
 export function newRoot(
-  { history, files, root: old }: Ceremony,
+  ceremony: Ceremony,
   config: CaConfig,
   caContext: CaContext,
   { rootKey, key }: { readonly rootKey: Signer; readonly key: Signer },
   heldRoots: readonly Certificate[] = [],
 ): Proposal {
+  const { history, files, root: old } = ceremony;
   const previous = files.issuer.certificate;
   const parts = successorParts(history, key, config, caContext);
-  const taken = generationsOf(history).flatMap(({ parents }) =>
-    parents.map(({ subject }) => subject),
+  const taken = generationsOf(history).flatMap(({ issuer, parents }) =>
+    [issuer.certificate, ...parents].map(({ subject }) => subject),
   );
   const oldChain = isSelfIssued(previous) ? [previous] : files.parents;
   const crossSignsRoot = allowsCrossSignedRoot(oldChain, heldRoots);
@@ -59,10 +66,8 @@ export function newRoot(
     configured.length > 0 ? configured : inheritedConstraints(previous, old.certificate);
   const plan = { ...rootPlan, extensions: [...rootPlan.extensions, ...constraints] };
   const root = makeIssuer(rootKey, signed(plan, { key: rootKey }).der);
-  const id = `${config.id}.${tagOf(keyIdOf(key.publicKey.bits))}`;
-  const { rootCrlUrl: crlUrl, parentUrl: issuerUrl } = config.successorAddresses?.(id) ?? {};
-  const urls = urlExtensions({ ...(crlUrl && { crlUrl }), ...(issuerUrl && { issuerUrl }) });
-  const oldUrls = extensionsOf(previous, URL_EXTENSIONS);
+  const urls = laterRootUrls(config, tagOf(keyIdOf(key.publicKey.bits)));
+  const oldUrls = rootUrls(ceremony, config);
   const extensions = previous.extensions.filter(({ oid }) => oid !== OID.nameConstraints);
   const certifyKey = (parent: Issuer, parentUrls: readonly Uint8Array[]): Certificate => {
     const own = { ...parts, serial: positiveSerial(caContext.random(16)) };
@@ -73,8 +78,9 @@ export function newRoot(
   };
   const issuing = certifyKey(root, urls);
   const lists = [signRootCrl(root, caContext.nowMs)];
-  // Once the old root has expired, its cross-signature helps no client.
-  if (old.certificate.notAfterMs <= caContext.nowMs) {
+  // Once the old root has expired or is revoked, its cross-signature helps no client.
+  const isRevoked = history.retiredRoots.some(({ spki }) => equalBytes(spki, old.certificate.spki));
+  if (isRevoked || old.certificate.notAfterMs <= caContext.nowMs) {
     return { key, lists, certificates: [issuing, root.certificate], changesRoot: true };
   }
   if (!crossSignsRoot) {

@@ -5,6 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
 import { readCsr } from '../../../../io/pki/x509/csr.ts';
+import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { openCa } from './ca.ts';
 import {
   caContext,
@@ -13,7 +14,6 @@ import {
   issue,
   leafCsr,
   NAMES,
-  openssl,
   path,
   storeChain,
   succeeds,
@@ -77,7 +77,7 @@ function defineTests(): void {
     storeChain(ca, issue(ca, leafCsr));
     const text = succeeds('x509', '-in', path('leaf.pem'), '-noout', '-text');
     for (const pattern of [
-      /Subject: CN = a\.test\n/,
+      /Subject: CN ?= ?a\.test\n/,
       /Key Usage: critical\s+Digital Signature\n/,
       /Extended Key Usage: \s+TLS Web Server Authentication, TLS Web Client Authentication\n/,
       /Basic Constraints: critical\s+CA:FALSE\n/,
@@ -92,8 +92,7 @@ function defineTests(): void {
   });
 }
 
-const version = openssl('version');
-if (version.ok) defineTests();
-else skip(test, 'checking certificates with OpenSSL', 'openssl is not installed');
+if (NO_OPENSSL === undefined) defineTests();
+else skip(test, 'checking certificates with OpenSSL', NO_OPENSSL);
 
 test.run();

@@ -4,6 +4,7 @@
 // trust, or the operator has asked for another root.
 // Never here: verifying actual leaves (trial-leaves.ts).
 
+import type { CaRevocation } from '../../../../core/features/ca/records.ts';
 import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
@@ -14,6 +15,7 @@ import {
   formatSubject,
   isSelfIssued,
 } from '../../../../io/pki/x509/certificate.ts';
+import { isCrlSignedBy, parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import { isSameName } from '../../../../io/pki/x509/name.ts';
@@ -25,8 +27,9 @@ import { chainErrors } from './chain-warnings.ts';
 import { checkIssuing } from './checks.ts';
 import { CaError } from './config.ts';
 import type { CaFiles, LaterFile } from './create.ts';
+import { keyHash } from './derive.ts';
 import { generationsOf, type KeyHistory, latestGeneration } from './issuers.ts';
-import { requireUnrevoked } from './revoked-key.ts';
+import { mustSwitchRoot, requireUnlisted, requireUnrevoked } from './revoked-key.ts';
 import { CRL_LABEL } from './root-list.ts';
 import { sealKey } from './sealed-key.ts';
 
@@ -70,7 +73,9 @@ export function verify(
   checkIssuing(issuing, `the certificate of ${formatSubject(issuing)}`, nowMs);
   for (const each of chain) refuseBroken(each, 'the new chain');
   if (history === undefined) return next;
-  requireUnrevoked(history, issuing.spki);
+  const isSwitch = proposal.changesRoot && isKnown(issuing, history) && mustSwitchRoot(history);
+  if (!isSwitch) requireUnrevoked(history, issuing.spki);
+  requireUnlisted(history, chain);
   const current = latestGeneration(history);
   if (!isNewKey(proposal, history)) requireSameIssuer(current, next);
   if (!proposal.changesRoot) requireTrusted(current, chain, nowMs);
@@ -107,6 +112,17 @@ export function filesToPublish(
   return [{ pem, ...sealed }, ...parents.map(fileOf), ...crls, fileOf(issuing)];
 }
 
+/** The entries of the CRLs that come with a chain. */
+export function revocationsIn({ lists, certificates }: Proposal): readonly CaRevocation[] {
+  return lists.flatMap((der) => {
+    const crl = parseCrl(der);
+    const signer = certificates.find((each) => isCrlSignedBy(crl, each));
+    if (signer === undefined) return [];
+    const parent = keyHash(signer);
+    return crl.revoked.map((entry) => ({ ...entry, parent }));
+  });
+}
+
 export function isLocalKey({ publicKey }: Signer, { nextKeys = [] }: CaState): boolean {
   return nextKeys.some((key) => key.publicKey.spkiHash === publicKey.spkiHash);
 }
@@ -114,6 +130,10 @@ export function isLocalKey({ publicKey }: Signer, { nextKeys = [] }: CaState): b
 export function isNewKey({ key }: Pick<Proposal, 'key'>, history: KeyHistory): boolean {
   const { spkiHash } = key.publicKey;
   return generationsOf(history).every(({ issuer }) => issuer.key.publicKey.spkiHash !== spkiHash);
+}
+
+export function isKnown({ der }: Certificate, { certificates }: KeyHistory): boolean {
+  return certificates.some((each) => equalBytes(each.der, der));
 }
 
 /** Whether the certificates alone have the intended effect on every release. */

@@ -24,19 +24,24 @@ import { type CaPlanParts, planRoot } from './profile.ts';
 /** The extensions with the URLs of the parent's CRL and certificate. */
 export const URL_EXTENSIONS: readonly OidName[] = ['crlDistributionPoints', 'authorityInfoAccess'];
 
-/** `old` with a new serial number and expiry. `parent` is `old` itself for a root. */
+/** `old` with a new serial number, expiry and URLs. `parent` is `old` itself for a root. */
 export function planRenewal(
   old: Certificate,
   parent: Issuer,
   { serial, notAfterMs }: Pick<CaPlanParts, 'serial' | 'notAfterMs'>,
+  urls: readonly Uint8Array[] = extensionsOf(old, URL_EXTENSIONS),
 ): CertificatePlan {
   const { issuer, subject, spki, notBeforeMs } = old;
-  const extensions = old.extensions.map((each) => {
+  const oldUrls = extensionsOf(old, URL_EXTENSIONS);
+  const copied = old.extensions.map((each) => {
     // Clients would accept only the one parent certificate with that serial, which is replaced.
     const pinned = each.oid === OID.authorityKeyIdentifier ? pinnedSerial(each) : undefined;
     const isStale = pinned && (isSelfIssued(old) || pinned !== parent.certificate.serial);
     return isStale ? authorityKeyIdentifier(parent.keyId) : each.bytes;
   });
+  const extensions = equalBytes(Buffer.concat(urls), Buffer.concat(oldUrls))
+    ? copied
+    : [...copied.filter((bytes) => !oldUrls.includes(bytes)), ...urls];
   // notBefore stays, because it must cover pending orders.
   return { serial, issuer, subject, spki, notBeforeMs, notAfterMs, extensions };
 }

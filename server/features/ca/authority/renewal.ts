@@ -4,6 +4,7 @@
 // unless it has one.
 // Never here: checking the result (proposal.ts).
 
+import { resolve } from 'node:path';
 import { Hierarchy } from '../../../../core/features/ca/hierarchy.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
@@ -24,7 +25,7 @@ import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { crossSignedIntermediate, leadsToOldRoot, parentsOf } from './chain.ts';
 import { openKey } from './checks.ts';
-import { type CaConfig, CaError } from './config.ts';
+import { type CaConfig, CaError, caPaths } from './config.ts';
 import { type CaContext, type CaFiles, lifetimeMs, rootAddresses } from './create.ts';
 import { keyHash } from './derive.ts';
 import { generationsOf, type KeyHistory, latestGeneration } from './issuers.ts';
@@ -67,21 +68,35 @@ export function beginCeremony(
         'found; add it to that file, or have the parent CA sign a request from akamu ca csr',
     );
   }
-  const key = openKey('root key file', rootKeyFile, config);
+  const key = openRootKey(config, rootKeyFile);
+  for (const files of candidates.toReversed()) {
+    // Of two parents, the older one can still replace a revoked key.
+    const parents = [...parentsOf(files), ...(files.revocation ? files.parents.slice(0, 1) : [])];
+    const parent = parents.find(({ spki }) => equalBytes(spki, key.publicKey.spki));
+    if (parent !== undefined) return { history, files, root: makeIssuer(key, parent.der) };
+  }
+  // A stopped server's later keys count as missing, and they may be under another root.
+  const hint =
+    history.missing.length > 0 ? '. A later root needs a running server; start it first' : '';
+  throw new CaError(
+    `${rootKeyFile}: this key does not belong to the intermediate CA's issuer, ` +
+      `${formatSubject(parentsOf(latest)[0]!)}; pass that key with --root-key FILE${hint}`,
+  );
+}
+
+/** Throws CaError. */
+export function openRootKey(config: CaConfig, rootKeyFile: string): Signer {
+  // `akamu ca encrypt` cannot reach a key that is kept offline.
+  const isOffline = resolve(rootKeyFile) !== resolve(caPaths(config).rootKey);
+  const access = isOffline ? { ...config, requireEncryptedKey: false } : config;
+  const key = openKey('root key file', rootKeyFile, access);
   if (key === undefined) {
     throw new CaError(
       `the root key was not found at ${rootKeyFile}; put it back temporarily, or pass ` +
         '--root-key FILE. If another team holds it, use akamu ca csr',
     );
   }
-  for (const files of candidates.toReversed()) {
-    const parent = parentsOf(files).find(({ spki }) => equalBytes(spki, key.publicKey.spki));
-    if (parent !== undefined) return { history, files, root: makeIssuer(key, parent.der) };
-  }
-  throw new CaError(
-    `${rootKeyFile}: this key does not belong to the intermediate CA's issuer, ` +
-      `${formatSubject(parentsOf(latest)[0]!)}; pass that key with --root-key FILE`,
-  );
+  return key;
 }
 
 /** Signs the next intermediate certificate, and the root's if that is due. Throws CaError. */
@@ -93,12 +108,7 @@ export function renew(
 ): Proposal {
   const { files } = ceremony;
   const isCrossSigned = crossSignedIntermediate(files) !== undefined;
-  if (isCrossSigned && leadsToOldRoot(files)) {
-    throw new CaError(
-      'both roots have signed this intermediate; finish with akamu ca switch-root first, or go ' +
-        'back to the old root alone with akamu ca csr and akamu ca import',
-    );
-  }
+  if (isCrossSigned && leadsToOldRoot(files)) requireAbandonedMove(ceremony);
   const old = files.issuer.certificate;
   const serial = positiveSerial(caContext.random(16));
   const wantedMs = floorToSecond(caContext.nowMs) + lifetimeMs(config);
@@ -116,14 +126,15 @@ export function renew(
   const fix = notAfterMs < wantedMs ? parentAdvice(root) : 'raise ca_validity_years to extend it';
   if (notAfterMs <= caContext.nowMs) throw new CaError(`cannot renew the CA: ${fix}`);
   if (newKey === undefined) requireLater(old, notAfterMs, fix);
+  const urls = rootUrls(ceremony, config);
   const plan =
     newKey === undefined
-      ? planRenewal(old, root, { serial, notAfterMs })
+      ? planRenewal(old, root, { serial, notAfterMs }, urls)
       : planSuccessor(
           old,
           root,
           { ...successorParts(ceremony.history, newKey, config, caContext), notAfterMs },
-          parentPointers(ceremony, config),
+          urls,
         );
   // The old root's certificate for the intermediate cannot be renewed with the new root's key.
   const alternate = isCrossSigned ? [] : (files.alternate ?? []);
@@ -143,7 +154,7 @@ export function renew(
 
 /** The root's next CRL as DER: all that it has revoked for any CA, and these entries. */
 export function signCrl(
-  { history: { records, crls }, root }: Ceremony,
+  { history: { records, crls }, root }: Pick<Ceremony, 'history' | 'root'>,
   nowMs: number,
   revoked: readonly RevokedEntry[] = [],
 ): Uint8Array {
@@ -182,18 +193,51 @@ export function datedName(
 ): Uint8Array {
   const base = (commonNamesOf(old, 'the name').at(-1) ?? 'CA').replace(DATE_SUFFIX, '');
   const time = new Date(nowMs).toISOString();
-  const [ofDay, ofMoment] = [time.slice(0, 10), time.slice(0, 23)].map((stamp) => {
+  // A self-signed CA's new root and intermediate get their names from one base, at the same moment.
+  const nextMoment = new Date(nowMs + 1).toISOString();
+  const names = [time.slice(0, 10), time.slice(0, 23), nextMoment.slice(0, 23)].map((stamp) => {
     const start = [...base].slice(0, MAX_NAME_PART - stamp.length - 1).join('');
     return withCommonName(old, `${start} ${stamp}`);
   });
-  return taken.some((name) => equalBytes(name, ofDay!)) ? ofMoment! : ofDay!;
+  return names.find((name) => !taken.some((each) => equalBytes(each, name))) ?? names.at(-1)!;
+}
+
+/**
+ * The URL extensions of a certificate that the ceremony's root signs. For a root of our own, they
+ * follow the configuration, whose hostname may have changed. Any other root's stay as they are.
+ */
+export function rootUrls(ceremony: Ceremony, config: CaConfig): readonly Uint8Array[] {
+  const urls = isOwnRoot(ceremony.root) ? configuredUrls(ceremony, config) : [];
+  return urls.length > 0 ? urls : extensionsOf(ceremony.files.issuer.certificate, URL_EXTENSIONS);
+}
+
+/** A later root is served under the tag of the first intermediate that it signed. */
+export function laterRootUrls(config: CaConfig, tag: string): readonly Uint8Array[] {
+  const { rootCrlUrl: crlUrl, parentUrl: issuerUrl } =
+    config.successorAddresses?.(`${config.id}.${tag}`) ?? {};
+  return urlExtensions({ ...(crlUrl && { crlUrl }), ...(issuerUrl && { issuerUrl }) });
 }
 
 export function signed(plan: CertificatePlan, { key }: Pick<Issuer, 'key'>): Certificate {
   return parseCertificate(signCertificate(plan, key));
 }
 
-const DATE_SUFFIX = / \d{4}-\d\d-\d\d(?:T[\d:.]+)?$/;
+export const DATE_SUFFIX: RegExp = / \d{4}-\d\d-\d\d(?:T[\d:.]+)?$/;
+
+/** A revoked key cannot switch roots, so only then may the old root alone sign its successor. */
+function requireAbandonedMove({ files, root }: Ceremony): void {
+  if (files.revocation === undefined) {
+    throw new CaError(
+      'both roots have signed this intermediate; finish with akamu ca switch-root first, or go ' +
+        'back to the old root alone with akamu ca csr and akamu ca import',
+    );
+  }
+  if (equalBytes(root.certificate.spki, files.parents[0]!.spki)) return;
+  throw new CaError(
+    'this intermediate was revoked before the switch to the new root; run akamu ca renew ' +
+      "--new-key with the old root's key, and then repeat akamu ca new-root",
+  );
+}
 
 /** The old certificate keeps working for clients that trust it, until it expires. */
 function renewRoot(root: Issuer, notAfterMs: number, caContext: CaContext): Issuer {
@@ -209,16 +253,12 @@ function renewRoot(root: Issuer, notAfterMs: number, caContext: CaContext): Issu
   return makeIssuer(key, signCertificate(plan, key));
 }
 
-/** Our own first root follows the configured URLs. For any other, they are in the intermediate. */
-function parentPointers(
-  { history, files, root }: Ceremony,
-  config: CaConfig,
-): readonly Uint8Array[] {
-  const isFirstRoot = history.files.parents.some(({ spki }) =>
-    equalBytes(spki, root.certificate.spki),
-  );
-  if (isFirstRoot && isOwnRoot(root)) return urlExtensions(rootAddresses(config));
-  return extensionsOf(files.issuer.certificate, URL_EXTENSIONS);
+/** The URLs at which the current configuration serves a root of this CA. */
+function configuredUrls({ history, root }: Ceremony, config: CaConfig): readonly Uint8Array[] {
+  const isRoot = ({ spki }: Certificate): boolean => equalBytes(spki, root.certificate.spki);
+  if (history.files.parents.some(isRoot)) return urlExtensions(rootAddresses(config));
+  const first = history.successors.find(({ files }) => parentsOf(files).some(isRoot));
+  return first === undefined ? [] : laterRootUrls(config, first.tag);
 }
 
 function parentAdvice({ certificate }: Issuer): string {

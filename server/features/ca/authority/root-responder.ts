@@ -61,7 +61,10 @@ export function openRootAuthority(
   }
   let retryMs = Number.NEGATIVE_INFINITY;
   return {
-    ...{ id, certificate, publicKey: key.value, standings },
+    id,
+    certificate,
+    publicKey: key.value,
+    standings,
     responderAt: async (nowMs) => {
       if (performance.now() < retryMs) return undefined;
       const root = keyIn(keyFile, access, certificate);

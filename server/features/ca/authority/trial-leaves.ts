@@ -38,10 +38,8 @@ export async function tryLeaves(
   config: CaConfig,
   caContext: CaContext,
 ): Promise<void> {
-  const [before, after] = [
-    buildAuthority(config, change.current),
-    buildAuthority(config, change.next),
-  ];
+  const before = buildAuthority(config, change.current);
+  const after = buildAuthority(config, change.next);
   const root = change.changesRoot ? after.rootPem : before.rootPem;
   const name = trialName(before, after, change.ownName);
   // Node 20 cannot verify ML-DSA.

@@ -17,14 +17,15 @@ import {
   nextRequest,
 } from '../authority/external-parent.ts';
 import { generationsOf, latestGeneration } from '../authority/issuers.ts';
-import { type Proposal, verify } from '../authority/proposal.ts';
+import { type NewFile, type Proposal, verify } from '../authority/proposal.ts';
 import { requireUnrevoked } from '../authority/revoked-key.ts';
 import { sealKey } from '../authority/sealed-key.ts';
+import { approve } from './plan.ts';
 import {
   announceReplication,
+  approveWithKeys,
   type CaCommand,
   type CaSession,
-  type Installed,
   install,
   installedText,
   keyAt,
@@ -40,9 +41,17 @@ import {
 export async function writeRequest(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
   const { ca } = command;
-  const csr = existsSync(ca.certFile)
-    ? await request(await openSession(command))
-    : firstRequest(ca, keyAt(command, 'key_file', ca.keyFile));
+  const file: NewFile = existsSync(ca.certFile)
+    ? request(await openSession(command))
+    : { pem: firstRequest(ca, keyAt(command, 'key_file', ca.keyFile)) };
+  const stored = file.key === undefined ? [] : ['store a new key on all nodes, encrypted'];
+  if (!(await approveWithKeys(command, { steps: [...stored, 'print a CSR'] }))) return;
+  if (file.key !== undefined) {
+    announceReplication(command);
+    // The signed certificate may come back weeks later, and to another node.
+    await publish(command, [file]);
+  }
+  const csr = file.pem;
   if (values.has('json')) show(values, context, { ca: ca.id, csr }, () => '');
   else context.print(csr);
   context.stderr('next: have the parent CA sign this request, then run: akamu ca import FILE\n');
@@ -52,35 +61,31 @@ export async function writeRequest(values: OptionValues, context: Context): Prom
 export async function importCa(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
   const file = givenFiles(values);
-  if (!existsSync(command.ca.certFile)) {
-    return show(values, context, importFirst(command, file), installedText);
-  }
+  if (!existsSync(command.ca.certFile)) return importFirst(command, file);
   const session = await openSession(command);
   const { issuer, parents, alternate = [] } = latestGeneration(session.history);
   const keys = [...givenKey(command), ...importableKeys(session, file)];
   const proposal = importChain(file, keys, [issuer.certificate, ...parents], alternate);
   warnOfName(session, proposal);
   const installed = await install(session, { ...proposal, changesRoot: values.has('new-root') });
-  show(values, context, installed, installedText);
+  if (installed !== undefined) show(values, context, installed, installedText);
 }
 
-async function request(session: CaSession): Promise<string> {
+/** A CSR, with its key if that is to be replicated. */
+function request(session: CaSession): NewFile {
   const { history, ca, caContext, values, secret } = session;
   if (!values.has('new-key')) {
     requireUnrevoked(history, latestGeneration(history).issuer.certificate.spki);
-    return nextRequest(history, ca, caContext);
+    return { pem: nextRequest(history, ca, caContext) };
   }
   const key = newIntermediateKey(session);
   const pem = nextRequest(history, ca, caContext, key);
-  if (ca.nextKeyFiles?.length || !isInMemory(key)) return pem;
-  announceReplication(session);
-  // The signed certificate may come back weeks later, and to another node.
-  await publish(session, [{ pem, key: sealKey(secret, key) }]);
-  return pem;
+  if (ca.nextKeyFiles?.length || !isInMemory(key)) return { pem };
+  return { pem, key: sealKey(secret, key) };
 }
 
-function importFirst(command: CaCommand, file: CertFile): Installed {
-  const { ca, caContext, values } = command;
+async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
+  const { ca, caContext, values, context } = command;
   const key = openKey('key_file', ca.keyFile, ca);
   if (key === undefined || values.has('key')) {
     throw new CaError(
@@ -93,8 +98,9 @@ function importFirst(command: CaCommand, file: CertFile): Installed {
   warnOfChain(command, files);
   const { notAfterMs } = files.issuer.certificate;
   const output = textOption(values, 'output') ?? ca.certFile;
+  if (!(await approve(command, { steps: [`save the chain to ${output}`] }))) return;
   saveChain(output, proposal);
-  return { ca: ca.id, notAfterMs, hasNewKey: false, file: output };
+  show(values, context, { ca: ca.id, notAfterMs, hasNewKey: false, file: output }, installedText);
 }
 
 function givenFiles(values: OptionValues): CertFile {

@@ -25,6 +25,7 @@ import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
+import { requireConfig } from '../../../cli/server-command.ts';
 import { readChainRecords } from '../authority/chain-record.ts';
 import {
   parseCertificates as certificatesInPem,
@@ -36,10 +37,12 @@ import { caPaths } from '../authority/config.ts';
 import { createCa, creationInProgress } from '../authority/create.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { peekStoredCas } from '../stored.ts';
+import { approve } from './plan.ts';
 import { type CaCommand, laterFiles, selectCa } from './session.ts';
 
 export async function encryptKeys(values: OptionValues, context: Context): Promise<void> {
-  const { config, ca } = await selectCa(values, context);
+  const command = await selectCa(values, context);
+  const { config, ca } = command;
   if (passwordFileOf(ca) === undefined) {
     throw new OperatorError(`CA ${ca.id} has no password; ${SET_PASSWORD}`);
   }
@@ -59,6 +62,8 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
   );
   const secretFile = clusterSecretFile(config);
   const secret = readSecretFile(secretFile, [...old, ...config.ca]);
+  const steps = [...files, ...(secret ? [secretFile] : [])].map((file) => `encrypt ${file}`);
+  if (!(await approveWithAccess(command, steps))) return;
   for (const [index, file] of files.entries()) {
     // Replacing a symbolic link would leave the unencrypted key behind.
     write(file, () => replaceFile(realpathSync(file), texts[index]!));
@@ -102,7 +107,7 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
   }
   if (values.has('new-ca')) return createWithTokenKey(command);
   if (file === undefined) {
-    withKeyName(uri, () => adopt(uri));
+    if ((await adopt(command, uri)) === undefined) return;
     context.print(`prepared ${keyName(uri)}\n`);
     return;
   }
@@ -115,10 +120,47 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     await refuseReplaced(command, key, file);
     withKeyName(uri, () => refuseLostSeed(command, key, file));
   }
+  withKeyName(uri, () => refuseOtherKey(uri, key));
+  if (!(await approveWithAccess(command, [`copy ${file} to ${keyName(uri)}`]))) return;
   withKeyName(uri, () => copyInto(uri, key));
   context.print(`copied ${file} to ${keyName(uri)}\n`);
+  if (!isRoot) await requireServiceCanUse(command, file);
   context.stderr(
     `next: ${isRoot ? '' : 'restart this node, then '}move ${shellWord(file)} off this host\n`,
+  );
+}
+
+/** Like `approve`, and then lets an installed service read the password or PIN that it will need. */
+async function approveWithAccess(command: CaCommand, steps: readonly string[]): Promise<boolean> {
+  const { config, values, context } = command;
+  const loaded = requireConfig(config.schema, textOption(values, 'config'), 'none');
+  const grants = (await context.planServiceAccess?.(loaded)) ?? [];
+  const plan = { steps: [...grants.map(({ step }) => step), ...steps] };
+  if (!(await approve(command, plan))) return false;
+  for (const { step, apply } of grants) {
+    apply();
+    context.stderr(`${step}\n`);
+  }
+  return true;
+}
+
+/** A token may keep the key in files that are private to the user who imported it. */
+async function requireServiceCanUse(command: CaCommand, file: string): Promise<void> {
+  const { config, ca, values, context } = command;
+  const loaded = requireConfig(config.schema, textOption(values, 'config'), 'none');
+  const key = ['--ca', ca.id, ...(values.has('next') ? ['--next'] : [])];
+  const failure = await context.tryAsService?.(loaded, [
+    'ca',
+    'token',
+    '--adopt',
+    '--dry-run',
+    ...key,
+  ]);
+  if (failure === undefined) return;
+  throw new OperatorError(
+    `the service cannot use the key yet, so keep ${file}. Give its user access to the token ` +
+      "(for SoftHSM, chown -R the token's directory), and run this command again. " +
+      `That user gets:\n${failure}`,
   );
 }
 
@@ -160,33 +202,52 @@ function refuseLostSeed({ config, ca }: CaCommand, key: CaKey, file: string): vo
   );
 }
 
-function createWithTokenKey({ ca, caContext, context }: CaCommand): void {
+async function createWithTokenKey(command: CaCommand): Promise<void> {
+  const { ca, caContext, context } = command;
   if (existsSync(ca.certFile)) {
     throw new OperatorError(`CA ${ca.id} already has ${ca.certFile}; use --adopt to keep it`);
   }
   const paths = caPaths(ca);
-  const key = withKeyName(paths.key, () => adopt(paths.key));
+  const key = await adopt(command, paths.key, `create a CA in ${paths.cert}`);
+  if (key === undefined) return;
   const files = createCa(ca, paths, caContext, key);
   if (files === undefined) throw creationInProgress(paths);
   context.print(`created ${files.created} in ${paths.cert}\n`);
   context.stderr('next: start the server\n');
 }
 
-function adopt(uri: string): TokenKey {
-  const key = openTokenKey(uri);
-  if (key === undefined)
-    throw new OperatorError('the token has no such key; check object= and id=');
-  key.keepSeed(randomBytes(32));
+/** Undefined in a dry run. `more`: the command's further steps. */
+async function adopt(
+  command: CaCommand,
+  uri: string,
+  ...more: string[]
+): Promise<TokenKey | undefined> {
+  const key = withKeyName(uri, () => requireTokenKey(uri));
+  if (!(await approveWithAccess(command, [`prepare ${keyName(uri)}`, ...more]))) return undefined;
+  withKeyName(uri, () => key.keepSeed(randomBytes(32)));
   return key;
 }
 
-function copyInto(uri: string, key: CaKey): void {
-  const copy = openTokenKey(uri) ?? importTokenKey(uri, key);
-  if (!equalBytes(copy.publicKey.spki, key.publicKey.spki)) {
+function requireTokenKey(uri: string): TokenKey {
+  const key = openTokenKey(uri);
+  if (key === undefined)
+    throw new OperatorError('the token has no such key; check object= and id=');
+  return key;
+}
+
+function refuseOtherKey(uri: string, key: CaKey): void {
+  const copy = openTokenKey(uri);
+  if (copy !== undefined && !equalBytes(copy.publicKey.spki, key.publicKey.spki)) {
     throw new OperatorError(
       'the token has a different key with this name; change object= in the URI',
     );
   }
+}
+
+function copyInto(uri: string, key: CaKey): void {
+  const copy = openTokenKey(uri) ?? importTokenKey(uri, key);
+  // Confirms that the token has stored the key as it was given.
+  refuseOtherKey(uri, key);
   const stored = copy.keepSeed(key.seed());
   if (stored === undefined || equalBytes(stored, key.seed())) return;
   throw new OperatorError(

@@ -80,11 +80,11 @@ test('an issuing certificate is revoked by serial prefix, and an unknown one is 
   assert.equal([wrong.code, wrong.out.trim().endsWith('revoked: 1234')], [0, true], wrong.err);
   assert.is(
     wrong.err,
-    `warning: 1234 is not an intermediate certificate of CA default, which has: ${serial}\n`,
+    `warning: 1234 is not a known intermediate certificate; the root of CA default has signed: ${serial}\n`,
   );
   const right = await revoke(serial.slice(0, 12).toUpperCase());
   assert.match(right.out, `revoked: 1234, ${serial}\n`);
-  assert.is(right.err, '');
+  assert.match(right.err, 'this stops CA default from issuing');
   const shown = await revoke('5678', true);
   assert.match(shown.err, 'warning: 5678');
   assert.not.match(shown.out + shown.err, /.{81}/);

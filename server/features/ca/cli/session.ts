@@ -11,6 +11,7 @@ import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.
 import { toPem } from '../../../../io/pki/pem.ts';
 import { keyName } from '../../../../io/pki/signer/key-name.ts';
 import { createSigner } from '../../../../io/pki/signer/open.ts';
+import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
 import { generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
@@ -22,8 +23,8 @@ import { type Context, type OptionValues, textOption } from '../../../cli/comman
 import { paragraphs } from '../../../cli/layout.ts';
 import { findServer, warn } from '../../../cli/server-command.ts';
 import { implausibleClockError } from '../../../host/build-date.ts';
-import { hostOf } from '../addresses.ts';
-import { certifiedUrl, plainConfig } from '../authorities.ts';
+import { certifiedUrl, hostOf } from '../addresses.ts';
+import { plainConfig } from '../authorities.ts';
 import { saveCertificates, saveKey } from '../authority/cert-file.ts';
 import { rootCrlSigner } from '../authority/chain.ts';
 import { newChainWarnings } from '../authority/chain-warnings.ts';
@@ -44,13 +45,18 @@ import {
 } from '../authority/proposal.ts';
 import { CRL_LABEL } from '../authority/root-list.ts';
 import { tryLeaves } from '../authority/trial-leaves.ts';
+import { waitingText } from '../checks.ts';
 import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';
+import { installedCertificates } from '../installed-certificates.ts';
 import { weakerProtection } from '../key-protection.ts';
+import { readCaMarker, withMarker } from '../marker.ts';
 import { tryNextKey } from '../next-keys.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { peekStoredCas } from '../stored.ts';
-import { waitingText } from '../warnings.ts';
+import { BACKUP_DUE } from './backup-due.ts';
+import { chainPlan } from './chain-plan.ts';
+import { approve, type Plan } from './plan.ts';
 import { confirmChain, fetchState, requireLoadedKey } from './server-state.ts';
 
 /** One command's view of a CA's settings. */
@@ -60,6 +66,8 @@ export interface CaCommand {
   readonly caContext: CaContext;
   readonly values: OptionValues;
   readonly context: Context;
+  /** The keys that it has generated, by location. Their files wait until the plan is approved. */
+  readonly newKeys: Map<string, { readonly key: Signer; readonly save: () => void }>;
 }
 
 export type CaSession = CaCommand & CaState;
@@ -90,7 +98,7 @@ export async function selectCa(values: OptionValues, context: Context): Promise<
   const caContext = { nowMs: Date.now(), random: randomBytes };
   const clock = implausibleClockError(caContext.nowMs);
   if (clock !== undefined) throw new AdminFailure(`${clock}; correct the clock and try again`);
-  return { config, ca: plainConfig(config, ca), caContext, values, context };
+  return { config, ca: plainConfig(config, ca), caContext, values, context, newKeys: new Map() };
 }
 
 /** Opens an existing CA, even an expired one. */
@@ -104,8 +112,9 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   const secret = hostSecret(command.config) ?? firstSecret(files.issuer.key);
   const { id } = command.ca;
   if (later === undefined) {
-    // Only the key in `key_file` can be changed now, but every stored revocation applies to it.
-    const stored = await storedHistory(command, secret);
+    // Only the key in `key_file` can be changed now, but every known revocation applies to it.
+    const marker = readCaMarker(command.config, (message) => warn(command.context, message));
+    const stored = withMarker(await storedHistory(command, secret), marker);
     const { records } = buildKeyHistory(id, files, stored);
     const history = buildKeyHistory(id, files, { ...stored, records, later: [] });
     return { ...command, later, secret, history };
@@ -114,24 +123,40 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   const state = await fetchState(command);
   const own = { later, secret, nextKeys: openNextKeys(command) };
   const crls = state?.crls.map((pem) => ({ pem })) ?? [];
-  const history = buildKeyHistory(id, files, { ...own, records: state?.records, crls });
+  const installed = state?.certificates?.map((pem) => ({ pem, atMs: 0 })) ?? [];
+  const history = buildKeyHistory(id, files, { ...own, installed, records: state?.records, crls });
   return { ...command, ...own, history };
 }
 
 /** Opens the key at `location`, or generates one there. `label` names the setting or option. */
 export function keyAt(
-  { ca, caContext, context }: CaCommand,
+  { ca, caContext, context, values, newKeys }: CaCommand,
   label: string,
   location: string,
 ): Signer {
   const found = openKey(label, location, ca);
   if (found !== undefined) return found;
-  const { key, content } = createSigner(location, ca.keyType, ca, caContext.random);
+  // A token stores a key as soon as it generates one.
+  const { key, content } =
+    values.has('dry-run') && isTokenUri(location)
+      ? { key: generateCaKey(ca.keyType, caContext.random), content: undefined }
+      : createSigner(location, ca.keyType, ca, caContext.random);
   const owner = [ca.keyFile, ...(ca.nextKeyFiles ?? [])].includes(location) ? 'server' : 'operator';
-  if (content !== undefined)
-    saveKey(location, content, owner, `set ${label} to a path that you can write`);
-  context.stderr(`wrote a new key to ${keyName(location)}\n`);
+  const save = (): void => {
+    if (content !== undefined)
+      saveKey(location, content, owner, `set ${label} to a path that you can write`);
+    context.stderr(`wrote a new key to ${keyName(location)}\n`);
+  };
+  newKeys.set(location, { key, save });
   return key;
+}
+
+/** Like `approve`, and then saves the command's new keys. */
+export async function approveWithKeys(command: CaCommand, plan: Plan): Promise<boolean> {
+  const created = [...command.newKeys.keys()].map((at) => `create a key at ${keyName(at)}`);
+  if (!(await approve(command, { ...plan, steps: [...created, ...plan.steps] }))) return false;
+  for (const { save } of command.newKeys.values()) save();
+  return true;
 }
 
 /** The next intermediate key: the last of `next_key_files`, or else a new one to replicate. */
@@ -162,17 +187,23 @@ export function newIntermediateKey(session: CaSession): Signer {
 /** Says what is about to happen to a key that is not in `next_key_files`. */
 export function announceReplication({ context }: CaCommand): void {
   const note =
-    'note: the new key will be stored in the database, encrypted, and replicated to every node. ' +
+    'note: the new intermediate key will be stored in the database, encrypted, and replicated to every node. ' +
     'To distribute keys yourself, set next_key_files (see docs/keys.md).';
   context.stderr(paragraphs(note));
 }
 
-/** Verifies a change, then publishes it, or saves it to a file. */
-export async function install(session: CaSession, proposal: Proposal): Promise<Installed> {
+/** Verifies a change, then publishes it, or saves it to a file. Undefined in a dry run. */
+export async function install(
+  session: CaSession,
+  proposal: Proposal,
+): Promise<Installed | undefined> {
   const { config, ca, history, later, values, context, caContext } = session;
   const hasNewKey = isNewKey(proposal, history);
-  // The command may have generated one since the session began.
-  const state = { ...session, nextKeys: hasNewKey ? openNextKeys(session) : [] };
+  const generated = [...session.newKeys.values()].map(({ key }) => key);
+  const state = {
+    ...session,
+    nextKeys: hasNewKey ? [...(session.nextKeys ?? []), ...generated] : [],
+  };
   const isLocal = isLocalKey(proposal.key, state);
   const delayMs = delayIn(values, hasNewKey) ?? (isLocal ? 0 : PROPAGATION_MS);
   if (hasNewKey) requireSuccessors(session, isLocal);
@@ -201,9 +232,13 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
   const output = textOption(values, 'output');
   if (later !== undefined && output === undefined) {
+    const files = filesToPublish(proposal, state, delayMs);
+    requireSmall(files);
+    if (!(await approveWithKeys(session, await chainPlan(session, proposal, next))))
+      return undefined;
     if (isLocal) await requireLoadedKey(session, proposal.key);
     else if (hasNewKey) announceReplication(session);
-    await publish(session, filesToPublish(proposal, state, delayMs));
+    await publish(session, files);
     const lacking = await confirmChain(session, next);
     // A new key takes over from a revoked one at once.
     const waitMs = latestGeneration(history).revocation ? 0 : delayMs;
@@ -217,6 +252,8 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   const isKept =
     proposal.lists.length === 0 && rootList && signer && isCrlSignedBy(rootList, signer);
   const file = output ?? ca.certFile;
+  if (!(await approveWithKeys(session, await chainPlan(session, proposal, next, file))))
+    return undefined;
   saveChain(file, isKept ? { ...proposal, lists: [rootList.der] } : proposal);
   if (output === undefined) await confirmSaved(session, next);
   return { ...installed, file };
@@ -266,14 +303,18 @@ export function saveChain(file: string, { certificates, lists }: Proposal): void
 
 /** Sends files to the running server, which replicates them. */
 export async function publish({ config, ca }: CaCommand, files: readonly NewFile[]): Promise<void> {
+  requireSmall(files);
+  for (const file of files) {
+    await callRoute(config, 'POST /admin/ca/{ca}/files', { ...file, ca: ca.id }, 'file');
+  }
+}
+
+function requireSmall(files: readonly NewFile[]): void {
   if (!files.every(canReplicate)) {
     throw new CaError(
       `a certificate or CRL is too large to replicate (over ${MAX_CA_FILE_LENGTH} characters); ` +
         "leave the root's CRL out of an import, or start a new one with akamu ca new-root",
     );
-  }
-  for (const file of files) {
-    await callRoute(config, 'POST /admin/ca/{ca}/files', { ...file, ca: ca.id }, 'file');
   }
 }
 
@@ -297,11 +338,13 @@ export function installedText({
       ? `all nodes will start using it ${when}`
       : `saved to ${file}: use it as cert_file on every node, then start them`;
   const summary = `CA ${ca} has ${what}, valid until ${formatDate(notAfterMs)}`;
-  if (waitsFor.length === 0) return paragraphs(summary, next);
+  const backup = hasNewKey ? [BACKUP_DUE] : [];
+  if (waitsFor.length === 0) return paragraphs(summary, next, ...backup);
   return paragraphs(
     summary,
     waitingText(waitsForNames),
     'akamu ca show lists the nodes that remain',
+    ...backup,
   );
 }
 
@@ -385,7 +428,14 @@ async function storedHistory(
 ): Promise<CaHistory> {
   try {
     const { files, records } = await peekStoredCas(config.database);
-    return { later: files.filter((file) => file.ca === ca.id), crls: files, records, secret };
+    const installed = installedCertificates(ca.id, files);
+    return {
+      later: files.filter((file) => file.ca === ca.id),
+      installed,
+      crls: files,
+      records,
+      secret,
+    };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     warn(context, `cannot check whether the key was revoked: ${error.message}`);

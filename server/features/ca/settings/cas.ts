@@ -8,7 +8,7 @@ import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import type { Config, Settings } from '../../../config/config.ts';
 import type { Path } from '../../../config/locate.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
-import { fileErrors, idErrors, nameWarnings, validityErrors } from './checks.ts';
+import { fileErrors, idErrors, validityErrors } from './checks.ts';
 import {
   issuesWithoutProfile,
   lifetimeWarnings,
@@ -264,6 +264,11 @@ const CA = {
   },
 } satisfies SettingTable;
 
+export const DEFAULT_SUBJECT: { readonly [type in 'CN' | 'O']: string } = {
+  CN: CA.common_name.default,
+  O: CA.organization.default,
+};
+
 const SECTIONS = {
   ca: {
     type: 'sections',
@@ -313,7 +318,7 @@ export const settings: Settings = {
   ],
   complete,
   errors: [idErrors, validityErrors, fileErrors, profileErrors, requireProfileErrors],
-  warnings: [nameWarnings, profileWarnings, lifetimeWarnings, openCaWarnings],
+  warnings: [profileWarnings, lifetimeWarnings, openCaWarnings],
   reload: (next, { current, loaded }) => {
     return { ...next, ca: current.ca.map((own) => reloadedCa(current, own, loaded)) };
   },

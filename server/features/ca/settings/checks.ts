@@ -1,4 +1,4 @@
-// Errors and warnings about [[ca]]: IDs, lifetimes, files and names.
+// Errors in [[ca]]: IDs, lifetimes and files.
 
 import { X509Certificate } from 'node:crypto';
 import { readCertificates } from '../../../../io/pki/credentials.ts';
@@ -10,12 +10,6 @@ import type { Path } from '../../../config/locate.ts';
 import { type Violation, violation } from '../../../config/violation.ts';
 
 const DAYS_PER_YEAR = 365;
-
-/** The name's attributes, as the file and as certificates spell them. */
-const PARTS = [
-  ['common_name', 'commonName', 'CN'],
-  ['organization', 'organization', 'O'],
-] as const;
 
 export function idErrors({ ca }: Config): readonly Violation[] {
   const found: Violation[] = [];
@@ -110,24 +104,6 @@ function settingText(path: Path, cas: Config['ca']): string {
   const ca = path[0] === 'ca' && cas.length > 1 ? cas[Number(path[1])] : undefined;
   if (ca !== undefined) return `${names.at(-1)} of the CA ${quote(ca.id)}`;
   return `${names.at(-1)} in [${names.slice(0, -1).join('.')}]`;
-}
-
-/** A CA's name is fixed when it is created. The server reports an unreadable certificate. */
-export function nameWarnings({ ca }: Config): readonly Violation[] {
-  return ca.flatMap((each, index) => {
-    const subject = readSubject(each.certFile);
-    return PARTS.flatMap(([key, field, type]) => {
-      const actual = subject?.[type];
-      if (typeof actual !== 'string' || actual === each[field]) return [];
-      return [
-        {
-          paths: [['ca', index, key]],
-          message: `this CA was created with ${key} = ${quote(actual)}, which cannot be changed`,
-          fix: `use ${quote(actual)}; a different name requires a new CA`,
-        },
-      ];
-    });
-  });
 }
 
 /** A CA's subject attributes by type, such as CN; undefined if there is no certificate. */

@@ -85,7 +85,7 @@ const PROFILE = {
     format: 'text',
     required: true,
     example: 'TLS server certificates',
-    doc: 'Description of the profile, published in the ACME directory.',
+    doc: 'Description of the profile, published on the start page.',
   },
   ca: {
     type: 'text',
@@ -363,8 +363,9 @@ export function profileWarnings(config: Config): readonly Violation[] {
 
 /** Warns at each setting that gives TLS server certificates a lifetime that Apple devices reject. */
 export function lifetimeWarnings(config: Config): readonly Violation[] {
-  const ofCas = config.ca.map(({ validityDays }, index) => {
-    return { path: ['ca', index, 'validity_days'], secs: validityDays * DAY_SECS };
+  const ofCas = config.ca.flatMap((ca, index) => {
+    if (isRetired(config, ca)) return [];
+    return { path: ['ca', index, 'validity_days'], secs: ca.validityDays * DAY_SECS };
   });
   const ofProfiles = profilesIn(config)
     .filter(({ profile: { eku } }) => eku.includes('server_auth') || eku.includes(OID.serverAuth))

@@ -67,11 +67,26 @@ test('the ports in URLs map to the ports of the nodes, with health checks', asyn
   }
 });
 
+test('the balancer listens on IPv6 only if the cluster uses it', async () => {
+  const ipv4 = CLUSTER.replaceAll('[::]', '0.0.0.0');
+  for (const program of ['haproxy', 'nginx']) {
+    const ipv6Ports = async (config: string, nodes: string) => {
+      const { out } = await balancer(program, config, nodes);
+      assert.match(out, '443');
+      return [...out.matchAll(/(?:bind ::|listen \[::\]):(\d+)/g)].map(([, port]) => port);
+    };
+    assert.equal(await ipv6Ports(CLUSTER, '10.0.0.2'), ['443', '80']);
+    assert.equal(await ipv6Ports(ipv4, 'fd00::1'), ['443', '80']);
+    assert.equal(await ipv6Ports(ipv4, '10.0.0.2'), []);
+    assert.equal(await ipv6Ports(CLUSTER, '127.0.0.11'), []);
+  }
+});
+
 test('for nodes without TLS, the balancer terminates it', async () => {
   const config = `${CLUSTER}[tls]\nenabled = false\n`;
   assert.match(
     (await balancer('haproxy', config)).out,
-    /:443 ssl crt .*\n {2}mode http\n.*\n.*8443 check\n/,
+    /:443 ssl crt .*\n.*:443 v6only ssl crt .*\n {2}mode http\n.*\n.*8443 check\n/,
   );
   assert.match(
     (await balancer('nginx', config)).out,
@@ -121,7 +136,7 @@ test('every port in a certificate is served', async () => {
     'haproxy',
     `${CLUSTER}ocsp_url = "http://ocsp.test:2560/ca/ocsp"\n`,
   );
-  assert.match(out, 'bind :80\n  bind :2560\n');
+  assert.match(out, /bind :80\n.*\n {2}bind :2560\n/);
 });
 
 test('names that do not resolve are left out with a warning, unless none does', async () => {

@@ -1,9 +1,14 @@
-// Node names in `akamu cluster changes` and `akamu cluster rekey`. rekey.test.ts covers undoing.
+// Node names in `akamu cluster changes` and `akamu cluster rekey`, and a flood of changes.
+// rekey.slow.test.ts covers undoing.
 
+import { hash } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCommand } from '../../../cli/testing/command.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
+import { configText } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { newToken } from '../../operators/token.ts';
 import { resolveName } from './changes.ts';
@@ -21,6 +26,33 @@ test('nodes are shown and selected by name, but undoing without questions needs 
     assert.match((await run('changes --node beta')).err, 'no node has the name or ID "beta"');
     assert.match((await run('changes --node alpha --undo --yes')).err, 'needs an ID');
     assert.match((await run('rekey')).err, `  alpha  ${member.url}`);
+  }));
+
+test('too many CA changes to check are kept, and do not hold up the other changes', () =>
+  withMembers(async (start, _, directory) => {
+    const member = await start('alpha', { gossip: undefined });
+    await member.ready();
+    const { command } = member.engine.operator() as OperatorSide;
+    const issuers = Array.from({ length: 1001 }, (_, number) => {
+      return {
+        ca: 'other',
+        key: hash('sha256', `${number}`, 'base64url'),
+        number,
+        atMs: 0,
+        delayMs: 0,
+      };
+    });
+    await command({ kind: 'add-ca-records', records: { issuers, chains: [], revocations: [] } });
+    const file = join(directory, 'akamu.toml');
+    writeFileSync(
+      file,
+      `${configText(directory)}\n[admin]\nlisten_addr = "127.0.0.1:${member.port}"`,
+    );
+    const run = (line: string) => runCommand([...line.split(' '), '--config', file]);
+    await run('eab create');
+    const { code, err } = await run('cluster changes --undo --yes --since 2020-01-01');
+    assert.is(code, 1);
+    assert.match(err, /cannot tell whether.*undid 1 change/s);
   }));
 
 test('a name that fits several nodes is refused', () => {

@@ -4,19 +4,33 @@
 import type { NodeNames } from '../../../../core/gossip/contract.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printable, quote } from '../../../../io/printable.ts';
-import type { Page } from '../../../api/find.ts';
+import { groupBy, type Page } from '../../../api/find.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { columns, wrapLine } from '../../../cli/layout.ts';
 import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
 import { writerName } from '../../audit/node-names.ts';
+import {
+  approve,
+  fetchImpact,
+  type Impact,
+  impactWarnings,
+  unknownImpact,
+} from '../../ca/cli/plan.ts';
 import type { Change, ClusterStatus } from '../schemas.ts';
+import { LOG_ENDED } from './node.ts';
 
 interface Remedy {
   readonly action: string;
   readonly run: (server: AdminServer, id: string, context: Context) => Promise<unknown>;
   /** What is left to do afterwards. */
   readonly next?: string;
+}
+
+interface Step {
+  readonly change: Change;
+  /** Why `--yes` keeps it. */
+  readonly objection: string | undefined;
 }
 
 type Filters = Record<'since' | 'node', string | undefined>;
@@ -31,13 +45,13 @@ const DISABLE: Remedy = {
 const REMEDIES: Record<Change['type'], Remedy> = {
   node: {
     action: 'remove the node',
-    run: (server, node) => callRoute(server, 'POST /admin/gossip/remove', { node, force: true }),
+    run: async (server, node, context) => {
+      const removal = await callRoute(server, 'POST /admin/gossip/remove', { node, force: true });
+      if (removal.endsLog) warn(context, LOG_ENDED);
+    },
     next: 'that node has the cluster secret, so run: akamu cluster rekey',
   },
-  'ca-key': {
-    ...withdrawal('key'),
-    next: 'if your own root certified that key, run: akamu ca root-list --revoke SERIAL',
-  },
+  'ca-key': withdrawal('key'),
   'ca-chain': withdrawal('chain'),
   'ca-file': withdrawal('file'),
   'eab-key': {
@@ -48,6 +62,10 @@ const REMEDIES: Record<Change['type'], Remedy> = {
     action: 'deactivate the account',
     run: (server, account) =>
       callRoute(server, 'POST /admin/accounts/{account}/deactivate', { account }),
+  },
+  recall: {
+    action: 'end the recall',
+    run: (server, recall) => callRoute(server, 'POST /admin/recalls/{recall}/end', { recall }),
   },
   operator: DISABLE,
   role: DISABLE,
@@ -68,7 +86,8 @@ const REMEDIES: Record<Change['type'], Remedy> = {
 };
 
 export async function reviewChanges(values: OptionValues, context: Context): Promise<void> {
-  const [since, node] = [textOption(values, 'since'), textOption(values, 'node')];
+  const since = textOption(values, 'since');
+  const node = textOption(values, 'node');
   const isFiltered = Boolean(since || node);
   if (values.has('undo')) checkUndoOptions(values, context, isFiltered);
   const server = await findServer(values, context);
@@ -88,11 +107,16 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
   if (!values.has('undo')) return;
 
   const undoable = items.filter(({ type, id }) => type !== 'node' || id !== cluster?.node);
-  const chosen = await undoEach(server, undoable, values, context);
+  // A thief who floods the CAs with changes must not keep the others from being undone.
+  const impact = await impactOf(server, undoable).catch(asFailure);
+  const steps = undoable.map((change) => ({ change, objection: objectionTo(change, impact) }));
+  if (values.has('dry-run')) return showPlan(server, steps, values, context);
+  const chosen = await undoEach(server, steps, values, context);
   const identify = ({ type, id, atMs }: Change): string => `${type} ${id} ${atMs}`;
   const remaining = new Set((await fetchChanges(server, filters)).map(identify));
   const failed = chosen.filter((change) => remaining.has(identify(change)));
   context.stderr(`undid ${pluralize(chosen.length - failed.length, 'change')}\n`);
+  if (impact instanceof AdminFailure && values.has('yes')) throw impact;
   if (failed.length === 0) return;
   throw new AdminFailure(
     `these changes are still in force:\n${failed.map((change) => `  ${label(change)}\n`).join('')}` +
@@ -105,7 +129,7 @@ function checkUndoOptions(values: OptionValues, { prompt }: Context, isFiltered:
   if (values.has('yes') && !isFiltered) {
     throw new UsageError('--undo --yes would take away all access; add --since or --node');
   }
-  if (!values.has('yes') && prompt === undefined) {
+  if (!values.has('yes') && !values.has('dry-run') && prompt === undefined) {
     throw new UsageError('--undo has no terminal to confirm on; pass --yes');
   }
 }
@@ -134,36 +158,106 @@ function checkNode(prefix: string, cluster: ClusterStatus, changes: readonly Cha
   );
 }
 
+function impactOf(server: AdminServer, changes: readonly Change[]): Promise<Impact> {
+  const withdraw = changes.filter(({ type }) => type.startsWith('ca-')).map(({ id }) => id);
+  return fetchImpact(server, { withdraw });
+}
+
+function asFailure(error: unknown): AdminFailure {
+  if (error instanceof AdminFailure) return error;
+  throw error;
+}
+
+function objectionTo(
+  { type, id, isSsoOnly }: Change,
+  impact: Impact | AdminFailure,
+): string | undefined {
+  // A stolen node has also recorded the honest members that it met.
+  if (type === 'node') return '--yes removes no nodes; use akamu node remove';
+  if (isSsoOnly)
+    return 'the provider decides their role, and a disabled person can never log in again';
+  if (!type.startsWith('ca-')) return undefined;
+  if (impact instanceof AdminFailure)
+    return 'cannot tell whether your own root certified it, so --yes keeps it';
+  if (!impact.certified.includes(id)) return undefined;
+  // Clients would still accept the key, but its certificates would lose their CRL.
+  return 'your own root certified it; if a thief has the key, revoke it with: akamu ca root-list --revoke SERIAL';
+}
+
+/** Prints what `--yes` would do. */
+async function showPlan(
+  server: AdminServer,
+  steps: readonly Step[],
+  values: OptionValues,
+  context: Context,
+): Promise<void> {
+  const undone = steps.filter(({ objection }) => !objection).map(({ change }) => change);
+  const lines = steps.map(({ change, objection }) => {
+    return objection
+      ? `keep ${label(change)}: ${objection}`
+      : `${REMEDIES[change.type].action}: ${change.summary}`;
+  });
+  await approve({ values, context }, { steps: lines, impact: await impactOf(server, undone) });
+}
+
 /** Returns the changes that were chosen. A failure does not stop the others. */
 async function undoEach(
   server: AdminServer,
-  changes: readonly Change[],
+  steps: readonly Step[],
   values: OptionValues,
   context: Context,
 ): Promise<readonly Change[]> {
   const chosen: Change[] = [];
   let disabled: string | undefined;
-  for (const change of changes) {
+  for (const group of groupBy(steps, ({ change }) => questionKey(change)).values()) {
+    const { change, objection } = group[0]!;
     if (change.id === disabled) continue;
-    // A stolen node has also recorded the honest members that it met.
-    if (change.type === 'node' && values.has('yes')) {
-      warn(context, `kept ${label(change)}: --yes removes no nodes; use akamu node remove`);
+    if (objection !== undefined && values.has('yes')) {
+      warn(context, `kept ${label(change)}: ${objection}`);
       continue;
     }
-    const remedy = REMEDIES[change.type];
-    const question = `${label(change)}. Type "yes" to ${remedy.action}: `;
+    const warnings = [
+      ...impactWarnings(await impactOf(server, [change]).catch(unknownImpact)),
+      ...(objection && change.type !== 'node' ? [objection] : []),
+    ];
+    const verb = change.isSsoOnly ? 'undoing' : 'withdrawing';
+    for (const text of warnings) warn(context, `${verb} ${label(change)}: ${text}`);
+    const question = `${label(change)}. Type "yes" to ${actionFor(change, group.length)}: `;
     if (!(await confirm(values, context, question, 'kept'))) continue;
-    chosen.push(change);
-    try {
-      await remedy.run(server, change.id, context);
-      if (remedy === DISABLE) disabled = change.id;
-      if (remedy.next) context.stderr(`${label(change)}\nnext: ${remedy.next}\n`);
-    } catch (error) {
-      if (!(error instanceof AdminFailure)) throw error;
-      warn(context, `cannot undo ${label(change)}: ${error.message}`);
+    for (const step of group) {
+      chosen.push(step.change);
+      const isUndone = await undo(server, step.change, context);
+      if (isUndone && REMEDIES[change.type] === DISABLE) disabled = change.id;
     }
   }
   return chosen;
+}
+
+/** An EAB key and its accounts share one question. The server lists the key first. */
+function questionKey({ type, id, eabKey }: Change): string {
+  return eabKey === undefined ? `${type} ${id}` : `eab-key ${eabKey}`;
+}
+
+/** Describes undoing a group of `size` changes that starts with this one. */
+function actionFor({ type }: Change, size: number): string {
+  const { action } = REMEDIES[type];
+  if (size === 1) return action;
+  return type === 'eab-key'
+    ? `${action} and deactivate its ${pluralize(size - 1, 'account')}`
+    : `deactivate all ${size} listed accounts of this EAB key`;
+}
+
+/** Warns and returns false if the server refuses. */
+async function undo(server: AdminServer, change: Change, context: Context): Promise<boolean> {
+  const { run, next } = REMEDIES[change.type];
+  try {
+    await run(server, change.id, context);
+  } catch (error) {
+    warn(context, `cannot undo ${label(change)}: ${asFailure(error).message}`);
+    return false;
+  }
+  if (next) context.stderr(`${label(change)}\nnext: ${next}\n`);
+  return true;
 }
 
 /** Undefined in single-node mode. */

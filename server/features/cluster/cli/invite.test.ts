@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skipIf } from '../../../../core/testing/skip.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
+import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
 import { loadConfig } from '../../../config/load.ts';
@@ -14,6 +16,8 @@ import { SCHEMA } from '../../../testing/config.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { type Invitation, openBundle, readBundle, sealBundle } from '../setup/invitation-file.ts';
 import { missingFiles, newConfig } from '../setup/new-node.ts';
+
+const loopbackTest = skipIf(test, NO_LOOPBACK_RANGE);
 
 const EAB_KEY = 'A'.repeat(43);
 const before = process.cwd();
@@ -164,7 +168,7 @@ test('an existing installation is left alone, even with --force', async () => {
   await refused(() => joinWith(passphrase, ...options), 'data/ca/lab/key.pem already exists');
 });
 
-test('the address is the one that reaches the cluster, which must be reachable', async () => {
+loopbackTest('the address is the one that reaches the cluster, which must be up', async () => {
   const server = createServer((socket) => socket.destroy());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.2', resolve));
   const { port } = server.address() as { port: number };

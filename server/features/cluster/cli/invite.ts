@@ -14,7 +14,7 @@ import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { AdminFailure } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
 import { requireConfig } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
@@ -42,7 +42,10 @@ const MAX_VALID_MS = 7 * 86_400_000;
 export async function invite(values: OptionValues, context: Context): Promise<void> {
   const expiresMs = Date.now() + validityMs(textOption(values, 'valid-for') ?? '24h');
   // An invitation holds secrets, so it is written as carefully as a config file.
-  const output = new ConfigFile(values, textOption(values, 'output') ?? 'akamu.invite');
+  const output = new ConfigFile(
+    values,
+    textOption(values, 'output') ?? operatorPath(context, 'akamu.invite'),
+  );
   const before = requireConfig(await context.schema(), textOption(values, 'config'), 'none');
   if (before.file === undefined) {
     throw new OperatorError(

@@ -8,15 +8,20 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skipIf } from '../../../../core/testing/skip.ts';
 import { answerJoinRequest } from '../../../../io/peer/channel/join-config.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, put } from '../../../cli/testing/node-directory.ts';
 import { loadConfig, readConfig } from '../../../testing/config.ts';
 import { BASE_URL, Member } from '../../../testing/member.ts';
 import { sharedSettings } from '../shared-settings.ts';
 
-const test = suite<{ directory: string; before: string; member: Member }>('cluster join');
+const test = skipIf(
+  suite<{ directory: string; before: string; member: Member }>('cluster join'),
+  NO_LOOPBACK_RANGE,
+);
 /** The address of the other nodes; this process calls from 127.0.0.1. */
 const ELSEWHERE = '127.0.0.2';
 
@@ -38,6 +43,7 @@ test.after.each(({ directory, before }) => {
   rmSync(join(directory, 'new'), { recursive: true });
 });
 test.after(async ({ directory, member }) => {
+  if (NO_LOOPBACK_RANGE !== undefined) return;
   await member.close();
   rmSync(directory, { recursive: true });
 });

@@ -2,7 +2,7 @@
 // Invariant: only `identity` works while the server is down, and it changes nothing then.
 
 import { Schema } from '../../../../core/crdt/schema.ts';
-import type { NodeDescriptor } from '../../../../core/gossip/descriptor.ts';
+import type { NodeDescriptor } from '../../../../core/gossip/members/descriptor.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
@@ -10,13 +10,14 @@ import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
 import { printable, quote } from '../../../../io/printable.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { findServer, show } from '../../../cli/server-command.ts';
+import { findServer, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { loadConfig } from '../../../config/load.ts';
 import { nodeName } from '../console/health.ts';
 import type { ClusterStatus } from '../schemas.ts';
 
+export const LOG_ENDED = 'the issuance log has lost its majority; start a new log';
 const DESCRIPTOR_KEY = 'node-key/descriptor';
 
 /** Prints the node's descriptor: from the running server, else from its database. */
@@ -43,8 +44,12 @@ export async function removeNode(values: OptionValues, context: Context): Promis
   const given = textOption(values, 'ID')!;
   const node = findNode(status, given);
   const force = values.has('force');
-  const { successor } = await callRoute(config, 'POST /admin/gossip/remove', { node, force });
+  const { successor, endsLog } = await callRoute(config, 'POST /admin/gossip/remove', {
+    node,
+    force,
+  });
   context.stderr(`${printable(given)} was removed permanently; all nodes will reject it\n`);
+  if (endsLog) warn(context, LOG_ENDED);
   if (successor !== undefined) {
     context.stderr(
       `node ${printable(nodeName(status, successor))} now uses its URL, so there is nothing more to do\n`,
@@ -115,16 +120,16 @@ function readDescriptorFile(file: string): NodeDescriptor {
     throw new AdminFailure(`${file} is not valid JSON; create it with: akamu node identity --json`);
   }
   const read = readDescriptor(json);
-  if (!('fault' in read)) return read;
+  if (!('error' in read)) return read;
   throw new AdminFailure(
-    `${file} is not a node descriptor (${read.fault}); create it on that node with: akamu ` +
+    `${file} is not a node descriptor (${read.error}); create it on that node with: akamu ` +
       'node identity --json',
   );
 }
 
 function pageOf(json: unknown): string {
   const read = readDescriptor(json);
-  if ('fault' in read) throw new AdminFailure(`invalid node descriptor: ${read.fault}`);
+  if ('error' in read) throw new AdminFailure(`invalid node descriptor: ${read.error}`);
   const rows = [
     ['node', read.node],
     ['url', read.url],

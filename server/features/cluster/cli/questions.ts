@@ -74,7 +74,8 @@ export function portQuestion(proposal: number): Question<number> {
       'port 80, and Akamu must run as a service or as root. Otherwise it uses 8080.',
     proposal: String(proposal),
     read: (answer) => {
-      const [value, fix] = [Number(answer), 'enter a port such as 443 or 8443'];
+      const value = Number(answer);
+      const fix = 'enter a port such as 443 or 8443';
       if (!/^[1-9]\d*$/.test(answer) || value > 65_535)
         return { message: 'that is not a port number', fix };
       return RESERVED_PORTS.includes(value)

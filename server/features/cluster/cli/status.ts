@@ -17,7 +17,7 @@ import {
   type Problem,
   reachableText,
 } from '../console/health.ts';
-import type { ClusterStatus, MemberStatus } from '../schemas.ts';
+import type { ClusterStatus } from '../schemas.ts';
 
 type Row = readonly [name: string, text: string];
 
@@ -55,16 +55,10 @@ async function showOnce(
   return isHealthy(status);
 }
 
-/** Whether every known or configured node is reachable, with the same data and shared settings. */
+/** A skewed clock and an overdue sync are shown, but do not change this command's exit code. */
 export function isHealthy(status: ClusterStatus): boolean {
-  const { ready, strangers, members, reasons, url, settingsDrift = [] } = status;
-  if (settingsDrift.length > 0) return false;
-  const isFound = reasons?.[url] === undefined;
-  return ready && isFound && strangers.length === 0 && members.every(isFine);
-}
-
-function isFine({ reachable, blocked, digest }: MemberStatus): boolean {
-  return reachable === true && !blocked && digest !== 'different';
+  const { problems } = healthOf(status);
+  return problems.every(({ code }) => code === 'clock-skew' || code === 'peer-unconfirmed');
 }
 
 /** The status as text: the problems, one line for each node, and then the details. */

@@ -1,15 +1,30 @@
 // Judges the cluster from this node's status: the state of each node, and the problems in words.
-// Invariant: the cluster counts as healthy only if there is no problem to report. The console and
-// the CLI report the same problems.
+// Invariant: the cluster counts as healthy only if there is no problem to report. The console, the
+// CLI and the findings (../checks.ts) report the same problems.
 // Never here: the cluster's rules (core/features/cluster/commands.ts says what the answer holds).
 
+import { DUPLICATE_FIX, DUPLICATE_REASON } from '../../../../core/gossip/members/duplicates.ts';
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
 import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { hostOf, type Tone } from '../../../console/format.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 
+export type ProblemCode =
+  | 'not-ready'
+  | 'node-unreachable'
+  | 'peer-never-reached'
+  | 'one-way-link'
+  | 'data-differs'
+  | 'peer-unconfirmed'
+  | 'own-url-broken'
+  | 'clock-skew'
+  | 'settings-differ';
+
 export interface Problem {
+  readonly code: ProblemCode;
+  /** The ID or URL of a node, or the name of a setting. */
+  readonly subject: string;
   readonly text: string;
   readonly fix?: string;
   /** Completes the fix. */
@@ -44,6 +59,8 @@ export interface Health {
 export const DRIFT_FIX =
   'use the same value on every node, then reload or restart the changed nodes';
 
+const REMOVED_FIX = 'stop this node; to rejoin, start it with an empty database';
+
 const MAX_SKEW_SECS = 5;
 
 export function healthOf(status: ClusterStatus): Health {
@@ -54,11 +71,14 @@ export function healthOf(status: ClusterStatus): Health {
     const { node, url, version } = member;
     return { name: nodeName(status, node), url, version, member, ...judgeMember(status, member) };
   });
+  const self = ownState(status);
   const nodes = [
-    ownState(status),
+    self,
     ...peers.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
     ...strangers.map((url) => unknownPeerState(status, url)),
   ];
+  // To a node that has cut its own links, healthy peers look unreachable.
+  const reported = isolationFix(status) === undefined ? nodes : [self];
   const others = setupProblems(status);
   const isDegraded = others.length > 0 || nodes.some(({ tone }) => tone === 'bad');
   return {
@@ -66,7 +86,7 @@ export function healthOf(status: ClusterStatus): Health {
     reachable: 1 + answered.length - unconfirmed.length,
     nodes,
     unconfirmed,
-    problems: [...nodes.flatMap(({ problem }) => problem ?? []), ...others],
+    problems: [...reported.flatMap(({ problem }) => problem ?? []), ...others],
   };
 }
 
@@ -93,11 +113,26 @@ function ownState(status: ClusterStatus): NodeState {
   const self = { name: nodeName(status, node), url, version };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
-  return { ...self, text: 'not ready', tone: 'bad', problem: { text } };
+  const fix = isolationFix(status);
+  return {
+    ...self,
+    text: 'not ready',
+    tone: 'bad',
+    problem: { code: 'not-ready', subject: node, text, ...(fix && { fix }) },
+  };
+}
+
+/** The next step for a removed or duplicate node. Undefined for any other node. */
+function isolationFix({ node, ready, reason, removed }: ClusterStatus): string | undefined {
+  if (ready) return undefined;
+  if (removed.includes(node)) return REMOVED_FIX;
+  return reason === DUPLICATE_REASON ? DUPLICATE_FIX : undefined;
 }
 
 function unknownPeerState(status: ClusterStatus, url: string): NodeState {
-  const problem = {
+  const problem: Problem = {
+    code: 'peer-never-reached',
+    subject: url,
     text: `${url} has not been reached yet${because(status, url)}`,
     fix: 'start that node, or correct [gossip] peers and run:',
     command: 'akamu reload',
@@ -110,7 +145,8 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   const name = nodeName(status, node);
   if (blocked) {
     const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
-    return { text: 'one-way link', tone: 'bad', problem: { text, fix: ONE_WAY_FIX } };
+    const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };
+    return { text: 'one-way link', tone: 'bad', problem };
   }
   if (reachable !== true) {
     const text = reachable === null ? 'no contact yet' : 'unreachable';
@@ -118,12 +154,16 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   }
   if (member.digest === 'different') {
     const text = `${name} has the same events, but different data`;
-    return { text: 'data differs', tone: 'bad', problem: { text } };
+    const fix = 'wait for the nodes to repair this, and check their logs for disk errors';
+    const problem: Problem = { code: 'data-differs', subject: node, text, fix };
+    return { text: 'data differs', tone: 'bad', problem };
   }
   if (status.settingsDrift?.some(({ nodes }) => nodes.some((each) => each.node === node)))
     return { text: 'settings differ', tone: 'bad' };
   if (member.syncOverdue) {
-    const problem = {
+    const problem: Problem = {
+      code: 'peer-unconfirmed',
+      subject: node,
       text: `${name} may be down: this node has not checked it lately`,
       fix: "list the other nodes in this node's [gossip] peers, then run:",
       command: 'akamu reload',
@@ -142,6 +182,8 @@ function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStat
       ? 'is unreachable'
       : `has been unreachable for ${formatDuration(lastExchangeMs)}`;
   return {
+    code: 'node-unreachable',
+    subject: node,
     text: `${withUrl(name, url)} ${state}${because(status, url)}`,
     fix: 'start it, or check the network. If it is permanently gone, run:',
     command: `akamu node remove ${shellWord(name)}`,
@@ -152,15 +194,26 @@ function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStat
 function setupProblems(status: ClusterStatus): readonly Problem[] {
   const { url, members, settingsDrift = [] } = status;
   const urlError = because(status, url);
+  const brokenUrl: Problem = {
+    code: 'own-url-broken',
+    subject: url,
+    text: `this node's URL ${url} does not work${urlError}`,
+    fix: 'set [gossip] advertise_url to an address of this node, and restart it',
+  };
   return [
-    ...(urlError === '' ? [] : [{ text: `this node's URL ${url} does not work${urlError}` }]),
-    ...members.filter(isSkewed).map(({ node, clockSkewSecs }) => ({
-      text: `the clock of ${nodeName(status, node)} is ${skewText(clockSkewSecs!)}`,
-      fix: 'check time synchronization (NTP) on that node and on this one',
-    })),
-    ...settingsDrift.map(({ setting, nodes }) => {
+    ...(urlError === '' ? [] : [brokenUrl]),
+    ...members.filter(isSkewed).map(
+      ({ node, clockSkewSecs }): Problem => ({
+        code: 'clock-skew',
+        subject: node,
+        text: `the clock of ${nodeName(status, node)} is ${skewText(clockSkewSecs!)}`,
+        fix: 'check time synchronization (NTP) on that node and on this one',
+      }),
+    ),
+    ...settingsDrift.map(({ setting, nodes }): Problem => {
       const names = nodes.map(({ node }) => nodeName(status, node)).join(', ');
-      return { text: `${setting} is not the same on ${names}`, fix: DRIFT_FIX };
+      const text = `${setting} is not the same on ${names}`;
+      return { code: 'settings-differ', subject: setting, text, fix: DRIFT_FIX };
     }),
   ];
 }

@@ -1,7 +1,7 @@
 // The cluster page, and its summary for the overview.
 // Invariant: a status that could not be read is never shown as healthy, or as single-node mode.
 
-import { badge, capitalized, hostOf, number, pluralize } from '../../../console/format.ts';
+import { badge, capitalized, hostOf, number } from '../../../console/format.ts';
 import { heading } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import type { ConsolePage } from '../../../console/page.ts';
@@ -36,9 +36,9 @@ export const CLUSTER_PAGES: readonly ConsolePage[] = [
   },
 ];
 
+type ShownProblem = Pick<Problem, 'text' | 'fix' | 'command'>;
+
 const REFRESH_SECS = 5;
-/** The overview leaves the rest to the cluster page. */
-const MAX_SUMMARIZED = 3;
 const COLUMNS: readonly Column[] = [
   'Node',
   ['Status', 'wrap'],
@@ -103,13 +103,10 @@ export function clusterSummary(status: ClusterStatus | null | undefined): Html {
     return html`<section class="card health"><h2>${link} ${state}</h2></section>`;
   }
   const health = healthOf(status);
-  const { nodes, problems } = health;
-  const more = problems.length - MAX_SUMMARIZED;
-  const shown = problems.slice(0, MAX_SUMMARIZED);
+  const { nodes } = health;
   return html`<section class="card health">
 <h2>${link} ${verdictOf(health)} <span class="note">${reachableText(health)}</span></h2>
 <ul class="nodes">${nodes.map(({ name, text, tone }) => html`<li><i class="${tone}"></i>${name} <span class="note">${text}</span></li>`)}</ul>
-${problemList(more > 0 ? [...shown, { text: `${pluralize(more, 'more problem')} on the cluster page` }] : shown)}
 </section>`;
 }
 
@@ -117,12 +114,12 @@ function verdictOf({ verdict }: Health): Html {
   return badge(verdict, VERDICT_TONES[verdict]);
 }
 
-function problemList(problems: readonly Problem[]): Html | undefined {
+function problemList(problems: readonly ShownProblem[]): Html | undefined {
   if (problems.length === 0) return undefined;
   return html`<ul class="notice plain">${problems.map((each) => html`<li>${each.text}${renderFix(each)}</li>`)}</ul>`;
 }
 
-function renderFix({ fix, command }: Problem): Html | undefined {
+function renderFix({ fix, command }: ShownProblem): Html | undefined {
   if (fix === undefined) return undefined;
   return html`<span class="detail">${capitalized(fix)}${command ? html` <code class="token">${command}</code>` : '.'}</span>`;
 }

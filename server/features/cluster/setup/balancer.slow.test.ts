@@ -39,6 +39,9 @@ function unreadyNode(config: Config, hasCrl: boolean): Server {
     operator: () => 'stopped',
     unreadyReason: 'no HSM',
     isDownloading: false,
+    isDatabaseDown: false,
+    repeatedFailure: undefined,
+    clockDoubt: undefined,
     reason: undefined,
   };
   const log = createProcessLog(config.log, false, () => {});

@@ -21,6 +21,8 @@ export interface Layout {
   readonly host: string;
   /** The only address to listen on, for a trial in which the nodes share this machine. */
   readonly bind: string | undefined;
+  /** Not always, because HAProxy and nginx would not start on a host without IPv6. */
+  readonly listensOnIpv6: boolean;
   readonly nodes: readonly string[];
   readonly acme: Route;
   /** CRLs and OCSP over plain HTTP. */
@@ -56,6 +58,8 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
   return {
     host: base.hostname,
     bind: isLocal ? '127.0.0.1' : undefined,
+    listensOnIpv6:
+      !isLocal && [listener.host, base.hostname, ...nodes].some((host) => host.includes(':')),
     nodes,
     acme,
     plain: plainRoute(config, acme),
@@ -67,6 +71,10 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
 
 export function haproxy(layout: Layout): string {
   const { host, acme, plain, tls } = layout;
+  const binds = (port: number) => [
+    `bind ${layout.bind ?? ''}:${port}`,
+    ...(layout.listensOnIpv6 ? [`bind :::${port} v6only`] : []),
+  ];
   const proxy = (name: string, { fronts, back }: Route, lines: string[], options: string) => {
     const servers = layout.nodes.map(
       (node, at) => `server node${at + 1} ${listenText(node, back)} ${options}`,
@@ -75,9 +83,7 @@ export function haproxy(layout: Layout): string {
       '',
       `listen ${name}`,
       ...indent([
-        ...fronts.map(
-          (port) => `bind ${layout.bind ?? ''}:${port}${name === 'acme' ? certificate : ''}`,
-        ),
+        ...fronts.flatMap(binds).map((bind) => bind + (name === 'acme' ? certificate : '')),
         ...lines,
         ...servers,
         `use_backend ${name}_fallback if { nbsrv(${name}) eq 0 }`,
@@ -134,7 +140,10 @@ function haproxyCheck({ tls, plain, requiresClientCertificate }: Layout): string
 
 export function nginx(layout: Layout): string {
   const { host, acme, plain, tls } = layout;
-  const listen = (port: number) => `listen ${layout.bind ? `${layout.bind}:` : ''}${port}`;
+  const listens = (port: number) => [
+    `listen ${layout.bind ? `${layout.bind}:` : ''}${port}`,
+    ...(layout.listensOnIpv6 ? [`listen [::]:${port}`] : []),
+  ];
   const upstream = (name: string, port: number) => {
     const servers = (options: string) =>
       layout.nodes.map((node) => `server ${listenText(node, port)} ${options};`);
@@ -147,7 +156,7 @@ export function nginx(layout: Layout): string {
   const proxy = (name: string, { fronts, back }: Route, isTls: boolean) => [
     ...upstream(name, back),
     ...block('server', [
-      ...fronts.map((port) => `${listen(port)}${isTls ? ' ssl' : ''};`),
+      ...fronts.flatMap(listens).map((listen) => `${listen}${isTls ? ' ssl' : ''};`),
       ...(isTls ? [`ssl_certificate /etc/nginx/${fileName(host)}.pem;`] : []),
       ...(isTls ? [`ssl_certificate_key /etc/nginx/${fileName(host)}-key.pem;`] : []),
       ...block('location /', [
@@ -162,7 +171,7 @@ export function nginx(layout: Layout): string {
   const stream = [
     ...upstream('acme', acme.back),
     ...block('server', [
-      ...acme.fronts.map((port) => `${listen(port)};`),
+      ...acme.fronts.flatMap(listens).map((listen) => `${listen};`),
       'proxy_pass akamu_acme;',
       'proxy_connect_timeout 3s;',
       'proxy_next_upstream on;',
@@ -230,7 +239,9 @@ export function caddy(layout: Layout): string {
   return textOf([
     `# Caddyfile for the Akamu cluster at ${host}.`,
     ...(tls === 'none' ? [] : ['# Caddy terminates TLS: provide the two files after "tls".']),
-    ...(tls === 'nodes' ? ["# Copy a node's root.pem to /etc/caddy/akamu-root.pem."] : []),
+    ...(tls === 'nodes'
+      ? ['# Save /ca/roots as /etc/caddy/akamu-root.pem, and again when the roots change.']
+      : []),
     ...clientAddressAdvice(layout, false),
     '{',
     '  auto_https disable_redirects',

@@ -35,7 +35,8 @@ export function sealBundle(invitation: Invitation, passphrase: string): string {
 
 /** The encrypted content of a bundle. Throws an OperatorError unless the file is intact. */
 export function readBundle(text: string, file: string): Buffer {
-  const [start, end] = [text.indexOf(BEGIN), text.indexOf(END)];
+  const start = text.indexOf(BEGIN);
+  const end = text.indexOf(END);
   if (start < 0) {
     throw new OperatorError(`${file} is not an invitation; create one with: akamu cluster invite`);
   }

@@ -3,6 +3,7 @@
 
 import { connect } from 'node:net';
 import { errorCode } from '../../../../core/lib/errors.ts';
+import { stableAddress } from '../../../../io/stable-address.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -13,7 +14,7 @@ export async function routeTo(
   const failures: string[] = [];
   for (const url of urls) {
     try {
-      return { address: await localAddress(new URL(url)) };
+      return { address: stableAddress(await localAddress(new URL(url))) };
     } catch (error) {
       failures.push(`${url} (${errorCode(error) ?? 'timed out'})`);
     }

@@ -32,7 +32,7 @@ const SHIPPED = [
   ...['dist/core', 'dist/io', 'dist/server', 'dist/sim'],
 ];
 const NOT_SHIPPED =
-  /^testing$|\.(?:test|contract)\.js(?:\.map)?$|\.d\.ts(?:\.map)?$|\.tsbuildinfo$/;
+  /^\.compile-cache$|^testing$|\.(?:test|contract)\.js(?:\.map)?$|\.d\.ts(?:\.map)?$|\.tsbuildinfo$/;
 const MAX_PACKAGES = 1_000;
 
 /** Returns the paths at which the service runs the program. */

@@ -23,6 +23,7 @@ import {
 } from '../../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
+import type { Config } from '../../../config/config.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
 import {
   type FileSetting,
@@ -32,8 +33,10 @@ import {
 import type { LoadedConfig } from '../../../config/load.ts';
 import { indexToml } from '../../../config/locate.ts';
 import { PENDING_EXPORTS_NAME } from '../../ca/key-export.ts';
+import { markerName } from '../../ca/marker.ts';
 import { isNextKeySetting, SECRET_FILE_NAME } from '../../ca/settings/cas.ts';
 import { logFilesIn } from '../../issuance-log/files.ts';
+import { crlFiles } from '../marker/crl-files.ts';
 import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
 
 export interface Move {
@@ -80,8 +83,8 @@ export function planRelocation(
     if (isInput && !existsSync(from)) {
       throw new OperatorError(`${path.join('.')} refers to ${from}, which does not exist`);
     }
-    const targets = withCompanions(setting, to);
-    for (const [index, source] of withCompanions(setting, from).entries()) {
+    const targets = withCompanions(loaded.config, setting, to);
+    for (const [index, source] of withCompanions(loaded.config, setting, from).entries()) {
       const isFile = statSync(source, { throwIfNoEntry: false })?.isFile();
       const isCertificate = isFile && isCertificateFile(loaded.config, source, directory);
       const certificates = isCertificate ? withoutKeys(source) : undefined;
@@ -113,16 +116,21 @@ export function copyFiles(moves: readonly Move[]): void {
 }
 
 /** The file, and those that the server keeps next to it without a setting. */
-function withCompanions({ path, use }: FileSetting, file: string): readonly string[] {
+function withCompanions(
+  config: Config,
+  { path, use }: FileSetting,
+  file: string,
+): readonly string[] {
   if (use !== 'state') return [file];
   // After a crash, the write-ahead log holds the latest commits.
   if (path[0] === 'database') return [file, `${file}-wal`];
-  const pendingExports = join(dirname(file), PENDING_EXPORTS_NAME);
-  if (path.at(-1) === 'cluster_secret_file') return [file, pendingExports];
+  const folder = dirname(file);
+  const marker = join(folder, markerName(config));
+  const besideSecret = [join(folder, PENDING_EXPORTS_NAME), marker, ...crlFiles(marker)];
+  if (path.at(-1) === 'cluster_secret_file') return [file, ...besideSecret];
   // With a key in a token, they are next to the certificate.
   if (path.at(-1) !== 'key_file' && path.at(-1) !== 'cert_file') return [file];
-  const folder = dirname(file);
-  return [file, join(folder, SECRET_FILE_NAME), pendingExports, ...logFilesIn(folder)];
+  return [file, join(folder, SECRET_FILE_NAME), ...besideSecret, ...logFilesIn(folder)];
 }
 
 /** The certificates in a file; undefined if it holds nothing else. */
@@ -143,11 +151,9 @@ function requireFreeDestination({ from, to, certificates }: Move): void {
 }
 
 function digestOf(file: string): string {
-  const [digest, buffer, handle] = [
-    createHash('sha256'),
-    Buffer.alloc(1 << 20),
-    openSync(file, 'r'),
-  ];
+  const digest = createHash('sha256');
+  const buffer = Buffer.alloc(1 << 20);
+  const handle = openSync(file, 'r');
   try {
     for (let length = readSync(handle, buffer); length > 0; length = readSync(handle, buffer)) {
       digest.update(buffer.subarray(0, length));

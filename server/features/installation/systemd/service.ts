@@ -20,6 +20,7 @@ import type { LoadedConfig } from '../../../config/load.ts';
 import { requireFree } from '../../../http/listeners.ts';
 import { isNextKeySetting } from '../../ca/settings/cas.ts';
 import { isLogKey } from '../../issuance-log/files.ts';
+import { passwordGrants } from '../service-access.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation } from './relocation.ts';
 import {
@@ -55,10 +56,9 @@ export async function installService(system: System, installation: Installation)
   }
 
   if (createUser(system)) report(`created the user ${SERVICE_USER}`);
-  for (const { path, file } of plan.outside) {
-    if (path.at(-1) === 'key_password_file' && sharePassword(system, file)) {
-      report(`let the group ${SERVICE_USER} read ${file}`);
-    }
+  for (const { step, apply } of passwordGrants(system, loaded.config, paths.state)) {
+    apply();
+    report(step);
   }
   const writable = grantAccess(system, plan.outside, loaded.config);
   const program = installProgram(system);
@@ -128,16 +128,6 @@ export function createUser(system: System): boolean {
   return true;
 }
 
-/** Lets the service read a file that only its owner can, as `init` writes it. Returns whether it did. */
-function sharePassword(system: System, file: string): boolean {
-  const stats = lstatSync(file, { throwIfNoEntry: false });
-  if (isCredential(file) || !stats?.isFile() || (stats.mode & 0o077) !== 0) return false;
-  if (runAsService(system, 'test', '-r', file) === undefined) return false;
-  mustRun(system, 'chgrp', SERVICE_USER, file);
-  chmodSync(file, stats.mode | 0o040);
-  return true;
-}
-
 /**
  * Checks the files that stay outside the state directory, and returns the directories that the
  * service writes to. Other programs may share them, so only new directories are handed over.
@@ -195,7 +185,15 @@ function installConfig(system: System, program: Program, text: string, config: C
     const needsService = config.externalSecrets.some(({ source }) => {
       return 'env' in source || isCredential(source.file);
     });
-    const check = [join(program.package, MAIN), 'config', 'check', '--config', pendingPath(file)];
+    // A revoked or expired CA has to start before it can be repaired.
+    const check = [
+      join(program.package, MAIN),
+      'config',
+      'check',
+      '--start-only',
+      '--config',
+      pendingPath(file),
+    ];
     const failure = needsService ? undefined : runAsService(system, program.node, ...check);
     if (failure !== undefined) throw new OperatorError(`the service would not start:\n${failure}`);
     settle(file);

@@ -22,8 +22,11 @@ export const SERVICE_USER = 'akamu';
 const TIMEOUT_MS = 60_000;
 /** `su` without a dash leaves these out of PATH. */
 const ADMIN_PATH = '/usr/sbin:/usr/bin:/sbin:/bin';
-/** The unit's ProtectHome and PrivateTmp hide these directories from the service. */
-const HIDDEN = ['home', 'root', 'run/user', 'tmp', 'var/tmp'];
+/** The directories that these settings of the unit hide from the service. */
+export const HIDDEN: { readonly [setting: string]: readonly string[] } = {
+  ProtectHome: ['home', 'root', 'run/user'],
+  PrivateTmp: ['tmp', 'var/tmp'],
+};
 
 export function thisSystem(): System {
   const env = { ...process.env, PATH: `${ADMIN_PATH}:${process.env['PATH']}` };
@@ -53,7 +56,9 @@ export function servicePaths({ root }: System): {
 }
 
 export function isHidden({ root }: System, path: string): boolean {
-  return HIDDEN.some((directory) => isWithin(join(root, directory), path));
+  return Object.values(HIDDEN)
+    .flat()
+    .some((directory) => isWithin(join(root, directory), path));
 }
 
 /** systemd provides such a file, and only while the service runs. */

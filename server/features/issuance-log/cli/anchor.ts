@@ -4,14 +4,14 @@
 import { resolve } from 'node:path';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
-import { type OptionValues, textOption } from '../../../cli/command.ts';
+import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
 import { readCertFile } from '../../ca/authority/checks.ts';
 import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
 
 const USUAL = 'log-anchor.pem';
 
-export function anchorFile(values: OptionValues): string {
-  return textOption(values, 'anchor') ?? USUAL;
+export function anchorFile(values: OptionValues, context: Context): string {
+  return textOption(values, 'anchor') ?? operatorPath(context, USUAL);
 }
 
 /** Throws an OperatorError that says how to get one. */

@@ -12,6 +12,7 @@ import { callRoute } from '../../../cli/admin-client.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { requireThisHost } from '../../../cli/remote.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
+import { BACKUP_DUE } from '../../ca/cli/backup-due.ts';
 import { makeLogKey } from '../key-file.ts';
 import { logKeyFile } from '../settings.ts';
 import { votesFile } from '../vote-file.ts';
@@ -41,7 +42,8 @@ export async function createLog(values: OptionValues, context: Context): Promise
       'next: copy it to every other node, for example:\n' +
       `  scp -p ${word} node2:${word}\n` +
       'then: set [mtc] enabled = true and trust_anchor_id on all nodes,\n' +
-      '  and restart them one at a time\n'
+      '  and restart them one at a time\n' +
+      `${BACKUP_DUE}\n`
     );
   });
 }

@@ -8,8 +8,7 @@ import { logIdOf, trustAnchorName } from '../../../../core/features/issuance-log
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
-import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
-import { findExtension, readBasicConstraints } from '../../../../io/pki/x509/extension-reader.ts';
+import { isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import { shellWord, wrap } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
@@ -73,7 +72,7 @@ async function verify(
   context: Context,
   config: AdminServer | undefined,
 ): Promise<void> {
-  const anchor = anchorFile(values);
+  const anchor = anchorFile(values, context);
   const authority = readAnchor(anchor);
   const file = `${anchor}.seen`;
   const seen = readAuditState(file);
@@ -119,7 +118,7 @@ async function findInLog(
   if (file === undefined) return { after: await auditLog(options), place: undefined };
   const certificate = readCertFile('the certificate', file)?.certificates[0];
   if (certificate === undefined) throw new OperatorError(`${file} does not exist`);
-  if (isOfCa(certificate)) {
+  if (isCaCertificate(certificate)) {
     throw new OperatorError(
       `${file} starts with a CA certificate; the log contains only leaf certificates`,
     );
@@ -138,6 +137,7 @@ async function findInLog(
   throw new OperatorError(
     [
       `${file} is not in the log (${entriesText(after.size)}, all verified).`,
+      'The log has no certificates that were imported from other CA software.',
       'Check who issued it, and when:',
       `  ${issuer}`,
       'If this CA issued it more than a few hours ago, the CA key is compromised.',
@@ -145,11 +145,6 @@ async function findInLog(
       '  akamu ca renew --new-key',
     ].join('\n'),
   );
-}
-
-function isOfCa({ extensions }: Certificate): boolean {
-  const constraints = findExtension(extensions, 'basicConstraints');
-  return constraints !== undefined && readBasicConstraints(constraints.value).ca;
 }
 
 /** Reads the log once for each million certificates that the node has. */

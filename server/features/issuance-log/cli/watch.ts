@@ -15,7 +15,13 @@ import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readAltNames } from '../../../../io/pki/x509/extension-reader.ts';
 import { formatDate, plainJson, printable } from '../../../../io/printable.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
+import {
+  type Context,
+  type OptionValues,
+  operatorPath,
+  textOption,
+  UsageError,
+} from '../../../cli/command.ts';
 import { findServer } from '../../../cli/server-command.ts';
 import { entriesFor } from '../certificate-proof.ts';
 import { readLogEntry } from '../entry.ts';
@@ -33,7 +39,7 @@ export async function watchLog(values: OptionValues, context: Context): Promise<
     const fix = 'use a hostname such as www.example.com, with * as a wildcard';
     throw new UsageError(`PATTERN must be a single name, not a URL or a list; ${fix}`);
   }
-  const file = textOption(values, 'seen') ?? USUAL;
+  const file = textOption(values, 'seen') ?? operatorPath(context, USUAL);
   const config = await findServer(values, context);
   const from = values.has('whole') ? 0 : readPositions(file).get(pattern);
   const { size } = await tileOf(config, Math.floor((from ?? 0) / TILE));
@@ -141,14 +147,16 @@ function certificateBehind({
 
 /** `*` matches any characters. A wildcard certificate matches every name that it covers. */
 export function isWatched(pattern: string, name: string): boolean {
-  const [wanted, own] = [pattern.toLowerCase(), name.toLowerCase()];
+  const wanted = pattern.toLowerCase();
+  const own = name.toLowerCase();
   if (matches(wanted, own)) return true;
   return own.startsWith('*.') && wanted.slice(wanted.indexOf('.')) === own.slice(1);
 }
 
 function matches(pattern: string, name: string): boolean {
   const parts = pattern.split('*');
-  const [first, last] = [parts[0]!, parts.at(-1)!];
+  const first = parts[0]!;
+  const last = parts.at(-1)!;
   if (parts.length === 1) return pattern === name;
   if (!name.startsWith(first) || !name.slice(first.length).endsWith(last)) return false;
   // Middle parts match at their first occurrence, so no pattern causes backtracking.

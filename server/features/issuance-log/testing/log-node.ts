@@ -6,7 +6,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { toBase64 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -119,7 +119,7 @@ export class LogNode {
   /** Adds certificates to the node and, unless `isLogged` is false, to its log. */
   async issue(certificates: readonly Uint8Array[], isLogged = true): Promise<void> {
     const known = certificates.map((der) => ({ der, serial: parseCertificate(der).serial }));
-    const records = known.map(({ der, serial }): Record => {
+    const records = known.map(({ der, serial }): StoredRecord => {
       const { notBeforeMs } = parseCertificate(der);
       const made = { value: { der: toBase64(der), notBeforeMs }, stamp: 0, origin: 'o' };
       return { kind: 'certificate', id: serial, fields: { made }, dot: { origin: 'o', seq: 1 } };

@@ -73,8 +73,25 @@ async function standing(): Promise<{ [recall: string]: readonly number[] }> {
   );
 }
 
-/** Runs the lease holder's job at a given time. */
-async function onDuty(nowMs: number): Promise<void> {
+/** The lengths of the lists behind a recall's waiting, replaced and revoked counts. */
+function listLengths(recall: string): Promise<number[]> {
+  const lengths = ['waiting', 'replaced', 'revoked'].map(async (progress) => {
+    const { out } = await akamu(
+      'cert',
+      'list',
+      '--recall',
+      recall,
+      '--progress',
+      progress,
+      '--json',
+    );
+    return JSON.parse(out).items.length;
+  });
+  return Promise.all(lengths);
+}
+
+/** Runs the lease holder's job, as if this much time had passed. */
+async function onDuty(aheadMs = 0): Promise<void> {
   const reader = openReader({
     url: `sqlite://${directory}/a.db`,
     maxConnections: 1,
@@ -82,12 +99,13 @@ async function onDuty(nowMs: number): Promise<void> {
   });
   const node = member.engine.operator();
   if (node === 'stopped') throw new Error(node);
-  await recallTask(reader, () => nowMs).run(node);
+  await recallTask(reader, aheadMs).run(node);
   await reader.close();
 }
 
 test('invalid input is a usage error, and an empty selection is reported', async () => {
   for (const [args, expected] of [
+    [['cert', 'list', '--progress', 'waiting'], /--progress needs --recall/],
     [['recall', 'start'], /select certificates with a filter; --ca default selects all/],
     [
       ['recall', 'start', '--ca', 'x', '--revoke-in', 'soon'],
@@ -104,6 +122,7 @@ test('invalid input is a usage error, and an empty selection is reported', async
   );
   const wrong = ['recall', 'start', '--name', 'other', '--yes', '--explanation', 'no url'];
   assert.match((await akamu(...wrong)).err, /is not a valid URL/);
+  assert.match((await akamu('cert', 'list', '--recall', 'r0')).err, /unknown recall "r0"/);
   assert.equal(await standing(), {});
 });
 
@@ -113,15 +132,17 @@ test('each recalled certificate is revoked some time after it is replaced', asyn
   assert.is(code, 0, err);
   assert.match(err, /2 certificates recalled as r1/);
   assert.equal(await standing(), { r1: [2, 0, 0, 2] });
+  assert.equal(await listLengths('r1'), [2, 0, 0]);
   await issue('twin');
-  await onDuty(Date.now());
+  await onDuty();
   assert.equal(await standing(), { r1: [2, 0, 0, 2] }, 'one of two hosts still has the old one');
   await issue('twin');
-  await onDuty(Date.now());
+  await onDuty();
   assert.equal(await standing(), { r1: [0, 2, 0, 2] });
-  await onDuty(Date.now() + HOUR_MS - 60_000);
+  assert.equal(await listLengths('r1'), [0, 2, 0]);
+  await onDuty(HOUR_MS - 60_000);
   assert.equal(await standing(), { r1: [0, 2, 0, 2] }, 'servers take up the new one');
-  await onDuty(Date.now() + HOUR_MS);
+  await onDuty(HOUR_MS);
   assert.equal(await standing(), { r1: [0, 2, 2, 2] });
   assert.match((await akamu('cert', 'list', '--state', 'valid')).out, /twin[\s\S]*twin/);
 });
@@ -133,10 +154,10 @@ test('a host that has yet to renew keeps its certificate when that of its twin i
   assert.is((await akamu(...start)).code, 0);
   await issue('pair');
   assert.is((await akamu('revoke', items[0].serial)).code, 0);
-  await onDuty(Date.now());
+  await onDuty();
   assert.equal((await standing())['r0'], [1, 0, 1, 2]);
   await issue('pair');
-  await onDuty(Date.now());
+  await onDuty();
   assert.equal((await standing())['r0'], [0, 1, 1, 2]);
 });
 
@@ -147,7 +168,7 @@ test("a host's second renewal does not count as its twin's", async () => {
   assert.is((await akamu(...start)).code, 0);
   const { pem } = await client.certificate([member], name);
   await client.certificate([member], name, { replaces: renewalIdOf(pem) });
-  await onDuty(Date.now());
+  await onDuty();
   assert.equal((await standing())['r6'], [2, 0, 0, 2]);
 });
 
@@ -155,10 +176,10 @@ test('unreplaced certificates are revoked at the deadline, unless the recall is 
   const since = new Date(Date.now() - HOUR_MS).toISOString();
   const start = ['recall', 'start', '--name', 'other', '--issued-after', since, '--revoke-in', '3'];
   assert.is((await akamu(...start, '--as', 'r2', '--yes')).code, 0);
-  await onDuty(Date.now() + 2 * DAY_MS);
+  await onDuty(2 * DAY_MS);
   assert.equal((await standing())['r2'], [1, 0, 0, 1]);
   assert.match((await akamu('recall', 'end', 'r2')).out, /^1 certificate no longer recalled$/m);
-  await onDuty(Date.now() + 4 * DAY_MS);
+  await onDuty(4 * DAY_MS);
   assert.equal((await standing())['r2'], [1, 0, 0, 1]);
   assert.match((await akamu('recall', 'list')).out, /^r2 .* ended$/m);
   assert.match((await akamu('recall', 'end', 'r2')).out, /^0 certificates no longer recalled$/m);
@@ -166,7 +187,7 @@ test('unreplaced certificates are revoked at the deadline, unless the recall is 
   assert.is(mistyped.code, 1);
   assert.match(mistyped.err, /recall not found; check the name with: akamu recall list/);
   assert.is((await akamu(...start, '--as', 'r3', '--yes')).code, 0);
-  await onDuty(Date.now() + 4 * DAY_MS);
+  await onDuty(4 * DAY_MS);
   assert.equal((await standing())['r3'], [0, 0, 1, 1]);
 });
 
@@ -179,7 +200,7 @@ test('if a node dies while ending a recall, another finishes the job', async () 
   // The node got only this far: no certificate has been updated.
   await node.command({ kind: 'end-recall', recall: 'r7', serials: [], isWhole: true });
   assert.match((await akamu('recall', 'list')).out, /^r7 .* ending$/m);
-  await onDuty(Date.now() + DAY_MS);
+  await onDuty(DAY_MS);
   assert.match((await akamu('recall', 'list')).out, /^r7 +2 +0 +0 +2 +ended$/m);
 });
 

@@ -19,9 +19,9 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { fetchFound, formatTimestamp, showFound } from '../../../cli/search-results.ts';
+import { formatTimestamp, showFound } from '../../../cli/search-results.ts';
 import { confirm, findServer, show } from '../../../cli/server-command.ts';
-import { preview, queryOf } from '../../acme/cli/certificates.ts';
+import { fetchLive, preview, queryOf } from '../../acme/cli/certificates.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import type { RecallItem } from '../queries.ts';
 
@@ -56,8 +56,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   };
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', `/admin/recalls/${encodeURIComponent(name)}`);
-  const wanted = { ...query, state: 'valid' } as const;
-  const { items, next } = await fetchFound(server, 'GET /admin/certs', wanted, MAX_CERTIFICATES);
+  const { items, next } = await fetchLive(server, query, MAX_CERTIFICATES);
   if (next !== null) {
     throw new AdminFailure(
       `more than ${MAX_CERTIFICATES} certificates match; recall them in batches with the same --as name`,
@@ -81,6 +80,11 @@ export async function listRecalls(values: OptionValues, context: Context): Promi
   const server = await findServer(values, context);
   const { items } = await callRoute(server, 'GET /admin/recalls', {}, 'items');
   showFound(values, context, { items, next: null }, TITLES, rowOf);
+  if (items.length > 0 && !values.has('json')) {
+    context.stderr(
+      'list the certificates with: akamu cert list --recall RECALL --progress waiting\n',
+    );
+  }
 }
 
 export async function endRecall(values: OptionValues, context: Context): Promise<void> {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../../../core/lib/time.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -113,6 +114,29 @@ test('a serial prefix as long as lists show is accepted, but a shorter one is no
   }
 });
 
+test('a missed renewal is dismissed by revoking the expired certificate', async () => {
+  const realNow = Date.now;
+  let days = 0;
+  Date.now = () => realNow() + days * DAY_MS;
+  const alone = await Member.start({ directory, name: 'missed' });
+  const missed = (...args: string[]) =>
+    akamuAt(alone.port, ['cert', ...args, '--renewal', 'missed']);
+  try {
+    await alone.ready();
+    const client = new AcmeClient();
+    await client.register(alone);
+    await client.certificate([alone], 'retired.example.com');
+    days = 91;
+    assert.match((await missed('list')).out, /expired +retired\.example\.com/);
+    assert.match((await akamuAt(alone.port, ['stats'])).out, /^1 expired unrenewed .* missed$/m);
+    assert.match((await missed('revoke', '--yes')).err, '1 certificate revoked');
+    assert.is((await missed('list')).out, '');
+  } finally {
+    Date.now = realNow;
+    await alone.close();
+  }
+});
+
 test('an account is deactivated once', async () => {
   const client = new AcmeClient();
   await client.register(member);
@@ -131,7 +155,7 @@ test('an external account key is revoked, whatever its identifier', async () => 
   try {
     await alone.ready();
     const first = await akamuAt(port, ['eab', 'revoke', kid]);
-    const expected = `EAB key ${kid} is revoked\naccounts registered with it stay active, without any grants; to find them, run: akamu audit list --text ${kid}\n`;
+    const expected = `EAB key ${kid} is revoked\naccounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${kid}\n`;
     assert.equal(first, { code: 0, out: '', err: expected });
     const again = await akamuAt(port, ['eab', 'revoke', kid, '--json']);
     const stands = { kid, status: 'revoked', usedBy: null, changed: false };

@@ -1,6 +1,7 @@
 // `akamu revoke` and `akamu cert revoke`. Invariant: arguments are validated before the server is
 // called, exactly the confirmed certificates are revoked, and repeating a command is not an error.
 
+import { existsSync } from 'node:fs';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { truncateList } from '../../../../io/printable.ts';
@@ -16,17 +17,19 @@ import {
   EXIT,
   type ExitCode,
   type OptionValues,
+  operatorPath,
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { alreadySuffix, confirm, findServer, report, show } from '../../../cli/server-command.ts';
-import { PREVIEW, preview, queryOf } from '../../acme/cli/certificates.ts';
+import { fetchLive, PREVIEW, preview, queryOf } from '../../acme/cli/certificates.ts';
 import { warnAboutFilters } from '../../acme/cli/filters.ts';
 import { serialFrom } from '../../acme/cli/serial.ts';
 import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
+import { ensureStored } from '../import/certificate-file.ts';
 
 type Revoked = Api['POST /admin/revoke']['response'];
 
@@ -40,17 +43,21 @@ export async function revokeCertificate(values: OptionValues, context: Context):
   const text = textOption(values, 'SERIAL')!;
   const given = serialOf(text);
   const reason = parseReason(textOption(values, 'reason') ?? 'unspecified');
-  if (given === undefined) {
+  const file = operatorPath(context, text);
+  if (given === undefined && !/[./]|^-$/.test(text) && !existsSync(file)) {
     throw new UsageError(
       'SERIAL must be a hex number of at most 20 bytes; find it with akamu ' +
-        'cert list or openssl x509 -serial',
+        'cert list or openssl x509 -serial, or give a certificate file',
     );
   }
   if (typeof reason === 'string') throw new UsageError(reason);
   const config = await findServer(values, context);
-  const digits = serialDigits(text);
+  const digits = given === undefined ? '' : serialDigits(text);
   const isPart = digits.length >= SERIAL_DIGITS && digits.length < MIN_FULL_SERIAL_DIGITS;
-  const serial = (isPart ? await serialFrom(config, digits) : undefined) ?? given;
+  const serial =
+    (isPart ? await serialFrom(config, digits) : undefined) ??
+    given ??
+    (await ensureStored(config, file));
   const answer = await callRoute(config, 'POST /admin/revoke', { serial, reason }, 'serial').catch(
     (error: unknown) => {
       const isUnknown = error instanceof AdminFailure && error.status === 404;
@@ -89,11 +96,20 @@ export async function revokeCertificates(
   }
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', '/admin/revoke');
-  const wanted = { ...query, state: 'valid' } as const;
-  const { items, next } = await fetchFound(server, 'GET /admin/certs', wanted, MAX_REVOKED);
+  // Revoking an expired certificate dismisses the warning about it.
+  const state = query.renewal === 'missed' ? 'expired' : 'valid';
+  const { items, next } =
+    state === 'valid'
+      ? await fetchLive(server, query, MAX_REVOKED)
+      : await fetchFound(server, 'GET /admin/certs', { ...query, state }, MAX_REVOKED);
   if (next !== null)
     throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
-  if (items.length === 0) await warnAboutFilters(server, query, context);
+  if (items.length === 0) {
+    await warnAboutFilters(server, query, context);
+    context.stderr(`no ${state} certificates match; nothing to revoke\n`);
+    if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
+    return EXIT.ok;
+  }
   return (await revokeFound(server, values, context, items, reason)) ? EXIT.ok : EXIT.failure;
 }
 
@@ -104,11 +120,6 @@ async function revokeFound(
   items: readonly CertificateItem[],
   reason: number,
 ): Promise<boolean> {
-  if (items.length === 0) {
-    context.stderr('no valid certificates match; nothing to revoke\n');
-    if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
-    return true;
-  }
   preview(context, items);
   const question = `Permanently revoke ${pluralize(items.length, 'certificate')}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was revoked'))) return false;

@@ -221,7 +221,7 @@ function boundBy(
 
 /** The stage that follows account creation. */
 function firstStage(operation: string): string {
-  return operation === 'certificate' ? 'order' : operation;
+  return operation === 'certificate' || operation === 'abandon' ? 'order' : operation;
 }
 
 function toRevoke(context: FlowContext): HeldCertificate | undefined {

@@ -123,7 +123,7 @@ test('a flow survives a node that dies in the middle of it', () => {
 test('a flow survives a network that loses a third of all messages', () => {
   const { result, lines } = play([CERTIFICATE], { lossPpm: 330_000, clientTimeoutMs: 2000 });
   assert.is(result.verdict, 'pass');
-  assert.ok((result.marks['a client retried after a lost answer'] ?? 0) > 0);
+  assert.ok((result.marks['a client retried after a lost response'] ?? 0) > 0);
   assert.ok(lines.includes('certificate: done, certificate'));
 });
 

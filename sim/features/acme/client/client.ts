@@ -11,6 +11,7 @@ import { ACCOUNT_STAGES } from './account.ts';
 import { CERTIFICATE_STAGES } from './certificate.ts';
 import { problemOf } from './exchange-metadata.ts';
 import { type FlowContext, isNext, type Next, type Stage, type Stages } from './flow.ts';
+import { detourOf, interference, rememberOrder } from './interruptions.ts';
 import { MISUSE_STAGES } from './misuse.ts';
 import { RENEWAL_STAGES } from './renewal.ts';
 import { waitsForStalledLog } from './stalled-log.ts';
@@ -55,6 +56,7 @@ class Clients implements InternetActor {
   perform(decision: Decision): void {
     const { client, operation, with: input } = decision as ClientDecision;
     if (operation === 'connect') this.#client(client).node = Number(input['node']);
+    else if (operation === 'interfere') this.#interfere(this.#client(client), input);
     else this.#begin(this.#client(client), operation, input, false);
   }
 
@@ -79,6 +81,18 @@ class Clients implements InternetActor {
 
   unfinished(): string | undefined {
     return this.#clients.map(unfinished).find(Boolean);
+  }
+
+  /** Sends one request to the given node, at once. The client's own flows never see the response. */
+  #interfere(client: ClientState, input: Flow['with']): void {
+    const flow = newFlow(++this.#flows, 'interfere', input, 'interfere', false);
+    const spec = interference(this.#context(client, flow));
+    if (spec === undefined) return;
+    const node = Number(input['node']);
+    const second = { ...client, node, isSticky: true, nonces: [], otherKeys: [] };
+    this.#transport.send(second, flow, spec, (response) => {
+      if (response?.status === 200) this.#world.mark('a client interfered with its own order');
+    });
   }
 
   #orderLast(client: ClientState): void {
@@ -115,6 +129,11 @@ class Clients implements InternetActor {
     const context = this.#context(client, flow);
     if (client.account === undefined && flow.stage !== 'account') {
       this.#end(client, flow, { end: 'refused', why: 'the account is gone meanwhile' });
+      return;
+    }
+    const detour = detourOf(context);
+    if (detour !== undefined) {
+      this.#follow(context, detour);
       return;
     }
     const stage = stageOf(flow.stage);
@@ -162,6 +181,7 @@ class Clients implements InternetActor {
 
   #end(client: ClientState, flow: Flow, { end, why }: Extract<Next, { end: string }>): void {
     client.running.delete(flow);
+    rememberOrder(client, flow);
     this.#world.note(`${flow.operation} ${flow.number}: ${end}, ${why}`, { client: client.index });
     if (end === 'done') this.#world.mark(`flow: ${flow.operation} was done`);
     else if (flow.mustSucceed) {

@@ -13,6 +13,7 @@ import { CHOICES, KEYED } from '../profiles.ts';
 import { CSR_DEFECTS } from './certificate.ts';
 import { DEFECTS } from './exchange-metadata.ts';
 import { KEYS } from './flow.ts';
+import { RESUMABLE } from './interruptions.ts';
 import { RENEWED_NAMES, TARGET_NAMES } from './misuse.ts';
 import { KEY_CHANGE_DEFECTS } from './request.ts';
 import { RENEWAL_REQUEST_NAMES } from './subscription.ts';
@@ -29,6 +30,7 @@ const GAP = stream('client.gap');
 const WHAT = stream('client.what');
 const FLOW = stream('client.flow');
 const FIRST_INVALID = stream('client.first-invalid');
+const RESUME = stream('client.resume');
 const RULED_FLOW = stream('client.ruled-flow');
 
 const some: Operation['draw'] = (sequence) => ({ pick: sequence.below(1000) });
@@ -106,6 +108,28 @@ export const planMistakes: Planner = (_, { everyMistake, clients, safetySecs }) 
   return [...orders, ...keyChanges].map((flow, index, { length }) => {
     const atUs = Math.floor(((index + 1) * safetySecs * SECOND) / (length + 1));
     return { kind: 'client', atUs, client: index % clients, ...flow };
+  });
+};
+
+/** Each time, a client returns to one of its orders, and half the time abandons a new one. */
+export const planResumes: Planner = (draws, { resumesPerHour, clients, safetySecs }) => {
+  if (resumesPerHour === 0 || clients === 0) return [];
+  const times = drawTimes(draws, 'client.resumes', 0, HOUR / resumesPerHour, safetySecs * SECOND);
+  return times.flatMap((atUs, count): ClientDecision[] => {
+    const draw = draws.sequence(RESUME, count);
+    const flow = (operation: string, members: With): ClientDecision => {
+      const stage = draw.pick(RESUMABLE);
+      return {
+        kind: 'client',
+        atUs,
+        client: count % clients,
+        operation,
+        with: { ...members, stage },
+      };
+    };
+    const resume = flow('resume', { pick: draw.below(1000) });
+    const identifiers = [{ type: 'dns', value: `abandoned-${count}.example` }];
+    return draw.chance(500_000) ? [resume, flow('abandon', { identifiers })] : [resume];
   });
 };
 

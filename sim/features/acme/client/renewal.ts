@@ -1,6 +1,6 @@
 // Renewal with ARI (RFC 9773): a client fetches the renewal window, then orders with `replaces`.
-// Some clients name a certificate that belongs to another account, does not exist, or is for other
-// names.
+// Some clients name a certificate that belongs to another account or is for other names, or send a
+// malformed identifier.
 // Invariant: a client whose `replaces` is rejected orders again without it.
 
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
@@ -18,11 +18,12 @@ export const RENEWAL_STAGES: Stages = {
       const { keyId } = world.nodes[0]!.policy.cas[0]!;
       const serial = readSerial(fromBase64Url(held.der)!)!;
       const isKnown = flow.with['whose'] !== 'nobody';
-      flow.memory.replaces = renewalId(keyId, isKnown ? serial : serial.slice(2));
+      const id = renewalId(keyId, isKnown ? serial : serial.slice(2));
+      flow.memory.replaces = isKnown ? id : id.replace('.', '-');
       const other: Identifier = { type: 'dns', value: `other-${client.index}.example` };
       flow.memory.identifiers = flow.with['moves'] === true ? [other] : held.identifiers;
       if (flow.with['keepsKey'] === true) flow.memory.leaf = held.key;
-      return { target: `/acme/renewal-info/${flow.memory.replaces}` };
+      return { target: `/acme/renewal-info/${id}` };
     },
     // Simulated certificates are never old enough, so renew whatever the window says.
     take: () => go('order'),

@@ -132,6 +132,8 @@ export interface ClientState {
   /** URLs of authorizations and orders it has seen. */
   readonly authorizations: string[];
   readonly orders: string[];
+  /** What its ended flows knew of their orders, oldest first. */
+  readonly pastOrders: Memory[];
   readonly running: Set<Flow>;
   readonly waiting: Flow[];
   /** The number of requests so far, which indexes its random draws. */
@@ -163,6 +165,7 @@ export function newClient(world: World, index: number): ClientState {
     certificates: [],
     authorizations: [],
     orders: [],
+    pastOrders: [],
     running: new Set(),
     waiting: [],
     requests: 0,
@@ -185,6 +188,7 @@ export function startOver(world: World, client: ClientState): void {
   keep(client.formerKeys, client.key, MAX_KEYS);
   client.account = undefined;
   client.otherKeys = [];
+  client.pastOrders.length = 0;
   client.key = freshKey(world, client);
 }
 

@@ -103,7 +103,7 @@ export class Transport {
       if (isOver) return;
       isOver = true;
       call.abandon();
-      world.mark('a client gave up waiting for an answer');
+      world.mark('a client timed out');
       replied(undefined);
     });
     const call = world.send(client.index, this.#nodeFor(client), web, (reply) => {
@@ -143,7 +143,7 @@ export class Transport {
   ): void {
     const again = (): void => this.send(client, flow, spec, done);
     if (reply?.kind !== 'response') {
-      if (reply?.kind !== 'refused') this.#world.mark('a client retried after a lost answer');
+      if (reply?.kind !== 'refused') this.#world.mark('a client retried after a lost response');
       this.#again(client, flow, undefined, done, again);
       return;
     }
@@ -191,14 +191,15 @@ export class Transport {
     if (other === undefined || !isOwn || flow.keysTried++ > client.otherKeys.length) return false;
     client.otherKeys = [...rest, client.key];
     client.key = other;
-    this.#world.mark('a client found out which key its account has');
+    this.#world.mark('a client recovered from an unconfirmed key change');
     return true;
   }
 
   /** Simulates a middlebox that resends the same bytes, at once or much later. */
   #replay(client: ClientState, web: WebRequest): void {
     const { draws, nowUs } = this.#world;
-    const [entity, index] = [client.index, client.requests];
+    const entity = client.index;
+    const index = client.requests;
     if (this.#isHealed || !draws.chance(REPLAY_PPM, REPLAY, entity, index)) return;
     const isLate = draws.chance(500_000, REPLAY_LATE, entity, index);
     const afterUs = isLate ? draws.exponential(LATE_US, REPLAY_LATE, entity, index + 1) : 0;

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import type { Command, Effect } from '../../../../core/modules.ts';
@@ -137,7 +137,7 @@ test('RFC 8555 §7.3.1: a key that has an account gets no second one', () => {
 function operatorVerdict(
   command: Command,
   answer: WebResponse,
-  writes: readonly Record[] = [],
+  writes: readonly StoredRecord[] = [],
 ): string | undefined {
   const history = new History(answers());
   history.commit(0, [ACCOUNT, GONE, ORDER, CERTIFICATE]);
@@ -160,7 +160,10 @@ const UNAVAILABLE = { ...DENIED, code: 'unavailable' };
 
 test('rejecting an operator command is caught if the record exists or no fix is given', () => {
   const known = { kind: 'deactivate', account: 'a' } as const;
-  assert.match(operatorVerdict(known, response('admin', 404, DENIED)) ?? '', /is there: true/);
+  assert.match(
+    operatorVerdict(known, response('admin', 404, DENIED)) ?? '',
+    /a record that exists/,
+  );
   const unknown = { kind: 'deactivate', account: 'nobody' } as const;
   assert.is(operatorVerdict(unknown, response('admin', 404, DENIED)), undefined);
   assert.match(operatorVerdict(unknown, response('admin', 404, { error: 'no' })) ?? '', /no fix/);
@@ -172,7 +175,7 @@ test('confirming a change to an operator without making it is caught', () => {
   const known = { kind: 'deactivate', account: 'a' } as const;
   assert.match(
     operatorVerdict(known, responseWith('deactivated', true)) ?? '',
-    /200, and it is valid/,
+    /200, but its status is valid/,
   );
   const after = record('account/a', { ...ACCOUNT.fields, status: 'deactivated' }, 'n0.1', 5);
   assert.is(operatorVerdict(known, responseWith('deactivated', true), [after]), undefined);
@@ -191,7 +194,7 @@ test('giving an operator a reason other than the stored one is caught', () => {
   const after = record('certificate/bb', fields, 'n0.1', 5);
   const before = record('certificate/bb', { ...fields, status: 'valid' }, 'n0.1', 4);
   const command = { kind: 'revoke', serial: 'bb', reason: 4 } as const;
-  const verdictOn = (answer: WebResponse, first: Record) => {
+  const verdictOn = (answer: WebResponse, first: StoredRecord) => {
     const history = new History(answers());
     history.commit(0, [first]);
     history.start(0);

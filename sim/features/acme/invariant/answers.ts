@@ -23,7 +23,7 @@ import { modelStores, type NodeModelStore } from '../model/store.ts';
 import { wrongTaskAnswer } from '../model/task.ts';
 import { isTask, type TaskCommand } from '../server-tasks.ts';
 
-export const INVARIANT = 'answers are those of a correct CA';
+export const INVARIANT = 'responses match the reference model';
 
 interface AtNode {
   readonly model: NodeModelStore;
@@ -149,7 +149,7 @@ function taken(
       return undefined;
     const right = requests.flatMap((web) => outcomesOf(at, web, now));
     if (right.some((errors) => errors.length === 0)) return undefined;
-    const wrong = `taken where a correct CA answers ${right.flat().join(' or ')}`;
+    const wrong = `accepted where a correct CA answers ${right.flat().join(' or ')}`;
     return found(world, node, requests[0]!, wrong);
   });
 }
@@ -177,7 +177,7 @@ function wrongWith(
   // A parked request may have been woken by the preceding persist, and so have seen it.
   const right = isNew ? before : [...before, ...outcomesOf(at, web, now).flat()];
   if (!right.some((outcome) => matches(outcome, actual))) {
-    return `${actual} where a correct CA answers ${[...new Set(right)].join(' or ') || 'later'}`;
+    return `${actual} where a correct CA answers ${[...new Set(right)].join(' or ') || 'only after doing the work'}`;
   }
   return problem === undefined ? wrongBody(metadata, response, model, now.wallMs) : undefined;
 }

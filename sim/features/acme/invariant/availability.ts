@@ -10,8 +10,10 @@ import type { WorldView } from '../../../world/world.ts';
 import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
 export function availability(): Checker {
-  /** The nonces that came with a badNonce and are still unused, and the calls that used one. */
-  const [retryNonces, retries] = [new Set<string | undefined>(), new Set<number>()];
+  /** The nonces that came with a badNonce and are still unused. */
+  const retryNonces = new Set<string | undefined>();
+  /** The calls that used one. */
+  const retries = new Set<number>();
   return {
     name: 'availability',
     watches: ['call', 'reply', 'step'],

@@ -4,7 +4,7 @@ import type { Effect } from '../../../../core/modules.ts';
 import { History, record } from '../../../testing/history.ts';
 import { control } from './control.ts';
 
-const INVARIANT = 'authorizations follow from probes';
+const INVARIANT = 'an authorization needs a successful validation';
 const request = {
   type: 'http-01',
   identifier: { type: 'dns', value: 'a.example' },

@@ -5,7 +5,7 @@
 // Misses: bugs in the validator itself (sim/features/acme/internet.ts plays both sides).
 
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
 import { authorizationSpec } from '../../../../core/features/acme/records/records.ts';
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
@@ -16,7 +16,7 @@ import { metadataOf } from '../client/exchange-metadata.ts';
 import type { DeviceToken } from '../crypto.ts';
 import { authorizationIn } from '../mail.ts';
 
-const INVARIANT = 'authorizations follow from probes';
+const INVARIANT = 'an authorization needs a successful validation';
 
 export function control(): Checker {
   /** The authorization and challenge type of every successful validation. */
@@ -54,20 +54,20 @@ function judge(
       if (effect.records.some(({ kind }) => kind === 'authorization')) world.judged();
       const record = effect.records.find((candidate) => isUnproven(proven, candidate));
       if (record !== undefined) {
-        const what = `writes ${recordText(record)}, but no probe had shown it`;
+        const what = `writes ${recordText(record)}, but no validation has succeeded`;
         return recordFinding(world, INVARIANT, node, record.id, what);
       }
     }
     if (effect.kind !== 'validate') continue;
     const { wildcard, type, identifier } = effect.request;
     if (!wildcard || type.startsWith('dns-')) continue;
-    const what = `probes the wildcard of ${identifier.value} by ${type}`;
+    const what = `validates the wildcard of ${identifier.value} by ${type}`;
     return recordFinding(world, INVARIANT, node, effect.authorization, what);
   }
   return undefined;
 }
 
-function isUnproven(proven: ReadonlySet<string>, record: Record): boolean {
+function isUnproven(proven: ReadonlySet<string>, record: StoredRecord): boolean {
   if (record.kind !== 'authorization') return false;
   const passed = OFFERED_TYPES.filter((type) => storedStatus(record, type) === 'valid');
   const isGranted = authorizationSpec(record)?.grantedBy !== undefined;
@@ -85,7 +85,7 @@ function attested({ device, spkiHash, keyAuthorization }: DeviceToken): string {
   return [device, spkiHash, keyAuthorization.split('.')[0]].join();
 }
 
-function wanted(record: Record): string {
+function wanted(record: StoredRecord): string {
   const { identifier, token } = authorizationSpec(record);
   return [identifier.value, registerMember(record, 'validated', 'spkiHash'), token].join();
 }

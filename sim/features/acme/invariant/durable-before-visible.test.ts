@@ -23,7 +23,7 @@ test('an answer that overtakes the commit before it is caught', () => {
   const history = new History(durableBeforeVisible());
   history.step(0, { kind: 'tick' }, [PERSIST, RESPOND]);
   history.visible(0, RESPOND);
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /before 1 changes are durable/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /1 earlier commit not yet durable/);
 });
 
 test('a response that the core emitted before its persist is caught by its content', () => {

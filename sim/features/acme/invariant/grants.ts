@@ -4,7 +4,7 @@
 // renewals after a revocation.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
@@ -47,7 +47,11 @@ export function grants(): Checker {
 }
 
 /** Remembers a record. Returns why it should not exist, if it is a new granted authorization. */
-function note({ bindings, grantedBy }: Written, record: Record, held: Held): string | undefined {
+function note(
+  { bindings, grantedBy }: Written,
+  record: StoredRecord,
+  held: Held,
+): string | undefined {
   const { kind, id } = record;
   if (kind === 'account') bindings.add(`${id} ${String(registerMember(record, 'eab', 'kid'))}`);
   if (kind === 'order') {

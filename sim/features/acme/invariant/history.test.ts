@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Effect, Input } from '../../../../core/modules.ts';
-import { CONTRACT, isNamed } from '../../../check/contract.ts';
+import { CONTRACT } from '../../../check/contract.ts';
 import { History, record, refusal, response, stamp, status } from '../../../testing/history.ts';
 import { noteRequest } from '../client/exchange-metadata.ts';
 import { history } from './history.ts';
@@ -37,7 +37,7 @@ class Cluster extends History {
     }));
     for (const [node, self] of all.entries()) {
       const members = all.filter((member) => member !== self);
-      this.step(node, TICK, [{ kind: 'members', members, removed: [], farewells: [] }]);
+      this.step(node, TICK, [{ kind: 'members', members, removed: [], leaving: [] }]);
     }
   }
 
@@ -89,7 +89,7 @@ test('a node must not show less than its disk had when the request arrived', () 
 
 test('contacts must be the stored ones, or those of a later write', () => {
   const cluster = new Cluster(1);
-  const account = (version: number): Record => {
+  const account = (version: number): StoredRecord => {
     const contact = { at: stamp(version), version, value: [`v${version}`] };
     return record(`account/${ID}`, { status: 'valid', contact }, 'n0.1', version);
   };
@@ -143,7 +143,7 @@ const SYNC: Effect = {
   push: null,
   isBrief: false,
 };
-const NO_BASE: Effect = { kind: 'mark', name: 'a vector had to be said in full again' };
+const NO_BASE: Effect = { kind: 'mark', name: 'a version vector was resent in full' };
 const DELTA = { kind: 'sync-response', from: 'n0', page: { next: null } } as const;
 const EVENTS: { readonly [name: string]: (cluster: Cluster) => void } = {
   sync: (cluster) => cluster.step(1, TICK, [SYNC]),
@@ -217,11 +217,6 @@ test('another node must not show an earlier status while it can reach one of the
   assert.equal(cluster.respond(2, order('ready')), [CONTRACT.switching]);
   cluster.cut(2, 'n1');
   assert.equal(cluster.respond(2, order('ready')), []);
-});
-
-test('a scenario can name a rule as earlier releases did', () => {
-  assert.ok(isNamed(CONTRACT.oneNode, 'a client reads what it was told'));
-  assert.not(isNamed(CONTRACT.absence, 'a client reads what it was told'));
 });
 
 test.run();

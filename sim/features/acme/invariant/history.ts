@@ -2,7 +2,7 @@
 // answers.ts checks that it follows from the node's records; these check that they were recent enough.
 // Misses: order lists. With Byzantine nodes, only the rule for one node applies.
 
-import { keyText, type Record } from '../../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { nodeTag } from '../../../../core/lib/id.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
@@ -10,14 +10,15 @@ import { includes } from '../../../check/content.ts';
 import { CONTRACT } from '../../../check/contract.ts';
 import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
 import { type Answer, historyChecker, isDisplaced, type Past } from '../../../invariant/history.ts';
-import { asSeenBy } from '../../../world/release.ts';
+import { RELEASES } from '../../../release/releases.ts';
+import { asSeenBy, hasFeature } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { acknowledgedRecords } from '../acknowledged-records.ts';
 import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { type Reading, readingOf } from '../reading.ts';
 
 /** By nonce: the ID of its issuer, and the writes of the response that carried it. */
-type Sessions = Map<string, { readonly issuer: string; readonly records: readonly Record[] }>;
+type Sessions = Map<string, { readonly issuer: string; readonly records: readonly StoredRecord[] }>;
 
 export function history(): Checker {
   const sessions: Sessions = new Map();
@@ -92,7 +93,7 @@ function absence(
   { key }: Reading,
   world: WorldView,
 ): Finding | undefined {
-  const waitsForGone = key.id !== '' && world.nodes[node]!.release === undefined;
+  const waitsForGone = key.id !== '' && hasFeature(world.nodes[node]!, 'waiting-for-lost-peers');
   const skipped = server.syncs.links.find((link) => {
     if (link.answered >= arrived.step || link.memberSince >= arrived.step) return false;
     const isJustGone = waitsForGone && link.longGoneAt < arrived.step;
@@ -112,12 +113,16 @@ function switching(
   world: WorldView,
   { acknowledged, hadFault }: Past,
 ): Finding | undefined {
-  const [{ node, arrived, server }, { key, status }] = [answer, reading];
+  const { node, arrived, server } = answer;
+  const { key, status } = reading;
   if (key.kind !== 'order' && key.kind !== 'authorization') return undefined;
   for (const [record, atUs] of acknowledged.get(keyText(key)) ?? []) {
     if (atUs >= arrived.atUs || !reading.predates(record)) continue;
     if (world.ledger.mayLack(node, record)) continue;
-    if (world.excused('earlier-release', world.options.older > 0)) continue;
+    const { older, olderRelease } = world.options;
+    const oldest = { release: older > 0 ? RELEASES[olderRelease - 1] : undefined };
+    if (world.excused('earlier-release', !hasFeature(oldest, 'replicated-acknowledgements')))
+      continue;
     const { links } = server.syncs;
     const isHealthy =
       !hadFault &&
@@ -148,7 +153,7 @@ function mustSync(
 /** Whether two members still have the disks that held a write at `atUs`, and one is reachable. */
 function canFetch(
   { server, arrived }: Answer,
-  record: Record,
+  record: StoredRecord,
   atUs: number,
   { ledger }: WorldView,
 ): boolean {

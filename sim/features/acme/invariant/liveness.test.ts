@@ -17,6 +17,8 @@ test('a load, probe or CRL build that never returns keeps the world from settlin
   const history = new History(liveness());
   const rows = { keys: [], selections: [], ranges: [] };
   history.step(1, { kind: 'tick' }, [{ kind: 'load', load: 1, ...rows }]);
+  assert.is(history.unsettled(), undefined, 'it may be a periodic read');
+  history.pass(1_000_000);
   assert.match(history.unsettled() ?? '', /n1 has not finished load 1/);
   const loaded = { records: [], selections: [], ranges: [] };
   const times = { thisUpdateMs: 0, nextUpdateMs: 1 };

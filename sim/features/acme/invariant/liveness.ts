@@ -6,7 +6,11 @@
 import type { Effect, Input } from '../../../../core/modules.ts';
 import { type Checker, perProcess } from '../../../check/checker.ts';
 import { timeText } from '../../../check/explanation.ts';
+import { MS } from '../../../lib/clock.ts';
 import type { WorldView } from '../../../world/world.ts';
+
+/** Periodic jobs never stop reading, so there may be a recent load whenever the run checks. */
+const RECENT_US = 100 * MS;
 
 /** A process's unfinished work, with a description and start time. */
 type Open = Map<string, { readonly what: string; readonly atUs: number }>;
@@ -51,7 +55,9 @@ function taskOf(event: Effect | Input): string {
 
 function oldest(nodes: readonly Open[], world: WorldView): string | undefined {
   for (const { index, isUp } of world.cluster) {
-    const [first] = nodes[index]?.values() ?? [];
+    const first = [...(nodes[index]?.values() ?? [])].find(({ what, atUs }) => {
+      return !what.startsWith('load ') || world.nowUs - atUs >= RECENT_US;
+    });
     if (isUp && first !== undefined) {
       return `n${index} has not finished ${first.what}, begun at ${timeText(first.atUs)}`;
     }

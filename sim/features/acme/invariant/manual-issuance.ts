@@ -3,25 +3,26 @@
 // check, and no manual certificate is stored that was not handed to an operator.
 // Other checkers cover its audit line, its second disk, the issuance log and CRLs.
 
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { certificateSpec, MANUAL } from '../../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { identifierKey } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
-import type { Effect } from '../../../../core/modules.ts';
+import type { Command, Effect } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
-import type { ManualCommand } from '../manual.ts';
 import { mayOrder } from '../model/rules.ts';
 import { KEYED } from '../profiles.ts';
 
 const INVARIANT = 'manual issuance follows the policy';
 /** An account without an EAB key. */
-const ACCOUNT = { kind: 'account', id: MANUAL, fields: {} } as Record;
+const ACCOUNT = { kind: 'account', id: MANUAL, fields: {} } as StoredRecord;
+
+type ManualCommand = Extract<Command, { kind: 'issue-manually' | 'preview-manually' }>;
 
 interface Open {
   readonly command: ManualCommand;
@@ -71,10 +72,13 @@ function follow(
   if (input.kind === 'issued' && !input.result.ok) {
     for (const open of at.open.values()) open.wasRefused = true;
   }
-  if (input.kind === 'command' && input.command.kind === 'issue-manually') {
+  if (
+    input.kind === 'command' &&
+    (input.command.kind === 'issue-manually' || input.command.kind === 'preview-manually')
+  ) {
     at.open.set(input.request, { command: input.command, policies: [at.policy] });
   }
-  let fresh: Record | undefined;
+  let fresh: StoredRecord | undefined;
   for (const effect of effects) {
     if (effect.kind === 'issue' && lacksCaa(effect)) return 'signs without checking CAA';
     for (const record of effect.kind === 'persist' ? effect.records : []) {
@@ -98,7 +102,7 @@ function wrongAnswer(
   at: AtNode,
   { command, policies, wasRefused }: Open,
   response: WebResponse,
-  stored: Record | undefined,
+  stored: StoredRecord | undefined,
 ): string | undefined {
   const { serial, code, error } = bodyOf(response);
   const denial = denialOf(at, command);
@@ -109,6 +113,11 @@ function wrongAnswer(
     if (code === 'unavailable' || code === 'unknown_route') return undefined;
     const isJustified = denial !== undefined || hadTerms.includes(false) || wasRefused;
     return code === 'issuance_denied' && isJustified ? undefined : `refuses with "${error}"`;
+  }
+  if (command.kind === 'preview-manually') {
+    const isAllowed = denial === undefined && hadTerms.includes(true);
+    if (stored !== undefined) return `stores the certificate ${stored.id} for a preview`;
+    return isAllowed ? undefined : 'previews a certificate that the policy denies';
   }
   if (stored === undefined || stored.id !== serial) return `hands out ${serial} without storing it`;
   if (denial !== undefined) return `issues ${serial}, although ${denial}`;
@@ -155,7 +164,7 @@ function lacksCaa({ request, caa }: Extract<Effect, { kind: 'issue' }>): boolean
   return request.isManual === true && caa.length !== hosts.length;
 }
 
-function isManual(record: Record): boolean {
+function isManual(record: StoredRecord): boolean {
   const isIssued = record.kind === 'certificate' && record.fields['made'] !== undefined;
   return isIssued && certificateSpec(record).account === MANUAL;
 }

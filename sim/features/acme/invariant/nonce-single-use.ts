@@ -13,7 +13,7 @@ import { recordFinding } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { headerOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 
-const INVARIANT = 'a nonce is good exactly once';
+const INVARIANT = 'a nonce is valid exactly once';
 const AGAIN = 'was accepted a second time';
 /** Timestamps in nonces are whole seconds. */
 const SECOND_MS = 1000;

@@ -2,11 +2,13 @@
 // same on every node and at every time, each serial identifies one certificate, and clients see one
 // serial per order.
 // Detects: issuance that depends on the node or the time; two serials shown for one order.
-// No simulated client finalizes an order with two valid CSRs, which can yield two in a partition.
+// Two nodes may each accept a CSR in a partition. answers.ts checks that neither knew of the other.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { RecordKey } from '../../../../core/crdt/record.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { type Checker, type Finding, on } from '../../../check/checker.ts';
 import { explainRecord } from '../../../check/explanation.ts';
@@ -21,6 +23,7 @@ export function oneCertificate(): Checker {
   const requests = decidedOnce('csr');
   const certificates = decidedOnce('made');
   const serials = decidedOnce('certificate');
+  const shown = new Map<string, Set<string>>();
   const hooks = on({
     step: ({ node, effects }, world) => {
       let finding: Finding | undefined;
@@ -41,6 +44,8 @@ export function oneCertificate(): Checker {
         // The note that a certificate was replaced can arrive before the certificate.
         if (record.kind !== 'certificate' || record.fields['made'] === undefined) continue;
         const { order, spkiHash, notBeforeMs, notAfterMs, identifiers } = certificateSpec(record);
+        // An imported copy has lost its order.
+        if (order === IMPORTED) continue;
         const content = { order, spkiHash, notBeforeMs, notAfterMs, identifiers };
         finding ??= certificates(world, seen.node, record, content);
       }
@@ -51,16 +56,40 @@ export function oneCertificate(): Checker {
         return undefined;
       const { certificate, finalize } = bodyOf(reply.response);
       if (typeof certificate !== 'string') return undefined;
-      return serials(world, node, { kind: 'order', id: idOf(finalize) }, idOf(certificate));
+      const key = { kind: 'order', id: idOf(finalize) };
+      const all = (shown.get(key.id) ?? new Set<string>()).add(idOf(certificate));
+      shown.set(key.id, all);
+      const finding = serials(world, node, key, idOf(certificate));
+      if (finding === undefined) return undefined;
+      return world.excused('two-csrs', all.size <= countFinalizers(world, key))
+        ? undefined
+        : finding;
     },
   });
   return { name: 'one-certificate', ...hooks };
 }
 
+/** How many machines were the first to store one of this order's CSRs. */
+function countFinalizers({ ledger }: WorldView, order: RecordKey): number {
+  const firsts = new Map<unknown, number>();
+  for (const { record, copies } of ledger.writesOf(order)) {
+    const csr = registerMember(record, 'csr', 'csr');
+    const [disk] = copies.keys();
+    if (csr !== undefined && disk !== undefined && !firsts.has(csr)) firsts.set(csr, disk.node);
+  }
+  return new Set(firsts.values()).size;
+}
+
 /** Returns a check that all nodes derive the same value from this field of a record. */
 function decidedOnce(field: string) {
   const firsts = new Map<string, { readonly value: unknown; readonly node: number }>();
-  return (world: WorldView, node: number, key: RecordKey, value: unknown, inputs = '') => {
+  return (
+    world: WorldView,
+    node: number,
+    key: RecordKey,
+    value: unknown,
+    inputs = '',
+  ): Finding | undefined => {
     const first = firsts.get(key.id + inputs) ?? { value, node };
     firsts.set(key.id + inputs, first);
     if (sameJson(first.value as Json, value as Json) || mayRedo(world, node, key, field))

@@ -7,7 +7,7 @@ import { reasonsFor503 } from './reasons-for-503.ts';
 
 const TICK = { kind: 'tick' } as const;
 const DELTA = { kind: 'sync-response', from: 'n0', page: {} } as const;
-const NO_BASE: Effect = { kind: 'mark', name: 'a vector had to be said in full again' };
+const NO_BASE: Effect = { kind: 'mark', name: 'a version vector was resent in full' };
 const SYNC = { kind: 'send-sync', peer: 'n0', ask: {} } as Effect;
 const MEMBERS = [{ node: 'n0', url: '', kem: '', certificate: '', madeMs: 0 }];
 
@@ -42,7 +42,7 @@ const EVENTS: { readonly [name: string]: (history: History) => void } = {
   'key-scan': (history) => history.step(1, { ...DELTA, page: { listing: {} } }),
   'back-off': (history) => history.step(1, DELTA, [NO_BASE]),
   removal: (history) =>
-    history.step(1, TICK, [{ kind: 'members', members: [], removed: [], farewells: [] }]),
+    history.step(1, TICK, [{ kind: 'members', members: [], removed: [], leaving: [] }]),
   failure: (history) => history.step(1, { kind: 'unreachable', peer: 'n0', reason: '' }),
 };
 
@@ -58,12 +58,11 @@ for (const [events, hasReason] of Object.entries({
   'removal order': false,
   'reversed cert': true,
   'reversed order delta': true,
-  'key-scan order': true,
-  'key-scan delta order': false,
+  'key-scan order': false,
 })) {
   test(`a 503 has ${hasReason ? 'a' : 'no'} reason after: ${events}`, () => {
     const history = new History(reasonsFor503());
-    history.step(1, TICK, [{ kind: 'members', members: MEMBERS, removed: [], farewells: [] }]);
+    history.step(1, TICK, [{ kind: 'members', members: MEMBERS, removed: [], leaving: [] }]);
     for (const event of events.split(' ')) EVENTS[event]!(history);
     const response = refusal('order', 503, 'serverInternal');
     history.step(1, TICK, [{ kind: 'respond', request: 1, response }]);

@@ -4,10 +4,9 @@
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { nodeTag } from '../../../../core/lib/id.ts';
-import type { JsonObject } from '../../../../core/lib/json.ts';
+import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Input } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
-import { recordsIn } from '../../../check/deltas.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { Syncs } from '../../../check/syncs.ts';
 import type { Allowance } from '../../../world/allowances.ts';
@@ -26,13 +25,15 @@ const FORWARD_TIMEOUT_MS = 5000;
 /** Another node may have shown a later status of these objects. */
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
+const NEW_WORK = new Set(['new-order', 'new-authz']);
+const MANUAL = new Set(['issue-manually', 'preview-manually']);
 const SIGNING = new Set(['crl', 'crl.pem', 'star-certificate', 'issue-manually']);
 
 interface Open {
   readonly input: Extract<Input, { kind: 'request' | 'command' }>;
   readonly sinceMs: number;
   readonly sinceStep: number;
-  /** Since it arrived, a peer was unreachable or removed, or sent a delta that had to wait. */
+  /** Since it arrived, a peer was unreachable or removed. */
   isPeerOut?: boolean;
   isForwarded?: boolean;
   isLost?: boolean;
@@ -44,11 +45,7 @@ interface AtNode {
   readonly model: NodeModelStore;
   readonly open: Map<number, Open>;
   readonly syncs: Syncs;
-  /** The peers whose last delta a key scan may hold up. */
-  readonly delayed: Set<string>;
   signerFailedMs: number;
-  /** The peer of its latest key scan, which holds up the deletable records of the others. */
-  scanning?: string;
   /** Its parked tasks before this step. */
   parked: number;
 }
@@ -57,8 +54,7 @@ export function reasonsFor503(): Checker {
   const createStore = modelStores();
   const start = (seen: Observed<'start'>, world: WorldView): AtNode => {
     const model = createStore(seen, world);
-    const peers = { syncs: new Syncs(), delayed: new Set<string>() };
-    return { model, open: new Map(), ...peers, signerFailedMs: -Infinity, parked: 0 };
+    return { model, open: new Map(), syncs: new Syncs(), signerFailedMs: -Infinity, parked: 0 };
   };
   return { name: 'reasons-for-503', assumesHonestPeers: true, ...perProcess(start, judge) };
 }
@@ -68,8 +64,6 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   follow(at, step, world);
   for (const effect of effects) {
     if (effect.kind === 'persist') at.model.apply(effect.records, effect.forget);
-    if (effect.kind === 'send-sync' && (effect.ask as JsonObject)['listing'])
-      at.scanning = effect.peer;
     const relayed =
       effect.kind === 'call' && effect.method === 'relay' && at.open.get(effect.request);
     if (relayed) relayed.isForwarded = true;
@@ -95,7 +89,7 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   return undefined;
 }
 
-function follow(at: AtNode, step: Observed<'step'>, { schema, options }: WorldView): void {
+function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): void {
   const { input, now } = step;
   const { kind } = input;
   const { links } = at.syncs;
@@ -106,14 +100,6 @@ function follow(at: AtNode, step: Observed<'step'>, { schema, options }: WorldVi
   if (kind === 'configure') at.model.policy = input.policy;
   if (kind === 'unsigned' || kind === 'crl-unsigned' || (kind === 'issued' && !input.result.ok))
     at.signerFailedMs = now.monoMs;
-  if (kind === 'sync-response') {
-    const { listing, base } = input.page as JsonObject;
-    const isFullSync = Array.isArray(base) && base.length === 0;
-    const isOther = !isFullSync && (at.scanning ?? input.from) !== input.from;
-    const mayWait =
-      listing || (isOther && recordsIn(input).some((row) => schema.isDeletable(row.kind)));
-    at.delayed[mayWait ? 'add' : 'delete'](input.from);
-  }
   for (const [request, open] of at.open) {
     open.isLost ||=
       'why' in input && 'request' in input && input.request === request && input.why === 'lost';
@@ -125,9 +111,9 @@ function follow(at: AtNode, step: Observed<'step'>, { schema, options }: WorldVi
       links.some(({ peer }) => !at.syncs.to(peer)) ||
       // The first response after a failure may still be waiting for the disk.
       (at.parked > 0 && at.syncs.links.some(({ streak }) => streak === 1)) ||
-      at.syncs.links.some(({ peer, direction, goneMonoMs }) => {
-        return direction === 'both' ? at.delayed.has(peer) : goneMonoMs >= fromMs;
-      });
+      at.syncs.links.some(
+        ({ direction, goneMonoMs }) => direction !== 'both' && goneMonoMs >= fromMs,
+      );
   }
 }
 
@@ -139,7 +125,9 @@ function findReason(
 ): Allowance | undefined {
   const { isReady, parked = 0 } = world.nodes[node]!;
   const { barrierMs, finalizeWaitMs, parkedInputs } = world.options;
-  const [route, waitedMs] = [routeOf(open), now.monoMs - open.sinceMs];
+  const route = routeOf(open);
+  const waitedMs = now.monoMs - open.sinceMs;
+  // readiness.ts and hung-disk.ts check that it has a reason to be unready.
   if (!isReady) return 'not-ready';
   // history.ts checks that the node was right to stop waiting.
   if (open.isUnconfirmed)
@@ -159,7 +147,13 @@ function findReason(
   if (lacksCaKey(at, open)) return 'cannot-sign';
   open.isPeerOut ||= waitedMs >= barrierMs;
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
+  if (NEW_WORK.has(route) && isQueueFull(at, waitedMs, world)) return 'overloaded';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
+}
+
+function isQueueFull({ open }: AtNode, waitedMs: number, { options }: WorldView): boolean {
+  const waiting = [...open.values()].filter((other) => NEW_WORK.has(routeOf(other)));
+  return waiting.length >= options.throttleQueue || waitedMs >= LIMITS.throttleWaitMs;
 }
 
 /** Whether a peer that this node could not ask may have a record that changes the answer. */
@@ -192,8 +186,7 @@ function lacksCaKey({ model }: AtNode, open: Open): boolean {
   const route = routeOf(open);
   if (route === 'new-order' && cas[0].isRevoked) return true;
   // A manual request keeps the key that it started with.
-  if (open.input.kind === 'command')
-    return route === 'issue-manually' && cas.some((ca) => ca.isRevoked);
+  if (open.input.kind === 'command') return MANUAL.has(route) && cas.some((ca) => ca.isRevoked);
   const { ids, payload } = metadataOf(open.input.web);
   const named = String(payload?.['replaces'] ?? ids[0]);
   const isRenewalId = route === 'new-order' || route === 'renewal-info';

@@ -2,12 +2,13 @@
 // even if issuance was requested before the report.
 
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
 import { perWrite } from '../../../check/writes.ts';
 import { isExempt } from '../../../world/release.ts';
 
-const INVARIANT = 'a reported key is certified never again';
+const INVARIANT = 'a compromised key is never certified again';
 
 export function reportedKeys(): Checker {
   const hooks = perWrite((node, world) => ({
@@ -17,6 +18,7 @@ export function reportedKeys(): Checker {
         if (record.kind !== 'certificate' || !record.fields['made'] || held(record)?.fields['made'])
           continue;
         if (record.dot.origin !== originOf(world.nodes[node]!.disk)) continue;
+        if (certificateSpec(record).account === IMPORTED) continue;
         world.judged();
         if (!held({ kind: 'compromised-key', id: certificateSpec(record).spkiHash })) continue;
         if (world.excused('earlier-release', isExempt(world.nodes[node]!, 'reported-keys')))

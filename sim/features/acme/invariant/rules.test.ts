@@ -60,7 +60,10 @@ test('one order too many within an hour is caught, but one after the hour is all
   history.writes(0, [order(LIMIT + 1)], HOUR_MS + LIMIT + 2);
   assert.equal(history.invariants, []);
   for (let seq = 1; seq <= LIMIT; seq++) history.writes(0, [order(20 + seq)], HOUR_MS + 20 + seq);
-  assert.match(history.findings[0]!.explanation.at(-1)!, /account a has had 8/);
+  assert.match(
+    history.findings[0]!.explanation.at(-1)!,
+    /account a has reached its hourly limit of 8/,
+  );
 });
 
 test('rate-limiting a client that is under its limit is caught', () => {

@@ -7,7 +7,7 @@
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { registerValue } from '../../../../core/crdt/lattice.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import {
   authorizationSpec,
@@ -24,7 +24,7 @@ import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { isClosedNow, mayOrder } from '../model/rules.ts';
 
-const INVARIANT = 'the rules for accounts are kept on every node';
+const INVARIANT = 'every node enforces the name policy and rate limits';
 const HOUR_MS = 3_600_000;
 /** The most by which a rate limit may outlast its hour. */
 const SLOT_MS = 300_000;
@@ -72,7 +72,8 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
     },
     reply: ({ input, response }, { now }) => {
       if (input.kind !== 'request' || response.from || !at.policy.rules) return undefined;
-      const [{ account }, { client = '' }] = [metadataOf(input.web), input.web];
+      const { account } = metadataOf(input.web);
+      const { client = '' } = input.web;
       if (problemOf(response) !== 'rateLimited' || isFull(at, { account, client }, now))
         return undefined;
       return found(account ?? client, `rate-limits ${account ?? client} below the limit`);
@@ -83,7 +84,7 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
 /** Why the node should not have created this record, if it should not. */
 function errorIn(
   { policy, moments }: AtNode,
-  record: Record,
+  record: StoredRecord,
   { monoMs }: Now,
   model: Parameters<typeof mayOrder>[0],
 ): string | undefined {
@@ -95,14 +96,14 @@ function errorIn(
   const full = limitsOf(policy, record, account).find(([key, limit]) => {
     return since(moments.get(key), monoMs - HOUR_MS) >= limit;
   });
-  return full && `${full[0]} has had ${full[1]}`;
+  return full && `${full[0]} has reached its hourly limit of ${full[1]}`;
 }
 
 /** The hourly limits that apply to a record. */
 function limitsOf(
   { rules: all, mail }: Policy,
-  record: Record,
-  account: Record | undefined,
+  record: StoredRecord,
+  account: StoredRecord | undefined,
 ): readonly (readonly [key: string, most: number])[] {
   const kid = String(account && registerMember(account, 'eab', 'kid'));
   const limits: { readonly [what: string]: number | undefined } = {
@@ -121,7 +122,7 @@ function limitsOf(
   });
 }
 
-function count({ moments }: AtNode, record: Record, { wallMs, monoMs }: Now): void {
+function count({ moments }: AtNode, record: StoredRecord, { wallMs, monoMs }: Now): void {
   const spec = registerValue(record.fields['made']) as { readonly createdMs?: number } | undefined;
   if (spec === undefined) return;
   const createdMs = spec.createdMs ?? issuedMsOf(record);
@@ -131,7 +132,7 @@ function count({ moments }: AtNode, record: Record, { wallMs, monoMs }: Now): vo
 }
 
 /** The rate limit keys that a record counts against. STAR renewals count against none. */
-function keysOf(record: Record): readonly string[] {
+function keysOf(record: StoredRecord): readonly string[] {
   if (record.kind === 'account') {
     return [`registrar ${String(registerMember(record, 'made', 'client'))}`];
   }

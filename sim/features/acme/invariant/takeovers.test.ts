@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Lease } from '../../../../core/crdt/lattice.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import type { Options } from '../../../plan/options.ts';
@@ -18,14 +18,14 @@ const LOADED = {
   loaded: { records: [], selections: [], ranges: [] },
 } as const;
 
-function order(lease: Partial<Lease> = {}, ca = 'default'): Record {
+function order(lease: Partial<Lease> = {}, ca = 'default'): StoredRecord {
   const owner = { node: 'n0', epoch: 1, claimedAt: stamp(0), renewals: 0, released: false };
   const made = { at: stamp(0), value: { ca, expiresMs: EPOCH_MS + 1000 } };
   return record('order/o', { status: 'processing', made, owner: { ...owner, ...lease } });
 }
 
 /** Two nodes, of which n1 stores these records at time 0. */
-function seeing(records: readonly Record[], options: Partial<Options> = {}): History {
+function seeing(records: readonly StoredRecord[], options: Partial<Options> = {}): History {
   const history = new History(takeovers());
   Object.assign(history.world.options, { ownershipTtlSecs: 10, gossipIntervalMs: 1000 }, options);
   history.writes(1, records, 0);
@@ -101,7 +101,7 @@ test('after an overflow, leases are watched again once there is room, until a re
     [LOAD, LATE],
     [rescan, []],
   ] as const) {
-    const other = (status: string): Record =>
+    const other = (status: string): StoredRecord =>
       record('order/other', { status, made: order().fields['made']! });
     const history = seeing([other('processing'), order(), other('valid')], { watchedLeases: 1 });
     history.step(1, { kind: 'tick' }, [load], 0);

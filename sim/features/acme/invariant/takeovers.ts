@@ -9,7 +9,7 @@
 // The deadline includes the time for pending loads and earlier batches of takeovers.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
-import { keyText, type Record } from '../../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';
 import { caOf, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { LEASE, leaseOf } from '../../../../core/lease/leases.ts';
@@ -29,7 +29,7 @@ const SIGNER_BACKOFF_MS = 16_000;
 
 /** One version of the lease on active work. */
 interface Watched {
-  readonly record: Record;
+  readonly record: StoredRecord;
   /** When the node first saw it. Undefined while it may still be reading it from its disk. */
   sinceMonoMs: number | undefined;
   /** Ticks before this time do not count as a batch. */
@@ -117,7 +117,7 @@ function follow(
 
 function store(
   watcher: Watcher,
-  record: Record,
+  record: StoredRecord,
   monoMs: number | undefined,
   world: WorldView,
 ): void {
@@ -163,7 +163,7 @@ function countBatch(watcher: Watcher, watched: Watched, monoMs: number, world: W
 }
 
 /** How long the last-ranked candidate waits for a lease to change. */
-function limitMs({ peers }: Watcher, record: Record, world: WorldView): number {
+function limitMs({ peers }: Watcher, record: StoredRecord, world: WorldView): number {
   const { nodes, ownershipTtlSecs } = world.options;
   const rank = Math.max(peers.size, nodes - 1);
   if (leaseOf(record)?.released) return rank * RELEASED_STEP_MS;
@@ -175,7 +175,7 @@ function stepMs({ options }: WorldView): number {
 }
 
 /** Until it expires, an order for the issuance log's CA is left to the nodes that run the log. */
-function lacksLog({ runsLog }: Watcher, record: Record, wallMs: number): boolean {
+function lacksLog({ runsLog }: Watcher, record: StoredRecord, wallMs: number): boolean {
   if (runsLog || record.kind !== 'order') return false;
   const spec = orderSpec(record);
   return caOf(spec) === LOG_CA && wallMs < spec.expiresMs;

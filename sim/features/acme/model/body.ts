@@ -4,12 +4,13 @@
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { ChallengeType } from '../../../../core/features/acme/contract/validation.ts';
 import { ACCOUNT, CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import {
   authorizationSpec,
   certificateSpec,
+  issuedMsOf,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';
@@ -79,7 +80,8 @@ export function wrongBody(
   const hasLocation = /^(new-|account)/.test(metadata.route);
   const id = hasLocation ? idOf(headerOf(response, 'Location')) : metadata.ids[0]!;
   const text = typeof response.body === 'string' ? response.body : '';
-  const [{ status }, body] = [response, bodyOf(response)];
+  const { status } = response;
+  const body = bodyOf(response);
   return CHECKS[metadata.route]?.({ ...metadata, id, status, text, body, model, nowMs });
 }
 
@@ -102,7 +104,7 @@ function wrongBinding({ status, inner, id, model }: Exchange): string | undefine
 
 function wrongAccount({ body, id, model }: Exchange): string | undefined {
   const account = model.get('account', id);
-  if (account === undefined) return `account ${id} is not there`;
+  if (account === undefined) return `account ${id} does not exist`;
   if (body['status'] !== accountStatusOf(model, account)) return `status ${body['status']}`;
   const contact = ACCOUNT.read(account, 'contact') ?? [];
   return sameJson(body['contact'] ?? [], contact) ? undefined : 'other contacts';
@@ -142,7 +144,7 @@ function wrongFinalization({ id, inner, model }: Exchange): string | undefined {
 
 function wrongOrder({ body, model, nowMs }: Exchange): string | undefined {
   const order = model.get('order', idOf(body['finalize']));
-  if (order === undefined) return 'an order that is not there';
+  if (order === undefined) return 'an order that does not exist';
   const status = statusOf(model, order, nowMs);
   const shownStatus = ORDER.read(order, 'canceled') === undefined ? status : 'canceled';
   if (body['status'] !== shownStatus) return `status ${body['status']} instead of ${status}`;
@@ -162,7 +164,7 @@ function wrongOrder({ body, model, nowMs }: Exchange): string | undefined {
 }
 
 /** A certificate has the validity that its profile had at order time, or one second less. */
-function wrongTerms(order: Record, model: ModelStore): string | undefined {
+function wrongTerms(order: StoredRecord, model: ModelStore): string | undefined {
   const { terms, profile } = orderSpec(order);
   const serial = String(registerMember(order, 'certificate', 'serial'));
   const certificate = model.get('certificate', serial);
@@ -176,7 +178,7 @@ function wrongTerms(order: Record, model: ModelStore): string | undefined {
 
 function wrongAuthorization({ body, id, model, nowMs }: Exchange): string | undefined {
   const record = model.get('authorization', id);
-  if (record === undefined) return 'an authorization that is not there';
+  if (record === undefined) return 'an authorization that does not exist';
   const status = authorizationStatus(record, nowMs);
   if (body['status'] !== status) return `status ${body['status']} instead of ${status}`;
   const { identifier, wildcard, subdomains = false } = authorizationSpec(record);
@@ -184,7 +186,8 @@ function wrongAuthorization({ body, id, model, nowMs }: Exchange): string | unde
   // §7.1.4: `wildcard` is absent or true.
   if ((body['wildcard'] === true) !== wildcard) return 'a wrong wildcard member';
   // RFC 9444 §4.1.
-  if ((body['subdomainAuthAllowed'] === true) !== subdomains) return 'a wrong word of subdomains';
+  if ((body['subdomainAuthAllowed'] === true) !== subdomains)
+    return 'a wrong subdomainAuthAllowed member';
   const shown = body['challenges'] as readonly JsonObject[];
   const odd = shown.find((challenge) => {
     return challenge['status'] !== shownStatus(record, challenge['type'] as ChallengeType);
@@ -200,7 +203,7 @@ function wrongChallenge({ body, id, ids, model }: Exchange): string | undefined 
 }
 
 /** Clients poll while a challenge is pending, so it is shown as pending until it is decided. */
-function shownStatus(record: Record, type: ChallengeType): string {
+function shownStatus(record: StoredRecord, type: ChallengeType): string {
   const status = challengeStatus(record, type);
   return status === 'processing' ? 'pending' : status;
 }
@@ -230,11 +233,16 @@ function wrongWindow({ body, id, model, nowMs }: Exchange): string | undefined {
   const recall = recallOf(record);
   if (storedStatus(record, 'status') === 'revoked' || recall !== undefined) {
     const why = recall?.explanationUrl ?? POLICY.renewalExplanationUrl;
-    if (body['explanationURL'] !== why) return `${body['explanationURL']} to explain it`;
-    return end <= formatTime(nowMs) ? undefined : 'a window to come for what has no future';
+    if (body['explanationURL'] !== why) return `the explanationURL ${body['explanationURL']}`;
+    return end <= formatTime(nowMs) ? undefined : 'a future window, although renewal is due now';
   }
   if (model.policy.cas.some((each) => each.id === ca && each.isRevoked)) {
     return end <= formatTime(nowMs) ? undefined : 'a future window, although its CA is revoked';
+  }
+  const issuedMs = issuedMsOf(record);
+  const periods = model.policy.issuers?.find((each) => each.id === ca)?.untrusted ?? [];
+  if (periods.some(({ fromMs, untilMs = Infinity }) => fromMs <= issuedMs && issuedMs < untilMs)) {
+    return end <= formatTime(nowMs) ? undefined : 'a future window, although its chain is revoked';
   }
   const isWithin = start >= formatTime(notBeforeMs) && end <= formatTime(notAfterMs);
   return isWithin ? undefined : `a window from ${start}, outside the lifetime`;

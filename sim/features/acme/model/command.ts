@@ -5,7 +5,7 @@
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import { registerValue } from '../../../../core/crdt/lattice.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE, NOTICE } from '../../../../core/features/acme/records/kinds.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
@@ -44,21 +44,21 @@ export function wrongCommandAnswer(
     const exists = now !== undefined || isConfigured;
     return status === 404 && code === 'not_found' && !exists
       ? undefined
-      : `${status} ${String(code)}, and the record is there: ${exists}`;
+      : `${status} ${String(code)} for a record that ${exists ? 'exists' : 'does not exist'}`;
   }
-  if (now === undefined) return '200, and the record is not there';
+  if (now === undefined) return '200 for a record that does not exist';
   const before = model.lookingBack(() => targetRecord(model, command));
   const { done, open } = STATUS[command.kind];
-  const statusOf = (record: Record): string => {
+  const statusOf = (record: StoredRecord): string => {
     return command.kind === 'deactivate'
       ? accountStatusOf(model, record)
       : storedStatus(record, 'status');
   };
   const isOff = command.kind === 'revoke' && isRecalledNoMore(command, before ?? now, model);
-  if (isOff) return body['changed'] === false ? undefined : 'revoked for a recall that is off';
+  if (isOff) return body['changed'] === false ? undefined : 'revoked for a recall that has ended';
   // An account that lost its EAB key is already revoked, which outranks deactivated.
   if (statusOf(now) !== done && statusOf(now) !== 'revoked')
-    return `200, and it is ${statusOf(now)}`;
+    return `200, but its status is ${statusOf(now)}`;
   if (body['status'] !== statusOf(now)) return `status ${body['status']}`;
   const isCompromise = command.kind === 'revoke' && command.reason === 1;
   const wasOpen =
@@ -66,7 +66,7 @@ export function wrongCommandAnswer(
       ? isConfigured
       : statusOf(before) === open || (isCompromise && !CERTIFICATE.read(before, 'compromise'));
   if (body['changed'] !== wasOpen && (isNew || body['changed'] === true)) {
-    return `changed is ${body['changed']}, and it was ${before && storedStatus(before, 'status')}`;
+    return `changed is ${body['changed']}, but its status was ${before && storedStatus(before, 'status')}`;
   }
   if (command.kind !== 'revoke') return undefined;
   const isCompromised = CERTIFICATE.read(now, 'compromise') !== undefined;
@@ -79,7 +79,7 @@ export function wrongCommandAnswer(
 /** Whether the recall behind a revocation has ended, or has changed since it was read. */
 function isRecalledNoMore(
   { recall }: Extract<CaCommand, { kind: 'revoke' }>,
-  certificate: Record,
+  certificate: StoredRecord,
   model: NodeModelStore,
 ): boolean {
   if (recall === undefined) return false;

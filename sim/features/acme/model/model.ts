@@ -6,7 +6,7 @@
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
 import {
   AUTHORIZATION,
@@ -200,7 +200,7 @@ export function isShared(kid: string, model: ModelStore): boolean {
 }
 
 /** If two accounts used the same single-use EAB key, the later one counts as revoked. */
-export function accountStatusOf(model: Pick<ModelStore, 'get'>, account: Record): string {
+export function accountStatusOf(model: Pick<ModelStore, 'get'>, account: StoredRecord): string {
   const kid = registerMember(account, 'eab', 'kid');
   const isSingleUse = kid !== undefined && registerMember(account, 'eab', 'isShared') !== true;
   const key = isSingleUse ? model.get('eab', String(kid)) : undefined;
@@ -238,8 +238,8 @@ function replacing(
   const replaces = payload?.['replaces'];
   if (replaces === undefined) return ['201'];
   const record = renewed(model, String(replaces));
-  // It may have been pruned.
-  if (!record && model.get('watermark', 'pruning')) return ['201', '400 malformed'];
+  // It may have been pruned, or lost in a restore.
+  if (!record && String(replaces).includes('.')) return ['201'];
   const spec = record && certificateSpec(record);
   const held = new Set(spec?.identifiers.map(identifierKey));
   const isShared = names.some((name) => held.has(identifierKey(name)));
@@ -269,12 +269,12 @@ function isPeriod(notAfter: Json | undefined, nowMs: number): boolean {
 }
 
 /** The certificate that a renewal identifier names. */
-function renewed(model: ModelStore, id: string): Record | undefined {
+function renewed(model: ModelStore, id: string): StoredRecord | undefined {
   return created(model, 'certificate', serialOfRenewal(id));
 }
 
 /** The note that a certificate was replaced can arrive before the certificate. */
-function created(model: ModelStore, kind: string, id = ''): Record | undefined {
+function created(model: ModelStore, kind: string, id = ''): StoredRecord | undefined {
   const record = model.get(kind, id);
   return record?.fields['made'] === undefined ? undefined : record;
 }
@@ -284,7 +284,7 @@ function owned(
   { ids, account }: RequestMetadata,
   model: ModelStore,
   kind: 'order' | 'authorization' | 'certificate',
-  then: (record: Record) => readonly StatusText[],
+  then: (record: StoredRecord) => readonly StatusText[],
 ): readonly StatusText[] {
   const record = created(model, kind, ids[0]);
   if (record === undefined) return ['404 malformed'];
@@ -296,7 +296,7 @@ function owned(
 function finalization(
   { payload, inner }: RequestMetadata,
   model: ModelStore,
-  order: Record,
+  order: StoredRecord,
   nowMs: number,
 ): readonly StatusText[] {
   const status = statusOf(model, order, nowMs);
@@ -312,7 +312,7 @@ function finalization(
 }
 
 /** dns-persist-01 §4.1: a STAR order must not outlast the DNS records that validated it. */
-function isLasting(model: ModelStore, order: Record): boolean {
+function isLasting(model: ModelStore, order: StoredRecord): boolean {
   const { authorizations, autoRenewal } = orderSpec(order);
   return authorizations.every((id) => {
     const proof = model.get('authorization', id);
@@ -322,7 +322,11 @@ function isLasting(model: ModelStore, order: Record): boolean {
 }
 
 /** §7.4, §11.1: a CSR has the names of its order, and a key that no account has. */
-export function isCertifiable(inner: Inner | undefined, order: Record, model: ModelStore): boolean {
+export function isCertifiable(
+  inner: Inner | undefined,
+  order: StoredRecord,
+  model: ModelStore,
+): boolean {
   const { names, key } = inner ?? {};
   if (names === undefined || key === undefined) return false;
   const { thumbprint } = key;
@@ -335,7 +339,7 @@ export function isCertifiable(inner: Inner | undefined, order: Record, model: Mo
 }
 
 /** Whether the order's device attested this key, as far as the remaining authorizations show. */
-function isAttested(order: Record, spkiHash: string, model: ModelStore): boolean {
+function isAttested(order: StoredRecord, spkiHash: string, model: ModelStore): boolean {
   return orderSpec(order).authorizations.every((id) => {
     const proof = model.get('authorization', id);
     const isDevice = proof && AUTHORIZATION.read(proof, 'device-attest-01') === 'valid';
@@ -347,7 +351,7 @@ function isAttested(order: Record, spkiHash: string, model: ModelStore): boolean
 function challenge(
   metadata: RequestMetadata,
   model: ModelStore,
-  record: Record,
+  record: StoredRecord,
   nowMs: number,
 ): readonly StatusText[] {
   const type = authorizationSpec(record).challenges.find((one) => one === metadata.ids[1]);
@@ -390,7 +394,7 @@ function revocation(
   return [isNews ? '200' : '400 alreadyRevoked'];
 }
 
-function certificateOf(model: ModelStore, text: string): Record | undefined {
+function certificateOf(model: ModelStore, text: string): StoredRecord | undefined {
   const der = fromBase64Url(text);
   const record = created(model, 'certificate', der && readSerial(der));
   return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;

@@ -19,7 +19,8 @@ export function grantCovers(grant: string, { type, value }: Identifier): boolean
   }
   if (type !== 'ip') return false;
   const [base = '', length] = grant.split('/');
-  const [network, address] = [toBits(base), toBits(value)];
+  const network = toBits(base);
+  const address = toBits(value);
   const prefix = network.slice(0, Number(length ?? network.length));
   return network.length === address.length && address.startsWith(prefix);
 }

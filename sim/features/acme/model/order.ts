@@ -2,14 +2,14 @@
 // The rules in model.ts apply.
 
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { authorizationStatus } from './status.ts';
 import type { ModelStore, StatusText } from './types.ts';
 
 /** An order's status, derived from its own state and its authorizations (§7.1.6). */
-export function statusOf(model: ModelStore, order: Record, nowMs: number): string {
+export function statusOf(model: ModelStore, order: StoredRecord, nowMs: number): string {
   const stored = storedStatus(order, 'status');
   if (stored !== 'pending') return stored;
   const { expiresMs, createdMs, authorizations } = orderSpec(order);
@@ -26,7 +26,7 @@ export function statusOf(model: ModelStore, order: Record, nowMs: number): strin
 }
 
 /** The valid responses once a CSR was accepted: success, or the reason that issuance failed. */
-export function resultsOf(order: Record): readonly StatusText[] {
+export function resultsOf(order: StoredRecord): readonly StatusText[] {
   if (storedStatus(order, 'status') !== 'invalid') return ['200'];
   const type = String(registerMember(order, 'error', 'type'));
   const status = registerMember(order, 'error', 'status');

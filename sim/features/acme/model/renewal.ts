@@ -2,7 +2,7 @@
 // The rules in model.ts apply.
 
 import { storedStatus } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { fromBase64 } from '../../../../core/lib/bytes.ts';
@@ -33,7 +33,7 @@ export function isRenewable(
 }
 
 /** The outcome of fetching or canceling an order (§3.1.2). */
-export function cancellation({ payload }: RequestMetadata, order: Record): StatusText {
+export function cancellation({ payload }: RequestMetadata, order: StoredRecord): StatusText {
   if (payload === undefined) return '200';
   if (orderSpec(order).autoRenewal === undefined) return '400 malformed';
   const isOpen =
@@ -44,7 +44,7 @@ export function cancellation({ payload }: RequestMetadata, order: Record): Statu
 /** Fetching a STAR certificate (§3.3, §3.4). `isGone`: the order's account is no longer valid. */
 export function subscription(
   { account, nonce }: RequestMetadata,
-  order: Record | undefined,
+  order: StoredRecord | undefined,
   isGone: boolean,
   nowMs: number,
 ): readonly StatusText[] {
@@ -90,11 +90,11 @@ export function wrongCurrent(
 ): string | undefined {
   const der = fromBase64(body.split('-----')[2]?.replaceAll('\n', '') ?? '');
   const record = model.get('certificate', (der && readSerial(der)) ?? '');
-  if (!record || !CERTIFICATE.read(record, 'made')) return 'a certificate that is not there';
+  if (!record || !CERTIFICATE.read(record, 'made')) return 'a certificate that does not exist';
   const { renewalOf, order, notBeforeMs, notAfterMs } = certificateSpec(record);
   if (renewalOf !== id) return 'a certificate of another order';
   if (storedStatus(record, 'status') === 'revoked') return 'a certificate that was revoked';
   const isFirst = order === id || order.startsWith(`${id}.0.`);
-  if (notBeforeMs > nowMs && !isFirst) return 'a certificate that has yet to begin';
-  return notAfterMs > nowMs ? undefined : 'a certificate that is over';
+  if (notBeforeMs > nowMs && !isFirst) return 'a certificate that is not valid yet';
+  return notAfterMs > nowMs ? undefined : 'an expired certificate';
 }

@@ -3,7 +3,7 @@
 // The rules in model.ts apply. Rate limits are checked in sim/features/acme/invariant/rules.ts.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Rules } from '../../../../core/features/acme/contract/rules.ts';
 import { ACCOUNT, EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
@@ -64,13 +64,16 @@ export function mayOrder(
 }
 
 /** Whether an order has a name that its account may no longer order. */
-export function isClosedNow(model: Pick<ModelStore, 'policy' | 'get'>, order: Record): boolean {
+export function isClosedNow(
+  model: Pick<ModelStore, 'policy' | 'get'>,
+  order: StoredRecord,
+): boolean {
   const { account, identifiers } = orderSpec(order);
   return identifiers.some((name) => !mayOrder(model, account, name));
 }
 
 /** Whether an order relies on the grants of an EAB key that is revoked, missing or not its account's. */
-export function hasLostGrant(model: Pick<ModelStore, 'get'>, order: Record): boolean {
+export function hasLostGrant(model: Pick<ModelStore, 'get'>, order: StoredRecord): boolean {
   const { account, grantedBy } = orderSpec(order);
   if (grantedBy === undefined) return false;
   if (readField(ACCOUNT, model.get('account', account), 'eab')?.kid !== grantedBy) return true;
@@ -83,12 +86,12 @@ export function rateLimitOutcomes({ policy }: ModelStore): readonly StatusText[]
 }
 
 /** A profile can restrict key types. */
-export function isWantedKey(order: Record, keyType: string = 'ec:P-256'): boolean {
+export function isWantedKey(order: StoredRecord, keyType: string = 'ec:P-256'): boolean {
   return orderSpec(order).terms?.keyTypes?.includes(keyType) !== false;
 }
 
 /** RFC 8555 §7.1.4, RFC 9444 §4.1. */
-export function authorizes(authorization: Record, name: Identifier): boolean {
+export function authorizes(authorization: StoredRecord, name: Identifier): boolean {
   const { identifier, wildcard, subdomains } = authorizationSpec(authorization);
   const value = wildcard ? `*.${identifier.value}` : identifier.value;
   const isWide = subdomains === true && name.type === 'dns' && !name.value.startsWith('*.');

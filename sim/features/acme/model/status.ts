@@ -2,7 +2,7 @@
 // (RFC 8555 §7.1.6), recalls and EAB keys. The rules in model.ts apply.
 
 import { MAX_SET_MEMBERS } from '../../../../core/crdt/lattice.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import {
   CHALLENGE_TYPES,
   type OfferedType,
@@ -11,7 +11,7 @@ import { AUTHORIZATION, CERTIFICATE, EAB } from '../../../../core/features/acme/
 import type { Recall } from '../../../../core/features/acme/records/recall.ts';
 
 /** Unless it has ended otherwise, it expires at its own time or with the DNS record that proved it. */
-export function authorizationStatus(record: Record, nowMs: number): string {
+export function authorizationStatus(record: StoredRecord, nowMs: number): string {
   const status = AUTHORIZATION.read(record, 'status');
   if (['invalid', 'deactivated', 'revoked'].includes(status)) return status;
   const { expiresMs } = AUTHORIZATION.read(record, 'made');
@@ -19,17 +19,17 @@ export function authorizationStatus(record: Record, nowMs: number): string {
   return nowMs < expiresMs && nowMs < untilMs ? status : 'expired';
 }
 
-export function challengeStatus(record: Record, type: OfferedType): string {
+export function challengeStatus(record: StoredRecord, type: OfferedType): string {
   const hasFailed = AUTHORIZATION.read(record, 'failed')?.includes(type);
   return hasFailed ? 'invalid' : (AUTHORIZATION.read(record, type) ?? 'pending');
 }
 
-export function isValidating(record: Record): boolean {
+export function isValidating(record: StoredRecord): boolean {
   return CHALLENGE_TYPES.some((type) => challengeStatus(record, type) === 'processing');
 }
 
 /** A certificate's recall, unless an operator has ended it. */
-export function recallOf(certificate: Record): Recall | undefined {
+export function recallOf(certificate: StoredRecord): Recall | undefined {
   const recall = CERTIFICATE.read(certificate, 'recall');
   return recall?.isOver ? undefined : recall;
 }
@@ -38,7 +38,7 @@ export function recallOf(certificate: Record): Recall | undefined {
  * Whether config files disable an EAB key. Every node that has listed it must have exactly one latest
  * entry, all with the same secret. An entry is `NODE:COUNT:FINGERPRINT`, and a full set may lack some.
  */
-export function isDelisted(key: Record): boolean {
+export function isDelisted(key: StoredRecord): boolean {
   const entries = (EAB.read(key, 'listed') ?? []).map((entry) => entry.split(':'));
   const latest = entries.filter(([node, count]) => {
     return !entries.some((other) => other[0] === node && Number(other[1]) > Number(count));

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { Disk } from '../../../world/disk.ts';
 import { NodeModelStore } from './store.ts';
 
-function account(id: string, thumbprint: string, version: number): Record {
+function account(id: string, thumbprint: string, version: number): StoredRecord {
   const key = { at: '0', version, value: { jwk: {}, thumbprint, spkiHash: thumbprint } };
   return { kind: 'account', id, fields: { key }, dot: { origin: 'n0.a', seq: version } };
 }

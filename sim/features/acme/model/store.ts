@@ -3,7 +3,7 @@
 // checked against the state before it.
 // Invariant: a function of the node's disk and effects.
 
-import { keyText, type Record, type RecordKey } from '../../../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { KEY } from '../../../../core/features/acme/records/kinds.ts';
 import {
@@ -43,9 +43,9 @@ export class NodeModelStore implements ModelStore {
   policy: Policy;
   readonly #shared: Shared;
   readonly #release: Release | undefined;
-  readonly #rows = new Map<string, Record>();
+  readonly #rows = new Map<string, StoredRecord>();
   /** The records that the last persist replaced, kept until `settle`. */
-  #before = new Map<string, Record | undefined>();
+  #before = new Map<string, StoredRecord | undefined>();
   #looksBack = false;
   /** Record IDs by search term. */
   readonly #index = new Map<string, Set<string>>();
@@ -57,13 +57,13 @@ export class NodeModelStore implements ModelStore {
     for (const record of disk.records()) this.#put(record);
   }
 
-  get(kind: string, id: string): Record | undefined {
+  get(kind: string, id: string): StoredRecord | undefined {
     const key = `${kind}/${id}`;
     if (this.#looksBack && this.#before.has(key)) return this.#before.get(key);
     return this.#rows.get(key);
   }
 
-  accountsOf(thumbprint: string): readonly Record[] {
+  accountsOf(thumbprint: string): readonly StoredRecord[] {
     const origin = this.createdBy(thumbprint);
     this.#add(`key ${thumbprint}`, origin);
     // After a key change, only this row leads from the new key to its account, and only to one.
@@ -78,20 +78,20 @@ export class NodeModelStore implements ModelStore {
     return this.#shared.origins.get(thumbprint);
   }
 
-  authorizationsOf(account: string): readonly Record[] {
+  authorizationsOf(account: string): readonly StoredRecord[] {
     return this.#find('authorization', `account ${account}`);
   }
 
-  ordersReplacing(serial: string): readonly Record[] {
+  ordersReplacing(serial: string): readonly StoredRecord[] {
     return this.#find('order', `replaces ${serial}`);
   }
 
-  renewalsOf(order: string): readonly Record[] {
+  renewalsOf(order: string): readonly StoredRecord[] {
     return this.#find('order', `renews ${order}`);
   }
 
   /** Applies one persist effect. */
-  apply(records: readonly Record[], forget: readonly RecordKey[]): void {
+  apply(records: readonly StoredRecord[], forget: readonly RecordKey[]): void {
     const keys = [...records, ...forget].map(keyText);
     this.#before = new Map(keys.map((key) => [key, this.#rows.get(key)]));
     for (const record of records) this.#put(record);
@@ -115,7 +115,7 @@ export class NodeModelStore implements ModelStore {
     return this.#shared.wasLost(kind, id) && this.get(kind, id) === undefined;
   }
 
-  #put(stored: Record): void {
+  #put(stored: StoredRecord): void {
     const record = asSeenBy(this.#release, stored);
     this.#rows.set(keyText(record), record);
     const { kind, id, fields } = record;
@@ -138,7 +138,7 @@ export class NodeModelStore implements ModelStore {
       this.#index.set(term, (this.#index.get(term) ?? new Set<string>()).add(id));
   }
 
-  #find(kind: string, term: string): readonly Record[] {
+  #find(kind: string, term: string): readonly StoredRecord[] {
     return [...(this.#index.get(term) ?? [])].flatMap((id) => this.get(kind, id) ?? []);
   }
 }

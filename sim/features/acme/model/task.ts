@@ -28,13 +28,13 @@ export function wrongTaskAnswer(
     if (command.grants !== undefined && body['code'] === 'conflict') return undefined;
     if (status === 409) return key === undefined ? 'a key exists that is not there' : undefined;
     return readField(EAB, key, 'secret') === undefined
-      ? 'a key was made and is not there'
+      ? 'a key was created but not stored'
       : undefined;
   }
   const hasLocalKey = command.kind === 'add-ca-file' && command.records?.issuers[0]?.local;
   // It needs a feature gate too.
   if (hasLocalKey && body['code'] === 'conflict') return undefined;
-  if (status !== 200) return `${status} to what makes sense`;
+  if (status !== 200) return `${status} for a valid command`;
   return matchesRecords(command, body, model) ? undefined : 'the answer differs from the records';
 }
 

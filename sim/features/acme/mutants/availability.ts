@@ -2,14 +2,23 @@
 
 import { rejectRequest } from '../../../../core/features/acme/routes.ts';
 import { busyAnswer } from '../../../../core/features/acme/web/answer.ts';
-import { Bootstrap } from '../../../../core/gossip/bootstrap.ts';
-import { type Mutant, onInput, onStep, patch, UNCHANGED } from '../../../check/mutant.ts';
+import { Bootstrap } from '../../../../core/gossip/bootstrap/bootstrap.ts';
+import {
+  type Mutant,
+  onInput,
+  onStep,
+  type ProcessContext,
+  patch,
+  UNCHANGED,
+} from '../../../check/mutant.ts';
 import { SECOND } from '../../../lib/clock.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { Input } from '../../../world/types.ts';
+import type { Effect, Input } from '../../../world/types.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
 
 const SMALL = { clients: 1, safetySecs: 10, gossipIntervalMs: 5000 };
+/** The run's own deadline outlasts a defect of ten minutes. */
+const LONG_OUTAGE = { ...SMALL, permanentFault: 2, livenessSecs: 900 };
 
 export const AVAILABILITY: readonly Mutant[] = [
   {
@@ -20,9 +29,49 @@ export const AVAILABILITY: readonly Mutant[] = [
     options: { ...SMALL, permanentFault: 1 },
     build: onStep((step, { machine }) => (now, input) => {
       const isOrder = input.kind === 'request' && isFor('new-order', input);
-      if (!isOrder || !missesMember(machine)) return step(now, input);
-      const response = rejectRequest(machine.node!.context, true, busyAnswer('busy'));
-      return [{ kind: 'respond', request: input.request, response }];
+      return isOrder && missesMember(machine) ? refuse(machine, input.request) : step(now, input);
+    }),
+  },
+  {
+    name: 'finalize is refused for ten minutes after a peer is lost',
+    what: 'each 503 has a reason, because that peer may know more about the order',
+    catchers: ['liveness: clients'],
+    seeds: 1,
+    options: LONG_OUTAGE,
+    build: onStep((step, context) => (now, input) => {
+      const isFinalize = input.kind === 'request' && isFor('finalize', input);
+      return isFinalize && hasJustLostPeer(context)
+        ? refuse(context.machine, input.request)
+        : step(now, input);
+    }),
+  },
+  {
+    name: 'a node is unready for ten minutes after a peer is lost',
+    what: 'it fails /readyz, which would excuse every 503',
+    catchers: ['readiness'],
+    seeds: 1,
+    options: LONG_OUTAGE,
+    build: (base) => ({
+      ...base,
+      createNode: (machine, env) => {
+        const node = base.createNode(machine, env);
+        const { context } = node;
+        const real = () => Reflect.get(Object.getPrototypeOf(context), 'unready', context);
+        const get = () => real() ?? (hasJustLostPeer({ machine, env }) ? 'lost a peer' : undefined);
+        Object.defineProperty(context, 'unready', { get });
+        return node;
+      },
+    }),
+  },
+  {
+    name: 'the last node of a strict cluster never answers',
+    what: 'it cannot serve its clients, but must still tell them so',
+    catchers: ['liveness: liveness'],
+    seeds: 1,
+    options: { ...SMALL, durability: 1, livenessSecs: 30, clientTimeoutMs: 600_000 },
+    script: [{ kind: 'destroy', atUs: 8 * SECOND, node: 1, boundary: 0 }],
+    build: onInput((input, { env }) => {
+      return env.phase === 'liveness' && input.kind === 'request' ? undefined : input;
     }),
   },
   {
@@ -48,12 +97,12 @@ export const AVAILABILITY: readonly Mutant[] = [
   {
     name: 'a restarted node waits for a peer forever',
     what: 'its side of a partition is left without a ready node',
-    catchers: ['liveness: nodes'],
+    catchers: ['readiness', 'liveness: nodes'],
     seeds: 6,
     options: { ...SMALL, safetySecs: 30, permanentFault: 1, crashesPerHour: 240, faultSecs: 60 },
     build: UNCHANGED,
     patches: [
-      patch(Bootstrap, 'knowsEnough', (real) => {
+      patch(Bootstrap, 'advance', (real) => {
         return function (this: Bootstrap, isEstablished, membership) {
           return real.call(this, isEstablished, membership, 0);
         };
@@ -62,11 +111,23 @@ export const AVAILABILITY: readonly Mutant[] = [
   },
 ];
 
+function refuse({ node }: Machine, request: number): readonly Effect[] {
+  return [
+    { kind: 'respond', request, response: rejectRequest(node!.context, true, busyAnswer('busy')) },
+  ];
+}
+
+/** True in the first ten minutes of the outage, once the node has noticed it. */
+function hasJustLostPeer({ machine, env }: ProcessContext): boolean {
+  const endUs = (env.options.safetySecs + 600) * SECOND;
+  return env.phase === 'outage' && env.queue.nowUs < endUs && missesMember(machine);
+}
+
 function isFor(route: string, input: Input): boolean {
   return input.kind === 'request' && metadataOf(input.web).route === route;
 }
 
 function missesMember({ node }: Machine): boolean {
   const { gossip } = node!.context;
-  return gossip?.membership.peers.some((peer) => !gossip.rounds.isReachable(peer)) ?? false;
+  return gossip?.membership.peers.some((peer) => !gossip.links.to(peer).mayBeUp()) ?? false;
 }

@@ -5,9 +5,9 @@
 import { progressOf } from '../../../../core/features/acme/forwarding/forwarding.ts';
 import { signedOf } from '../../../../core/features/acme/routes.ts';
 import { NonceBook } from '../../../../core/features/acme/web/nonce.ts';
-import { Barrier } from '../../../../core/gossip/barrier.ts';
-import { ClockVotes } from '../../../../core/gossip/expiry-clock.ts';
-import { Peers } from '../../../../core/gossip/peers.ts';
+import { ReportedClocks } from '../../../../core/gossip/clocks/reported-clocks.ts';
+import { Barrier } from '../../../../core/gossip/consistency/barrier.ts';
+import { Link } from '../../../../core/gossip/links/link.ts';
 import { Leases } from '../../../../core/lease/leases.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { LIMITS } from '../../../../core/lib/limits.ts';
@@ -203,7 +203,7 @@ export const CLUSTER: readonly Mutant[] = [
       skewMs: 250_000_000,
     },
     build: UNCHANGED,
-    patches: [patch(ClockVotes, 'agreedMs', () => (ownMs) => ownMs)],
+    patches: [patch(ReportedClocks, 'agreedMs', () => (ownMs) => ownMs)],
   },
   {
     name: 'what is handed over counts as seen whatever it builds on',
@@ -276,9 +276,9 @@ function answersForCreator(): () => void {
 function spendingOnlyHere(): readonly Patch[] {
   let isForCreator = false;
   return [
-    patch(Peers, 'isAvailable', (real) => {
-      return function (this: Peers, peer) {
-        isForCreator = real.call(this, peer);
+    patch(Link, 'canForward', (real) => {
+      return function (this: Link) {
+        isForCreator = real.call(this);
         return isForCreator;
       };
     }),

@@ -4,7 +4,7 @@
 import { DeltaMerge } from '../../../../core/crdt/delta-merge.ts';
 import type { Draft } from '../../../../core/crdt/record.ts';
 import { signedOf } from '../../../../core/features/acme/routes.ts';
-import { Repairs } from '../../../../core/gossip/repair.ts';
+import { Repairs } from '../../../../core/gossip/repair/repair.ts';
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';

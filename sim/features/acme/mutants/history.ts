@@ -1,7 +1,7 @@
 // Mutants that break monotonicity: a revoked, deactivated, decided or finished record returns to an
 // earlier state, or vanishes. The rules in sim/check/mutant.ts apply.
 
-import { keyText, type Record } from '../../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Effect } from '../../../../core/modules.ts';
 import {
   asObject,
@@ -102,8 +102,8 @@ export const HISTORY: readonly Mutant[] = [
 /** Once a record of this kind reaches `status`, its previous version is written again. */
 function writesBack(kind: string, status: string): Mutation {
   return onStep((step) => {
-    const before = new Map<string, Record>();
-    let back: Record[] = [];
+    const before = new Map<string, StoredRecord>();
+    let back: StoredRecord[] = [];
     return (now, input) => {
       const effects = step(now, input);
       const written = input.kind === 'tick' ? back.splice(0) : [];
@@ -121,8 +121,8 @@ function writesBack(kind: string, status: string): Mutation {
 function persistsPeriodically(base: Parameters<Mutation>[0]): ReturnType<Mutation> {
   return onStep((step) => {
     const isDue = everyNth(20);
-    const current = new Map<string, Record>();
-    let old: readonly Record[] = [];
+    const current = new Map<string, StoredRecord>();
+    let old: readonly StoredRecord[] = [];
     return (now, input) => {
       const effects = step(now, input);
       for (const record of recordsOf(effects)) current.set(keyText(record), record);
@@ -143,7 +143,7 @@ function restamps(step: Step, { machine }: ProcessContext): Step {
   };
 }
 
-function restamped(record: Record): Record {
+function restamped(record: StoredRecord): StoredRecord {
   const at = asObject(record.fields['made'])?.['at'];
   if (at === undefined) return record;
   const fields = Object.entries(record.fields).map(([name, value]) => {
@@ -181,7 +181,7 @@ function expiresEarly(step: Step, { machine }: ProcessContext): Step {
 }
 
 function resurrects(step: Step, { machine }: ProcessContext): Step {
-  let swept: Record[] = [];
+  let swept: StoredRecord[] = [];
   return (now, input) => {
     return step(now, input).map((effect): Effect => {
       if (effect.kind !== 'persist') return effect;
@@ -195,7 +195,7 @@ function resurrects(step: Step, { machine }: ProcessContext): Step {
 
 function keepsContacts(step: Step): Step {
   const first = new Map<string, Members[string]>();
-  const kept = (record: Record): Record => {
+  const kept = (record: StoredRecord): StoredRecord => {
     const { contact } = record.fields;
     if (record.kind !== 'account' || contact === undefined) return record;
     if (!first.has(record.id)) first.set(record.id, contact);
@@ -208,10 +208,10 @@ function keepsContacts(step: Step): Step {
   };
 }
 
-function recordsOf(effects: readonly Effect[]): readonly Record[] {
+function recordsOf(effects: readonly Effect[]): readonly StoredRecord[] {
   return effects.flatMap((effect) => (effect.kind === 'persist' ? effect.records : []));
 }
 
-function persistOf(records: readonly Record[]): Persist {
+function persistOf(records: readonly StoredRecord[]): Persist {
   return { kind: 'persist', records, forget: [], metadata: new Map() };
 }

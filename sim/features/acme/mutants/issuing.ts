@@ -2,7 +2,7 @@
 // The rules in sim/check/mutant.ts apply.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { IssuedCertificate } from '../../../../core/features/ca/issuance.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../../../core/lib/bytes.ts';
 import { originOf } from '../../../check/explanation.ts';
@@ -243,7 +243,7 @@ function probesNothing(step: Step): Step {
   return proven;
 }
 
-function unrevoked(record: Record): Record {
+function unrevoked(record: StoredRecord): StoredRecord {
   if (record.kind !== 'certificate' || record.fields['status'] !== 'revoked') return record;
   const { revocation: _, ...fields } = record.fields;
   return { ...record, fields: { ...fields, status: 'valid' } };

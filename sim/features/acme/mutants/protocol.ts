@@ -168,7 +168,13 @@ export const PROTOCOL: readonly Mutant[] = [
   {
     name: 'an answer of the database goes missing',
     what: 'each seventh load is never handed to the node that asked for it',
-    catchers: ['liveness: clients', 'liveness: nodes', 'liveness: convergence', 'first-contact'],
+    catchers: [
+      'liveness: clients',
+      'liveness: nodes',
+      'liveness: convergence',
+      'first-contact',
+      'readiness',
+    ],
     seeds: 3,
     // Clients retry, but a node requests its startup loads only once.
     options: { crashesPerHour: 600, faultSecs: 1 },

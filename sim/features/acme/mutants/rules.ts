@@ -3,7 +3,7 @@
 // The rules in sim/check/mutant.ts apply.
 
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { caOf, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import type { Effect } from '../../../../core/modules.ts';
 import { done } from '../../../../core/runtime/result.ts';
@@ -117,7 +117,8 @@ export const RULES: readonly Mutant[] = [
     seeds: 1,
     build: onEffect(() => (effect) => {
       if (effect.kind !== 'persist' || effect.records.at(-1)?.kind !== 'audit') return [effect];
-      const [rest, lines] = [effect.records.slice(0, -1), effect.records.slice(-1)];
+      const rest = effect.records.slice(0, -1);
+      const lines = effect.records.slice(-1);
       return [
         { ...effect, records: rest },
         { kind: 'persist', records: lines, forget: [], metadata: new Map() },
@@ -140,12 +141,12 @@ export const RULES: readonly Mutant[] = [
   },
 ];
 
-function isInProgress(record: Record): boolean {
+function isInProgress(record: StoredRecord): boolean {
   const isRenewal = record.kind === 'order' && orderSpec(record).renewalOf !== undefined;
   return isRenewal && storedStatus(record, 'status') === 'processing';
 }
 
-function issueOf(order: Record): Effect {
+function issueOf(order: StoredRecord): Effect {
   const spec = orderSpec(order);
   const { identifiers, notBeforeMs = 0, notAfterMs = 0 } = spec;
   const csr = String(registerMember(order, 'csr', 'csr'));

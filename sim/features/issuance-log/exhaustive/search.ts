@@ -95,9 +95,7 @@ class Closing {
     if (able.length * 2 <= voters.length) return undefined;
     const batch = { entries: ['last'], voters };
     this.#happens(able[0]!, { kind: 'write', epoch: LAST_EPOCH, batch });
-    return (
-      this.#wrong ?? (this.#votes(able[0]!).place === top ? 'the log stands still' : undefined)
-    );
+    return this.#wrong ?? (this.#votes(able[0]!).place === top ? 'the log stalls' : undefined);
   }
 
   /** Applies an input, then delivers all resulting messages within the group. */

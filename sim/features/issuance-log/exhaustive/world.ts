@@ -90,7 +90,7 @@ function arrivals(nodes: Voters, world: LogWorld, message: LogEvent): readonly L
   if (budget.copies > 0) {
     const again = { ...world, budget: { ...budget, copies: budget.copies - 1 } };
     const { name, ...step } = applyEvent(nodes, again, message);
-    steps.push({ name: `${name}, not for the last time`, ...step });
+    steps.push({ name: `${name} (duplicated)`, ...step });
   }
   return steps;
 }
@@ -170,7 +170,7 @@ export function applyEvent(nodes: Voters, world: LogWorld, event: LogEvent): Log
       const { place, batch } = effect;
       if (log[place] === undefined) log = [...log, batch];
       else if (log[place].entries[0] !== batch.entries[0]) {
-        wrong = `place ${place} has two contents`;
+        wrong = `index ${place} has two different entries`;
       }
     } else if (effect.kind === 'ask') {
       const request: SlotInput = { kind: 'asked', from: `n${at}`, question: effect.question };
@@ -210,18 +210,18 @@ function nameOf(at: number, input: SlotInput): string {
     case 'asked': {
       const { question } = input;
       const ballot = question.kind === 'recall' ? '' : ` ${question.ballot.epoch}`;
-      return `n${at} gets the question of ${input.from}: ${question.kind}${ballot}`;
+      return `n${at} gets a request from ${input.from}: ${question.kind}${ballot}`;
     }
     case 'told':
-      return `n${at} gets the answer of ${input.from}`;
+      return `n${at} gets a response from ${input.from}`;
     case 'learned':
       return `n${at} learns what was chosen at ${input.place}`;
     case 'write':
       return `n${at} writes in epoch ${input.epoch}`;
     case 'left':
-      return `n${at} goes on alone`;
+      return `n${at} continues as the only voter`;
     case 'recall':
-      return `n${at} asks for its votes`;
+      return `n${at} starts to recover its votes`;
   }
 }
 

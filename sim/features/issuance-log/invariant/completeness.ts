@@ -1,7 +1,8 @@
-// Checks that every certificate reaches every node's issuance log once faults have stopped.
+// Checks that every issued certificate reaches every node's issuance log once faults have stopped.
 // Detects: a certificate that is never appended, a lagging replica, a stalled log.
 // Misses: delays before then.
 
+import { isImported } from '../../../../core/features/ca/imported.ts';
 import { type Checker, on } from '../../../check/checker.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { canGrow, LOG, logReplicasOf, votesOn } from '../state.ts';
@@ -17,8 +18,7 @@ export function logCompleteness(): Checker {
       const reason = lacking(world);
       return reason && world.excused('stalled-log', isStuck) ? undefined : reason;
     },
-    marks: () =>
-      new Map(isStuck ? [['too many voters of the log had forgotten their votes', 1]] : []),
+    marks: () => new Map(isStuck ? [['too many log voters lost their votes', 1]] : []),
   };
 }
 
@@ -26,7 +26,8 @@ function lacking(world: WorldView): string | undefined {
   const replicas = logReplicasOf(world);
   for (const { index, disk } of replicas) {
     for (const { kind, id, fields } of disk.records()) {
-      if (kind !== 'certificate' || fields['made'] === undefined) continue;
+      if (kind !== 'certificate' || fields['made'] === undefined || isImported({ fields }))
+        continue;
       world.judged();
       const behind = replicas.find((replica) => !replica.disk.get('log.place', `${LOG}/${id}`));
       if (behind === undefined) continue;

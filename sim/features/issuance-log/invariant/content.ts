@@ -15,12 +15,13 @@ export function logContent(): Checker {
     durable: ({ node, changes }, world) => {
       const contents = world.options.liars > 0 ? contentsOn(node, world) : shared;
       for (const { place, batch } of batchesIn(changes)) {
-        const [text, before] = [batchText(batch), contents.get(place)];
+        const text = batchText(batch);
+        const before = contents.get(place);
         if (before === undefined) contents.set(place, { text, node });
         else world.judged();
         if (before === undefined || before.text === text) continue;
         const what = `appends ${text} at ${place}, where n${before.node} has ${before.text}`;
-        const invariant = 'no place of the log has two contents';
+        const invariant = 'each log index has the same entry on all nodes';
         const record = keyText(batchKey(LOG, place));
         return { ...nodeFinding(world, invariant, node, what), nodes: [before.node, node], record };
       }

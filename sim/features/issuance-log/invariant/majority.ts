@@ -4,7 +4,7 @@
 
 import { keyText } from '../../../../core/crdt/record.ts';
 import { batchKey } from '../../../../core/features/issuance-log/rows.ts';
-import { NODE } from '../../../../core/gossip/descriptor.ts';
+import { NODE } from '../../../../core/gossip/members/descriptor.ts';
 import { type Checker, type Finding, on } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import { readField } from '../../../check/read-field.ts';
@@ -34,7 +34,7 @@ export function logMajority(): Checker {
       if (own.length * 2 > all.length) continue;
       if (world.excused('last-of-two-voters', isLeftAlone(world.nodes[node]!, all, own))) continue;
       const end = `n${node} signs a log of size ${size}, but of the voters ${all.join()} only ${own.join()} had the batch at ${next.place}`;
-      const invariant = 'what the log signs is on the disks of a majority';
+      const invariant = 'a signed log entry is on a majority of disks';
       const record = keyText(batchKey(LOG, next.place));
       return { invariant, nodes: [node], record, explanation: nodeHistory(world, node, end) };
     }

@@ -9,6 +9,7 @@ import { votesKey } from '../../../../core/features/issuance-log/rows.ts';
 import type { Ballot, Votes } from '../../../../core/features/issuance-log/votes.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
+import type { Invariant } from '../../../check/invariants.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { batchesIn, batchText, LOG, votesIn, votesOn } from '../state.ts';
 
@@ -17,7 +18,7 @@ const PROMISED = 'a batch is proposed only after a majority has promised its bal
 const JUSTIFIED = 'a proposal repeats the latest vote that a majority of promises reports';
 const CHOSEN = 'one batch is chosen for each index';
 
-type Broken = readonly [invariant: string, what: string];
+type Broken = readonly [invariant: Invariant, what: string];
 
 interface Vote {
   readonly ballot: Ballot;
@@ -93,7 +94,8 @@ function takenBack(before: Votes | undefined, now: Votes, world: WorldView): Bro
   if (isLower(now.promised, before.promised)) {
     return back(`lowers its promise from ${text(before.promised)} to ${text(now.promised)}`);
   }
-  const [old, ballot] = [before.accepted?.ballot, now.accepted?.ballot];
+  const old = before.accepted?.ballot;
+  const ballot = now.accepted?.ballot;
   if (isLower(ballot, old)) return back(`lowers its vote from ${text(old)} to ${text(ballot)}`);
   const isRecovered = before.forgottenFrom !== null && before.forgottenFrom <= before.place;
   if (!isLower(old, ballot) || !isLower(ballot, before.promised)) return undefined;
@@ -111,7 +113,8 @@ function count(instance: Instance, votes: Votes, voter: string): Broken | undefi
   }
   if (accepted === null) return undefined;
   const { ballot } = accepted;
-  const [round, batch] = [roundOf(instance, ballot), batchText(accepted.batch)];
+  const round = roundOf(instance, ballot);
+  const batch = batchText(accepted.batch);
   const isMajority = (ids: Pick<ReadonlySet<string>, 'has'>): boolean => {
     return 2 * voters.filter((id) => ids.has(id)).length > voters.length;
   };

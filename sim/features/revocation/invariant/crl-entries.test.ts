@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { CrlEntry } from '../../../../core/features/revocation/crl-entries.ts';
 import { toUtf8 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
@@ -10,13 +10,13 @@ import { crlEntries } from './crl-entries.ts';
 const NOW_MS = 100 * DAY_MS;
 const ENTRY = { serial: 'aa', atMs: 5, reason: 4 };
 
-function revoked(ca: string, notAfterMs: number, more: Record['fields'] = {}): Record {
+function revoked(ca: string, notAfterMs: number, more: StoredRecord['fields'] = {}): StoredRecord {
   const made = { at: '', value: { ca, notAfterMs } };
   const revocation = { at: '', value: { atMs: 5, reason: 4 } };
   return record('certificate/aa', { made, revocation, status: 'revoked', ...more });
 }
 
-function accepts(stored: Record, entries: readonly CrlEntry[], shownMs = NOW_MS): boolean {
+function accepts(stored: StoredRecord, entries: readonly CrlEntry[], shownMs = NOW_MS): boolean {
   const history = new History(crlEntries());
   const order = { ca: 'c', number: 1, tag: 0, shownMs, thisUpdateMs: NOW_MS, nextUpdateMs: 0 };
   history.commit(0, [stored]);

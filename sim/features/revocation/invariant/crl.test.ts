@@ -45,7 +45,7 @@ test('RFC 5280 §5.2.3: a CRL number that does not increase is caught', () => {
   history.visible(0, order(5));
   history.start(0);
   history.visible(0, order(5));
-  assert.equal(history.invariants, ['list numbers only grow']);
+  assert.equal(history.invariants, ['CRL numbers increase']);
 });
 
 test('RFC 5280 §5.2.3: two nodes that use the same number for different CRLs are caught', () => {
@@ -55,7 +55,7 @@ test('RFC 5280 §5.2.3: two nodes that use the same number for different CRLs ar
   assert.equal(history.invariants, []);
   history.visible(1, { ...order(6), tag: 1 });
   history.visible(0, { ...order(6), tag: 1 });
-  assert.equal(history.invariants, ['no two lists have one number']);
+  assert.equal(history.invariants, ['CRL numbers are unique']);
 });
 
 test('a CRL that lacks a revocation that was durable when it was requested is caught', () => {
@@ -112,7 +112,7 @@ test('a forwarded revocation binds only the machine that wrote it', () => {
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list()));
   assert.equal(history.findings, []);
   history.exchangeOf(1, plainRequest('/ca/crl'), response('crl', 200, list()));
-  assert.equal(history.invariants, ['a list holds every revocation before it']);
+  assert.equal(history.invariants, ['a CRL lists every revocation that its node has acknowledged']);
 });
 
 test('a revocation does not bind the next disk of its node', () => {

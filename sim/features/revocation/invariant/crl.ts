@@ -90,11 +90,11 @@ function orders(
   if (creator !== undefined && creator !== node) {
     const end = `n${node} builds CRL ${number} of CA ${ca}, a number that n${creator} has used`;
     const explanation = nodeHistory(world, node, end);
-    return { invariant: 'no two lists have one number', nodes: [node, creator], explanation };
+    return { invariant: 'CRL numbers are unique', nodes: [node, creator], explanation };
   }
   if (number > before) return undefined;
   const what = `builds CRL ${number} of CA ${ca} after CRL ${before}`;
-  return nodeFinding(world, 'list numbers only grow', node, what);
+  return nodeFinding(world, 'CRL numbers increase', node, what);
 }
 
 function followSigner(node: AtNode, { input }: Observed<'step'>): void {
@@ -145,5 +145,11 @@ function onResponse(
   const lacksSigner = failures > waits.failures || waits.recovered?.has(listed.ca) === false;
   if (omitted === undefined || world.excused('stale-crl', lacksSigner)) return undefined;
   const what = `omits ${omitted} from the CRL that it serves, although it was revoked before`;
-  return recordFinding(world, 'a list holds every revocation before it', node, omitted, what);
+  return recordFinding(
+    world,
+    'a CRL lists every revocation that its node has acknowledged',
+    node,
+    omitted,
+    what,
+  );
 }

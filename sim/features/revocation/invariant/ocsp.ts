@@ -4,11 +4,12 @@
 // Misses: the time and reason of a revocation, and one that has not reached the node yet.
 
 import { storedStatus } from '../../../../core/crdt/fields.ts';
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite } from '../../../check/writes.ts';
+import { hasFeature } from '../../../world/release.ts';
 
 const INVARIANT = 'OCSP reports the status that a certificate has';
 const TARGET = /^\/ca\/([^/]+)\/status\/(\w+)$/;
@@ -20,17 +21,22 @@ export function ocsp(): Checker {
   const written = new Map<string, number>();
   const lookups = new WeakMap<object, { readonly serial: string; readonly stored: number }>();
   const hooks = perWrite((node, world) => {
-    let { disk, policy } = world.nodes[node]!;
+    let { disk, policy, release } = world.nodes[node]!;
     return {
       step: ({ input }) => {
         if (input.kind === 'configure') policy = input.policy;
         if (input.kind !== 'request') return;
         const [, ca, serial] = TARGET.exec(input.web.target) ?? [];
         if (serial === undefined || !policy.cas.some(({ id }) => id === ca)) return;
-        lookups.set(input, { serial, stored: rank(disk.get('certificate', serial)) });
+        const imported = hasFeature({ release }, 'certificate-import')
+          ? disk.get('revoked-serial', serial)
+          : undefined;
+        lookups.set(input, { serial, stored: rank(imported ?? disk.get('certificate', serial)) });
       },
       write: ({ records }) => {
-        for (const record of records.filter(({ kind }) => kind === 'certificate'))
+        for (const record of records.filter(
+          ({ kind }) => kind === 'certificate' || kind === 'revoked-serial',
+        ))
           written.set(record.id, Math.max(rank(record), written.get(record.id) ?? 0));
       },
       reply: ({ input, response }) => {
@@ -52,7 +58,8 @@ export function ocsp(): Checker {
 }
 
 /** The index of a certificate's status in STATUSES. */
-function rank(certificate: Record | undefined): number {
+function rank(certificate: StoredRecord | undefined): number {
+  if (certificate?.kind === 'revoked-serial') return 2;
   if (certificate?.fields['made'] === undefined) return 0;
   return storedStatus(certificate, 'status') === 'revoked' ? 2 : 1;
 }

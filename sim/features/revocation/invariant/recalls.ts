@@ -1,8 +1,9 @@
 // Checks that the recall job revokes exactly the certificates that are due, finishes ended recalls,
 // and counts a certificate as replaced only if it has a successor of its own.
+// After one node's clock has jumped far ahead, true time decides what is due.
 // Misses: a replacement that is overlooked, unless the client named the old certificate.
 
-import type { Record } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE, NOTICE } from '../../../../core/features/acme/records/kinds.ts';
 import { replacedMsOf } from '../../../../core/features/acme/records/recall.ts';
 import { certificateSpec, issuedMsOf } from '../../../../core/features/acme/records/records.ts';
@@ -19,10 +20,12 @@ const INVARIANT = 'a recall revokes a certificate when it is due, and not before
 
 export function recalls(): Checker {
   /** Every version of a certificate on any node: the job may have read an older one. */
-  const versions = new Set<Record>();
+  const versions = new Set<StoredRecord>();
   return commandChecker(
     { name: 'recalls', invariant: INVARIANT, kinds: ['advance-recalls'] },
     (call) => {
+      if (call.status === 409 && call.clocks.areAllCorrect)
+        return [`certificate/${call.command.serials[0]}`, 'it waits, but all clocks are correct'];
       if (call.status !== 200) return undefined;
       for (const serial of call.command.serials) {
         const what = wrongOutcome(call, serial);
@@ -37,7 +40,8 @@ export function recalls(): Checker {
 }
 
 function wrongOutcome(call: Advance, serial: string): string | undefined {
-  const [was, is] = [call.before('certificate', serial), call.after('certificate', serial)];
+  const was = call.before('certificate', serial);
+  const is = call.after('certificate', serial);
   if (!was || !is || !isUnrevoked(was)) return undefined;
   const isRevoked = CERTIFICATE.read(is, 'status') === 'revoked';
   const recall = certificateSpec(was).notAfterMs > call.wallMs ? recallOf(was) : undefined;
@@ -51,14 +55,18 @@ function wrongOutcome(call: Advance, serial: string): string | undefined {
     return `the named successor of ${serial} is overlooked`;
   }
   const replacedMs = (recall.revokesReplaced ? replacedMsOf(was) : undefined) ?? Infinity;
-  const isDue = call.command.atMs >= Math.min(recall.revokeMs ?? Infinity, replacedMs + GRACE_MS);
+  const dueMs = Math.min(recall.revokeMs ?? Infinity, replacedMs + GRACE_MS) - call.command.aheadMs;
+  if (isRevoked && call.clocks.isLoneJump && call.clocks.trueMs < dueMs)
+    return `${serial} is revoked early, because the clock has jumped`;
+  const isDue = call.wallMs >= dueMs;
   if (isRevoked === isDue || (isDue && call.value.remaining.includes(serial))) return undefined;
   return isDue ? `${serial} is due and stays valid` : `${serial} is revoked early`;
 }
 
-function wrongReplacement(call: Advance, versions: ReadonlySet<Record>): Wrong | undefined {
+function wrongReplacement(call: Advance, versions: ReadonlySet<StoredRecord>): Wrong | undefined {
   const noted = call.command.serials.flatMap((serial) => {
-    const [was, is] = [call.before('certificate', serial), call.after('certificate', serial)];
+    const was = call.before('certificate', serial);
+    const is = call.after('certificate', serial);
     const isNoted = was && is && replacedMsOf(was) === undefined && replacedMsOf(is) !== undefined;
     return isNoted && CERTIFICATE.read(is, 'replaced') === undefined ? [is] : [];
   });
@@ -75,7 +83,7 @@ function wrongReplacement(call: Advance, versions: ReadonlySet<Record>): Wrong |
   return undefined;
 }
 
-function fleetOf(record: Record): string {
+function fleetOf(record: StoredRecord): string {
   const { account, identifiers } = certificateSpec(record);
   return JSON.stringify([account, identifiers.map(({ value }) => value).sort()]);
 }

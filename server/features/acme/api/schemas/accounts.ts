@@ -46,6 +46,7 @@ export const EAB_KEY_PAGE = s.page(
       "`free`: single-use and not used yet. `shared`: any number of accounts can use it. `disabled`: the nodes' config files disagree about it.",
     ),
     account: USED_BY,
+    accounts: s.integer('Number of accounts that registered with the key.'),
     grants: GRANTS,
     profile: PROFILE,
     createdMs: s.nullable(s.time('Creation time')),

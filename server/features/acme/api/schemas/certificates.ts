@@ -8,7 +8,10 @@ import { CLIENT, REQUESTER } from './accounts.ts';
 const CERTIFICATE = {
   serial: s.text('Serial number, in lowercase hex.'),
   names: s.texts('SANs.'),
-  state: s.choice(CERTIFICATE_STATES, 'Certificate state.'),
+  state: s.choice(
+    CERTIFICATE_STATES,
+    'Certificate state. It is `untrusted` if part of the chain that it was issued with is revoked, withdrawn or expired.',
+  ),
   issuedMs: s.time('Issue time'),
   notBeforeMs: s.time('Start of validity'),
   notAfterMs: s.time('Expiry'),

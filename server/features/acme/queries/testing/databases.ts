@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
-import type { Record } from '../../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../../core/modules.ts';
 import type { Reader } from '../../../../../io/store/reader.ts';
 import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
@@ -18,7 +18,7 @@ export interface Database {
   readonly store: Store;
   readonly reader: Reader;
   /** Commits records through the store, in one batch. */
-  write(...records: readonly Record[]): Promise<void>;
+  write(...records: readonly StoredRecord[]): Promise<void>;
   /** Runs a statement behind the store's back. */
   exec(sql: string): Promise<unknown>;
   clear(): Promise<void>;
@@ -77,7 +77,7 @@ export async function open({ url, sql, dispose }: Location) {
     url,
     store,
     reader,
-    write: (...records: readonly Record[]) =>
+    write: (...records: readonly StoredRecord[]) =>
       store.commit({ records, forget: [], meta: new Map() }),
     exec: sql,
     clear: async () => {
@@ -143,20 +143,30 @@ export interface Sample {
   readonly account?: string;
   readonly der?: string;
   readonly isRevoked?: boolean;
+  /** The ID of its STAR order. */
+  readonly renewalOf?: string;
   /** The recall's name, and when it started, in hours from `NOW`. */
   readonly recall?: readonly [id: string, at: number];
 }
 
-export function certificateOf(seq: number, sample: Sample): Record {
+export function certificateOf(seq: number, sample: Sample): StoredRecord {
   const { names, from, to, ca = 'default', account = 'ann', isRevoked, recall } = sample;
   const value = {
-    ...{ ca, account, order: 'o', spkiHash: 'k', der: sample.der ?? 'MIIB' },
+    ca,
+    account,
+    order: 'o',
+    spkiHash: 'k',
+    der: sample.der ?? 'MIIB',
+    ...(sample.renewalOf !== undefined && { renewalOf: sample.renewalOf }),
     identifiers: names.map((name) => ({ type: 'dns', value: name })),
-    ...{ notBeforeMs: NOW + Math.round(from * HOUR), notAfterMs: NOW + Math.round(to * HOUR) },
+    notBeforeMs: NOW + Math.round(from * HOUR),
+    notAfterMs: NOW + Math.round(to * HOUR),
   };
   const recalled = recall && { id: recall[0], atMs: NOW + recall[1] * HOUR, reason: 4 };
   return {
-    ...{ kind: 'certificate', id: `${seq}`.padStart(6, '0'), dot: { origin: 'n.1', seq } },
+    kind: 'certificate',
+    id: `${seq}`.padStart(6, '0'),
+    dot: { origin: 'n.1', seq },
     fields: {
       made: { at: 'stamp', value },
       status: isRevoked ? 'revoked' : 'valid',

@@ -1,15 +1,17 @@
-// What `akamu ca renew` and `akamu ca root-list` publish, for tests that choose the time.
+// What the `akamu ca` commands publish, for tests that choose the time.
 
 import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
 import type { RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
+import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { firstSecret } from '../cluster-secret-file.ts';
 import { type CaConfig, caPaths } from '../config.ts';
 import type { CaContext, LaterFile } from '../create.ts';
 import { loadIfPresent } from '../files.ts';
-import { buildKeyHistory } from '../issuers.ts';
-import { filesToPublish, verify } from '../proposal.ts';
+import { buildKeyHistory, latestGeneration } from '../issuers.ts';
+import { newRoot, switchRoot } from '../new-root.ts';
+import { filesToPublish, type Proposal, verify } from '../proposal.ts';
 import { beginCeremony, renew, signCrl } from '../renewal.ts';
 import { CRL_LABEL } from '../root-list.ts';
 
@@ -19,10 +21,26 @@ export function renewalFiles(
   caContext: CaContext,
   hasNewKey = false,
 ): readonly LaterFile[] {
-  const { ceremony, secret } = begin(config, caContext);
-  const { history } = ceremony;
   const newKey = hasNewKey ? generateCaKey(config.keyType, caContext.random) : undefined;
-  const proposal = renew(ceremony, config, caContext, { newKey });
+  return filesOf(config, caContext, renew(begin(config, caContext), config, caContext, { newKey }));
+}
+
+export function newRootFiles(
+  config: CaConfig,
+  caContext: CaContext,
+  rootKey: Signer = generateCaKey(config.keyType, caContext.random),
+): readonly LaterFile[] {
+  const keys = { rootKey, key: generateCaKey(config.keyType, caContext.random) };
+  return filesOf(config, caContext, newRoot(begin(config, caContext), config, caContext, keys));
+}
+
+export function switchFiles(config: CaConfig, caContext: CaContext): readonly LaterFile[] {
+  const { history } = open(config, caContext);
+  return filesOf(config, caContext, switchRoot(latestGeneration(history), false));
+}
+
+function filesOf(config: CaConfig, caContext: CaContext, proposal: Proposal): readonly LaterFile[] {
+  const { history, secret } = open(config, caContext);
   verify(proposal, history, caContext.nowMs);
   const files = filesToPublish(proposal, { history, secret, later: caContext.later });
   return files.map((file) => ({ ...file, atMs: caContext.nowMs }));
@@ -34,14 +52,17 @@ export function rootListFile(
   caContext: CaContext,
   revoked: readonly RevokedEntry[] = [],
 ): LaterFile {
-  const list = signCrl(begin(config, caContext).ceremony, caContext.nowMs, revoked);
+  const list = signCrl(begin(config, caContext), caContext.nowMs, revoked);
   return { atMs: caContext.nowMs, pem: toPem(CRL_LABEL, list) };
 }
 
 function begin(config: CaConfig, caContext: CaContext) {
-  const paths = caPaths(config);
-  const files = loadIfPresent(paths)!;
+  return beginCeremony(config, open(config, caContext).history, caPaths(config).rootKey);
+}
+
+function open(config: CaConfig, caContext: CaContext) {
+  const files = loadIfPresent(caPaths(config))!;
   const secret: ClusterSecret = caContext.secret ?? firstSecret(files.issuer.key);
   const history = buildKeyHistory(config.id, files, { ...caContext, secret });
-  return { secret, ceremony: beginCeremony(config, history, paths.rootKey) };
+  return { secret, history };
 }

@@ -1,0 +1,163 @@
+# Follows docs/migration.md from `openssl ca` to a cluster of two nodes, then has clients register
+# again and changes a node's address. Sourced by .ci/pages.
+#
+# The host `pki` has the old CA, and then the first node and the proxy. `www` has the clients.
+
+old_url=http://old.example.com:8200/v1/pki
+new_directory=https://ca.example.com:8443/acme/directory
+
+migrate() {
+  create_migration_hosts
+  step 'openssl ca issues, revokes and exports'
+  create_openssl_ca
+  follow pki migration/openssl-and-easy-rsa.1
+  take_over_ca
+  forward_old_urls
+  connect_clients
+  recover_lost_accounts
+  change_address
+}
+
+create_migration_hosts() {
+  local host
+  address+=([pki]=10.0.0.41 [peer]=10.0.0.42 [www]=10.0.0.43)
+  for host in pki peer www; do
+    create_host "$host"
+    on "$host" tee /etc/hosts >/dev/null <<<"127.0.0.1 localhost $host
+${address[pki]} ca.example.com old.example.com
+${address[www]} www.example.com"
+  done
+  for host in pki peer; do install_akamu "$host"; done
+}
+
+# The serial numbers put "//" into the base64 of an OCSP request.
+create_openssl_ca() {
+  on pki tee openssl.cnf >/dev/null <<END
+[ca]
+default_ca = old
+[old]
+private_key = old-key.pem
+certificate = old-chain.pem
+new_certs_dir = newcerts
+database = index.txt
+serial = serial
+default_md = sha256
+default_days = 30
+policy = policy
+copy_extensions = copy
+x509_extensions = leaf
+[policy]
+commonName = supplied
+[leaf]
+crlDistributionPoints = URI:$old_url/crl
+authorityInfoAccess = OCSP;URI:$old_url/ocsp, caIssuers;URI:$old_url/ca
+END
+  on pki bash -e <<'END'
+request() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@"; }
+ca=(-x509 -days 3650 -addext keyUsage=critical,keyCertSign,cRLSign)
+request "${ca[@]}" -subj /CN=Root -keyout root.key -out root.pem
+request "${ca[@]}" -subj /CN=Issuing -keyout old-key.pem -out old-chain.pem -CA root.pem -CAkey root.key
+cat root.pem >>old-chain.pem
+mkdir newcerts
+touch index.txt
+echo FFFFFF01 >serial
+for name in good revoked; do
+  request -subj /CN=$name.example.com -addext subjectAltName=DNS:$name.example.com -keyout $name.key -out $name.csr
+  openssl ca -config openssl.cnf -batch -in $name.csr -out $name.pem
+done
+openssl ca -config openssl.cnf -revoke revoked.pem -crl_reason keyCompromise
+END
+}
+
+take_over_ca() {
+  step 'two nodes take over its key, and both know what it issued and revoked'
+  on pki akamu init --cluster --host ca.example.com --port 8443 --ca-name Issuing --networks 10.0.0.0/24 --yes
+  follow pki migration/start-akamu-with-the-old-key.1 cluster/start-the-first-node.2 | tee "$scratch/invitation"
+  join peer pki
+  follow pki migration/import.1
+  local host
+  for host in pki peer; do
+    eventually has_status "http://${address[$host]}:8080/ca" revoked.pem revoked
+    eventually has_status "http://${address[$host]}:8080/ca" good.pem good
+  done
+}
+
+forward_old_urls() {
+  step 'the URLs in its certificates keep working'
+  on pki tee nginx.conf >/dev/null <<<"events {}
+http { include $scratch/blocks/migration/keep-the-old-urls-working.1.nginx; }"
+  on pki nginx -c /home/admin/nginx.conf
+  # Without pipefail, as in a terminal.
+  on pki bash -c "$(take_blocks migration/keep-the-old-urls-working.1)"
+  has_status "$old_url" revoked.pem revoked
+  has_status "$old_url" good.pem good
+  on pki bash -eo pipefail <<END
+curl -fsS $old_url/ca | cmp - <(openssl x509 -in old-chain.pem -outform DER)
+openssl ocsp -issuer old-chain.pem -cert revoked.pem -no_nonce -reqout request.der
+curl -fsS -o response.der $old_url/ocsp/\$(base64 -w0 request.der | sed 's|/|%2F|g; s|+|%2B|g; s|=|%3D|g')
+openssl ocsp -respin response.der -CAfile old-chain.pem -resp_text | grep 'Cert Status: revoked'
+END
+  follow pki migration/move-the-clients.1 | grep good.example.com
+}
+
+connect_clients() {
+  step 'clients that trust the old root get certificates'
+  follow www clients/add-the-root-to-a-trust-store.1
+  on pki cat root.pem | on www cmp - akamu.crt
+  on www cp akamu.crt /etc/ssl/certs/ca-certificates.crt
+  on www install -D /dev/stdin /etc/letsencrypt/cli.ini <<<'non-interactive = true'
+  follow www clients/get-a-certificate-with-http-01.1
+  run_lego "$new_directory" run
+  run_caddy "$new_directory"
+}
+
+recover_lost_accounts() {
+  step 'their accounts become unknown, and they register again'
+  local caddy=.local/share/caddy
+  on www find /etc/letsencrypt/accounts .lego/accounts "$caddy/acme" -name '*.json' \
+    -exec sed -i 's|/acme/account/....|/acme/account/lost|' {} +
+  (! run_lego "$new_directory" run) 2>&1 | grep accountDoesNotExist
+  follow www clients/register-again.1
+  on www certbot renew --cert-name www.example.com --force-renewal --no-random-sleep-on-renew
+  on www rm -r .lego/accounts/ca.example.com_8443 "$caddy"/{acme/ca.example.com-8443-acme-directory,certificates}
+  run_lego "$new_directory" run
+  run_caddy "$new_directory"
+}
+
+change_address() {
+  step 'the second node changes its address, and revokes an imported certificate'
+  on peer systemctl stop akamu
+  on peer ip -batch - <<<"address flush dev eth0
+address add 10.0.0.12/24 dev eth0"
+  fill_in nodes/change-a-node-s-address.1 2 "${address[peer]##*.}"
+  follow peer nodes/change-a-node-s-address.1
+  await_ready peer
+  eventually on peer akamu revoke "$(on pki openssl x509 -noout -serial -in good.pem | cut -d = -f 2)"
+  eventually has_status "$old_url" good.pem revoked
+  eventually on pki sh -c 'akamu cluster balancer haproxy | grep -F 10.0.0.12:8443'
+}
+
+# has_status URL CERTIFICATE good|revoked: whether both URL/ocsp and URL/crl say so.
+has_status() {
+  local -A verdict=([good]=': OK' [revoked]='certificate revoked')
+  on pki openssl ocsp -url "$1/ocsp" -CAfile old-chain.pem -issuer old-chain.pem -cert "$2" | grep "^$2: $3" &&
+    on pki curl -fsS -o current.crl "$1/crl" &&
+    grep "${verdict[$3]}" <(on pki openssl verify -crl_check -CRLfile current.crl -CAfile old-chain.pem "$2" 2>&1)
+}
+
+# run_lego DIRECTORY COMMAND…
+run_lego() {
+  on www lego --server "$1" --accept-tos --email ops@example.com --http --domains www.example.com "${@:2}"
+}
+
+# run_caddy DIRECTORY: until it serves a trusted certificate.
+run_caddy() {
+  on www tee Caddyfile >/dev/null <<<"{
+  acme_ca $1
+}
+www.example.com"
+  on www caddy run >"$scratch/www.log" 2>&1 &
+  eventually on www curl -fsS https://www.example.com
+  on www caddy stop
+  wait $!
+}

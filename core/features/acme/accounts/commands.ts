@@ -1,0 +1,147 @@
+// Operators' commands about accounts and EAB keys. The shell has already authorized the caller.
+// Invariant: repeating a command changes nothing and returns the current state, and an object is
+// reported as missing only after a sync barrier.
+
+import { featureGate } from '../../../gossip/versions/gates.ts';
+import { fromBase64Url } from '../../../lib/bytes.ts';
+import type { Refusal } from '../../../runtime/result.ts';
+import { done, refusal } from '../../../runtime/result.ts';
+import { peersUnreachable } from '../../operators/refusals.ts';
+import type { Transaction } from '../app.ts';
+import { readGrant } from '../contract/grant.ts';
+import { ACME_LIMITS } from '../limits.ts';
+import { eabProfileError } from '../orders/profile.ts';
+import type { EabPolicy } from '../records/kinds.ts';
+import { accountStatus } from '../records/records.ts';
+import { deactivate } from './account.ts';
+import { createKey, revokeKey } from './external-account.ts';
+import { grantError } from './grant.ts';
+
+/** The actor that is logged for commands from the local host. */
+export const LOCAL = 'local operator';
+const ACCOUNT = /^[A-Za-z0-9_-]{1,128}$/;
+/** The minimum secret length in bytes: the output size of HS256 (RFC 2104 §3). */
+const MIN_SECRET = 32;
+/** The same syntax as in [server.eab_keys]. */
+const KID = /^[\x21-\x7e]{1,255}$/;
+/** Browsers remove these from a path, so the web console could not revoke such a key. */
+const STEPS: readonly string[] = ['.', '..'];
+const GRANT_FIX = 'use a name, *.domain, an IP address or a network such as 10.0.0.0/24';
+
+export interface NewEabKey {
+  readonly kid: string;
+  /** In base64url. */
+  readonly secret: string;
+  /** It is for any number of accounts. */
+  readonly isShared: boolean;
+  /** As the operator typed them. */
+  readonly grants?: readonly string[] | undefined;
+  readonly profile?: string | undefined;
+}
+
+/** Creates an EAB key (RFC 8555 §7.3.4). */
+export function createEabKey(tx: Transaction, key: NewEabKey, by: string = LOCAL) {
+  const { kid, secret, isShared } = key;
+  if (!KID.test(kid) || STEPS.includes(kid)) {
+    const fix = 'use 1 to 255 printable ASCII characters without spaces, other than "." and ".."';
+    return refusal('invalid_request', 'invalid EAB key ID', fix);
+  }
+  const content = fromBase64Url(secret);
+  if (content === undefined || content.length < MIN_SECRET) {
+    return refusal(
+      'invalid_request',
+      'the HMAC key is too short',
+      `send at least ${MIN_SECRET} bytes, base64url-encoded`,
+    );
+  }
+  const wanted = readEabPolicy(tx, key);
+  if (!wanted.ok) return wanted;
+  // If the key ID is in use on another node, one of the two secrets would stop working.
+  if (!tx.syncBarrier('a key is bound')) {
+    return peersUnreachable('the key ID may be in use on another node');
+  }
+  if (!createKey(tx, { kid, content, isShared }, wanted.value, by)) {
+    const fix = 'choose another key ID; used and revoked IDs cannot be reused';
+    return refusal('already_exists', 'an EAB key with this ID already exists', fix);
+  }
+  const { grants = [], profile = null } = wanted.value;
+  return done({ kid, state: isShared ? 'shared' : 'free', grants, profile });
+}
+
+function readEabPolicy(tx: Transaction, { kid, grants: typed = [], profile }: NewEabKey) {
+  const grants = new Set<string>();
+  for (const reading of typed.map(readGrant)) {
+    if (!reading.ok) {
+      return refusal('invalid_request', `invalid grant: ${reading.reason}`, GRANT_FIX);
+    }
+    const violation = grantError(tx.policy, reading.value);
+    if (violation !== undefined) {
+      const error = `the name policy does not allow operators to grant "${reading.value}": ${violation}`;
+      return refusal('invalid_request', error, 'change the grant, or [policy.accounts.manual]');
+    }
+    grants.add(reading.value);
+  }
+  if (grants.size > ACME_LIMITS.grants) {
+    const error = `an EAB key can have at most ${ACME_LIMITS.grants} grants`;
+    return refusal(
+      'invalid_request',
+      error,
+      'grant a whole domain or network, or use several keys',
+    );
+  }
+  const unusable = profile === undefined ? undefined : eabProfileError(tx.policy, profile, kid);
+  if (unusable !== undefined) return refusal('invalid_request', unusable.error, unusable.fix);
+  if ((grants.size > 0 || profile !== undefined) && !featureGate(tx.node, 'eab-policy').enabled) {
+    const error = 'grants and imposed profiles need support from every node';
+    return refusal('conflict', error, 'upgrade the nodes that `akamu cluster status` waits for');
+  }
+  return done<EabPolicy>({
+    ...(grants.size > 0 && { grants: [...grants] }),
+    ...(profile !== undefined && { profile }),
+  });
+}
+
+export function deactivateAccount(
+  tx: Transaction,
+  { account: id }: { readonly account: string },
+  by: string = LOCAL,
+) {
+  if (!ACCOUNT.test(id)) {
+    return refusal('invalid_request', 'invalid account ID', 'use the last part of the account URL');
+  }
+  const account = tx.get('account', id);
+  if (account === undefined) {
+    return unknown(tx, 'account not found', 'check the ID with: akamu account list');
+  }
+  const isNew = accountStatus(tx, account) === 'valid';
+  if (isNew) deactivate(tx, account, { by });
+  const status = accountStatus(tx, tx.get('account', id)!);
+  return done({ account: id, status, changed: isNew });
+}
+
+export function revokeEabKey(
+  tx: Transaction,
+  { kid }: { readonly kid: string },
+  by: string = LOCAL,
+) {
+  if (!KID.test(kid)) {
+    return refusal(
+      'invalid_request',
+      'invalid EAB key ID',
+      'check the key ID with: akamu eab list',
+    );
+  }
+  const withdrawal = revokeKey(tx, kid, by);
+  if (withdrawal === undefined) {
+    return unknown(tx, 'EAB key not found', 'check the key ID with: akamu eab list');
+  }
+  const { usedBy, isNew } = withdrawal;
+  return done({ kid, status: 'revoked', usedBy, changed: isNew });
+}
+
+/** Reports an object as missing, but only after a sync barrier. */
+export function unknown(tx: Transaction, error: string, fix: string): Refusal {
+  if (!tx.syncBarrier('a refusal')) return peersUnreachable(`${error} on this node`);
+  const elsewhere = tx.isSingleNode ? '' : ', or try another node in case this one is partitioned';
+  return refusal('not_found', error, fix + elsewhere);
+}

@@ -1,0 +1,58 @@
+// Pre-authorized names. An account copies the grants of its EAB key when it registers, so it has those
+// of the key whose secret it proved, even if a partition let two keys have the same ID.
+// A granted authorization is valid from the start. It is never reused, and the gate checks the key
+// again before each signature. An operator vouches for granted names, so the name policy for operators
+// limits them, as it does manual issuance.
+// Invariant: a node that knows of a key's revocation signs nothing on the strength of its grants.
+
+import { storedStatus } from '../../../crdt/fields.ts';
+import type { Draft } from '../../../crdt/record.ts';
+import { featureGate } from '../../../gossip/versions/gates.ts';
+import type { Identifier } from '../../../lib/names/identifier.ts';
+import { parseNetwork } from '../../../lib/names/ip-network.ts';
+import { constraintViolation } from '../../../lib/names/name-constraints.ts';
+import type { Transaction } from '../app.ts';
+import { grantCovers } from '../contract/grant.ts';
+import type { Policy } from '../policy.ts';
+import { ACCOUNT } from '../records/kinds.ts';
+import { eabRecordOf, MANUAL } from '../records/records.ts';
+
+/** The ID of the EAB key that grants this name to the account; undefined if it needs a challenge. */
+export function grantingKey(tx: Transaction, account: Draft, name: Identifier): string | undefined {
+  const binding = ACCOUNT.read(account, 'eab');
+  if (!binding?.grants?.some((grant) => grantCovers(grant, name))) return undefined;
+  if (operatorRuleViolation(tx.policy, name) !== undefined) return undefined;
+  // An older node would finalize the order even after the key has been revoked.
+  if (!featureGate(tx.node, 'eab-policy').enabled) return undefined;
+  const key = eabRecordOf(tx, account);
+  if (key === undefined) tx.syncBarrier('a refusal');
+  return isGrantInForce(binding.kid, account, key) ? binding.kid : undefined;
+}
+
+/**
+ * Whether the grants of the EAB key `kid` apply to an account, given the record of the account's key.
+ * A client that registers on both sides of a partition keeps only the key that it used first.
+ */
+export function isGrantInForce(kid: string, account: Draft, key: Draft | undefined): boolean {
+  const isActive = key !== undefined && storedStatus(key, 'status') === 'active';
+  return isActive && ACCOUNT.read(account, 'eab')?.kid === kid;
+}
+
+/**
+ * Why operators may not create this canonical grant; undefined if they may. A domain or network can
+ * contain denied names: `grantingKey` leaves those out.
+ */
+export function grantError(policy: Policy, grant: string): string | undefined {
+  const start: Identifier = parseNetwork(grant)
+    ? { type: 'ip', value: grant.split('/')[0]! }
+    : { type: 'dns', value: grant.replace('*', '') };
+  return operatorRuleViolation(policy, start);
+}
+
+/** Only the section for operators counts here. The gate applies the account's own name policy. */
+function operatorRuleViolation({ rules }: Policy, name: Identifier): string | undefined {
+  const own = rules?.accounts.get(MANUAL);
+  return (
+    own && constraintViolation([{ permitted: own.permitted ?? {}, excluded: own.excluded }], name)
+  );
+}

@@ -1,0 +1,58 @@
+// The revocation status of a single certificate, as public JSON. OCSP responses sign the same
+// information (RFC 6960 §2.2).
+// Invariant: a certificate is reported as unknown only after syncing with peers that may have it.
+
+import { registerMember } from '../../../crdt/fields.ts';
+import type { Draft } from '../../../crdt/record.ts';
+import { isRevocationReason } from '../../../lib/revocation-reason.ts';
+import { formatTime } from '../../../lib/time.ts';
+import { REVOCATION_REASONS } from '../../../lib/x509.ts';
+import { certificateSpec, issuedCertificate } from '../records/records.ts';
+import {
+  REVOKED_SERIAL,
+  type Revocation,
+  revocationBy,
+  serialKeys,
+  showsRevocation,
+} from '../records/revoked-serial.ts';
+import type { Call } from '../request.ts';
+import { answer, type Outcome } from '../web/answer.ts';
+import { problem } from '../web/problem.ts';
+import { requestedCa } from './ca-certificates.ts';
+import { revocationReason } from './compromise.ts';
+
+/** GET /ca/{id}/status/{serial}. */
+export function certificateStatus(call: Call): Outcome {
+  const { tx, ids } = call;
+  const ca = requestedCa(call);
+  // OpenSSL prints serial numbers in upper case.
+  const serial = ids[1]!.toLowerCase();
+  tx.need(serialKeys(serial));
+  const stored = issuedCertificate(tx, serial);
+  const certificate = stored && certificateSpec(stored).ca === ca.id ? stored : undefined;
+  const spec = certificate && certificateSpec(certificate);
+  const revocation = showsRevocation(certificate)
+    ? revocationOf(certificate!)
+    : revocationBy(ca.id, tx.get(REVOKED_SERIAL.name, serial));
+  const expires = formatTime(spec?.notAfterMs ?? ca.validUntilMs);
+  const headers = { 'Cache-Control': 'no-cache' };
+  if (revocation !== undefined) {
+    const { atMs, reason } = revocation;
+    const body = { status: 'revoked', since: formatTime(atMs), reason, expires };
+    return answer(200, { headers, body });
+  }
+  if (spec === undefined)
+    throw problem('malformed', 'this certificate is unknown', { status: 404 });
+  const body = { status: 'good', since: formatTime(spec.notBeforeMs), expires };
+  return answer(200, { headers, body });
+}
+
+/** A damaged row may lack the time or have an invalid reason. Neither may hide the revocation. */
+export function revocationOf(certificate: Draft): Revocation {
+  const atMs = registerMember(certificate, 'revocation', 'atMs');
+  const reason = revocationReason(certificate);
+  return {
+    atMs: typeof atMs === 'number' ? atMs : certificateSpec(certificate).notBeforeMs,
+    reason: isRevocationReason(reason) ? reason : REVOCATION_REASONS.unspecified,
+  };
+}

@@ -1,0 +1,223 @@
+// The issuance gate: decides whether a certificate may be signed. Every path to the signer asks it, with
+// the policy in force at that moment: orders in issue.ts, the CA's own certificates in server/node.
+// Invariant: a pure function of its arguments, and a check that cannot be made denies.
+// Never here: loading records, proof of control, DNS. CAA is looked up after the gate (caa.ts).
+
+import type { Draft } from '../../../crdt/record.ts';
+import { isDevice } from '../../../lib/names/device.ts';
+import {
+  type Identifier,
+  type IdentifierReading,
+  readIdentifier,
+  unsupported,
+} from '../../../lib/names/identifier.ts';
+import { mappedIpv4 } from '../../../lib/names/ip-address.ts';
+import { domainOf } from '../../../lib/names/mail-address.ts';
+import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
+import type { CertificateTerms, IssueProblem } from '../../ca/issuance.ts';
+import type { CaPolicy } from '../../ca/policy.ts';
+import { caById } from '../../ca/policy.ts';
+import { isGrantInForce } from '../accounts/grant.ts';
+import { refusalOfDevice } from '../authorizations/attestation.ts';
+import { refusalOfAddress } from '../authorizations/mail-reply.ts';
+import { COMPROMISED } from '../certificates/compromise.ts';
+import { aLabelError } from '../orders/a-label.ts';
+import { caForProfile, issuerDenial, profileDenial } from '../orders/profile.ts';
+import { imposedProfile, ruleViolation } from '../orders/rules.ts';
+import type { Policy } from '../policy.ts';
+import type { AccountStatus } from '../records/records.ts';
+
+export interface Denial {
+  readonly problem: IssueProblem;
+  readonly detail: string;
+}
+
+/** The public key to be certified. */
+export interface SubjectKey {
+  readonly spkiHash: string;
+  readonly keyType: string;
+  readonly isCompromised: boolean;
+}
+
+/** A certificate for an ACME order. Undefined stands for a record that is missing or unreadable. */
+export interface OrderApplication {
+  readonly for: 'order';
+  readonly policy: Policy;
+  readonly ca: string;
+  readonly identifiers: readonly Identifier[];
+  readonly account:
+    | {
+        readonly record: Draft;
+        readonly status: AccountStatus;
+        readonly eabKey?: Draft | undefined;
+      }
+    | undefined;
+  /** The EAB key whose grants replaced a challenge for some of the names. */
+  readonly grantedBy?: string | undefined;
+  readonly profile: string | undefined;
+  /** As the profile was when the order was created. */
+  readonly terms: CertificateTerms | undefined;
+  readonly key: SubjectKey | undefined;
+}
+
+/**
+ * A TLS certificate for this server, or the first operator's client certificate. Neither has an account
+ * or a profile, and the key is generated on the spot. Name constraints do not apply either: the server
+ * needs a certificate to start, even one that clients will reject.
+ */
+export interface OwnApplication {
+  readonly for: 'server' | 'operator';
+  readonly ca: Pick<CaPolicy, 'id' | 'validUntilMs' | 'isRevoked'>;
+  readonly identifiers: readonly Identifier[];
+}
+
+/** Why the certificate must not be signed; undefined if it may be. */
+export function gate(
+  application: OrderApplication | OwnApplication,
+  nowMs: number,
+): Denial | undefined {
+  if (application.for === 'order') return orderDenial(application, nowMs);
+  return caDenial(application.ca, nowMs) ?? ownDenial(application);
+}
+
+/**
+ * Parses an identifier and checks that this account may get it from this CA. New orders and
+ * pre-authorizations call this too, so that clients fail before they answer a challenge.
+ */
+export function readCertifiable(
+  policy: Policy,
+  ca: CaPolicy,
+  account: Draft,
+  input: unknown,
+): IdentifierReading {
+  const reading = readIdentifier(input);
+  const device = reading.ok && isDevice(reading.value) ? reading.value : undefined;
+  const isAddress = (input as { readonly type?: unknown } | undefined)?.type === 'email';
+  const unwanted = isAddress
+    ? refusalOfAddress(policy, reading)
+    : device && refusalOfDevice(policy, device);
+  if (unwanted !== undefined) return unwanted;
+  if (!reading.ok) return reading;
+  const name = reading.value;
+  const reason = aliasError(name) ?? caError(ca, name) ?? ruleViolation(policy, account, name);
+  return reason === undefined ? reading : { ok: false, problem: 'rejectedIdentifier', reason };
+}
+
+function orderDenial(application: OrderApplication, nowMs: number): Denial | undefined {
+  const { policy, identifiers, account, profile, grantedBy } = application;
+  const ca = caById(policy, application.ca);
+  if (ca === undefined) {
+    const detail = `this order's CA "${application.ca}" is not loaded on this node; create a new order`;
+    return { problem: 'serverInternal', detail };
+  }
+  if (account === undefined) {
+    const detail = "this order's account was not found on this node; create a new order";
+    return { problem: 'serverInternal', detail };
+  }
+  if (account.status !== 'valid') {
+    return { problem: 'unauthorized', detail: `the account is ${account.status}` };
+  }
+  if (grantedBy !== undefined && !isGrantInForce(grantedBy, account.record, account.eabKey)) {
+    const detail =
+      "the EAB key that granted this order's names is no longer active for this account; " +
+      'create a new order';
+    return { problem: 'unauthorized', detail };
+  }
+  if (identifiers.length === 0) return rejected('the order has no identifiers');
+  const issuer = profile === undefined ? ca : caForProfile(ca);
+  for (const name of identifiers) {
+    const error = identifierError(name, readCertifiable(policy, issuer, account.record, name));
+    if (error !== undefined) return rejected(error);
+  }
+  const imposed = imposedProfile(policy, account.record, account.eabKey);
+  if (imposed !== undefined && imposed !== profile) {
+    const detail = `this account must use the profile "${imposed}"; create a new order`;
+    return { problem: 'invalidProfile', detail };
+  }
+  const unfit =
+    profile === undefined ? undefined : profileDenial(policy, profile, account.record, identifiers);
+  const detail = unfit ?? issuerDenial(policy, ca, profile);
+  if (detail !== undefined) return { problem: 'invalidProfile', detail };
+  const badKey = keyError(application);
+  return badKey === undefined ? caDenial(ca, nowMs) : { problem: 'badCSR', detail: badKey };
+}
+
+/** A server certificate names hosts, and an operator's certificate names nothing. */
+function ownDenial({ for: holder, identifiers }: OwnApplication): Denial | undefined {
+  if (holder === 'operator') {
+    return identifiers.length === 0
+      ? undefined
+      : rejected('an operator certificate must not have SANs');
+  }
+  if (identifiers.length === 0) return rejected('a server certificate requires a hostname');
+  for (const name of identifiers) {
+    const isHost = name.type === 'dns' || name.type === 'ip';
+    const error = identifierError(name, isHost ? readIdentifier(name) : unsupported(name.type));
+    if (error !== undefined) return rejected(error);
+  }
+  return undefined;
+}
+
+/** The signer copies an identifier verbatim, so it must be the exact spelling that was checked. */
+function identifierError(name: Identifier, reading: IdentifierReading): string | undefined {
+  if (!reading.ok) return reading.reason;
+  const { value } = reading.value;
+  return value === name.value ? undefined : `"${name.value}" must be written as "${value}"`;
+}
+
+/** Rejects a second spelling of another name, which would get past the rules for that name. */
+function aliasError({ type, value }: Identifier): string | undefined {
+  if (type === 'ip') {
+    const ipv4 = mappedIpv4(value);
+    return ipv4 && `"${value}" is an IPv4-mapped address; order "${ipv4}" instead`;
+  }
+  if (type !== 'dns' && type !== 'email') return undefined;
+  const labels = (type === 'dns' ? value : domainOf(value)).split('.');
+  return labels.map(aLabelError).find((reason) => reason !== undefined);
+}
+
+function caError(ca: CaPolicy, name: Identifier): string | undefined {
+  if (name.type === 'email') {
+    if (!ca.isForMail) return 'the CA certificate does not allow issuing S/MIME certificates';
+  } else if (!ca.isForServers) {
+    return 'the CA certificate does not allow issuing TLS server certificates';
+  }
+  return chainConstraintError(ca.nameConstraints, name);
+}
+
+function keyError({ policy, profile, terms, key }: OrderApplication): string | undefined {
+  if (key === undefined) return 'the CSR cannot be parsed; create a new order';
+  const current = profile === undefined ? undefined : policy.profiles?.get(profile)?.terms;
+  const wanted = [terms?.keyTypes, current?.keyTypes].find((types) => {
+    return types !== undefined && !types.includes(key.keyType);
+  });
+  if (wanted !== undefined) {
+    return (
+      `the key is ${key.keyType}, ` +
+      `but the profile "${profile}" requires one of ${wanted.join(', ')}`
+    );
+  }
+  if (key.isCompromised) return COMPROMISED;
+  const isOurs = policy.cas.some(({ keyHashes }) => keyHashes.includes(key.spkiHash));
+  return isOurs ? "the CSR must not use one of the CA's keys; generate a new key" : undefined;
+}
+
+/** Why this CA can sign nothing at all. New orders call this too, so that clients fail early. */
+export function caDenial(
+  { id, validUntilMs, isRevoked }: OwnApplication['ca'],
+  nowMs: number,
+): Denial | undefined {
+  if (isRevoked) {
+    const detail =
+      `the certificate of CA "${id}" was revoked; create a new order once the CA's operator ` +
+      'has replaced it';
+    return { problem: 'serverInternal', detail };
+  }
+  if (nowMs < validUntilMs) return undefined;
+  const detail = `the certificate of CA "${id}" has expired; ask the CA's operator to renew it`;
+  return { problem: 'serverInternal', detail };
+}
+
+function rejected(detail: string): Denial {
+  return { problem: 'rejectedIdentifier', detail };
+}

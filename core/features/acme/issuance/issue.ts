@@ -1,0 +1,147 @@
+// Takes an order or a manual request to the signer: loads what the gate (gate.ts) needs, asks it, and
+// emits the `issue` effect.
+// Invariant: no other file emits that effect (tools/repo/gate.test.ts).
+
+import { registerMember } from '../../../crdt/fields.ts';
+import type { Draft } from '../../../crdt/record.ts';
+import { fromBase64Url } from '../../../lib/bytes.ts';
+import { isDevice } from '../../../lib/names/device.ts';
+import type { IssueRequest, LogProof } from '../../ca/issuance.ts';
+import type { Transaction } from '../app.ts';
+import { compromiseKey, compromiseRefusal } from '../certificates/compromise.ts';
+import type { Policy } from '../policy.ts';
+import { termOf } from '../records/auto-renewal.ts';
+import {
+  accountStatus,
+  caOf,
+  eabKeyOf,
+  eabRecordOf,
+  MANUAL,
+  orderSpec,
+} from '../records/records.ts';
+import { type Problem, problem } from '../web/problem.ts';
+import { caaQuestions, unprovenCaaQuestions } from './caa.ts';
+import { type Denial, gate, type SubjectKey } from './gate.ts';
+
+/**
+ * Has the certificate signed for an order that has a CSR, or returns why the gate denies it. Writes
+ * nothing. `proof`: the order's entry is in the issuance log.
+ */
+export function requestCertificate(
+  tx: Transaction,
+  policy: Policy,
+  order: Draft,
+  proof?: LogProof,
+): Denial | undefined {
+  const denial = checkOrderAtGate(tx, policy, order);
+  if (denial !== undefined) return denial;
+  // CAA was checked before the entry was logged.
+  const caa = proof === undefined ? caaQuestions(tx, policy, order) : [];
+  tx.emit({ kind: 'issue', request: { ...issueRequest(order), ...(proof && { proof }) }, caa });
+  return undefined;
+}
+
+/**
+ * Asks the gate about an order that has a CSR, under the current policy and records. `signedKey`: the
+ * SPKI hash in its certificate, once there is one.
+ */
+export function checkOrderAtGate(
+  tx: Transaction,
+  policy: Policy,
+  order: Draft,
+  signedKey?: string,
+): Denial | undefined {
+  const spec = orderSpec(order);
+  const { identifiers, profile, terms, grantedBy } = spec;
+  const record = tx.get('account', spec.account);
+  const account = record && {
+    record,
+    status: accountStatus(tx, record),
+    eabKey: eabRecordOf(tx, record),
+  };
+  const info = keyOf(tx, order);
+  const isCompromised = info !== undefined && !!compromiseRefusal(tx, signedKey ?? info.spkiHash);
+  const key = info && { ...info, isCompromised };
+  const ca = caOf(spec);
+  return gate(
+    { for: 'order', policy, ca, identifiers, account, profile, terms, grantedBy, key },
+    tx.now.wallMs,
+  );
+}
+
+/** A certificate that an operator requests (manual.ts). */
+export interface ManualRequest {
+  readonly request: IssueRequest;
+  readonly profile: string | undefined;
+  readonly key: Omit<SubjectKey, 'isCompromised'>;
+}
+
+/** Stands in for the account of a manual request. It is never stored. */
+export const MANUAL_ACCOUNT: Draft = { kind: 'account', id: MANUAL, fields: {} };
+
+/** Like `requestCertificate`. No name was validated, so CAA is checked for all of them. */
+export function requestManualCertificate(
+  tx: Transaction,
+  manual: ManualRequest,
+): Denial | undefined {
+  const denial = manualDenial(tx, manual);
+  if (denial !== undefined) return denial;
+  const { request } = manual;
+  tx.emit({ kind: 'issue', request, caa: unprovenCaaQuestions(tx.policy, request, MANUAL) });
+  return undefined;
+}
+
+/** Asks the gate about a manual request, under the current policy and records. */
+export function manualDenial(tx: Transaction, manual: ManualRequest): Denial | undefined {
+  const { policy, now } = tx;
+  const { request, profile } = manual;
+  const { ca, identifiers, terms } = request;
+  const account = { record: MANUAL_ACCOUNT, status: 'valid' } as const;
+  const key = { ...manual.key, isCompromised: !!compromiseRefusal(tx, manual.key.spkiHash) };
+  return gate({ for: 'order', policy, ca, identifiers, account, profile, terms, key }, now.wallMs);
+}
+
+/** Loads the records that the gate reads for these orders in two batches, instead of one by one. */
+export function loadForGate(tx: Transaction, orders: readonly Draft[]): void {
+  const accounts = orders.map((order) => ({ kind: 'account', id: orderSpec(order).account }));
+  const keys = orders.flatMap((order) => keyOf(tx, order) ?? []);
+  tx.need([...accounts, ...keys.map(({ spkiHash }) => compromiseKey(spkiHash))]);
+  const found = accounts.flatMap(({ kind, id }) => tx.get(kind, id) ?? []);
+  tx.need(found.flatMap((account) => eabKeyOf(tx.primitives, account) ?? []));
+}
+
+/** The error response for a denial that leaves the order unchanged. */
+export function problemFor({ problem: type, detail }: Denial): Problem {
+  if (type === 'serverInternal') return problem(type, detail, { status: 503 });
+  return problem(type, detail, type === 'rejectedIdentifier' ? { status: 403 } : {});
+}
+
+/** Finalizing stores these next to the CSR, which is slow to verify. Older versions did not. */
+function keyOf(tx: Transaction, order: Draft): Omit<SubjectKey, 'isCompromised'> | undefined {
+  const spkiHash = registerMember(order, 'csr', 'spkiHash');
+  const keyType = registerMember(order, 'csr', 'keyType');
+  if (typeof spkiHash === 'string' && typeof keyType === 'string') return { spkiHash, keyType };
+  const der = fromBase64Url(String(registerMember(order, 'csr', 'csr')));
+  const reading = der && tx.primitives.readCsr(der, orderSpec(order).identifiers.filter(isDevice));
+  return reading?.ok ? reading.value : undefined;
+}
+
+/**
+ * The signing request for a finalized order. It depends only on the CSR and on what was fixed when
+ * the order was created, so it is the same on every node. The time at which the order became ready
+ * would not be: each side of a partition can validate its names at a different time.
+ */
+function issueRequest(order: Draft): IssueRequest {
+  const spec = orderSpec(order);
+  const { createdMs, identifiers, autoRenewal, terms } = spec;
+  const { notBeforeMs, notAfterMs } = autoRenewal === undefined ? spec : termOf(order, 0);
+  return {
+    ca: caOf(spec),
+    order: order.id,
+    identifiers,
+    csr: String(registerMember(order, 'csr', 'csr')),
+    notBeforeMs: notBeforeMs ?? createdMs,
+    ...(notAfterMs !== undefined && { notAfterMs }),
+    ...(terms !== undefined && { terms }),
+  };
+}

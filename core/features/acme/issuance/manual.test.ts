@@ -1,0 +1,210 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Identifier } from '../../../lib/names/identifier.ts';
+import { DAY_MS } from '../../../lib/time.ts';
+import { type Reply, read } from '../../../testing/client.ts';
+import { encodeCsr, POLICY, plainIssue, Rig } from '../../../testing/rig.ts';
+import type { IssueRequest } from '../../ca/issuance.ts';
+import type { Profile } from '../../ca/profile.ts';
+import { ACME_LIMITS } from '../limits.ts';
+import { mailTerms } from '../orders/profile.ts';
+import type { Policy } from '../policy.ts';
+import { certificateSpec } from '../records/records.ts';
+import type { ManualCommand } from './manual.ts';
+
+const [CA] = POLICY.cas;
+const dns = (value: string): Identifier => ({ type: 'dns', value });
+const rules = (denied: string): NonNullable<Policy['rules']> => {
+  return { excluded: { dns: [denied] }, bindings: new Map(), accounts: new Map() };
+};
+const YEAR: Profile = {
+  description: '',
+  terms: { ...mailTerms(CA), validityMs: 365 * DAY_MS, keyTypes: ['ec:P-256'] },
+  allowedIdentifiers: [],
+  allowedBindings: [],
+  allowedAccounts: [],
+};
+
+function commandOf(more: Partial<ManualCommand> = {}, spkiHash = 'key') {
+  return {
+    kind: 'issue-manually',
+    csr: encodeCsr({ names: [], spkiHash }),
+    key: { spkiHash, thumbprint: spkiHash, keyType: 'ec:P-256' },
+    identifiers: [dns('nas.test')],
+    ...more,
+  } as const;
+}
+
+function issue(rig: Rig, more?: Partial<ManualCommand>, spkiHash?: string): Reply {
+  return read(rig.administer(commandOf(more, spkiHash))!);
+}
+
+function denied(reply: Reply, error: RegExp): void {
+  assert.is(reply.body['code'], 'issuance_denied', reply.text);
+  assert.match(reply.body['error'], error);
+}
+
+function certificates(rig: Rig): number {
+  return rig.select({ kind: 'certificate', limit: 100 }).length;
+}
+
+/** Starts a command whose signer answers only when the returned function is called. */
+function slowly(rig: Rig): () => Reply {
+  let outgoing: IssueRequest | undefined;
+  rig.issuer = (request) => {
+    outgoing = request;
+    return undefined;
+  };
+  rig.submit({ kind: 'command', request: 1000, command: commandOf() });
+  rig.issuer = plainIssue;
+  return () => {
+    rig.submit({
+      kind: 'issued',
+      order: outgoing!.order,
+      csr: outgoing!.csr,
+      result: plainIssue(outgoing!),
+    });
+    return read(rig.response(1000)!);
+  };
+}
+
+test("the certificate and its line in the operators' audit chain are one commit", () => {
+  const rig = new Rig();
+  const before = rig.persists;
+  const { body } = issue(rig, { identifiers: [dns('b.test'), dns('a.test'), dns('b.test')] });
+  assert.is(rig.persists, before + 1);
+  assert.equal(body['names'], ['a.test', 'b.test']);
+  const { account, operator } = certificateSpec(rig.record('certificate', body['serial']));
+  assert.equal([account, operator], ['manual', 'local operator']);
+  const audited = rig.effects.findLast((effect) => effect.kind === 'audited')!;
+  assert.is(audited.chain, 'operators');
+  assert.match(audited.passage.lines[0]!, body['serial']);
+  assert.is.not(issue(rig).body['serial'], issue(rig).body['serial']);
+});
+
+test('the name policy applies, with the overrides for the account "manual"', () => {
+  const accounts = new Map([['manual', { excluded: { dns: ['ca.test'] } }]]);
+  const rig = new Rig({ policy: { rules: { ...rules('secret.test'), accounts } } });
+  denied(issue(rig, { identifiers: [dns('a.test'), dns('db.secret.test')] }), /name policy/);
+  denied(issue(rig, { identifiers: [dns('ca.test')] }), /name policy/);
+  denied(issue(rig, { identifiers: [dns('UPPER.test')] }), /must be written as/);
+  denied(issue(rig, { identifiers: [] }), /no identifiers/);
+  denied(issue(rig, { identifiers: [{ type: 'email', value: 'a@a.test' }] }), /not supported/);
+  denied(issue(rig, {}, 'ca-key'), /CA's keys/);
+  assert.not.ok(rig.effects.some(({ kind }) => kind === 'issue'));
+  assert.is(rig.logs.filter(({ event }) => event === 'issuance-denied').length, 6);
+});
+
+test('a profile sets the validity and the key types, and a restricted one must name "manual"', () => {
+  const profiles = new Map([
+    ['year', YEAR],
+    ['closed', { ...YEAR, allowedBindings: ['kid'] }],
+    ['ours', { ...YEAR, allowedAccounts: ['manual'] }],
+  ]);
+  const rig = new Rig({ policy: { profiles } });
+  const days = (more: Partial<ManualCommand>): number => {
+    const { notBeforeMs, notAfterMs } = issue(rig, more).body;
+    return (notAfterMs + 1000 - notBeforeMs) / DAY_MS;
+  };
+  assert.equal(
+    [{}, { days: 7 }, { profile: 'year' }, { profile: 'ours' }].map(days),
+    [90, 7, 365, 365],
+  );
+  denied(issue(rig, { days: 91 }), /maximum validity is 90 days/);
+  assert.match(issue(rig, { days: 91 }).body['fix'], /^request fewer days/);
+  denied(issue(rig, { profile: 'closed' }), /not allowed to use the profile/);
+  denied(issue(rig, { profile: 'none' }), /unknown profile/);
+  const key = { ...commandOf().key, keyType: 'rsa:2048' };
+  denied(issue(rig, { profile: 'year', key }), /requires one of ec:P-256/);
+});
+
+test('an imposed profile binds operators too', () => {
+  const profiles = new Map([
+    ['year', YEAR],
+    ['other', YEAR],
+  ]);
+  const rig = new Rig({
+    policy: { profiles, rules: { ...rules('secret.test'), profile: 'year' } },
+  });
+  assert.is(issue(rig).body['profile'], 'year');
+  denied(issue(rig, { profile: 'other' }), /must use the profile "year"/);
+});
+
+test('an operator who is limited to some CAs can use no other, not even through a profile', () => {
+  const profiles = new Map([
+    ['year', YEAR],
+    ['bench', { ...YEAR, terms: { ...YEAR.terms, ca: 'lab' } }],
+  ]);
+  const rig = new Rig({
+    policy: { cas: [CA, { ...CA, id: 'lab' }, { ...CA, id: 'idle' }], profiles },
+  });
+  denied(issue(rig, { ca: 'idle' }), /"idle" is retired/);
+  assert.is(issue(rig, { ca: 'lab' }).body['profile'], 'bench');
+  assert.is(issue(rig, { cas: ['lab'] }).body['ca'], 'lab');
+  assert.is(issue(rig, { cas: ['idle', 'lab'] }).body['ca'], 'lab');
+  denied(issue(rig, { cas: ['lab'], ca: 'default' }), /"default" does not exist/);
+  denied(issue(rig, { cas: ['lab'], profile: 'year' }), /another CA/);
+});
+
+test('CAA is checked for every DNS name, and its verdict counts', () => {
+  const rig = new Rig({ policy: { cas: [{ ...CA, caaIdentities: ['ca.test'] }] } });
+  rig.issuer = () => ({ ok: false, problem: 'caa', detail: 'no CA may issue' });
+  const identifiers = [dns('*.lab.test'), { type: 'ip', value: '192.0.2.1' } as const];
+  denied(issue(rig, { identifiers }), /no CA may issue/);
+  const { caa } = rig.effects.find((effect) => effect.kind === 'issue')!;
+  assert.equal(
+    caa.map(({ identifier, wildcard }) => [identifier.value, wildcard]),
+    [['lab.test', true]],
+  );
+});
+
+test('the gate is checked again after signing', () => {
+  const rig = new Rig();
+  const { serial } = issue(rig).body;
+  const [first, second] = [slowly(rig), new Rig()];
+  assert.is(rig.administer({ kind: 'revoke', serial, reason: 1 })!.status, 200);
+  denied(first(), /compromised/);
+  assert.is(certificates(rig), 1);
+
+  const finish = slowly(second);
+  second.submit({ kind: 'configure', policy: { ...POLICY, rules: rules('test') } });
+  denied(finish(), /name policy/);
+  assert.is(certificates(second), 0);
+});
+
+test('a signature that comes after the timeout is dropped', () => {
+  const rig = new Rig();
+  const finish = slowly(rig);
+  rig.advance(ACME_LIMITS.finalizeWaitMs);
+  assert.is(finish().body['code'], 'unavailable');
+  assert.is(certificates(rig), 0);
+});
+
+test('a preview checks the gate, and neither signs nor writes', () => {
+  const rig = new Rig({ policy: { rules: rules('secret.test') } });
+  const before = rig.persists;
+  const preview = (name: string): Reply => {
+    const command = commandOf({ identifiers: [dns(name)] });
+    return read(rig.administer({ ...command, kind: 'preview-manually' })!);
+  };
+  assert.equal(preview('a.test').body['names'], ['a.test']);
+  denied(preview('secret.test'), /name policy/);
+  assert.is(rig.persists, before);
+  assert.not.ok(rig.effects.some(({ kind }) => kind === 'issue'));
+});
+
+test('an IP address is not the CN where clients would check it against DNS name constraints', () => {
+  const ip: Identifier = { type: 'ip', value: '192.0.2.7' };
+  const nameConstraints = [{ permitted: { dns: ['test'] }, excluded: {} }];
+  const constrained = new Rig({ policy: { cas: [{ ...CA, nameConstraints }] } });
+  const commonName = (rig: Rig, ...identifiers: Identifier[]) => {
+    const { status, body } = issue(rig, { identifiers, commonName: ip.value });
+    assert.is(status, 200);
+    return body['commonName'];
+  };
+  assert.is(commonName(new Rig(), ip), ip.value);
+  assert.is(commonName(constrained, ip, dns('nas.test')), ip.value);
+  assert.is(commonName(constrained, ip), undefined);
+});
+
+test.run();

@@ -1,0 +1,197 @@
+// Name policy, imposed profiles and rate limits (RFC 8555 §6.6). The counters are in ../records/rates.ts.
+// Invariant: an account never gets a name that any of its rules denies, and a rateLimited error
+// says when to retry.
+
+import { registerMember } from '../../../crdt/fields.ts';
+import type { Draft } from '../../../crdt/record.ts';
+import { featureGate } from '../../../gossip/versions/gates.ts';
+import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
+import { domainOf, mailboxOf } from '../../../lib/names/mail-address.ts';
+import { constraintViolation } from '../../../lib/names/name-constraints.ts';
+import { DAY_MS } from '../../../lib/time.ts';
+import type { Transaction } from '../app.ts';
+import type { Rules } from '../contract/rules.ts';
+import { ACME_LIMITS } from '../limits.ts';
+import type { Policy } from '../policy.ts';
+import { ACCOUNT, eabPolicyOf } from '../records/kinds.ts';
+import { nameRateKey, PREAUTH_PREFIX, type RateKey } from '../records/rates.ts';
+import type { Call } from '../request.ts';
+import { ratesOf } from '../state.ts';
+import { type Problem, problem } from '../web/problem.ts';
+
+/** The rules that apply to an account, most specific first. */
+function rulesFor({ rules }: Policy, account: Draft): readonly Rules[] {
+  if (rules === undefined) return [];
+  const kid = registerMember(account, 'eab', 'kid');
+  const own = rules.accounts.get(account.id);
+  const bound = typeof kid === 'string' ? rules.bindings.get(kid) : undefined;
+  return [own, bound, rules].filter((one) => one !== undefined);
+}
+
+/**
+ * The profile that all of an account's orders must have, if any. The config file overrides what its EAB
+ * key was created with. An account has its own copy of that, unless an older node registered it.
+ */
+export function imposedProfile(
+  policy: Policy,
+  account: Draft,
+  eabKey: Draft | undefined,
+): string | undefined {
+  const own = rulesFor(policy, account).find((one) => one !== policy.rules && one.profile);
+  const ofKey = ACCOUNT.read(account, 'eab')?.profile ?? eabPolicyOf(eabKey).profile;
+  return own?.profile ?? ofKey ?? policy.rules?.profile;
+}
+
+/** Logs a warning if the config file imposes a profile that some nodes cannot know about. */
+export function warnOfOlderNodes(tx: Transaction): void {
+  const { rules } = tx.policy;
+  const all =
+    rules === undefined ? [] : [rules, ...rules.bindings.values(), ...rules.accounts.values()];
+  const { waitsFor } = featureGate(tx.node, 'eab-policy');
+  if (waitsFor.length === 0 || all.every(({ profile }) => profile === undefined)) return;
+  tx.log('warn', 'acme', '[policy] imposes a profile, which older nodes do not enforce', {
+    nodes: waitsFor.join(', '),
+    fix: 'upgrade them or keep clients away from them; then reload this node',
+  });
+}
+
+/** Why an account may not order a name; undefined when it may. */
+export function ruleViolation(
+  policy: Policy,
+  account: Draft,
+  name: Identifier,
+): string | undefined {
+  const all = rulesFor(policy, account);
+  const permitted = all.find((rules) => rules.permitted !== undefined)?.permitted;
+  const excluded = all.map((rules) => rules.excluded);
+  const limits = [
+    ...(permitted === undefined ? [] : [{ permitted, excluded: {} }]),
+    ...excluded.map((subtrees) => ({ permitted: {}, excluded: subtrees })),
+  ];
+  // An email address is matched by its domain.
+  const matched: Identifier =
+    name.type === 'email' ? { type: 'dns', value: domainOf(name.value) } : name;
+  const violation = constraintViolation(limits, matched);
+  return (
+    violation &&
+    `the name policy does not allow this account to order "${name.value}": ${violation}`
+  );
+}
+
+/**
+ * Throws rateLimited if the account, a name or the client has reached its hourly limit of orders.
+ * Other accounts count against a name only with their certificates, because anyone can place an order.
+ * Pre-authorizations have the same limits but are counted separately.
+ */
+export function enforceOrderLimits(
+  { tx, policy, web }: Call,
+  account: Draft,
+  names: readonly Identifier[],
+  what: 'orders' | 'authorizations' = 'orders',
+): void {
+  const rates = ratesOf(tx.node);
+  const { rules } = policy;
+  if (rules === undefined) return;
+  const perAccount = rulesFor(policy, account).find((one) => one.ordersPerHour)?.ordersPerHour;
+  const wait = (key: RateKey, limit: number | undefined): number => {
+    return limit === undefined ? 0 : rates.waitMs(key, limit, tx.now.monoMs);
+  };
+  const of = what === 'orders' ? '' : PREAUTH_PREFIX;
+  const ofAccount = wait(`account ${of}${account.id}`, perAccount);
+  if (ofAccount > 0)
+    throw tooMany(`this account has reached its rate limit of ${perAccount} ${what}`, ofAccount);
+  for (const name of names) {
+    const ms = Math.max(
+      wait(nameRateKey(of + account.id, name), rules.nameOrdersPerHour),
+      wait(`issued ${identifierKey(name)}`, rules.nameOrdersPerHour),
+    );
+    if (ms > 0)
+      throw tooMany(
+        `"${name.value}" has reached its rate limit of ${rules.nameOrdersPerHour} ${what}`,
+        ms,
+      );
+  }
+  if (web.client === undefined) return;
+  const ofClient = wait(`client ${of}${web.client}`, rules.clientOrdersPerHour);
+  if (ofClient > 0)
+    throw tooMany(
+      `${web.client} has reached its rate limit of ${rules.clientOrdersPerHour} ${what}`,
+      ofClient,
+    );
+}
+
+/** An account can make its own certificates due, by revoking them, so exemptions are limited too. */
+export function hasExemptionsLeft(
+  { tx }: Call,
+  account: string,
+  names: readonly Identifier[],
+): boolean {
+  return names.every((name) => {
+    const key = nameRateKey(account, name);
+    return ratesOf(tx.node).waitMs(key, ACME_LIMITS.exemptRenewals, tx.now.monoMs) === 0;
+  });
+}
+
+/** Throws rateLimited if the client has reached its hourly limit of new accounts. */
+export function enforceAccountLimit({ tx, policy, web }: Call): void {
+  const rates = ratesOf(tx.node);
+  const limit = policy.rules?.clientAccountsPerHour;
+  if (limit === undefined || web.client === undefined) return;
+  const ms = rates.waitMs(`registrar ${web.client}`, limit, tx.now.monoMs);
+  if (ms > 0)
+    throw tooMany(`${web.client} has reached its rate limit of ${limit} new accounts`, ms);
+}
+
+/** Key changes that any account may make; it gains one more each day. */
+const FREE_KEY_CHANGES = 100;
+
+/** Every key stays in the database, like an account. So where accounts are limited, keys are too. */
+export function enforceKeyChangeLimit({ tx, policy }: Call, account: Draft): void {
+  if (policy.rules?.clientAccountsPerHour === undefined) return;
+  const changes = ACCOUNT.stored(account, 'key')!.version - 1;
+  if (changes < FREE_KEY_CHANGES) return;
+  const createdMs = Number(registerMember(account, 'made', 'createdMs'));
+  const waitMs = createdMs + (changes - FREE_KEY_CHANGES + 1) * DAY_MS - tx.now.wallMs;
+  if (waitMs <= 0) return;
+  const detail = `this account has changed its key ${changes} times and is now limited to one change per day`;
+  const headers = { 'Retry-After': String(Math.ceil(waitMs / 1000)) };
+  throw problem('rateLimited', detail, { headers });
+}
+
+/** Throws rateLimited if a mailbox or the account would exceed its limit of challenge emails. */
+export function enforceMailLimit(
+  { tx, policy: { mail } }: Call,
+  account: Draft,
+  names: readonly Identifier[],
+): void {
+  const rates = ratesOf(tx.node);
+  const addresses = names.filter(({ type }) => type === 'email').map(({ value }) => value);
+  if (mail === undefined || addresses.length === 0) return;
+  const require = (key: RateKey, limit: number, wanted: number, what: string): void => {
+    if (wanted > limit) {
+      throw problem(
+        'malformed',
+        `${what} per hour, but this order needs ${wanted}; split the order`,
+      );
+    }
+    // One order can need several emails.
+    const ms = rates.waitMs(key, limit - wanted + 1, tx.now.monoMs);
+    if (ms > 0) throw tooMany(what, ms);
+  };
+  const { mailsPerAccountHour: ofAccount, mailsPerMailboxHour: ofMailbox } = mail;
+  const what = `this account is limited to ${ofAccount} challenge emails`;
+  require(`mails of ${account.id}`, ofAccount, addresses.length, what);
+  const mailboxes = addresses.map(mailboxOf);
+  for (const [index, mailbox] of mailboxes.entries()) {
+    const wanted = mailboxes.filter((other) => other === mailbox).length;
+    const detail = `"${addresses[index]}" is limited to ${ofMailbox} challenge emails`;
+    require(`mailbox ${mailbox}`, ofMailbox, wanted, detail);
+  }
+}
+
+function tooMany(what: string, waitMs: number): Problem {
+  const secs = Math.ceil(waitMs / 1000);
+  return problem('rateLimited', `${what} per hour; try again in ${Math.ceil(secs / 60)} minutes`, {
+    headers: { 'Retry-After': String(secs) },
+  });
+}

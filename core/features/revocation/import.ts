@@ -1,0 +1,152 @@
+// Imports certificates and revocations that one of our keys has signed, after a migration or a
+// restore. The caller has verified the signatures, and names the issuer of each item.
+// Invariant: an import only adds. It replaces no certificate and undoes no revocation, so it can be
+// repeated, and certificates and their revocations can come in either order.
+
+import { first } from '../../crdt/lattice.ts';
+import type { Draft } from '../../crdt/record.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
+import { REVOCATION_REASONS } from '../../lib/x509.ts';
+import { done, refusal } from '../../runtime/result.ts';
+import { LOCAL } from '../acme/accounts/commands.ts';
+import type { Transaction } from '../acme/app.ts';
+import { changesStatus, storeRevocation } from '../acme/certificates/certificate.ts';
+import { compromiseKey } from '../acme/certificates/compromise.ts';
+import { matchesSpec } from '../acme/records/genuine-certificate.ts';
+import { CERTIFICATE } from '../acme/records/kinds.ts';
+import {
+  type CertificateSpec,
+  certificateSpec,
+  issuedCertificate,
+} from '../acme/records/records.ts';
+import {
+  addRevokedSerial,
+  REVOKED_SERIAL,
+  type Revocation,
+  revocationBy,
+  serialKeys,
+} from '../acme/records/revoked-serial.ts';
+import { IMPORTED } from '../ca/imported.ts';
+import { caById } from '../ca/policy.ts';
+import { audit } from './events.ts';
+
+/** The most items in one command. */
+export const IMPORT_PAGE = 500;
+
+type Leaf = Pick<
+  CertificateSpec,
+  'der' | 'identifiers' | 'notBeforeMs' | 'notAfterMs' | 'spkiHash'
+>;
+
+/** A certificate, a revocation, or both. */
+export interface ImportItem {
+  /** The ID of the issuer. */
+  readonly ca: string;
+  readonly serial: string;
+  readonly certificate?: Leaf;
+  readonly revocation?: Revocation;
+}
+
+export interface ImportCommand {
+  readonly items: readonly ImportItem[];
+  readonly dryRun?: boolean;
+}
+
+export type ImportOutcome = 'imported' | 'known' | 'expired' | 'serial-taken' | 'untrusted-issuer';
+type ItemResult = { readonly certificate?: ImportOutcome; readonly revocation?: ImportOutcome };
+
+export function importItems(tx: Transaction, { items, dryRun }: ImportCommand, by: string = LOCAL) {
+  if (items.length > IMPORT_PAGE) {
+    return refusal('too_large', 'too many items', `import at most ${IMPORT_PAGE} at a time`);
+  }
+  // A peer may have one of these serial numbers.
+  tx.syncBarrier('an import');
+  if (!featureGate(tx.node, 'certificate-import').enabled) {
+    const fix = 'see which nodes to upgrade or start with: akamu cluster status';
+    return refusal('conflict', 'some nodes may not support imports', fix);
+  }
+  load(tx, items);
+  const results = items.map((item) => {
+    const result = plan(tx, item);
+    if (!dryRun) apply(tx, item, result, by);
+    return result;
+  });
+  if (tx.drafts.size > 0) {
+    const certificates = results.filter(({ certificate }) => certificate === 'imported').length;
+    const revocations = results.filter(({ revocation }) => revocation === 'imported').length;
+    audit(tx, { kind: 'certificates-imported', certificates, revocations, by });
+  }
+  return done({ results });
+}
+
+/** Loads all that the items may read in two batches, instead of one by one. */
+function load(tx: Transaction, items: readonly ImportItem[]): void {
+  tx.need(items.flatMap(({ serial }) => serialKeys(serial)));
+  const revoked = new Set(
+    items.filter((item) => revocationsOf(tx, item).length > 0).map(({ serial }) => serial),
+  );
+  const keys = items
+    .filter(({ serial }) => revoked.has(serial))
+    .flatMap((item) => {
+      const stored = matchingCertificate(tx, item);
+      const leaf = stored ? certificateSpec(stored) : item.certificate;
+      return leaf ? compromiseKey(leaf.spkiHash) : [];
+    });
+  tx.need(keys);
+}
+
+function plan(tx: Transaction, item: ImportItem): ItemResult {
+  const issuer = caById(tx.policy, item.ca);
+  if (issuer === undefined || issuer.isRevoked) {
+    return { [item.certificate ? 'certificate' : 'revocation']: 'untrusted-issuer' };
+  }
+  const certificate = item.certificate && planCertificate(tx, item, item.certificate);
+  if (certificate === 'expired') return { certificate };
+  const revocation = item.revocation && planRevocation(tx, item, item.revocation);
+  return { ...(certificate && { certificate }), ...(revocation && { revocation }) };
+}
+
+function planCertificate(tx: Transaction, { ca, serial }: ImportItem, leaf: Leaf): ImportOutcome {
+  const stored = issuedCertificate(tx, serial);
+  const spec = stored && certificateSpec(stored);
+  // Two nodes that issue for one order can produce different signatures.
+  if (spec?.ca === ca && matchesSpec(spec, leaf)) return 'known';
+  if (leaf.notAfterMs <= tx.now.wallMs) return 'expired';
+  return stored ? 'serial-taken' : 'imported';
+}
+
+function planRevocation(tx: Transaction, item: ImportItem, { reason }: Revocation): ImportOutcome {
+  const certificate = matchingCertificate(tx, item);
+  if (certificate) return changesStatus(certificate, reason) ? 'imported' : 'known';
+  const known = revocationBy(item.ca, tx.get(REVOKED_SERIAL.name, item.serial));
+  const isNewCompromise = reason === REVOCATION_REASONS.keyCompromise && known?.reason !== reason;
+  return known === undefined || isNewCompromise ? 'imported' : 'known';
+}
+
+function apply(tx: Transaction, item: ImportItem, result: ItemResult, by: string): void {
+  const { ca, serial } = item;
+  if (result.certificate !== 'imported' && result.revocation !== 'imported') return;
+  if (result.certificate === 'imported') {
+    const spec = { ...item.certificate!, ca, order: IMPORTED, account: IMPORTED, operator: by };
+    tx.put(CERTIFICATE, serial, { made: first(tx.timestamp(), spec), status: 'valid' });
+  }
+  if (matchingCertificate(tx, item) === undefined) {
+    addRevokedSerial(tx, ca, serial, item.revocation!);
+    return;
+  }
+  for (const revocation of revocationsOf(tx, item)) {
+    storeRevocation(tx, matchingCertificate(tx, item)!, revocation);
+  }
+}
+
+/** The revocation that was imported without the certificate, and then the item's own. */
+function revocationsOf(tx: Transaction, { ca, serial, revocation }: ImportItem): Revocation[] {
+  const earlier = revocationBy(ca, tx.get(REVOKED_SERIAL.name, serial));
+  return [earlier, revocation].filter((each) => each !== undefined);
+}
+
+/** The stored certificate with this issuer and serial number. */
+function matchingCertificate(tx: Transaction, { ca, serial }: ImportItem): Draft | undefined {
+  const stored = issuedCertificate(tx, serial);
+  return stored && certificateSpec(stored).ca === ca ? stored : undefined;
+}

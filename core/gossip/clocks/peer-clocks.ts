@@ -1,0 +1,161 @@
+// Tracks the clocks of peers, and decides whether this node's own clock is wrong. Such a node is not
+// ready, because it would issue certificates with the wrong validity, or answer from stale data.
+// A gap to a peer's clock matters if it is large, or if syncs fail because of it. Ours is then the
+// wrong clock if more nodes agree with the peer's. If syncs fail in an even split, as between two
+// nodes, it is the clock that jumped.
+// Invariant: a node whose clock agrees with a majority of the nodes that it has heard is never at
+// fault, and neither is one that has seen the other clock jump in an even split.
+
+import { LIMITS } from '../../lib/limits.ts';
+import { formatOffset, type Now } from '../../lib/time.ts';
+import { isLargeGap } from './clock-jumps.ts';
+
+/** A peer's time may be known to the second only, so a smaller gap is noise. */
+const MIN_GAP_MS = 2_000;
+/** When a smaller gap is judged, clocks agree if they are this close and within a third of it. */
+const AGREEMENT_MS = 30_000;
+
+/** Who started a sync: this node or the peer. A limit may reject only one of the two. */
+export type Direction = 'outgoing' | 'incoming';
+
+/** Wall clocks are kept as offsets from our monotonic clock, so that a jump shows as a change. */
+interface Peer {
+  url: string | undefined;
+  /** When its clock was last measured. */
+  monoMs: number;
+  theirOffsetMs: number;
+  /** Our own offset when the peer's was measured. */
+  ownOffsetMs: number;
+  /** The jump that opened the current gap, if we saw one. */
+  jump: { readonly by: 'us' | 'peer'; readonly ms: number } | undefined;
+  /** The peer says that it saw our clock jump. We cannot have seen that if we have restarted. */
+  isBlamingUs: boolean;
+  /** The directions in which the last sync failed because of its timestamp. */
+  readonly rejected: Set<Direction>;
+}
+
+export class PeerClocks {
+  readonly #peers = new Map<string, Peer>();
+  /** Our offset at the last contact. A node that was cut off is judged by it until the next one. */
+  #ownOffsetMs = 0;
+
+  /** A message has just arrived with the peer's time. `url`: the one that it advertises. */
+  observe(name: string, theirMs: number, { wallMs, monoMs }: Now, url?: string): void {
+    // Each URL has one vote, or a rebuilt node and its old identity would outvote this node.
+    for (const [other, peer] of this.#peers)
+      if (url !== undefined && peer.url === url && other !== name) this.#peers.delete(other);
+    const offsets = { monoMs, theirOffsetMs: theirMs - monoMs, ownOffsetMs: wallMs - monoMs };
+    this.#ownOffsetMs = offsets.ownOffsetMs;
+    const peer = this.#peers.get(name);
+    if (peer === undefined) {
+      const rejected = new Set<Direction>();
+      this.#peers.set(name, { ...offsets, url, jump: undefined, isBlamingUs: false, rejected });
+      return;
+    }
+    if (hasNarrowed(peer, offsets.theirOffsetMs - offsets.ownOffsetMs)) peer.rejected.clear();
+    Object.assign(peer, offsets, { url, jump: jumpOf(peer, offsets) });
+  }
+
+  /** Notes whether the timestamps of a sync passed the checks of both sides. */
+  checked(name: string, direction: Direction, isAccepted: boolean): void {
+    const rejected = this.#peers.get(name)?.rejected;
+    if (!isAccepted) rejected?.add(direction);
+    // An outgoing sync has passed both checks: the peer's of our request, and ours of its response.
+    else if (direction === 'outgoing') rejected?.clear();
+    else rejected?.delete(direction);
+  }
+
+  /** Notes whether a peer's response says that it saw our clock jump. */
+  blamed(name: string, isBlamingUs: boolean): void {
+    const peer = this.#peers.get(name);
+    if (peer !== undefined) peer.isBlamingUs = isBlamingUs;
+  }
+
+  /** A peer that does not respond is not cut off by a clock. Its clock still counts as a vote. */
+  unreachable(name: string): void {
+    this.#peers.get(name)?.rejected.clear();
+  }
+
+  /** Forgets all other nodes. */
+  keep(members: ReadonlySet<string>): void {
+    for (const name of this.#peers.keys()) if (!members.has(name)) this.#peers.delete(name);
+  }
+
+  /** Whether to tell a peer that its clock has jumped away from ours. */
+  hasJumped(name: string): boolean {
+    return this.#peers.get(name)?.jump?.by === 'peer';
+  }
+
+  /** How far each peer is ahead of us, in whole seconds. */
+  skewSecs({ wallMs, monoMs }: Now): ReadonlyMap<string, number> {
+    const secs = (peer: Peer) => Math.round((peer.theirOffsetMs + monoMs - wallMs) / 1000);
+    return new Map([...this.#peers].map(([name, peer]) => [name, secs(peer)]));
+  }
+
+  /** The peers whose clocks were measured lately, and are far from ours. */
+  skewedPeers({ wallMs, monoMs }: Now): readonly string[] {
+    const isSkewed = (peer: Peer) =>
+      monoMs - peer.monoMs < LIMITS.clockMemoryMs &&
+      isLargeGap(peer.theirOffsetMs + monoMs - wallMs);
+    return [...this.#peers].filter(([, peer]) => isSkewed(peer)).map(([name]) => name);
+  }
+
+  /** Why this node must not serve clients, if its clock is wrong. */
+  clockError({ wallMs, monoMs }: Now): string | undefined {
+    for (const peer of this.#peers.values()) {
+      const isCutOff = this.#isCutOff(peer);
+      const ownMs = isCutOff ? this.#ownOffsetMs : wallMs - monoMs;
+      const gapMs = peer.theirOffsetMs - ownMs;
+      const isLarge = isLargeGap(gapMs);
+      if (!isCutOff && !isLarge) continue;
+      const radiusMs = isLarge ? LIMITS.clockGapMs : Math.min(AGREEMENT_MS, Math.abs(gapMs) / 3);
+      const theirs = this.#countNear(peer.theirOffsetMs, radiusMs);
+      const ours = this.#countNear(ownMs, radiusMs) + 1;
+      const isEvenSplit = theirs === ours && theirs + ours === this.#peers.size + 1;
+      const isOurJump = peer.jump === undefined ? peer.isBlamingUs : peer.jump.by === 'us';
+      if (theirs > ours || (isCutOff && isEvenSplit && isOurJump))
+        return describe(gapMs, theirs, isCutOff);
+    }
+    return undefined;
+  }
+
+  #isCutOff(peer: Peer): boolean {
+    const gapMs = peer.theirOffsetMs - this.#ownOffsetMs;
+    return peer.rejected.size > 0 && Math.abs(gapMs) >= MIN_GAP_MS && !hasNarrowed(peer, gapMs);
+  }
+
+  #countNear(offsetMs: number, radiusMs: number): number {
+    const peers = [...this.#peers.values()];
+    return peers.filter((peer) => Math.abs(peer.theirOffsetMs - offsetMs) <= radiusMs).length;
+  }
+}
+
+/** A clock has been corrected since the last measurement, so its rejections are out of date. */
+function hasNarrowed({ theirOffsetMs, ownOffsetMs }: Peer, gapMs: number): boolean {
+  return Math.abs(gapMs) < Math.abs(theirOffsetMs - ownOffsetMs) / 2;
+}
+
+/**
+ * A jump explains a gap if it at least doubled it between two measurements, and one clock moved
+ * more than twice as far as the other. So neither drift nor a step toward the other clock counts.
+ */
+function jumpOf(before: Peer, after: Pick<Peer, 'theirOffsetMs' | 'ownOffsetMs'>): Peer['jump'] {
+  const gapMs = Math.abs(after.theirOffsetMs - after.ownOffsetMs);
+  if (gapMs < MIN_GAP_MS) return undefined;
+  if (gapMs <= 2 * Math.abs(before.theirOffsetMs - before.ownOffsetMs)) {
+    const { jump } = before;
+    return jump !== undefined && gapMs > jump.ms / 2 && gapMs < jump.ms * 2 ? jump : undefined;
+  }
+  const ownMs = Math.abs(after.ownOffsetMs - before.ownOffsetMs);
+  const theirMs = Math.abs(after.theirOffsetMs - before.theirOffsetMs);
+  if (ownMs > 2 * theirMs) return { by: 'us', ms: gapMs };
+  return theirMs > 2 * ownMs ? { by: 'peer', ms: gapMs } : undefined;
+}
+
+function describe(gapMs: number, peers: number, isCutOff: boolean): string {
+  const amount = formatOffset(gapMs);
+  const where = gapMs > 0 ? 'behind' : 'ahead of';
+  const whom = peers === 1 ? 'another node' : `${peers} other nodes`;
+  const effect = isCutOff ? ', so it cannot sync' : '';
+  return `this node's clock is wrong: ${amount} ${where} ${whom}${effect}; correct it`;
+}

@@ -1,0 +1,185 @@
+// Answers that wait until a peer has their write on disk.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json } from '../../lib/json.ts';
+import { LIMITS } from '../../lib/limits.ts';
+import { incomingRedeem } from '../../testing/calls.ts';
+import { Client, derOf, path, serialIn } from '../../testing/client.ts';
+import { Cluster, urlOf } from '../../testing/cluster.ts';
+import type { Rig } from '../../testing/rig.ts';
+import type { Durability } from '../contract.ts';
+
+const NAME = ['x.example.com'];
+
+function started(durability: Durability = 'replicated', names = ['a', 'b', 'c']) {
+  const cluster = new Cluster(names, { durability });
+  const a = cluster.rig('a');
+  const client = Client.registered(a);
+  const { url, pem } = client.certificate(NAME);
+  cluster.run(2);
+  a.effects.length = 0;
+  return { cluster, a, client, url, pem, serial: serialIn(url) };
+}
+
+function outcomes({ effects }: Rig): readonly string[] {
+  return effects.flatMap((effect) => (effect.kind === 'release' ? [effect.outcome] : []));
+}
+
+function syncs({ effects }: Rig): readonly string[] {
+  return effects.flatMap((effect) => (effect.kind === 'send-sync' ? [effect.peer] : []));
+}
+
+/** How many nodes have the certificate with this status. */
+function copies({ rigs }: Cluster, serial: string, status: string): number {
+  const records = [...rigs.values()].map(({ database }) => database.get(`certificate/${serial}`));
+  return records.filter((record) => record?.fields['status'] === status).length;
+}
+
+/** Starts a revocation without delivering any message, and returns its request number. */
+function startRevocation(rig: Rig, serial: string, request: number): number {
+  rig.submit({ kind: 'command', request, command: { kind: 'revoke', serial } });
+  return request;
+}
+
+test('a certificate costs one push to one peer, and its download costs none', () => {
+  const { cluster, a, client } = started();
+  const { url } = client.certificate(['y.example.com']);
+  assert.is(copies(cluster, serialIn(url), 'valid'), 2);
+  assert.equal([outcomes(a), syncs(a).length], [['replicated'], 1]);
+});
+
+test('a node does not wait for a write that came from a peer', () => {
+  const { cluster, client, pem, serial } = started('strict');
+  client.revoke(pem);
+  const [peer] = syncs(cluster.rig('a'));
+  const rig = cluster.rig(peer!);
+  cluster.split(['a'], ['b'], ['c']);
+  rig.effects.length = 0;
+  assert.is(rig.administer({ kind: 'revoke', serial })?.status, 200);
+  assert.equal([outcomes(rig), syncs(rig)], [[], []]);
+});
+
+test('a repeated revocation waits for the first, and later writes share the next push', () => {
+  const { cluster, a, client, serial } = started();
+  const others = [1, 2].map((n) => serialIn(client.certificate([`${n}.example.com`]).url));
+  a.effects.length = 0;
+  const requests = [serial, serial, ...others].map((each, n) => startRevocation(a, each, 900 + n));
+  assert.not(requests.some((request) => a.response(request)));
+  cluster.deliver();
+  assert.ok(requests.every((request) => a.response(request)?.status === 200));
+  assert.is(syncs(a).length, 2);
+});
+
+test('if the chosen peer hangs, another one confirms the write', () => {
+  const { cluster, a, serial } = started();
+  const request = startRevocation(a, serial, 900);
+  const [hung] = syncs(a);
+  cluster.drops = (_, to) => to === hung;
+  cluster.pass(LIMITS.acknowledgeRetryMs);
+  assert.equal([a.response(request)?.status, outcomes(a)], [200, ['replicated']]);
+});
+
+test('if the chosen peer refuses the connection, the next is tried at once', () => {
+  const { cluster, a, serial } = started();
+  const request = startRevocation(a, serial, 900);
+  cluster.stop(syncs(a)[0]!);
+  cluster.deliver();
+  assert.equal([a.response(request)?.status, outcomes(a)], [200, ['replicated']]);
+});
+
+test('if all peers hang, the answer is sent after a second', () => {
+  const { cluster, a, serial } = started();
+  cluster.drops = () => true;
+  const request = startRevocation(a, serial, 900);
+  cluster.pass(LIMITS.acknowledgeMs - 10);
+  assert.is(a.response(request), undefined);
+  cluster.pass(10);
+  assert.equal([a.response(request)?.status, outcomes(a)], [200, ['unreplicated']]);
+});
+
+test('a partitioned node answers without delay, and warns once a minute', () => {
+  const { cluster, a, client, pem } = started();
+  cluster.split(['a'], ['b', 'c']);
+  const warnings = () => a.logs.filter(({ message }) => message.startsWith('acknowledging'));
+  const { monoMs } = a.now;
+  assert.equal([client.revoke(pem).status, client.revoke(pem).status], [200, 400]);
+  assert.equal([a.now.monoMs, outcomes(a)], [monoMs, ['unreplicated', 'unreplicated']]);
+  cluster.run(LIMITS.acknowledgeWarningMs / 1000);
+  client.revoke(pem);
+  assert.equal(
+    warnings().map(({ fields }) => fields['requests']),
+    [1, 2],
+  );
+});
+
+test('strict mode returns 503 for every answer that shows the write, until a peer has it', () => {
+  const { cluster, a, client, url, pem, serial } = started('strict');
+  cluster.split(['a'], ['b', 'c']);
+  assert.is(client.post(path(url), undefined).status, 200, 'the peers have this one');
+  const order = client.order(['y.example.com']);
+  client.prove(order.body);
+  const answers = () => [
+    client.finalize(order.body).status,
+    client.post(path(order.header('location')!), undefined).status,
+    client.post('/acme/revoke-cert', { certificate: derOf(pem) }).status,
+    client.post(path(url), undefined).status,
+    a.administer({ kind: 'revoke', serial })!.status,
+    client.post(path(client.kid!), { status: 'deactivated' }).status,
+    client.post(path(client.kid!), undefined).status,
+  ];
+  assert.equal(answers(), [503, 503, 503, 503, 503, 503, 503]);
+  assert.match(String(a.administer({ kind: 'revoke', serial })!.body), 'not_replicated');
+  cluster.heal();
+  cluster.run(5);
+  assert.equal(answers(), [401, 401, 401, 401, 200, 401, 401]);
+  assert.is(copies(cluster, serial, 'revoked'), 3);
+});
+
+test('a forwarded request waits on the node that serves it', () => {
+  const { cluster, client, pem, serial } = started();
+  const nonce = client.nonce();
+  client.rig = cluster.rig('b');
+  assert.is(client.revoke(pem, {}, { header: { nonce } }).status, 200);
+  assert.equal([outcomes(cluster.rig('a')), outcomes(cluster.rig('b'))], [['replicated'], []]);
+  assert.is(copies(cluster, serial, 'revoked'), 2);
+});
+
+test('a request that may be ahead of its sender’s disk confirms nothing', () => {
+  const { cluster, a, serial } = started('replicated', ['a', 'b']);
+  const request = startRevocation(a, serial, 900);
+  const b = cluster.rig('b');
+  const [push] = a.outbox.splice(0);
+  assert.ok(push?.kind === 'send-sync');
+  b.submit({ kind: 'sync-request', exchange: 1, from: 'a', ask: push.ask, push: push.push });
+  b.advance(2000);
+  const sync = b.outbox.find((message) => message.kind === 'send-sync');
+  const ask = sync!.ask as { readonly [name: string]: Json };
+  const cursor = { boot: 'other', generation: 0, bulk: [], urgent: [] };
+  a.submit({ kind: 'sync-request', exchange: 1, from: 'b', ask: { ...ask, cursor }, push: null });
+  a.submit(incomingRedeem(2, 'b', [], ask));
+  assert.is(a.outbox.filter(({ kind }) => kind === 'reply').length, 2);
+  assert.is(a.response(request), undefined);
+  a.submit({ kind: 'sync-request', exchange: 3, from: 'b', ask, push: null });
+  assert.is(a.response(request)?.status, 200);
+});
+
+test('local durability and a cluster of one wait for nothing', () => {
+  for (const { a, client, pem } of [started('local'), started('replicated', ['a'])]) {
+    assert.is(client.revoke(pem).status, 200);
+    assert.equal([outcomes(a), syncs(a)], [[], []]);
+  }
+});
+
+test('an answer does not wait for a peer that calls this node but cannot be called', () => {
+  const { cluster, a, serial } = started('replicated', ['a', 'b']);
+  cluster.routes.set(urlOf('b'), () => 'nowhere');
+  cluster.run(10);
+  cluster.drops = (from) => from === 'a';
+  cluster.run(2);
+  startRevocation(a, serial, 900);
+  assert.equal(outcomes(a), ['unreplicated']);
+  assert.is(a.node.context.gossip!.links.blocked('b', a.now.monoMs), 'outgoing');
+});
+
+test.run();

@@ -1,0 +1,111 @@
+// Starts syncs and barriers, and decides what follows each sync: another one, the next round, or a
+// back-off.
+// Never here: the state of a peer (link.ts).
+
+import type { Now } from '../../lib/time.ts';
+import { Barrier } from '../consistency/barrier.ts';
+import type { Sync, Synced } from '../contract.ts';
+import type { Effects } from '../effects.ts';
+import type { Membership } from '../members/membership.ts';
+import type { Links } from './links.ts';
+import type { Rounds } from './rounds.ts';
+
+/** A wall clock that moves this far from the monotonic one between two ticks has been set. */
+const CLOCK_STEP_MS = 2_000;
+
+export class Peers {
+  readonly barrier = new Barrier();
+  readonly #membership: Membership;
+  readonly #rounds: Rounds;
+  readonly #links: Links;
+  #syncedMonoMs: number | undefined;
+  /** The wall clock minus the monotonic clock at the last tick. */
+  #clockOffsetMs: number | undefined;
+
+  constructor(membership: Membership, rounds: Rounds) {
+    this.#membership = membership;
+    this.#rounds = rounds;
+    this.#links = rounds.links;
+  }
+
+  /** When a sync with any peer last succeeded; undefined if none has in this process. */
+  get syncedMonoMs(): number | undefined {
+    return this.#syncedMonoMs;
+  }
+
+  /** Marks a peer unresponsive and syncs with the others, which may hold its latest writes. */
+  markUnresponsive(peer: string, monoMs: number, out: Effects): void {
+    if (!this.#links.ensure(peer).markUnresponsive()) return;
+    for (const other of this.#membership.peers)
+      if (this.#links.to(other).canForward() && this.#rounds.beginRequest(other, monoMs))
+        this.sync(other, out);
+  }
+
+  /** Ends all back-offs when our clock is set, because peers may have rejected its old time. */
+  watchClock({ wallMs, monoMs }: Now): void {
+    const offsetMs = wallMs - monoMs;
+    const stepMs = Math.abs(offsetMs - (this.#clockOffsetMs ?? offsetMs));
+    this.#clockOffsetMs = offsetMs;
+    if (stepMs >= CLOCK_STEP_MS) this.#links.retryUnreachable();
+  }
+
+  /** A sync got no response, or its response was rejected. */
+  noteFailure(peer: string, monoMs: number, isRejected = false): void {
+    this.#rounds.noteFailure(peer, monoMs, isRejected);
+    this.#membership.recheck(peer);
+    this.#membership.noteCallEnded(peer);
+    this.barrier.noteFailure(peer);
+  }
+
+  /** Takes in the result of a request or a response, and syncs again if the peer has more. */
+  synced(synced: Synced, monoMs: number, out: Effects): void {
+    const { peer, endsSync, isReversed, result } = synced;
+    const { followUp, seen, protocol } = result;
+    if (this.#membership.announcements.isDowngrade(peer, protocol))
+      out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
+    if (followUp !== 'reject') this.#links.to(peer).noteSync(monoMs, seen);
+    // Reverse syncs hide that our calls fail, perhaps because another node has taken the URL.
+    if (endsSync && isReversed && this.#links.ensure(peer).takeUrlCheck(monoMs))
+      this.#membership.recheck(peer);
+    if (followUp === 'reject' || followUp === 'lost') {
+      if (endsSync) this.noteFailure(peer, monoMs, followUp === 'reject');
+      return;
+    }
+    // A request need not bring what we lack, but a passive node asks for that only when called.
+    if (endsSync || this.#membership.isPassive) this.#syncedMonoMs = monoMs;
+    if (endsSync) {
+      this.#membership.noteCallEnded(peer);
+      this.#rounds.noteResponse(peer, monoMs);
+    }
+    // A response to a request from before the barrier does not count for it.
+    const isStale = endsSync && !this.barrier.noteResponse(peer, followUp === 'rest');
+    if (this.#membership.members.has(peer)) this.#links.ensure(peer).updateHistory(synced, monoMs);
+    // Even a passive node does this, so that it gets what does not fit into one push, and finds out
+    // that a peer answers again.
+    const hasMore = followUp === 'again' || result.continuesRepair;
+    const isDue = hasMore || isStale || !this.#links.to(peer).isUp();
+    if (isDue && this.#rounds.beginRequest(peer, monoMs)) this.sync(peer, out);
+  }
+
+  /** Queues a sync that `rounds` has marked as in flight. */
+  sync(peer: string, out: Effects, reason: Sync['reason'] = 'changes'): void {
+    const url = this.#membership.urlOf(peer);
+    const { seen = null, requestMonoMs } = this.#links.to(peer);
+    out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen, reason, requestMonoMs } });
+  }
+
+  /** Starts the next barrier, if one is wanted and may start. */
+  startBarrier(monoMs: number, out: Effects): void {
+    if (!this.barrier.mayBegin(monoMs)) return;
+    const reachable = this.#membership.peers.filter((peer) =>
+      this.#links.to(peer).shouldWait(monoMs),
+    );
+    const skipped = this.#links.active.filter((link) => !link.shouldWait(monoMs));
+    const areLongUnreachable = skipped.every((link) => link.isLongUnreachable(monoMs));
+    const coverage =
+      skipped.length === 0 ? 'all' : areLongUnreachable ? 'all but long-unreachable' : 'reachable';
+    const called = reachable.filter((peer) => this.#rounds.beginRequest(peer, monoMs));
+    this.barrier.begin(monoMs, coverage, reachable, called);
+    for (const peer of called) this.sync(peer, out);
+  }
+}

@@ -1,0 +1,70 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { checkTransitions } from '../testing/transitions.ts';
+import {
+  admitsClients,
+  type HostConditions,
+  LOAD_MEMBERS,
+  READINESS_TRANSITIONS,
+  Readiness,
+  unreadyReason,
+} from './readiness.ts';
+
+test('readiness follows every transition, and every state but ready has a reason', () => {
+  checkTransitions(READINESS_TRANSITIONS, 4, (events) => {
+    const readiness = new Readiness([], true);
+    for (const kind of events) {
+      if (kind === 'started') readiness.finishTask(LOAD_MEMBERS);
+      else readiness.step({ kind, progress: kind });
+    }
+    const { state, reason } = readiness;
+    assert.is(reason === undefined, state === 'ready');
+    assert.is(reason === 'download', state === 'downloading');
+    const stop = events.find((kind) => kind === 'remove' || kind === 'yield');
+    assert.is(state === 'removed', stop === 'remove');
+    assert.is(state === 'duplicate', stop === 'yield');
+    return state;
+  });
+});
+
+test('a single node is ready after its last start-up task, and no sooner', () => {
+  assert.is(new Readiness([], false).state, 'ready');
+  const readiness = new Readiness(['a', 'b'], false);
+  readiness.finishTask('a');
+  assert.throws(() => readiness.step({ kind: 'started' }), /start-up tasks finish first/);
+  assert.is(readiness.reason, 'starting');
+  readiness.finishTask('b');
+  assert.is(readiness.state, 'ready');
+});
+
+const HEALTHY: HostConditions = {
+  outage: undefined,
+  isStarting: false,
+  isStopping: false,
+  clockError: undefined,
+  signerError: () => undefined,
+};
+
+test("the host's reasons come before the core's, except for the signer's", () => {
+  assert.is(unreadyReason(HEALTHY, undefined), undefined);
+  let host: HostConditions = { ...HEALTHY, signerError: () => 'no signer' };
+  assert.is(unreadyReason(host, undefined), 'no signer');
+  assert.is(unreadyReason(host, 'syncing'), 'syncing');
+  for (const [condition, reason] of [
+    [{ clockError: 'wrong clock' }, 'wrong clock'],
+    [{ isStopping: true }, 'stopping'],
+    [{ isStarting: true }, 'starting'],
+    [{ outage: 'no database' }, 'no database'],
+  ] as const) {
+    host = { ...host, ...condition };
+    assert.is(unreadyReason(host, 'syncing'), reason);
+  }
+});
+
+test('a node that is stopping or has no signer still admits clients', () => {
+  assert.ok(admitsClients({ ...HEALTHY, isStopping: true, signerError: () => 'no signer' }));
+  assert.not(admitsClients({ ...HEALTHY, clockError: 'wrong clock' }));
+  assert.not(admitsClients({ ...HEALTHY, isStarting: true }));
+});
+
+test.run();

@@ -1,0 +1,173 @@
+// When a node serves. It reports ready once all of these hold:
+//
+// 1. Its start-up tasks have finished, it has not been removed, and no copy of it has taken its
+//    place (`READINESS_TRANSITIONS`).
+// 2. In a cluster, its initial sync is done (`isInitialSyncDone`). Otherwise it would reject
+//    accounts that exist, and publish a CRL without some revocations.
+// 3. Its host has working storage, a trusted clock and a signer (`unreadyReason`).
+//
+// Jobs and commands in the core go by the first two. ACME requests do not wait for start-up tasks.
+// Invariant: the state changes only by the table, during a step of the node, and never by being
+// read. Silent peers hold up a node that has served before only for a bounded time.
+
+import { assert } from '../lib/assert.ts';
+import type { Transitions } from '../lib/transitions.ts';
+import { DUPLICATE_REASON } from './members/duplicates.ts';
+import type { MembershipView } from './members/membership.ts';
+
+export type ReadinessState =
+  /** Start-up tasks are reading the database. */
+  | 'starting'
+  /** The initial sync waits for peers. */
+  | 'syncing'
+  /** A new node fetches the cluster's data, or a restarted one its backlog (bootstrap/). */
+  | 'downloading'
+  | 'ready'
+  | 'removed'
+  /** It has yielded to another running copy of itself (members/duplicates.ts). */
+  | 'duplicate';
+
+export type ReadinessEvent =
+  /** The last start-up task has finished. */
+  | { readonly kind: 'started' }
+  /** The initial sync has no source to download from, has one, or is done. */
+  | { readonly kind: 'wait' | 'download'; readonly progress: string }
+  | { readonly kind: 'synced' }
+  | { readonly kind: 'remove' | 'yield' };
+
+const STOP = { remove: 'removed', yield: 'duplicate' } as const;
+
+// biome-ignore format: one row per state
+export const READINESS_TRANSITIONS: Transitions<ReadinessState, ReadinessEvent['kind']> = {
+  starting:    { ...STOP, started: 'syncing' },
+  syncing:     { ...STOP, wait: 'syncing', download: 'downloading', synced: 'ready' },
+  downloading: { ...STOP, wait: 'syncing', download: 'downloading', synced: 'ready' },
+  ready:       { ...STOP },
+  removed:     {},
+  duplicate:   {},
+};
+
+/** The start-up task that every cluster node has. */
+export const LOAD_MEMBERS = 'load-members';
+
+export class Readiness {
+  readonly #isInCluster: boolean;
+  readonly #pendingTasks: Set<string>;
+  #state: ReadinessState = 'starting';
+  #progress = 'starting';
+
+  /** `tasks`: the application's start-up tasks. */
+  constructor(tasks: readonly string[], isInCluster: boolean) {
+    assert(!tasks.includes(LOAD_MEMBERS), 'only gossip loads the members');
+    this.#isInCluster = isInCluster;
+    this.#pendingTasks = new Set(isInCluster ? [...tasks, LOAD_MEMBERS] : tasks);
+    this.#checkTasks();
+  }
+
+  get state(): ReadinessState {
+    return this.#state;
+  }
+
+  /** Why the node is not ready; undefined if it is. */
+  get reason(): string | undefined {
+    if (this.#state === 'ready') return undefined;
+    if (this.#state === 'duplicate') return DUPLICATE_REASON;
+    return this.#state === 'removed' ? 'this node was removed from its cluster' : this.#progress;
+  }
+
+  /** Whether only the initial sync keeps the node from being ready. */
+  get awaitsSync(): boolean {
+    return 'synced' in READINESS_TRANSITIONS[this.#state];
+  }
+
+  finishTask(name: string): void {
+    if (this.#pendingTasks.delete(name)) this.#checkTasks();
+  }
+
+  step(event: ReadinessEvent): void {
+    const next = READINESS_TRANSITIONS[this.#state][event.kind];
+    if (next === undefined) return;
+    assert(event.kind in STOP || this.#pendingTasks.size === 0, 'start-up tasks finish first');
+    this.#state = next;
+    if ('progress' in event) this.#progress = event.progress;
+  }
+
+  #checkTasks(): void {
+    if (this.#pendingTasks.size > 0) return;
+    this.step({ kind: 'started' });
+    if (!this.#isInCluster) this.step({ kind: 'synced' });
+  }
+}
+
+/** How far the initial sync has come. bootstrap/bootstrap.ts keeps track of it. */
+export interface InitialSync {
+  /** The node had served before this start. */
+  readonly wasEstablished: boolean;
+  /** It holds an unfinished download, so the cluster is not new. */
+  readonly isPartial: boolean;
+  /** The peers that it has completed a sync with. */
+  readonly synced: ReadonlySet<string>;
+  /** Two intervals have passed since its start or, for a new node, since its first sync. */
+  readonly hasTimedOut: boolean;
+  /** The peers that have a backlog for it, unless the transfer has stalled (bootstrap/backlog.ts). */
+  readonly sources: readonly { readonly peer: string; readonly isUp: boolean }[];
+}
+
+export type KnownPeers = Pick<
+  MembershipView,
+  'peers' | 'unidentified' | 'unanswered' | 'unknownUrls' | 'isPassive' | 'isLoaded'
+>;
+
+/**
+ * A new node's initial sync ends with its first complete sync with an established peer. This decides
+ * every other case. It is not consulted during a new node's download, and its first yes is final.
+ */
+export function isInitialSyncDone(sync: InitialSync, membership: KnownPeers): boolean {
+  const { wasEstablished, isPartial, synced, hasTimedOut, sources } = sync;
+  // A passive node calls no peers, so it does not wait for them unless it is missing data.
+  const waitsForMembers = !membership.isPassive || isPartial;
+  // Until they are loaded, it can look as if there were no members to wait for.
+  if (!membership.isLoaded && waitsForMembers) return false;
+  // The timeout is for silence, not for a backlog. Nor is a sync with another peer enough while the
+  // source is up, because that peer may have been away too. A backlog after a complete sync is new
+  // writes, which a busy cluster never runs out of.
+  const unsynced = sources.filter(({ peer }) => !synced.has(peer));
+  if (wasEstablished && unsynced.some(({ isUp }) => isUp || synced.size === 0)) return false;
+  if (wasEstablished && synced.size > 0) return true;
+  if (hasTimedOut && !isPartial) return true;
+  // Once a peer has been found, a silent URL does not hold up a new cluster. A known member
+  // does, because it may have data. So does an unknown node, if a part of the data is missing.
+  const silent = synced.size > 0 || isPartial ? membership.unanswered : [];
+  const awaited = isPartial ? membership.unknownUrls : [];
+  const excused = silent.filter((url) => !awaited.includes(url));
+  if (excused.length < membership.unidentified.length) return false;
+  return !waitsForMembers || membership.peers.every((peer) => synced.has(peer));
+}
+
+/** What only the host knows. Each text is a reason not to be ready. */
+export interface HostConditions {
+  /** The core is not running, or its storage hangs. */
+  readonly outage: string | undefined;
+  /** The listeners have opened ahead of the rest of the server. */
+  readonly isStarting: boolean;
+  readonly isStopping: boolean;
+  /** The peers have outvoted this node's clock (clocks/peer-clocks.ts). */
+  readonly clockError: string | undefined;
+  readonly signerError: () => string | undefined;
+}
+
+/** The most important reason why a node is not ready, given the core's; undefined if it is ready. */
+export function unreadyReason(host: HostConditions, core: string | undefined): string | undefined {
+  if (host.outage !== undefined) return host.outage;
+  if (host.isStarting) return 'starting';
+  if (host.isStopping) return 'stopping';
+  return host.clockError ?? core ?? host.signerError();
+}
+
+/**
+ * Whether clients' requests are passed on to a running core. A node that is stopping serves until
+ * the load balancer has noticed, and one without its signer still accepts revocations.
+ */
+export function admitsClients(host: HostConditions): boolean {
+  return !host.isStarting && host.clockError === undefined;
+}

@@ -1,0 +1,176 @@
+// What each node announces in its `node` record: the protocol version that it speaks, the version
+// whose gates have opened, the fingerprints of its shared settings, its name and release, and its
+// aliases (aliases.ts). Earlier releases store and forward these fields unread.
+// Invariant: an announcement that is missing or no longer true gets corrected. A node rewrites its
+// own after an upgrade, a reload or a restore. An older node cannot, so the first peer that gets a
+// message from it does.
+// Never here: what follows from announcements (gates.ts, settings-drift.ts).
+
+import { sameJson } from '../../crdt/canonical.ts';
+import { LATTICES, last, registerValue } from '../../crdt/lattice.ts';
+import type { StoredRecord } from '../../crdt/record.ts';
+import { count, dictionary, matching } from '../../crdt/shape.ts';
+import { isJsonObject, type Json } from '../../lib/json.ts';
+import type { Fingerprints, NodeLabel, RecordReader } from '../contract.ts';
+import type { Effects } from '../effects.ts';
+import { Aliases } from '../members/aliases.ts';
+import { NODE } from '../members/descriptor.ts';
+import { readProtocol } from './protocol.ts';
+
+export type Announcement = {
+  readonly protocol: number;
+  /** The highest version whose gates have ever opened, on this node or any other. */
+  readonly opened: number;
+  readonly settings: Fingerprints;
+  readonly label?: NodeLabel;
+};
+
+export const NODE_NAME: RegExp = /^[A-Za-z0-9][\w.-]{0,62}$/;
+
+const UNANNOUNCED: Announcement = { protocol: 0, opened: 0, settings: {} };
+const isFingerprints = dictionary(matching(/^[!-~]{1,64}$/));
+const isName = matching(NODE_NAME);
+const isVersion = matching(/^[\w.+-]{1,64}$/);
+
+export class Announcements {
+  readonly aliases: Aliases = new Aliases();
+  readonly #self: string;
+  readonly #intervalMs: number;
+  readonly #recorded = new Map<string, Announcement>();
+  /** Includes removed nodes, which the audit log still mentions. */
+  readonly #labels = new Map<string, NodeLabel | undefined>();
+  #own: Announcement;
+  /** Our record may differ from `#own`. */
+  #isStale = false;
+  #nextCorrectionMonoMs = 0;
+  #revision = 0;
+
+  constructor(self: string, protocol: number, intervalMs: number) {
+    this.#self = self;
+    this.#own = { ...UNANNOUNCED, protocol };
+    this.#intervalMs = intervalMs;
+  }
+
+  /** What this node announces, whether or not its record says so yet. */
+  get own(): Announcement {
+    return this.#own;
+  }
+
+  /** Grows whenever an announcement may have changed. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  of(node: string): Announcement {
+    return node === this.#self ? this.#own : (this.#recorded.get(node) ?? UNANNOUNCED);
+  }
+
+  labelOf(node: string): NodeLabel | undefined {
+    return node === this.#self ? this.#own.label : this.#labels.get(node);
+  }
+
+  /** Whether a node's version is known. A handshake makes it a member before that. */
+  has(node: string): boolean {
+    return node === this.#self || this.#recorded.has(node);
+  }
+
+  /** Applies the current version of a `node` record. */
+  observe(record: StoredRecord): void {
+    const { id } = record;
+    const stored = NODE.stored(record, 'announcement');
+    const announcement = readAnnouncement(stored);
+    this.#revision++;
+    this.#labels.set(id, announcement.label);
+    this.open(announcement.opened);
+    if (id === this.#self) this.#isStale = !sameJson(announcement, this.#own);
+    else if (NODE.read(record, 'status') === 'removed' || stored === undefined)
+      this.#recorded.delete(id);
+    else this.#recorded.set(id, announcement);
+  }
+
+  configure(settings: Fingerprints, label: NodeLabel | undefined): void {
+    const part = { settings, ...readLabel(label) };
+    if (!sameJson({ ...this.#own, ...part }, this.#own)) this.#change(part);
+  }
+
+  /** Notes that the gates up to this version have opened. */
+  open(version: number): void {
+    const opened = Math.min(version, this.#own.protocol);
+    if (opened > this.#own.opened) this.#change({ opened });
+  }
+
+  /**
+   * Whether to `publish` now. Two copies of one node would overwrite each other without end, so
+   * corrections are a round apart.
+   */
+  takeDue(monoMs: number): boolean {
+    if (this.aliases.takeChange()) return true;
+    if (!this.#isStale || monoMs < this.#nextCorrectionMonoMs) return false;
+    this.#isStale = false;
+    this.#nextCorrectionMonoMs = monoMs + this.#intervalMs;
+    return true;
+  }
+
+  /** Writes what this node announces, where its record differs. */
+  publish(store: RecordReader, out: Effects): void {
+    const self = this.#self;
+    const aliases = this.aliases.announced;
+    this.#write(store, out, self, 'announcement', this.#own);
+    const hadAliases =
+      NODE.stored(store.stored({ kind: 'node', id: self }), 'aliases') !== undefined;
+    if (hadAliases || aliases.length > 0) this.#write(store, out, self, 'aliases', aliases);
+  }
+
+  /**
+   * Whether a message in this version shows that its sender is older than it has announced or, if
+   * it has announced nothing, older than this node.
+   */
+  isDowngrade(peer: string, protocol: number | undefined): protocol is number {
+    const expected = this.#recorded.get(peer) ?? this.#own;
+    return this.#own.protocol > 0 && protocol !== undefined && protocol < expected.protocol;
+  }
+
+  /** Announces a peer's older version for it. If the message was only late, the peer corrects it. */
+  retract(store: RecordReader, out: Effects, peer: string, protocol: number): void {
+    if (!this.isDowngrade(peer, protocol)) return;
+    const isWritten = this.#write(store, out, peer, 'announcement', { ...UNANNOUNCED, protocol });
+    if (isWritten && this.has(peer))
+      out.log('warn', 'peer speaks an older protocol than it announced', { peer, protocol });
+  }
+
+  #change(part: Partial<Announcement>): void {
+    this.#own = { ...this.#own, ...part };
+    this.#revision++;
+    this.#isStale = true;
+    this.#nextCorrectionMonoMs = 0;
+  }
+
+  #write(store: RecordReader, out: Effects, id: string, field: string, value: Json): boolean {
+    const { [field]: before, status } = store.stored({ kind: 'node', id })?.fields ?? {};
+    if (this.#own.protocol === 0 || status === 'removed') return false;
+    if (before !== undefined && sameJson(registerValue(before) ?? null, value)) return false;
+    const replaced = LATTICES.last.validate(before) ? before : undefined;
+    const register = last(replaced, store.timestamp(), value);
+    out.push({ kind: 'write', record: { kind: 'node', id, fields: { [field]: register } } });
+    return true;
+  }
+}
+
+/** Earlier releases forward any value, so a malformed one is ignored and not rejected. */
+export function readAnnouncement(stored: Json | undefined): Announcement {
+  const value = registerValue(stored);
+  if (!isJsonObject(value)) return UNANNOUNCED;
+  const { opened, settings, label } = value;
+  return {
+    protocol: readProtocol(value),
+    opened: count(opened) ? opened : 0,
+    settings: isFingerprints(settings) ? settings : {},
+    ...readLabel(label),
+  };
+}
+
+function readLabel(label: Json | undefined): Pick<Announcement, 'label'> {
+  if (!isJsonObject(label)) return {};
+  const { name, version } = label;
+  return isName(name) && isVersion(version) ? { label: { name, version } } : {};
+}

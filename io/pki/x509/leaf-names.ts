@@ -1,0 +1,48 @@
+// Reads the names of a leaf that other software has issued, which need not be ones that Akamu would.
+// Invariant: a name of an ACME type is canonical. Any other has a type that no client can validate.
+
+import {
+  type Identifier,
+  identifierKey,
+  readIdentifier,
+} from '../../../core/lib/names/identifier.ts';
+import { sanitizeLine } from '../../printable.ts';
+import { TAG } from '../der.ts';
+import { type DerValue, readChildren, readDer } from '../der-reader.ts';
+import type { Certificate } from './certificate.ts';
+import { findExtension, readGeneralName } from './extension-reader.ts';
+import { GENERAL_NAME } from './extensions.ts';
+import { commonNamesOf } from './name.ts';
+import { unlessMalformed } from './refusal.ts';
+
+const TEXT_TAGS: readonly number[] = [GENERAL_NAME.dns, GENERAL_NAME.email, GENERAL_NAME.uri];
+const MAX_LENGTH = 250;
+
+/** The SANs, or the common name if none of them can be read. Throws DerError. */
+export function leafNames({ extensions, subject }: Certificate): readonly Identifier[] {
+  const what = 'subjectAltName';
+  const extension = findExtension(extensions, what);
+  const values = extension ? readChildren(readDer(extension.value, TAG.sequence, what), what) : [];
+  const sans = values.flatMap((value) => altName(value) ?? []);
+  const names =
+    sans.length > 0
+      ? sans
+      : (unlessMalformed(() => commonNamesOf(subject, 'the subject').map(commonName)) ?? []);
+  return [...new Map(names.map((name) => [identifierKey(name), name])).values()];
+}
+
+function altName(value: DerValue): Identifier | undefined {
+  const name = unlessMalformed(() => readGeneralName(value, 'the certificate'));
+  if (name !== undefined || !TEXT_TAGS.includes(value.tag)) return name;
+  return otherName(Buffer.from(value.content).toString('latin1'));
+}
+
+function commonName(value: string): Identifier {
+  const readings = ['ip', 'dns', 'email'].map((type) => readIdentifier({ type, value }));
+  return readings.find((reading) => reading.ok)?.value ?? otherName(value);
+}
+
+/** Records accept identifiers of unknown types, which can be searched and shown like the rest. */
+function otherName(text: string): Identifier {
+  return { type: 'other' as Identifier['type'], value: sanitizeLine(text, MAX_LENGTH) };
+}

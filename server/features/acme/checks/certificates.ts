@@ -1,0 +1,89 @@
+// Warns of certificates that are about to expire unrenewed, or recently did.
+// Invariant: a finding's command and page list exactly the certificates that it counts.
+
+import { pluralize } from '../../../../core/lib/time.ts';
+import { formatDate, truncateList } from '../../../../io/printable.ts';
+import { check, type Finding } from '../../../health/check.ts';
+import { MISSED_DAYS, type RenewalState } from '../queries/states.ts';
+import { findUnrenewed, needingRenewal, type Unrenewed } from '../queries/unrenewed.ts';
+
+const HOUR_MS = 3_600_000;
+const MAX_LISTED = 50;
+const MAX_NAMES = 3;
+
+export const CERTIFICATE_CHECK = check({
+  finds: {
+    'certificates-overdue': {
+      severity: 'warning',
+      scope: 'cluster',
+      doc: 'An unrenewed certificate is in the last sixth of its lifetime, and its last 14 days. Check its client, or revoke it if the host is retired.',
+    },
+    'certificates-expired': {
+      severity: 'warning',
+      scope: 'cluster',
+      doc: `An overdue certificate expired in the last ${MISSED_DAYS} days. Renew or revoke it.`,
+    },
+  },
+  isCostly: true,
+  run: async ({ node, reader, metrics, nowMs }) => {
+    if (node === 'stopped') return 'unknown';
+    if (reader === undefined) return [];
+    const found = await findUnrenewed(reader, nowMs);
+    // Unlike the finding, the gauge includes the certificates that need no renewal.
+    const gauge = found.filter(({ renewal }) => renewal === 'overdue').length;
+    metrics.set('akamu_certificates_renewal_overdue', gauge);
+    const overdue = needingRenewal(found, 'overdue');
+    const missed = needingRenewal(found, 'missed');
+    return [
+      ...(overdue.length > 0 ? [overdueFinding(overdue, nowMs)] : []),
+      ...(missed.length > 0 ? [expiredFinding(missed, nowMs)] : []),
+    ];
+  },
+});
+
+function overdueFinding(
+  found: readonly Unrenewed[],
+  nowMs: number,
+): Finding<'certificates-overdue'> {
+  return {
+    code: 'certificates-overdue',
+    alertId: 'certificates',
+    message:
+      found.length === 1
+        ? '1 certificate expires soon and has not been renewed'
+        : `${found.length} certificates expire soon and have not been renewed`,
+    ...describe(found, 'overdue', nowMs),
+  };
+}
+
+function expiredFinding(
+  found: readonly Unrenewed[],
+  nowMs: number,
+): Finding<'certificates-expired'> {
+  return {
+    code: 'certificates-expired',
+    message: `${pluralize(found.length, 'certificate')} expired unrenewed in the last ${MISSED_DAYS} days`,
+    ...describe(found, 'missed', nowMs),
+  };
+}
+
+function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: number) {
+  const newestFirst = found.toSorted((a, b) => b.sinceMs - a.sinceMs);
+  return {
+    details: truncateList(newestFirst.map(lineOf), MAX_LISTED),
+    fix: 'renew each one, or revoke it if its host is retired. List them',
+    command: `akamu cert list --renewal ${state}`,
+    page: `/certificates?renewal=${state}`,
+    staleBeforeMs: found.reduce((max, each) => Math.max(max, staleBeforeMs(each, nowMs)), 0),
+  };
+}
+
+/** Further certificates are notified at most hourly, unless one would expire in the meantime. */
+function staleBeforeMs({ renewal, sinceMs, notAfterMs }: Unrenewed, nowMs: number): number {
+  const isUrgent = renewal === 'overdue' && notAfterMs <= nowMs + HOUR_MS;
+  return isUrgent ? sinceMs : Math.min(sinceMs, nowMs - HOUR_MS);
+}
+
+function lineOf({ names, notAfterMs, serial }: Unrenewed): string {
+  return `${formatDate(notAfterMs)}  ${truncateList(names, MAX_NAMES).join(', ')}  (${serial.slice(0, 12)})`;
+}

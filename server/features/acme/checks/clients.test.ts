@@ -1,0 +1,97 @@
+// What operators learn about clients that are turned away.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { AuditEvent } from '../../../../core/lib/event.ts';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import { codesOf, runChecks } from '../../../testing/checks.ts';
+import { MAX_KEPT, RefusedClients } from '../http/refused-clients.ts';
+import { certificateOf, HOUR, NOW, onEachDatabase } from '../queries/testing/databases.ts';
+import { CLIENT_CHECK } from './clients.ts';
+
+function fixture() {
+  const events: AuditEvent[] = [];
+  const refusedClients = new RefusedClients((event) => events.push(event));
+  const encode = (part: object) => Buffer.from(JSON.stringify(part)).toString('base64url');
+  const order = (name: unknown, problem?: string, route = 'new-order'): void => {
+    const body = JSON.stringify({
+      protected: encode({ kid: 'https://ca.test/acme/account/abc' }),
+      payload: encode({ identifiers: [{ type: 'dns', value: name }] }),
+    });
+    const outcome = problem ? { status: 400, problem } : { status: 201 };
+    const handler = refusedClients.watch((_, answered) => {
+      answered({ ...outcome, route, headers: [], body: '{"detail":"the reason"}' });
+      return () => {};
+    });
+    handler(
+      { method: 'POST', target: '/', contentType: '', body, sender: { from: '10.0.0.7' } },
+      () => {},
+    );
+  };
+  return { events, refusedClients, order };
+}
+
+test('a denied order is audited once, and reported until it is accepted', async () => {
+  const { events, refusedClients, order } = fixture();
+  order('a.test', 'rejectedIdentifier');
+  order('a.test', 'rejectedIdentifier');
+  order('b.test');
+  assert.equal(
+    events.map(({ fields }) => [fields['account'], fields['names']]),
+    [['abc', 'a.test']],
+  );
+  const [found] = await runChecks([CLIENT_CHECK], { refusedClients });
+  assert.is(found?.code, 'requests-denied');
+  assert.equal(found?.details, ['a.test, from 10.0.0.7, account abc: the reason']);
+  order('a.test');
+  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), []);
+});
+
+test('an unknown account is reported for a day, but a routine error is not', async () => {
+  const { events, refusedClients, order } = fixture();
+  order('a.test', 'badNonce');
+  order(undefined, 'accountDoesNotExist', 'new-account');
+  assert.equal(events, []);
+  order({ not: 'a name' }, 'accountDoesNotExist');
+  assert.equal(
+    [events[0]?.fields['account'], events[0]?.fields['claimed_account']],
+    [undefined, 'abc'],
+  );
+  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), ['unknown-accounts']);
+  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients, nowMs: Date.now() + DAY_MS }), []);
+});
+
+test('a refused CSR is reported until that account finalizes an order', async () => {
+  const { refusedClients, order } = fixture();
+  order(undefined, 'badCSR', 'finalize');
+  order('a.test');
+  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), ['requests-denied']);
+  order(undefined, undefined, 'finalize');
+  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), []);
+});
+
+test('a flood of anonymous requests is bounded, and hides no authenticated one', () => {
+  const { events, refusedClients, order } = fixture();
+  order('first.test', 'rejectedIdentifier');
+  for (let at = 0; at < 1000; at++) order(`${at}\n${'x'.repeat(1000)}`, 'accountDoesNotExist');
+  order('last.test', 'rejectedIdentifier');
+  assert.is(refusedClients.recent(Date.now()).length, MAX_KEPT + 2);
+  assert.ok(events.length < 210);
+  assert.match(String(events[1]?.fields['names']), /^0\?x{250}…$/);
+  assert.is(events.at(-1)?.fields['names'], 'last.test');
+});
+
+onEachDatabase('refused clients', {
+  'a later certificate from any node ends the finding': async ({ reader, write }) => {
+    const { refusedClients, order } = fixture();
+    const hour = Math.floor((Date.now() - NOW) / HOUR);
+    const found = () => codesOf([CLIENT_CHECK], { refusedClients, reader });
+    order('a.test', 'accountDoesNotExist');
+    await write(certificateOf(1, { names: ['a.test'], from: hour - 60, to: hour + 30 }));
+    assert.equal(await found(), ['unknown-accounts']);
+    await write(certificateOf(2, { names: ['a.test'], from: hour + 2, to: hour + 8 }));
+    assert.equal(await found(), []);
+  },
+}).run();
+
+test.run();

@@ -1,0 +1,93 @@
+// The check for clients that this node has turned away, and that have had no certificate since.
+// Invariant: anyone can cause these findings, so they are never errors, and have no subjects.
+
+import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
+import { backdatingMs, DAY_MS } from '../../../../core/lib/time.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { check } from '../../../health/check.ts';
+import { type RefusedRequest, UNKNOWN_ACCOUNT } from '../http/refused-clients.ts';
+
+/** Clients choose this text, and it goes into mail and chat. */
+const MAX_LISTED = 5;
+/** For each name. The newest certificate need not be the last to expire. */
+const MAX_CERTIFICATES = 20;
+
+export const CLIENT_CHECK = check({
+  finds: {
+    'unknown-accounts': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'In the last day, hosts used accounts from another CA or a lost database. [Register them again](clients.md#register-again).',
+    },
+    'requests-denied': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'In the last day, clients were denied. Correct them or the [policy](grants.md).',
+    },
+  },
+  run: async ({ refusedClients, node, reader, nowMs }) => {
+    if (node !== 'stopped' && reader !== undefined) {
+      for (const request of refusedClients.recent(nowMs)) {
+        if (await wasIssuedSince(reader, request))
+          refusedClients.forget((each) => each === request);
+      }
+    }
+    const requests = refusedClients.recent(nowMs);
+    const unknown = requests.filter(({ problem }) => problem === UNKNOWN_ACCOUNT);
+    const denied = requests.filter(({ problem }) => problem !== UNKNOWN_ACCOUNT);
+    const findings = [
+      {
+        code: 'unknown-accounts' as const,
+        message: 'Clients with an unknown account cannot renew',
+        fix: 'register these hosts again (see docs/clients.md). For the full list',
+        ...summarize(unknown, describe, nowMs),
+      },
+      {
+        code: 'requests-denied' as const,
+        message: 'Clients were denied in the last day, and have not succeeded since',
+        fix: 'if they should get certificates, correct the client or the policy. For the full list',
+        ...summarize(denied, (request) => `${describe(request)}: ${request.detail}`, nowMs),
+      },
+    ];
+    return findings.filter(({ details }) => details.length > 0);
+  },
+});
+
+function summarize(
+  requests: readonly RefusedRequest[],
+  lineOf: (request: RefusedRequest) => string,
+  nowMs: number,
+) {
+  const details = requests.slice(0, MAX_LISTED).map(lineOf);
+  const newestMs = Math.max(0, ...requests.map(({ firstMs }) => firstMs));
+  return {
+    details: requests.length > MAX_LISTED ? [...details, 'and others'] : details,
+    command: 'akamu audit list --type denied',
+    page: '/audit?type=denied',
+    // Further clients are notified at most daily.
+    staleBeforeMs: Math.min(newestMs, nowMs - DAY_MS),
+  };
+}
+
+function describe({ names, from, account }: RefusedRequest): string {
+  const parts = [names.join(' '), from && `from ${from}`, account && `account ${account}`];
+  return parts.filter(Boolean).join(', ') || 'a new client';
+}
+
+/** The client's next attempt may have gone to another node. */
+async function wasIssuedSince(reader: Reader, { names, atMs }: RefusedRequest): Promise<boolean> {
+  const sql = `SELECT (SELECT not_before_ms FROM certificates WHERE serial = found.id), at_ms
+    FROM (SELECT id, at_ms FROM search_terms WHERE term = ? AND at_ms > ?
+      ORDER BY at_ms DESC LIMIT ${MAX_CERTIFICATES}) found`;
+  const isLater = (row: readonly unknown[]): boolean => {
+    const [notBeforeMs = 0, notAfterMs = 0] = row.map(Number);
+    return notBeforeMs + backdatingMs(notAfterMs - notBeforeMs) >= atMs;
+  };
+  for (const name of names) {
+    const rows = await reader.rows(sql, [termOf(TERMS.name, name), atMs]);
+    if (!rows.some(isLater)) return false;
+  }
+  return names.length > 0;
+}

@@ -1,0 +1,35 @@
+// The finding about the ACME listener's certificate.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import { codesOf } from '../../../testing/checks.ts';
+import { withMembers } from '../../../testing/members.ts';
+import { LISTENER_CHECK } from './listener.ts';
+
+test('a certificate that is for another host or about to expire is reported', () =>
+  withMembers(async (start) => {
+    const member = await start('a');
+    await member.ready();
+    const client = new AcmeClient();
+    await client.register(member);
+    const config = {
+      baseUrl: 'https://ca.example.com',
+      formerBaseUrls: [],
+      tls: { certFile: 'tls.pem' },
+    };
+    const found = async (name: string, days: number) => {
+      const { pem: listenerCertificate } = await client.certificate([member], name);
+      return codesOf([LISTENER_CHECK], {
+        config,
+        listenerCertificate,
+        nowMs: Date.now() + days * DAY_MS,
+      });
+    };
+    assert.equal(await found('other.example.com', 0), ['tls-certificate']);
+    assert.equal(await found('ca.example.com', 85), ['tls-certificate']);
+    assert.equal(await found('ca.example.com', 0), []);
+  }));
+
+test.run();

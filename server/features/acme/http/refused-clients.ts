@@ -1,0 +1,189 @@
+// Keeps track of the ACME clients that this node has turned away: who, from where and why. They go to
+// the audit log, and the latest stay in memory for the findings (../checks/clients.ts).
+// Invariant: whatever clients send, memory and the rate of audit entries are bounded, and anonymous
+// requests cannot use up the entries of orders that policy has denied.
+
+import { clientEvent, defineEvents, type Report } from '../../../../core/lib/event.ts';
+import { isJsonObject, type Json, parseJson } from '../../../../core/lib/json.ts';
+import type { Sender } from '../../../../core/lib/sender.ts';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
+import { type LogRate, RateLimitedLog } from '../../../../io/peer/rate-limited-log.ts';
+import { sanitizeLine } from '../../../../io/printable.ts';
+import type { RequestHandler } from '../../../node/engine.ts';
+
+declare module '../../../health/check.ts' {
+  interface CheckContext {
+    readonly refusedClients: RefusedClients;
+  }
+}
+
+export interface RefusedRequest extends Sender {
+  readonly route: string;
+  readonly problem: string;
+  readonly detail: string;
+  /** What the request claims, unless it `isAuthenticated`. */
+  readonly account: string | undefined;
+  readonly isAuthenticated: boolean;
+  /** The first few identifiers of a new order. */
+  readonly names: readonly string[];
+  /** The times of the first and the latest attempt. */
+  readonly firstMs: number;
+  readonly atMs: number;
+}
+
+const deniedEvent = defineEvents({
+  'request-denied': clientEvent<
+    {
+      problem: string;
+      detail: string;
+      account: string | undefined;
+      claimed_account: string | undefined;
+      names: string | undefined;
+      /** How many denials before this one went unrecorded because of the rate limit. */
+      omitted: number | undefined;
+    } & Sender
+  >('info', 'acme: request denied'),
+});
+
+export const UNKNOWN_ACCOUNT = 'accountDoesNotExist';
+/** The steps at which a refusal leaves no failed order behind. */
+const ROUTES = new Set(['new-account', 'new-order', 'new-authz', 'finalize']);
+/** The core raises these only after it has verified the signature. */
+const POLICY_PROBLEMS = new Set([
+  'rejectedIdentifier',
+  'unsupportedIdentifier',
+  'invalidProfile',
+  'badCSR',
+  'rateLimited',
+  'externalAccountRequired',
+]);
+/** These apply to anonymous and to authenticated requests separately. */
+export const MAX_KEPT = 20;
+const AUDIT_RATE: LogRate = { burst: 200, pauseMs: 60_000, subjects: 2 };
+/** Clients that still need a certificate try at least daily. */
+const KEEP_MS = DAY_MS;
+const MAX_NAMES = 3;
+const MAX_CHARACTERS = 253;
+
+export class RefusedClients {
+  readonly #report: Report;
+  readonly #audited = new RateLimitedLog(AUDIT_RATE, () => performance.now());
+  /** Newest first. */
+  #requests: readonly RefusedRequest[] = [];
+
+  constructor(report: Report) {
+    this.#report = report;
+  }
+
+  /** Returns a handler that passes each request to `next`, and takes note of the response. */
+  watch(next: RequestHandler): RequestHandler {
+    return (web, answered) =>
+      next(web, (response) => {
+        if (response !== undefined) this.#observe(web, response);
+        answered(response);
+      });
+  }
+
+  /** Newest first. */
+  recent(nowMs: number): readonly RefusedRequest[] {
+    this.forget(({ atMs }) => Math.abs(nowMs - atMs) >= KEEP_MS);
+    return this.#requests;
+  }
+
+  forget(isOver: (request: RefusedRequest) => boolean): void {
+    this.#requests = this.#requests.filter((request) => !isOver(request));
+  }
+
+  #observe(web: WebRequest, response: WebResponse): void {
+    if (isRefusal(response)) this.#add(describe(web, response));
+    else if (this.#requests.length > 0 && ROUTES.has(response.route) && response.status < 300) {
+      const accepted = describe(web, response);
+      this.forget((refused) => isRetryOf(refused, accepted));
+    }
+  }
+
+  #add(request: RefusedRequest): void {
+    const key = keyOf(request);
+    const earlier = this.#requests.find((each) => keyOf(each) === key);
+    if (earlier === undefined) this.#audit(request);
+    const { firstMs } = earlier ?? request;
+    const others = this.#requests.filter((each) => each !== earlier);
+    const alike = others.filter((each) => each.isAuthenticated === request.isAuthenticated);
+    this.#requests = [
+      { ...request, firstMs },
+      ...others.filter((each) => each !== alike[MAX_KEPT - 1]),
+    ];
+  }
+
+  #audit({ account, isAuthenticated, names, problem, detail, from, agent }: RefusedRequest): void {
+    this.#audited.add(isAuthenticated ? 'authenticated' : 'anonymous', (count) => {
+      this.#report(
+        deniedEvent({
+          kind: 'request-denied',
+          account: isAuthenticated ? account : undefined,
+          claimed_account: isAuthenticated ? undefined : account,
+          names: names.join(' ') || undefined,
+          problem,
+          detail,
+          ...(from && { from }),
+          ...(agent && { agent }),
+          omitted: count - 1 || undefined,
+        }),
+      );
+    });
+  }
+}
+
+function isRefusal({ route, problem = '' }: WebResponse): boolean {
+  // Many clients look for an existing account before they register.
+  if (problem === UNKNOWN_ACCOUNT) return route !== 'new-account';
+  return ROUTES.has(route) && (problem === 'unauthorized' || POLICY_PROBLEMS.has(problem));
+}
+
+function isRetryOf(refused: RefusedRequest, accepted: RefusedRequest): boolean {
+  if (refused.names.length > 0) return refused.names.every((name) => accepted.names.includes(name));
+  if (refused.isAuthenticated)
+    return refused.account === accepted.account && refused.route === accepted.route;
+  // A client without a usable account has to register.
+  return accepted.route === 'new-account' && refused.from === accepted.from;
+}
+
+function keyOf({ problem, account, from, names }: RefusedRequest): string {
+  return JSON.stringify([problem, account, from, names]);
+}
+
+function describe(web: WebRequest, { route, problem = '', body }: WebResponse): RefusedRequest {
+  const jws = typeof web.body === 'string' ? parseJson(web.body) : undefined;
+  const account = text(member(decode(member(jws, 'protected')), 'kid'))
+    ?.split('/')
+    .at(-1);
+  const payload = decode(member(jws, 'payload'));
+  const identifiers = member(payload, 'identifiers');
+  const wanted = Array.isArray(identifiers) ? identifiers : [member(payload, 'identifier')];
+  const atMs = Date.now();
+  return {
+    route,
+    problem,
+    detail: text(member(parseJson(Buffer.from(body).toString()), 'detail')) ?? problem,
+    account,
+    isAuthenticated: account !== undefined && POLICY_PROBLEMS.has(problem),
+    names: wanted.slice(0, MAX_NAMES).flatMap((each) => text(member(each, 'value')) ?? []),
+    firstMs: atMs,
+    atMs,
+    ...web.sender,
+  };
+}
+
+function member(object: Json | undefined, name: string): Json | undefined {
+  return isJsonObject(object) ? object[name] : undefined;
+}
+
+function decode(part: Json | undefined): Json | undefined {
+  if (typeof part !== 'string') return undefined;
+  return parseJson(Buffer.from(part, 'base64url').toString());
+}
+
+function text(value: Json | undefined): string | undefined {
+  return typeof value === 'string' ? sanitizeLine(value, MAX_CHARACTERS) : undefined;
+}

@@ -1,0 +1,177 @@
+// Finds the certificates whose renewal is overdue, and those that recently expired without one.
+// Invariant: findings, statistics and searches all use this file, so each count matches its list.
+// Never here: what counts as a renewal (renewals.ts).
+
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { ACCOUNT } from '../../../../core/features/acme/records/kinds.ts';
+import {
+  certificateSpec,
+  issuedMsOf,
+  orderSpec,
+  SERVER,
+} from '../../../../core/features/acme/records/records.ts';
+import { canceledMsOf } from '../../../../core/features/acme/star/auto-renewal.ts';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { LONG_LIST, loadRecords, type Position } from '../../../api/find.ts';
+import { DIALECTS, nameHits, namesOf, Renewals } from './renewals.ts';
+import { MISSED_DAYS, type RenewalState } from './states.ts';
+
+export interface Unrenewed {
+  readonly serial: string;
+  readonly names: readonly string[];
+  readonly ca: string;
+  readonly issuedMs: number;
+  readonly notAfterMs: number;
+  readonly renewal: RenewalState;
+  /** When it became overdue, or expired. */
+  readonly sinceMs: number;
+  /** False if no client or operator is expected to renew it. */
+  readonly needsRenewal: boolean;
+}
+
+/** Clients renew in the last third of a lifetime, so one that has not by the last sixth is broken. */
+const LIFETIME_DIVISOR = 6;
+const MAX_OVERDUE_MS = 14 * DAY_MS;
+/** Other searches get their turn between batches. */
+const SCAN_BATCH = 2_000;
+
+export async function findUnrenewed(reader: Reader, nowMs: number): Promise<readonly Unrenewed[]> {
+  return unrenewedAmong(reader, await findCandidates(reader, 'missed', nowMs), nowMs);
+}
+
+/** The certificates in one state that need an operator's attention. */
+export function needingRenewal(
+  found: readonly Unrenewed[],
+  state: RenewalState,
+): readonly Unrenewed[] {
+  return found.filter(({ renewal, needsRenewal }) => needsRenewal && renewal === state);
+}
+
+/** A certificate in this state expires after `afterMs`, and no later than `untilMs`. */
+export function expiryRange(state: RenewalState, nowMs: number) {
+  return state === 'overdue'
+    ? { afterMs: nowMs, untilMs: nowMs + MAX_OVERDUE_MS }
+    : { afterMs: nowMs - MISSED_DAYS * DAY_MS, untilMs: nowMs };
+}
+
+/** Returns a filter for the batches of one search, which keeps the certificates in `state`. */
+export async function renewalFilter(
+  reader: Reader,
+  state: RenewalState,
+  nowMs: number,
+  cas: readonly string[] | undefined,
+) {
+  const candidates = new Set(await findCandidates(reader, state, nowMs, cas));
+  return async <T extends Position>(batch: readonly T[]): Promise<readonly T[]> => {
+    const serials = batch.map(({ id }) => id).filter((id) => candidates.has(id));
+    const found = await unrenewedAmong(reader, serials, nowMs, cas);
+    const kept = new Set(needingRenewal(found, state).map(({ serial }) => serial));
+    return batch.filter(({ id }) => kept.has(id));
+  };
+}
+
+function overdueFromMs(notBeforeMs: number, notAfterMs: number): number {
+  const leftMs = Math.floor((notAfterMs - notBeforeMs) / LIFETIME_DIVISOR);
+  return notAfterMs - Math.min(MAX_OVERDUE_MS, leftMs);
+}
+
+/**
+ * The serial numbers of the unrevoked certificates that should have been renewed by now, going back to
+ * those in the state `oldest`. Most short-lived ones have a successor with the same account and names,
+ * and are ruled out here without loading their records.
+ */
+async function findCandidates(
+  reader: Reader,
+  oldest: RenewalState,
+  nowMs: number,
+  cas?: readonly string[],
+): Promise<readonly string[]> {
+  const { afterMs } = expiryRange(oldest, nowMs);
+  const sql = `SELECT id, expires_ms, ${DIALECTS[reader.dialect].notBeforeMs}, owner, name
+    FROM records WHERE kind = 'certificate' AND state <> 'revoked' AND expires_ms > ?
+      AND expires_ms <= ? AND (expires_ms < ? OR id < ?)
+    ORDER BY expires_ms DESC, id DESC LIMIT ${SCAN_BATCH}`;
+  const serials: string[] = [];
+  const latest = new Map<string, { readonly notBeforeMs: number; readonly notAfterMs: number }>();
+  let cursor: Position = { atMs: nowMs + MAX_OVERDUE_MS + 1, id: '' };
+  for (;;) {
+    const rows = await reader.rows(sql, [afterMs, cursor.atMs, cursor.atMs, cursor.id]);
+    for (const [id, notAfter, notBefore, account, names] of rows) {
+      const notBeforeMs = Number(notBefore);
+      const notAfterMs = Number(notAfter);
+      cursor = { atMs: notAfterMs, id: String(id) };
+      // The row is damaged.
+      if (notBefore === null) continue;
+      const key = `${account} ${names}`;
+      const next = latest.get(key);
+      if (next && next.notBeforeMs > notBeforeMs && next.notAfterMs > notAfterMs) continue;
+      // These rows do not show whether a successor belongs to one of `cas`.
+      if (cas === undefined) latest.set(key, { notBeforeMs, notAfterMs });
+      if (overdueFromMs(notBeforeMs, notAfterMs) <= nowMs) serials.push(cursor.id);
+    }
+    if (rows.length < SCAN_BATCH) return serials;
+  }
+}
+
+async function unrenewedAmong(
+  reader: Reader,
+  candidates: readonly string[],
+  nowMs: number,
+  cas?: readonly string[],
+): Promise<readonly Unrenewed[]> {
+  const found: Unrenewed[] = [];
+  for (let at = 0; at < candidates.length; at += LONG_LIST) {
+    const records = await loadRecords(reader, 'certificate', candidates.slice(at, at + LONG_LIST));
+    const hits = [...records.values()].flatMap(nameHits);
+    const valid = hits.filter(({ atMs }) => atMs > nowMs);
+    const expired = hits.filter(({ atMs }) => atMs <= nowMs);
+    const left = [
+      ...(await new Renewals(reader, nowMs, cas).notRenewed(valid)),
+      // Revoking a retired host's last certificate must not bring up the one before it.
+      ...(await new Renewals(reader, nowMs, cas, { countsRevoked: true }).notRenewed(expired)),
+    ];
+    const unrenewed = new Set(left.map(({ id }) => records.get(id)!));
+    found.push(...(await classify(reader, [...unrenewed], nowMs)));
+  }
+  return found;
+}
+
+async function classify(
+  reader: Reader,
+  records: readonly StoredRecord[],
+  nowMs: number,
+): Promise<readonly Unrenewed[]> {
+  const accountIds = records.map((record) => certificateSpec(record).account);
+  const orderIds = records.flatMap((record) => certificateSpec(record).renewalOf ?? []);
+  const accounts = await loadRecords(reader, 'account', accountIds);
+  const orders = await loadRecords(reader, 'order', orderIds);
+  return records.map((record) => {
+    const { account, ca, renewalOf, notBeforeMs, notAfterMs } = certificateSpec(record);
+    const isExpired = notAfterMs <= nowMs;
+    const isLastOfOrder =
+      renewalOf !== undefined && endsBy(orders.get(renewalOf), Math.max(nowMs, notAfterMs));
+    return {
+      serial: record.id,
+      names: namesOf(record),
+      ca,
+      issuedMs: issuedMsOf(record),
+      notAfterMs,
+      renewal: isExpired ? 'missed' : 'overdue',
+      sinceMs: isExpired ? notAfterMs : overdueFromMs(notBeforeMs, notAfterMs),
+      // Akamu renews its own certificates, and leaves one behind when a node or a name is removed.
+      needsRenewal: account !== SERVER && !isClosed(accounts.get(account)) && !isLastOfOrder,
+    };
+  });
+}
+
+/** A manually issued certificate has no account, and still needs renewing. */
+function isClosed(account: StoredRecord | undefined): boolean {
+  return account !== undefined && ACCOUNT.read(account, 'status') !== 'valid';
+}
+
+/** Whether a STAR order is over by `atMs`. Its record is deleted some time after it ends. */
+function endsBy(order: StoredRecord | undefined, atMs: number): boolean {
+  if (order === undefined || canceledMsOf(order) !== undefined) return true;
+  return (orderSpec(order).autoRenewal?.endMs ?? 0) <= atMs;
+}

@@ -1,0 +1,217 @@
+// The checks of a node's CAs: expiry, revocation, unfinished changes, and a root key on the host.
+// Invariant: only the key that issues now is judged, and a retired CA needs no renewal.
+
+import { readdir } from 'node:fs/promises';
+import { basename, join, parse } from 'node:path';
+import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
+import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { formatDate } from '../../../io/printable.ts';
+import { type Check, check, type Finding } from '../../health/check.ts';
+import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import { mustSwitchRoot } from './authority/revoked-key.ts';
+import type { CaConfig } from './settings/cas.ts';
+import { isInUse } from './start-warnings.ts';
+import type { CaWatch } from './watch.ts';
+
+interface Expiry extends Required<Pick<Finding, 'fix' | 'command'>> {
+  readonly role: 'intermediate' | 'parent' | 'root';
+  readonly expiresMs: number;
+}
+
+type ChangeCode = 'root-crl-incomplete' | 'ca-key-missing' | 'ca-key-waiting';
+
+const MAX_WARNING_DAYS = 180;
+/** The notification is repeated this many days before the expiry. */
+const REMINDER_DAYS = [0, 1, 7, 30, 90];
+const INSTALL_KEY = 'list it in next_key_files, and run akamu reload';
+
+const validity = check({
+  finds: {
+    'ca-expiring': {
+      severity: 'warning',
+      scope: 'cluster',
+      doc: 'A CA certificate expires within 180 days or `validity_days`. [Renew it](keys.md#renew-and-roll-over).',
+    },
+    'ca-expired': {
+      severity: 'error',
+      scope: 'cluster',
+      doc: 'A CA certificate has expired. [Renew it](keys.md#renew-and-roll-over).',
+    },
+    'ca-revoked': {
+      severity: 'error',
+      scope: 'cluster',
+      doc: 'The intermediate was revoked. Run `akamu ca renew --new-key`.',
+    },
+  },
+  run: ({ config, authorities, nowMs }) =>
+    config.ca.flatMap((settings) => {
+      const ca = authorities.get(settings.id);
+      if (ca === undefined || !isInUse(config, settings)) return [];
+      return validityFindings(settings, ca, nowMs).map(concerning(ca));
+    }),
+});
+
+const changes = check<ChangeCode>({
+  finds: {
+    'root-crl-incomplete': {
+      severity: 'error',
+      scope: 'cluster',
+      doc: 'The root CRL is missing a revoked intermediate. Run `akamu ca root-list`.',
+    },
+    'ca-key-missing': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'This node is missing a CA key. Copy it here, and list it in `next_key_files`.',
+    },
+    'ca-key-waiting': {
+      severity: 'warning',
+      scope: 'cluster',
+      canBeTransient: true,
+      doc: 'A new CA key takes over only once the named nodes have it.',
+    },
+  },
+  run: ({ authorities, caWatch }) =>
+    [...authorities.values()].flatMap((ca) =>
+      unfinishedChanges(ca, caWatch.waitsForNames).map(concerning(ca)),
+    ),
+});
+
+const rootKey = check({
+  finds: {
+    'root-key-online': {
+      severity: 'advice',
+      scope: 'node',
+      doc: '[Take the root key offline](keys.md#take-the-root-key-offline).',
+    },
+  },
+  run: async ({ config }) => {
+    const details = [...new Set((await Promise.all(config.ca.map(rootKeyFiles))).flat())];
+    if (details.length === 0) return [];
+    const fix = 'move it to offline storage; the server runs without it';
+    return [{ code: 'root-key-online', message: 'The root key is on this host', details, fix }];
+  },
+});
+
+export const CA_CHECKS: readonly Check[] = [validity, changes, rootKey];
+
+/** What an operator has to do before a change to this CA is complete. */
+export function unfinishedChanges(
+  ca: OpenedCa,
+  waitsFor: CaWatch['waitsForNames'] | undefined,
+): readonly Finding<ChangeCode>[] {
+  const findings: Finding<ChangeCode>[] = [];
+  const keys = [ca, ...ca.successors];
+  const unlisted = new Set(keys.flatMap((key) => unlistedSerials(key.rootRevoked, key.rootList)));
+  if (unlisted.size > 0) {
+    findings.push({
+      code: 'root-crl-incomplete',
+      message: `The root CRL of CA "${ca.id}" does not list the revoked ${[...unlisted].join(', ')}`,
+      fix: 'sign a new one',
+      command: `akamu ca root-list --ca ${ca.id}`,
+    });
+  }
+  for (const { atMs, key } of ca.history?.missing.filter(({ local }) => local) ?? []) {
+    findings.push({
+      code: 'ca-key-missing',
+      subject: `${ca.id}/${key}`,
+      message: `This node lacks the key that was added to CA "${ca.id}" on ${formatDate(atMs)}`,
+      fix: `copy it here, ${INSTALL_KEY}`,
+    });
+  }
+  const newest = ca.history?.successors.at(-1);
+  const nodes = (newest && waitsFor?.get(newest.key)) ?? [];
+  if (nodes.length > 0) {
+    const message = `The new key of CA "${ca.id}" is waiting for ${nodes.join(', ')}`;
+    findings.push({ code: 'ca-key-waiting', message, fix: `copy it there, ${INSTALL_KEY}` });
+  }
+  return findings;
+}
+
+export function waitingText(nodes: readonly string[]): string {
+  return `the new key is waiting for ${nodes.join(', ')}; copy it there, ${INSTALL_KEY}`;
+}
+
+function validityFindings(
+  { id, isDefault, validityDays }: CaConfig,
+  ca: OpenedCa,
+  nowMs: number,
+): readonly Finding<'ca-expiring' | 'ca-expired' | 'ca-revoked'>[] {
+  const issuing = activeIssuer(ca, nowMs);
+  const option = isDefault ? '' : ` --ca ${id}`;
+  if (issuing.revocation !== undefined) {
+    const step =
+      ca.history && mustSwitchRoot(ca.history)
+        ? { fix: 'finish the move to the new root', command: `akamu ca switch-root${option}` }
+        : { fix: 'replace its key', command: `akamu ca renew --new-key${option}` };
+    return [
+      {
+        code: 'ca-revoked',
+        alertId: `ca/${id}/revoked`,
+        message: `The intermediate certificate of CA "${id}" was revoked`,
+        details: ['No certificates are issued.'],
+        ...step,
+      },
+    ];
+  }
+  return expiriesOf(ca, issuing).flatMap(({ role, expiresMs, fix, command }) => {
+    const daysLeft = (expiresMs - nowMs) / DAY_MS;
+    // Clients need time to install a root, however short the intermediate's lifetime is.
+    const lifetimeDays = role === 'root' ? Infinity : (expiresMs - issuing.startsMs) / DAY_MS;
+    if (daysLeft >= Math.min(lifetimeDays / 3, Math.max(MAX_WARNING_DAYS, validityDays))) return [];
+    const hasExpired = daysLeft <= 0;
+    const reminder = REMINDER_DAYS.find((days) => daysLeft <= days) ?? MAX_WARNING_DAYS;
+    const isShortening = !hasExpired && daysLeft < validityDays;
+    return {
+      code: hasExpired ? 'ca-expired' : 'ca-expiring',
+      subject: `${id}/${role}`,
+      alertId: `ca/${id}/${role === 'intermediate' ? 'issuing' : role}/${expiresMs}/${reminder}`,
+      message: `The ${role} certificate of CA "${id}" ${hasExpired ? 'expired' : 'expires'} on ${formatDate(expiresMs)}`,
+      details: isShortening ? ['New certificates do not last their full validity_days.'] : [],
+      fix,
+      command: command + option,
+    };
+  });
+}
+
+function expiriesOf({ history }: OpenedCa, issuing: CertificateAuthority): readonly Expiry[] {
+  const { expiresMs, rootExpiresMs, alternate } = issuing;
+  const expiries: Expiry[] = [
+    { role: 'intermediate', expiresMs, fix: 'renew it', command: 'akamu ca renew' },
+  ];
+  const key = history?.successors.find(({ files }) => files.issuer === issuing.issuer) ?? history;
+  const parents = key?.files.parents ?? [];
+  const parentMs = Math.min(issuing.chainExpiresMs, ...parents.map(({ notAfterMs }) => notAfterMs));
+  if (parentMs < Math.min(expiresMs, rootExpiresMs)) {
+    const command = 'akamu ca import CERT_FILE --chain FILE';
+    expiries.push({
+      role: 'parent',
+      expiresMs: parentMs,
+      fix: 'have it renewed, then run',
+      command,
+    });
+  }
+  if (parents.length === 0) return expiries;
+  const step =
+    alternate !== undefined && alternate.expiresMs > rootExpiresMs
+      ? { fix: 'once all clients trust the new root, run', command: 'akamu ca switch-root' }
+      : { fix: 'renew it, then have clients trust the new certificate', command: 'akamu ca renew' };
+  return [...expiries, { role: 'root', expiresMs: rootExpiresMs, ...step }];
+}
+
+function concerning({ id }: OpenedCa) {
+  return <Code extends string>(finding: Finding<Code>): Finding<Code> => {
+    return { subject: id, ca: id, page: `/cas/${id}`, ...finding };
+  };
+}
+
+/** `root_key_file`, and later root keys beside it with names such as `root-key-2.pem`. */
+async function rootKeyFiles({ rootKeyFile, keyFile }: CaConfig): Promise<readonly string[]> {
+  if (rootKeyFile === keyFile) return [];
+  const { dir, base, name, ext } = parse(rootKeyFile);
+  const isLater = (file: string): boolean =>
+    file.startsWith(name) && /^-\d+$/.test(basename(file, ext).slice(name.length));
+  const files = await readdir(dir || '.').catch(() => []);
+  return files.filter((file) => file === base || isLater(file)).map((file) => join(dir, file));
+}

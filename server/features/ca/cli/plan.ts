@@ -1,0 +1,76 @@
+// What a command is about to do to a CA. `--dry-run` prints the plan, and a terminal confirms one
+// that does harm. A script gets warnings instead, so that it needs no further option.
+
+import { pluralize } from '../../../../core/lib/time.ts';
+import { printable } from '../../../../io/printable.ts';
+import type { Api } from '../../../api/route.ts';
+import type { Infer } from '../../../api/schema.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import type { Context, OptionValues } from '../../../cli/command.ts';
+import { paragraphs } from '../../../cli/layout.ts';
+import { confirm, show, warn } from '../../../cli/server-command.ts';
+import type { CA_IMPACT } from '../api/schemas.ts';
+
+export type Impact = Infer<typeof CA_IMPACT>;
+
+export interface Plan {
+  /** Each completes the sentence "This would …". */
+  readonly steps: readonly string[];
+  readonly impact?: Impact;
+  /** Harm that the server cannot count. */
+  readonly risks?: readonly string[];
+}
+
+const NO_IMPACT: Impact = { untrusted: 0, stoppedCas: [], certified: [] };
+
+/** Whether to apply the plan, which is false in a dry run. Throws if the operator declines. */
+export async function approve(
+  { values, context }: { readonly values: OptionValues; readonly context: Context },
+  { steps, impact = NO_IMPACT, risks = [] }: Plan,
+): Promise<boolean> {
+  const warnings = [...impactWarnings(impact), ...risks].map((text) => printable(text));
+  const lines = [
+    ...steps.map((step) => `would ${printable(step)}`),
+    ...warnings.map((text) => `warning: ${text}`),
+  ];
+  if (values.has('dry-run')) {
+    const { untrusted, stoppedCas } = impact;
+    const plan = { dryRun: true, steps, untrusted, stoppedCas, warnings };
+    show(values, context, plan, () => paragraphs(...lines, 'dry run: nothing was changed'));
+    return false;
+  }
+  if (warnings.length === 0 || values.has('yes') || context.prompt === undefined) {
+    for (const text of warnings) warn(context, text);
+    return true;
+  }
+  context.stderr(paragraphs(...lines));
+  if (await confirm(values, context, 'Type "yes" to continue: ', 'canceled')) return true;
+  throw new AdminFailure('the CA was not changed');
+}
+
+export async function fetchImpact(
+  server: AdminServer,
+  change: Api['POST /admin/ca-plans']['input'],
+): Promise<Impact> {
+  if (!change.revoke?.length && !change.withdraw?.length) return NO_IMPACT;
+  return callRoute(server, 'POST /admin/ca-plans', change, 'stoppedCas');
+}
+
+/** For changes that must also work while the server still runs an earlier release. */
+export function unknownImpact(error: unknown): Impact {
+  if (error instanceof AdminFailure && error.status === 404)
+    return { ...NO_IMPACT, untrusted: null };
+  throw error;
+}
+
+export function impactWarnings({ untrusted, stoppedCas }: Impact): readonly string[] {
+  const count =
+    untrusted === null ? 'an unknown number of certificates' : pluralize(untrusted, 'certificate');
+  const broken = `this breaks the chain of ${count}; clients with ARI renew by themselves`;
+  return [
+    ...(untrusted === 0 ? [] : [broken]),
+    ...stoppedCas.map((id) => {
+      return `this stops CA ${id} from issuing until you run: akamu ca renew --new-key --ca ${id}`;
+    }),
+  ];
+}

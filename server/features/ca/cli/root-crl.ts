@@ -1,0 +1,221 @@
+// `akamu ca root-list` and `akamu ca retire-root`: sign a root's next CRL, or its last.
+// Invariant: a root or its cross-certificate is revoked only once no CA issues under it.
+
+import { revocationId } from '../../../../core/features/ca/records.ts';
+import { reasonName } from '../../../../core/lib/revocation-reason.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import {
+  type Certificate,
+  formatSubject,
+  isSelfIssued,
+} from '../../../../io/pki/x509/certificate.ts';
+import type { RevokedEntry } from '../../../../io/pki/x509/crl.ts';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { messageText, paragraphs } from '../../../cli/layout.ts';
+import { show } from '../../../cli/server-command.ts';
+import { fingerprint } from '../authorities.ts';
+import { isSignedBy } from '../authority/chain.ts';
+import { readableCertificates } from '../authority/chain-record.ts';
+import { CaError, caPaths } from '../authority/config.ts';
+import { keyHash } from '../authority/derive.ts';
+import {
+  generationsOf,
+  isListedIn,
+  latestGeneration,
+  uniqueCertificates,
+} from '../authority/issuers.ts';
+import { requireSwitched } from '../authority/new-root.ts';
+import { openRootKey, signCrl } from '../authority/renewal.ts';
+import { serialsToRevoke } from '../authority/revoked-key.ts';
+import { CRL_LABEL } from '../authority/root-list.ts';
+import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
+import { approve, fetchImpact, type Impact, unknownImpact } from './plan.ts';
+import { parseReason } from './reason.ts';
+import { ceremonyOf, forRootKey } from './renewal.ts';
+import { serialToRevoke } from './revoked-serial.ts';
+import { confirmCrl, fetchState } from './server-state.ts';
+import { type CaSession, openSession, publish, selectCa } from './session.ts';
+
+const { cACompromise, superseded } = REVOCATION_REASONS;
+
+export async function renewRootCrl(values: OptionValues, context: Context): Promise<void> {
+  const session = await openRunning(values, context);
+  const { ca, history, caContext } = session;
+  const { root, files } = ceremonyOf(session, generationsOf(history));
+  if (isSelfIssued(files.issuer.certificate)) {
+    throw new CaError('this CA is its own root, so it has no root CRL; use akamu revoke');
+  }
+  const known = await knownCertificates(session);
+  const signed = known.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
+  const serial = await serialToRevoke(session, root.certificate, known);
+  const reason = parseReason(textOption(values, 'reason') ?? 'cACompromise');
+  if (typeof reason === 'string') throw new CaError(reason);
+  const listed = serial === undefined ? [] : serialsToRevoke(serial, reason, signed);
+  const details = (await fetchCas(session.config)).find(({ id }) => id === ca.id);
+  if (details !== undefined) refuseExposedSuccessor(details, listed);
+  const entries = listed.map((each) => ({ serial: each, atMs: caContext.nowMs, reason }));
+  const plan = {
+    steps: stepsOf(root, entries, signed, known),
+    impact: await impactOf(session, root, entries).catch(unknownImpact),
+    risks: entries.slice(0, 1).flatMap((entry) => risksOf(session, entry, signed, known)),
+  };
+  if (!(await approve(session, plan))) return;
+  const revoked = await publishCrl(session, root, entries);
+  show(values, context, { ca: ca.id, revoked }, (answer) => {
+    const serials = answer.revoked.join(', ') || 'none';
+    const message = `published a new root CRL for CA ${answer.ca}; revoked: ${serials}`;
+    return messageText(message, context.isTerminal);
+  });
+  if (details !== undefined) context.stderr(exposedKeysText(details, caContext.nowMs, revoked));
+}
+
+/** Has an earlier root revoke itself, and every certificate that it is known to have signed. */
+export async function retireRoot(values: OptionValues, context: Context): Promise<void> {
+  const session = await openRunning(values, context);
+  const { ca, caContext } = session;
+  const root = earlierRoot(session);
+  const known = await knownCertificates(session);
+  const signed = known.filter((each) => isSignedBy(each, root.certificate));
+  // Any other reason would also revoke a key that lives on under the new root.
+  const surviving = known.filter((each) => !signed.includes(each)).map(keyHash);
+  const entries = signed.map((each) => {
+    const reason = surviving.includes(keyHash(each)) ? superseded : cACompromise;
+    return { serial: each.serial, atMs: caContext.nowMs, reason };
+  });
+  const impact = await impactOf(session, root, entries);
+  const [stopped] = impact.stoppedCas;
+  if (stopped !== undefined) {
+    throw new CaError(
+      `CA ${stopped} still issues under this root; first move it with akamu ca new-root and ` +
+        `akamu ca switch-root, each with --ca ${stopped}`,
+    );
+  }
+  const name = formatSubject(root.certificate);
+  const risks = [`this permanently cuts off clients that trust only ${name}`];
+  const steps = stepsOf(root, entries, signed, known);
+  if (!(await approve(session, { steps, impact, risks }))) return;
+  const revoked = await publishCrl(session, root, entries);
+  const rootSha256 = fingerprint(toPem('CERTIFICATE', root.certificate.der));
+  show(values, context, { ca: ca.id, root: name, rootSha256, revoked }, (answer) => {
+    return paragraphs(`retired the root ${answer.root}`, 'next: remove it from every trust store');
+  });
+}
+
+async function openRunning(values: OptionValues, context: Context): Promise<CaSession> {
+  const session = await openSession(await selectCa(values, context));
+  if (session.later !== undefined) return session;
+  throw new CaError('publishing the CRL needs a running server; start it first');
+}
+
+function earlierRoot(session: CaSession): Issuer {
+  const { ca, history, values } = session;
+  const key = openRootKey(
+    forRootKey(session),
+    textOption(values, 'root-key') ?? caPaths(ca).rootKey,
+  );
+  const hasKey = (each: Certificate) => keyHash(each) === key.publicKey.spkiHash;
+  const root = history.certificates.findLast((each) => isSelfIssued(each) && hasKey(each));
+  if (root === undefined) {
+    throw new CaError(
+      `this is not the key of a root of CA ${ca.id}; pass the old root's key with --root-key FILE`,
+    );
+  }
+  const current = latestGeneration(history);
+  if (![current.issuer.certificate, ...current.parents].some(hasKey)) {
+    // The other root of an unfinished move is the new one.
+    if (current.alternate?.some(hasKey)) requireSwitched(current);
+    return makeIssuer(key, root.der);
+  }
+  requireSwitched(current);
+  throw new CaError(
+    `CA ${ca.id} issues under ${formatSubject(root)}; pass the key of an earlier root, or first ` +
+      'replace this one with akamu ca new-root',
+  );
+}
+
+/** The certificates of all CAs, because several may share a root. */
+async function knownCertificates(session: CaSession): Promise<readonly Certificate[]> {
+  const files: { pem: string }[] = [...(session.later ?? [])];
+  for (const ca of session.config.ca) {
+    const state = await fetchState({ ...session, ca });
+    files.push(...(state?.certificates ?? []).map((pem) => ({ pem })));
+  }
+  return uniqueCertificates([
+    ...session.history.certificates,
+    ...files.flatMap(readableCertificates),
+  ]);
+}
+
+function stepsOf(
+  root: Issuer,
+  entries: readonly RevokedEntry[],
+  signed: readonly Certificate[],
+  known: readonly Certificate[],
+): readonly string[] {
+  const revocations = entries.map(({ serial, reason }) => {
+    const certificate = signed.find((each) => each.serial === serial);
+    const name = certificate ? ` (${describeCertificate(certificate, known)})` : '';
+    return `permanently revoke ${serial}${name}, with reason ${reasonName(reason)}`;
+  });
+  return [...revocations, `publish a new CRL for ${formatSubject(root.certificate)}`];
+}
+
+/** By its subject alone, a cross-certificate would be mistaken for the root that it certifies. */
+function describeCertificate(certificate: Certificate, known: readonly Certificate[]): string {
+  const subject = formatSubject(certificate);
+  const rootKeys = known.filter(isSelfIssued).map(keyHash);
+  const isCross = !isSelfIssued(certificate) && rootKeys.includes(keyHash(certificate));
+  return isCross ? `the cross-certificate of ${subject}` : subject;
+}
+
+function impactOf(
+  { config }: CaSession,
+  root: Issuer,
+  entries: readonly RevokedEntry[],
+): Promise<Impact> {
+  const parent = keyHash(root.certificate);
+  const revoke = entries.map((entry) => revocationId({ ...entry, parent }));
+  return fetchImpact(config, { revoke });
+}
+
+/** Ways in which the revocation may do less than the operator expects. */
+function risksOf(
+  { ca, history }: CaSession,
+  { serial, reason }: RevokedEntry,
+  signed: readonly Certificate[],
+  known: readonly Certificate[],
+): readonly string[] {
+  const named = signed.find((each) => each.serial === serial);
+  if (named === undefined) {
+    // It may belong to a subordinate CA that was signed elsewhere.
+    const own = signed.map((each) => each.serial).join(', ');
+    return [
+      `${serial} is not a known intermediate certificate; the root of CA ${ca.id} has signed: ${own}`,
+    ];
+  }
+  if (reason === superseded) return [];
+  return known
+    .filter(
+      (each) => keyHash(each) === keyHash(named) && !signed.includes(each) && !isSelfIssued(each),
+    )
+    .filter((each) => !isListedIn(history.records.revocations, each, known))
+    .map(
+      (each) =>
+        `another root has certified this key too; revoke ${each.serial} with that root's key`,
+    );
+}
+
+/** Returns all serial numbers in the new CRL. */
+async function publishCrl(
+  session: CaSession,
+  root: Issuer,
+  entries: readonly RevokedEntry[],
+): Promise<readonly string[]> {
+  const crl = signCrl({ history: session.history, root }, session.caContext.nowMs, entries);
+  await publish(session, [{ pem: toPem(CRL_LABEL, crl) }]);
+  await confirmCrl(session, root.certificate, crl);
+  return parseCrl(crl).revoked.map(({ serial }) => serial);
+}

@@ -1,0 +1,60 @@
+// Remembers the certificates that have been in a node's `cert_file`. A renewal while the server is
+// stopped overwrites that file, but revoking a key must cover every certificate that it has had.
+// Invariant: these certificates only become known. No node serves one because of this.
+
+import { hash } from 'node:crypto';
+import type { CaFile } from '../../../core/features/ca/files.ts';
+import type { Log } from '../../../io/log.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import type { Store } from '../../../io/store/store.ts';
+import type { OperatorView } from '../../node/engine.ts';
+import { readableCertificates } from './authority/chain-record.ts';
+import { keyHash } from './authority/derive.ts';
+import type { Authorities } from './issuers.ts';
+import { localCopy } from './key-copies.ts';
+
+export function installedCertificates(id: string, files: readonly CaFile[]): readonly CaFile[] {
+  return files.filter(({ ca, key }) => ca === sharedName(id) && key === undefined);
+}
+
+/** Replicates a key's certificates once it has had several. Call before `localCopies` are saved. */
+export async function rememberInstalled(
+  store: Store,
+  authorities: Authorities,
+  node: OperatorView,
+  log: Log,
+): Promise<void> {
+  const metadata = await store.meta();
+  for (const { id, history } of authorities.values()) {
+    if (history === undefined) continue;
+    const prefix = `ca-cert/${id}/`;
+    const stored = [...metadata].filter(([key]) => key.startsWith(prefix)).map(([, pem]) => pem);
+    const current = toPem('CERTIFICATE', history.loaded.issuer.certificate.der);
+    // Earlier releases kept only the certificate that they last started with.
+    const last = localCopy(id, metadata)?.pem ?? current;
+    const isKnown = history.certificates.some(({ der }) => toPem('CERTIFICATE', der) === last);
+    const all = [...new Set([...stored, ...(isKnown ? [] : [last]), current])];
+    const meta = new Map(all.map((pem) => [prefix + hash('sha256', pem, 'base64url'), pem]));
+    if (all.length > stored.length) await store.commit({ records: [], forget: [], meta });
+    if (node === 'stopped') continue;
+    for (const pem of renewals(all)) {
+      const result = await node.command({ kind: 'add-ca-file', ca: sharedName(id), pem });
+      if (result?.ok) continue;
+      log.warn('ca', 'cannot replicate an intermediate certificate', {
+        ca: id,
+        reason: result?.error,
+      });
+    }
+  }
+}
+
+/** Those that share their key with another. After a change of key, key-copies.ts replicates both. */
+function renewals(pems: readonly string[]): readonly string[] {
+  const keys = pems.map((pem) => readableCertificates({ pem }).map(keyHash).join());
+  return pems.filter((_, at) => keys.filter((key) => key === keys[at]).length > 1);
+}
+
+/** No CA can have this ID, so older nodes ignore the files. */
+function sharedName(id: string): string {
+  return `${id}/installed`;
+}

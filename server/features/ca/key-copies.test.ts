@@ -1,0 +1,54 @@
+// Erasing the copy of a key from SQLite's files.
+
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../../core/modules.ts';
+import { createLog } from '../../../io/log.ts';
+import { openSqlite } from '../../../io/store/sql/sqlite.ts';
+import { chooseDriver } from '../../../io/store/sql/sqlite-driver.ts';
+import { LOADED_DRIVERS } from '../../../io/store/testing/sqlite-drivers.ts';
+import { saveCopies } from './key-copies.ts';
+
+for (const driver of LOADED_DRIVERS) {
+  test(`${driver}: a dropped key is erased once, at the first start that no reader blocks`, async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'akamu-key-copies-'));
+    const file = join(directory, 'akamu.db');
+    const store = await openSqlite(SCHEMA, file, { driver, busyMs: 1 });
+    const reader = chooseDriver([driver]).connect(file, 1);
+    const start = async (key?: string): Promise<string> => {
+      const lines: string[] = [];
+      const write = (line: string) => lines.push(line);
+      const log = createLog({
+        level: 'info',
+        format: 'text',
+        timestamps: false,
+        now: Date.now,
+        write,
+      });
+      await saveCopies(store, new Map([['ca-key/a', JSON.stringify({ pem: '', key })]]), log);
+      return lines.join('');
+    };
+    const hasKey = () =>
+      [file, `${file}-wal`].some((path) => readFileSync(path).includes('SEALED'));
+    try {
+      assert.is(await start('SEALED'.repeat(2000)), '');
+      reader.exec('BEGIN');
+      reader.prepare('SELECT key FROM meta').all();
+      assert.match(await start(), 'cannot erase');
+      reader.exec('COMMIT');
+      assert.ok(hasKey());
+      assert.not.match(await start(), 'cannot erase');
+      assert.not(hasKey());
+      assert.is(await start(), '');
+    } finally {
+      reader.close();
+      await store.close();
+      rmSync(directory, { recursive: true });
+    }
+  });
+}
+
+test.run();

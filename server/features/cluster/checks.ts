@@ -1,0 +1,118 @@
+// Reports the problems that `akamu cluster status` shows (console/health.ts) as findings, and
+// whether this node's own replica can be trusted.
+
+import { DUPLICATE_FIX } from '../../../core/gossip/members/duplicates.ts';
+import { capitalized } from '../../console/format.ts';
+import { type Check, check, type Finding, type FindingType } from '../../health/check.ts';
+import { healthOf, nodeName, type Problem, type ProblemCode } from './console/health.ts';
+import type { ClusterSide } from './join.ts';
+import type { ClusterStatus } from './schemas.ts';
+import { withReasons } from './status.ts';
+
+/** Readiness has its own check, which also covers a single node. */
+type Code = Exclude<ProblemCode, 'not-ready'>;
+
+const cluster = check<Code>({
+  finds: {
+    'node-unreachable': error('cluster', 'A member is down. Start it, or [remove it](nodes.md).'),
+    'peer-never-reached': error('node', 'A URL in `peers` does not respond. Correct or delete it.'),
+    'peer-unconfirmed': error('node', 'A member has not been checked lately. List it in `peers`.'),
+    'one-way-link': error(
+      'node',
+      'Open the gossip port in [both directions](internals/node.md#one-way-links).',
+    ),
+    'own-url-broken': error(
+      'node',
+      "Another node responds at this node's `advertise_url`. Correct it.",
+    ),
+    'data-differs': error(
+      'cluster',
+      'Two replicas differ, and are being repaired. Check their disks.',
+    ),
+    'clock-skew': error(
+      'cluster',
+      'Two [clocks](cluster.md#clocks) are over 5 seconds apart. Run NTP.',
+    ),
+    'settings-differ': error(
+      'cluster',
+      'A shared setting differs. Use the same value on every node.',
+    ),
+  },
+  run: async ({ node, config }) => {
+    if (node === 'stopped') return 'unknown';
+    // A duplicate has cut its own links.
+    if (node.cluster === undefined || node.cluster.duplicateUrl !== undefined) return [];
+    const response = await node.command({ kind: 'status' });
+    if (!response?.ok) return 'unknown';
+    return clusterFindings(withReasons(response.value, node.cluster.calls, config, undefined));
+  },
+});
+
+const replica = check({
+  finds: {
+    'duplicate-node': {
+      severity: 'error',
+      scope: 'node',
+      doc: 'This node stopped because [a copy of it](nodes.md#if-a-node-runs-twice) is running.',
+    },
+    'data-incomplete': error(
+      'node',
+      'The node serves without some writes of its peers. Reconnect them.',
+    ),
+  },
+  run: ({ node, self }) =>
+    node === 'stopped' ? 'unknown' : replicaFindings(self.name, node.cluster),
+});
+
+export const CLUSTER_CHECKS: readonly Check[] = [cluster, replica];
+
+export function replicaFindings(
+  name: string,
+  side: Pick<ClusterSide, 'duplicateUrl' | 'servesIncompleteData'> | undefined,
+): readonly Finding<'duplicate-node' | 'data-incomplete'>[] {
+  if (side?.duplicateUrl !== undefined) {
+    const message = `Node ${name} has stopped, because a copy of it runs at ${side.duplicateUrl}`;
+    return [{ code: 'duplicate-node', message, fix: DUPLICATE_FIX }];
+  }
+  if (!side?.servesIncompleteData()) return [];
+  return [
+    {
+      code: 'data-incomplete',
+      message: `Node ${name} is serving from incomplete data, and may miss revocations`,
+      fix: 'keep clients away until it has caught up, and check its peers',
+      command: 'akamu cluster status',
+      page: '/cluster',
+    },
+  ];
+}
+
+export function clusterFindings(status: ClusterStatus): readonly Finding<Code>[] {
+  return healthOf(status).problems.flatMap((problem) => {
+    const { code, subject, text, fix = '', command } = problem;
+    if (code === 'not-ready') return [];
+    return {
+      code,
+      subject,
+      // Names and settings keep their case.
+      message: text.replace(/^(?:this|the) /, capitalized),
+      fix: fix.replace(/:$/, ''),
+      ...(command && { command }),
+      page: '/cluster',
+      ...(code === 'node-unreachable' && outageAlert(status, problem)),
+    };
+  });
+}
+
+function outageAlert(status: ClusterStatus, { subject: id, text }: Problem) {
+  return {
+    alertId: `member/${id}`,
+    message: `Node ${nodeName(status, id)} is unreachable`,
+    details: [text],
+    // By the time a notification is read, the name may belong to a replacement.
+    command: `akamu node remove ${id}`,
+  };
+}
+
+function error(scope: FindingType['scope'], doc: string): FindingType {
+  return { severity: 'error', scope, canBeTransient: true, doc };
+}

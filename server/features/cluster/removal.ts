@@ -1,0 +1,53 @@
+// Removes a member, unless it still runs or the issuance log cannot continue without it.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { done, refusal } from '../../../core/runtime/result.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+
+const USE_FORCE = 'use --force ("force": true in the API)';
+const STILL_RUNNING = refusal(
+  'conflict',
+  'that node is still running',
+  `stop it first, or ${USE_FORCE}`,
+);
+const WOULD_END_LOG = refusal(
+  'conflict',
+  'removing that node would end the issuance log permanently, and stop pruning',
+  'start it for a minute, so that the log can change its voters, and try again; ' +
+    `if it is lost, ${USE_FORCE} and start a new log`,
+);
+
+const BATCH_WAIT_MS = 4_000;
+const POLL_MS = 200;
+
+export async function removeMember(side: OperatorSide, node: string, isForced: boolean) {
+  if (!isForced && (await isResponding(side, node))) return STILL_RUNNING;
+  const log = await side.command({ kind: 'log-status' });
+  if (log === undefined || (!log.ok && log.code !== 'not_enabled')) return log;
+  const endsLog = log.ok && log.value.requiredVoters.includes(node);
+  if (endsLog && !isForced) return WOULD_END_LOG;
+  const result = await side.command({ kind: 'remove', node });
+  if (!result?.ok) return result;
+  if (endsLog) return done({ ...result.value, endsLog });
+  await awaitNewVoters(side, node);
+  return result;
+}
+
+/** The operator may stop another node next, and the old voters might then lack a majority. */
+async function awaitNewVoters({ command }: OperatorSide, removed: string): Promise<void> {
+  for (let waitedMs = 0; waitedMs < BATCH_WAIT_MS; waitedMs += POLL_MS) {
+    const log = await command({ kind: 'log-status' });
+    if (!log?.ok || log.value.voters.every(({ node }) => node !== removed)) return;
+    await sleep(POLL_MS);
+  }
+}
+
+/** Whether a member responds at its URL. Checks now, because the last sync may be old. */
+async function isResponding({ command, cluster }: OperatorSide, node: string): Promise<boolean> {
+  const answer = cluster && (await command({ kind: 'status' }));
+  if (!answer?.ok) return false;
+  const url = answer.value.members.find((member) => member.node === node)?.url;
+  if (url === undefined) return false;
+  const found = await cluster?.calls.identify(url).catch(() => undefined);
+  return found?.node === node;
+}

@@ -1,0 +1,33 @@
+// The cluster's status as this node sees it, for its route and its check.
+
+import type { ValueOf } from '../../../core/modules.ts';
+import { OWN_URL } from '../../../io/peer/contact-errors.ts';
+import type { Config } from '../../config/config.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import type { ClusterStatus } from './schemas.ts';
+import { isSyncOverdue } from './sync-overdue.ts';
+
+/**
+ * Adds the details that the core does not have: each peer's clock skew, whether a sync is overdue,
+ * and the connection error for each failing URL.
+ */
+export function withReasons(
+  status: ValueOf<'status'>,
+  { skewSecs, clockError, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
+  { gossip }: Config,
+  unreadyReason: string | undefined,
+): ClusterStatus {
+  const members = status.members.map((member) => {
+    const syncOverdue =
+      gossip !== undefined && isSyncOverdue(member.lastExchangeMs, status.members.length, gossip);
+    return { ...member, clockSkewSecs: skewSecs.get(member.node) ?? null, syncOverdue };
+  });
+  const away = status.members.filter(({ reachable }) => reachable !== true);
+  // Any other error at our own URL is about a member there, such as this node's old identity.
+  const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
+  const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
+  const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
+  const reason = clockError ?? unreadyReason;
+  const readiness = reason === undefined ? {} : { ready: false, reason };
+  return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
+}

@@ -1,0 +1,87 @@
+// Checks that the server can get at its files: as the installed service if the config file is the
+// service's, and otherwise as the current user.
+// Invariant: the kernel decides about permissions, so groups and ACLs count.
+
+import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { shellWord } from '../../../io/printable.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { Violation } from '../../config/violation.ts';
+import { type Access, isMissing, requiredAccess } from './required-access.ts';
+import type { InstalledService } from './systemd/installed-service.ts';
+import { isCredential, isWithin } from './systemd/system.ts';
+
+const PERMISSIONS = { r: constants.R_OK, w: constants.W_OK, x: constants.X_OK };
+/** Each process has its own. */
+const STREAMS = /^\/(?:dev\/(?:std|fd\/)|proc\/self\/)/;
+
+/** `granted`: files that the service is about to get access to. */
+export function accessErrors(
+  { config, file }: LoadedConfig,
+  service: InstalledService | undefined,
+  granted: readonly string[] = [],
+): readonly Violation[] {
+  const own: Access[] = service && file ? [{ path: [], file, mode: 'read' }] : [];
+  const errors = new Map<string, Violation>();
+  for (const { path, file: named, mode } of [...own, ...requiredAccess(config)]) {
+    const target = resolve(service?.directory ?? '', named);
+    const error = granted.includes(target) ? undefined : accessError(target, mode, service);
+    if (error && !errors.has(error.message)) errors.set(error.message, { ...error, paths: [path] });
+  }
+  return [...errors.values()];
+}
+
+function accessError(
+  file: string,
+  mode: Access['mode'],
+  service: InstalledService | undefined,
+): Omit<Violation, 'paths'> | undefined {
+  if (isCredential(file) || STREAMS.test(file) || service?.isMounted(file)) return undefined;
+  const isWritten = mode !== 'read';
+  // A config file may be checked before it is installed with the stock unit.
+  const managed = service?.managedDirectories ?? ['/run/akamu'];
+  if (isWritten && managed.some((each) => isWithin(each, file) && isMissing(each)))
+    return undefined;
+  const target = mode === 'create' ? nearestExisting(file) : file;
+  if (isMissing(target)) {
+    const message = `${target}: no such ${isWritten ? 'directory' : 'file'}`;
+    return { message, fix: isWritten ? 'create it' : 'check the path' };
+  }
+  const action = `${isWritten ? 'write to' : 'read'} ${target}`;
+  const isVisible = existsSync(target);
+  const sandbox =
+    service?.sandboxError(target, false) ??
+    service?.sandboxError(isVisible ? realpathSync(target) : target, isWritten);
+  if (sandbox !== undefined) {
+    return { message: `the service cannot ${action}: ${sandbox.reason}`, fix: sandbox.fix };
+  }
+  const isDirectory = isVisible && statSync(target).isDirectory();
+  const needed = !isWritten
+    ? (['r'] as const)
+    : isDirectory
+      ? (['w', 'x'] as const)
+      : (['w'] as const);
+  const isAllowed = needed.every((permission) => {
+    return service?.isOtherUser ? service.test(permission, target) : canAccess(permission, target);
+  });
+  if (isAllowed) return undefined;
+  return {
+    message: `${service ? `the user ${service.user}` : 'this user'} cannot ${action}`,
+    fix: service
+      ? `grant access with chown or chmod; see: namei -l ${shellWord(target)}`
+      : "grant access with chown or chmod, or run this as the server's user",
+  };
+}
+
+function nearestExisting(path: string): string {
+  return isMissing(path) ? nearestExisting(dirname(path)) : path;
+}
+
+function canAccess(permission: keyof typeof PERMISSIONS, file: string): boolean {
+  try {
+    accessSync(file, PERMISSIONS[permission]);
+    return true;
+  } catch {
+    return false;
+  }
+}

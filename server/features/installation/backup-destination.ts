@@ -1,0 +1,88 @@
+// Decides whether a backup may be written to a path.
+// Invariant: a backup replaces only an empty file or an earlier backup of the same CA.
+
+import { existsSync, lstatSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { type Backup, fileType, peekBackup } from '../../../io/store/sql/sqlite-backup.ts';
+import type { Config } from '../../config/config.ts';
+import { fileSettings } from '../../config/file-settings.ts';
+import { databaseLocation } from '../../node/store.ts';
+import { caKeyIdsIn } from './backup-keys.ts';
+import { findMissing, type MarkerEntry, summarize } from './marker/entries.ts';
+
+/** Returns the path to write to: that of its target, if `file` is a symbolic link. */
+export function resolveDestination(config: Config, file: string, isForced: boolean): string {
+  if (!existsSync(dirname(file))) {
+    throw new OperatorError(`the directory for ${file} does not exist; create it first`);
+  }
+  const path = realPath(file);
+  if (nodePaths(config).includes(path)) {
+    throw new OperatorError(`${file} is one of this node's own files; choose another name`);
+  }
+  if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return path;
+  if (!existsSync(file)) {
+    throw new OperatorError(
+      `${file} is a link to a missing file; check that its disk is mounted, or name the target itself`,
+    );
+  }
+  const existing = statSync(path);
+  if (!existing.isFile()) {
+    throw new OperatorError(`${file} is not a regular file; choose another name`);
+  }
+  if (existing.size > 0 && fileType(path) !== 'backup') {
+    throw new OperatorError(`${file} already exists and is not a backup; choose another name`);
+  }
+  if (isForced) return path;
+  throw new OperatorError(
+    `${file} already exists; choose another name, or overwrite it with --force`,
+  );
+}
+
+/** After a node has lost its data, the nightly backup must not destroy the copy that still has it. */
+export async function checkReplacement(
+  file: string,
+  next: Backup,
+  expected: readonly MarkerEntry[],
+  warn: (message: string) => void,
+): Promise<void> {
+  if (!statSync(file, { throwIfNoEntry: false })?.size) return;
+  const lost = await findMissing(expected, next, Date.now());
+  const earlier = await peekBackup(file, async (backup) => ({
+    hasFiles: backup.sealed !== undefined,
+    keyIds: await caKeyIdsIn(backup),
+    lost: await findMissing(lost, backup, Date.now()),
+  })).catch((error: unknown) => {
+    throw new OperatorError(
+      `cannot read the earlier backup ${file} (${errorMessage(error)}); move it away, or choose another name`,
+    );
+  });
+  const keyIds = await caKeyIdsIn(next);
+  if (earlier.keyIds.length > 0 && !earlier.keyIds.some((id) => keyIds.includes(id))) {
+    throw new OperatorError(`${file} is the backup of a different CA; choose another name`);
+  }
+  const recoverable = lost.filter((entry) => !earlier.lost.includes(entry));
+  if (recoverable.length > 0) {
+    throw new OperatorError(
+      `${file} has ${summarize(recoverable)} that the database has lost; restore it, or choose another name`,
+    );
+  }
+  if (earlier.hasFiles && next.sealed === undefined) {
+    warn('the replaced backup had the CA keys; to include them again, use --ca-files');
+  }
+}
+
+/** Some of them may be empty, or absent for now. */
+function nodePaths(config: Config): readonly string[] {
+  const database = realPath(databaseLocation(config.database));
+  return [
+    ...['', '-wal', '-shm', '-journal', '.lock'].map((suffix) => database + suffix),
+    ...fileSettings(config).map(({ file }) => realPath(file)),
+  ];
+}
+
+function realPath(file: string): string {
+  if (existsSync(file)) return realpathSync(file);
+  return existsSync(dirname(file)) ? join(realpathSync(dirname(file)), basename(file)) : file;
+}

@@ -1,0 +1,298 @@
+// Backs up a running node and restores it into the live cluster, on every database. Also covers the
+// errors that are raised before anything is changed.
+
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../../core/modules.ts';
+import { createProcessLog } from '../../../io/log.ts';
+import { copyAll } from '../../../io/store/copy.ts';
+import { copySqlite, readBackup, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
+import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
+import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { until } from '../../../tools/rig/until.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import type { DatabaseConfig } from '../../config/node/settings.ts';
+import { awaitStore, openStore } from '../../node/store.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { loadConfig, readConfig } from '../../testing/config.ts';
+import { receives, withMembers } from '../../testing/members.ts';
+import { backUp } from './backup-file.ts';
+import { sealFiles } from './node-files.ts';
+import { thisSystem } from './systemd/system.ts';
+
+/** Restores a member from a backup; `databaseOf` names the database before and after. */
+async function drill(databaseOf: (directory: string, use: string) => string): Promise<void> {
+  await withMembers(async (start, _, directory) => {
+    const configure = (use: string): string => {
+      const file = join(directory, `${use}.toml`);
+      const ca = `key_file = "${directory}/key.pem"\ncert_file = "${directory}/cert.pem"\n`;
+      writeFileSync(file, `[database]\nurl = "${databaseOf(directory, use)}"\n[[ca]]\n${ca}`);
+      return file;
+    };
+    const a = await start('a', { gossip: {}, databaseUrl: databaseOf(directory, 'before') });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    await Promise.all([a.ready(), b.ready()]);
+    const client = new AcmeClient();
+    await client.register(a);
+    const early = await client.certificate([a], 'early.test');
+    const file = join(directory, 'a.backup');
+    const saved = await runCommand(['backup', file, '--config', configure('before')], {
+      canRedraw: true,
+    });
+    assert.match(saved.err, 'backing up');
+    assert.is(saved.code, 0, saved.err);
+    assert.is(statSync(file).mode & 0o777, 0o600);
+    const late = await client.certificate([a], 'late.test');
+    // Check its own disk, because a client's request might be served by `a`.
+    const copies = connectSqlite(join(directory, 'b.db')).prepare('SELECT 1 FROM certificates');
+    await until(
+      () => copies.all().length === 2,
+      () => `${b.url} never had both`,
+    );
+    await a.close();
+
+    const restored = await runCommand(['restore', file, '--config', configure('after')]);
+    assert.is(restored.code, 0, restored.err);
+    assert.match(restored.out, /^restored \d+ records to /);
+    const again = await start('a', {
+      port: a.port,
+      gossip: { peers: [b.url] },
+      databaseUrl: databaseOf(directory, 'after'),
+    });
+    await again.ready();
+    for (const { url, pem } of [early, late]) await receives(client, again, url, pem);
+    const next = await client.certificate([again], 'next.test');
+    await receives(client, b, next.url, next.pem);
+  });
+}
+
+// `npm run drill` covers SQLite.
+const servers = [POSTGRES, MARIADB].map((host) =>
+  suiteOn(host, 'backup', (define) => {
+    define('a running node is backed up, restored, and rejoins its cluster', async () => {
+      const databases = { before: await host.create(), after: await host.create() };
+      try {
+        await drill((_, use) => databases[use as keyof typeof databases].url);
+      } finally {
+        await Promise.all(Object.values(databases).map((each) => each.dispose()));
+      }
+    });
+  }),
+);
+
+/** A stopped node with one record, the files of a CA, and a passphrase. */
+async function withNode(
+  run: (at: {
+    readonly path: (name: string) => string;
+    readonly database: DatabaseConfig;
+    readonly akamu: (...args: string[]) => Promise<{ code: number; out: string; err: string }>;
+  }) => Promise<void>,
+): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-backup-'));
+  const path = (name: string): string => join(directory, name);
+  try {
+    const text = `[admin]\nlisten_addr = "unix:${path('none.sock')}"\n[database]\nurl = "sqlite://${path('akamu.db')}"\n[[ca]]
+key_file = "${path('key.pem')}"\ncert_file = "${path('cert.pem')}"\n`;
+    writeFileSync(path('akamu.toml'), text);
+    writeFileSync(path('key.pem'), 'PRIVATE');
+    writeFileSync(path('cert.pem'), 'the certificate');
+    writeFileSync(path('secret'), 'correct horse\n');
+    const read = readConfig(text, 'akamu.toml');
+    assert.ok(read.ok);
+    const { database } = read.config;
+    const store = await openStore(SCHEMA, database, { mustExist: false });
+    await store.commit(batchOf([sampleRecord('order', 'o1', 1)], [], [['node', 'n']]));
+    await store.close();
+    const akamu = (...args: string[]): ReturnType<typeof runCommand> =>
+      runCommand([...args, '--config', path('akamu.toml')]);
+    await run({ path, akamu, database });
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+test('a short passphrase is refused for a new backup, but still opens an old one', () =>
+  withNode(async ({ path, akamu }) => {
+    writeFileSync(path('short'), 'elevenchars   \n');
+    const refused = await akamu('backup', path('b'), '--ca-files', path('short'));
+    assert.is(refused.code, 1);
+    assert.match(refused.err, 'use at least 12 characters');
+    assert.not(existsSync(path('b')));
+    const loaded = loadConfig(path('akamu.toml'));
+    assert.ok(loaded.ok);
+    await backUp(
+      loaded.config.database,
+      path('b'),
+      sealFiles(thisSystem(), loaded, 'elevenchars   ', assert.unreachable),
+    );
+    for (const name of ['key.pem', 'akamu.db']) rmSync(path(name));
+    const restored = await akamu('restore', path('b'), '--ca-files', path('short'));
+    assert.is(restored.code, 0, restored.err);
+    assert.is(readFileSync(path('key.pem'), 'utf8'), 'PRIVATE');
+  }));
+
+test('CA files are backed up under a passphrase, and restored if missing', () =>
+  withNode(async ({ path, akamu }) => {
+    writeFileSync(path('log-key.pem'), 'PRIVATE, too');
+    const saved = await akamu('backup', path('b'), '--ca-files', path('secret'));
+    assert.is(saved.code, 0, saved.err);
+    assert.match(saved.out, 'akamu.db, the config file and the CA files to ');
+    assert.not.match(readFileSync(path('b'), 'latin1'), 'PRIVATE');
+    for (const name of ['key.pem', 'log-key.pem', 'akamu.db']) rmSync(path(name));
+    writeFileSync(path('wrong'), 'incorrect horse');
+    const refused = await akamu('restore', path('b'), '--ca-files', path('wrong'));
+    assert.match(refused.err, 'wrong passphrase for this backup; use the one');
+    assert.not(existsSync(path('akamu.db')), 'nothing was begun');
+    const restored = await akamu('restore', path('b'), '--ca-files', path('secret'));
+    assert.is(restored.code, 0, restored.err);
+    assert.is(readFileSync(path('key.pem'), 'utf8'), 'PRIVATE');
+    assert.is(statSync(path('key.pem')).mode & 0o777, 0o600);
+    assert.is(readFileSync(path('log-key.pem'), 'utf8'), 'PRIVATE, too');
+    assert.match(restored.out, path('key.pem'));
+    assert.not.match(restored.out, path('cert.pem'), 'it was there');
+  }));
+
+test('a DER key is restored intact, and a key that shares a file with its certificate stays private', () =>
+  withNode(async ({ path, akamu }) => {
+    const both = readFileSync(path('akamu.toml'), 'utf8').replace(
+      path('cert.pem'),
+      path('key.pem'),
+    );
+    writeFileSync(path('akamu.toml'), both);
+    const bytes = Uint8Array.from({ length: 256 }, (_, byte) => byte);
+    writeFileSync(path('key.pem'), bytes);
+    writeFileSync(path('secret'), Buffer.from('\ufeffcorrect horse\r\n', 'utf16le'));
+    assert.is((await akamu('backup', path('b'), '--ca-files', path('secret'))).code, 0);
+    for (const name of ['key.pem', 'akamu.db']) rmSync(path(name));
+    writeFileSync(path('secret'), 'correct horse');
+    const restored = await akamu('restore', path('b'), '--ca-files', path('secret'));
+    assert.is(restored.code, 0, restored.err);
+    assert.equal(new Uint8Array(readFileSync(path('key.pem'))), bytes);
+    assert.is(statSync(path('key.pem')).mode & 0o777, 0o600);
+  }));
+
+test('a restore overwrites nothing', () =>
+  withNode(async ({ path, akamu }) => {
+    await akamu('backup', path('b'), '--ca-files', path('secret'));
+    assert.match((await akamu('backup', path('b'))).err, `${path('b')} already exists`);
+    assert.is((await akamu('backup', path('b'), '--ca-files', path('secret'), '--force')).code, 0);
+    const full = await akamu('restore', path('b'));
+    assert.match(full.err, 'is not empty; use --force to replace it and keep the old one as');
+    writeFileSync(path('key.pem'), 'another key');
+    const other = await akamu('restore', path('b'), '--ca-files', path('secret'), '--force');
+    assert.match(other.err, `${path('key.pem')} already exists with different contents`);
+    assert.not(existsSync(path('akamu.db.before-restore')));
+    const forced = await akamu('restore', path('b'), '--force');
+    assert.is(forced.code, 0, forced.err);
+    assert.ok(existsSync(path('akamu.db.before-restore')));
+    const again = await akamu('restore', path('b'), '--force');
+    assert.match(
+      again.err,
+      `${path('akamu.db.before-restore')} from an earlier restore is in the way; move it away`,
+    );
+  }));
+
+test('an interrupted restore is finished or refused, and no node starts on it', () =>
+  withNode(async ({ path, akamu, database }) => {
+    await akamu('backup', path('b'));
+    rmSync(path('akamu.db'));
+    const log = createProcessLog({ level: 'error', format: 'text' }, false, () => {});
+    await readBackup(path('b'), async (source) => {
+      const store = await openStore(SCHEMA, database, { mustExist: false });
+      const broken = { ...source, kindAfter: () => Promise.reject(new Error('broken off')) };
+      await copyAll(broken, store).catch(() => {});
+      await store.close();
+    });
+    const started = await awaitStore(SCHEMA, database, log).then(
+      () => 'started',
+      (error: Error) => error.message,
+    );
+    assert.match(started, 'is incomplete because akamu restore was interrupted; run it again');
+
+    const other = `${path('b')}.other`;
+    await copySqlite(path('b'), other);
+    const file = connectSqlite(other);
+    file.exec("UPDATE meta SET value = 'another node'");
+    file.close();
+    assert.match((await akamu('restore', other)).err, 'is not empty');
+    const again = await akamu('restore', path('b'));
+    assert.is(again.code, 0, again.err);
+    await (await awaitStore(SCHEMA, database, log)).close();
+  }));
+
+test('a database is not moved aside while it is being read', () =>
+  withNode(async ({ path, akamu }) => {
+    await akamu('backup', path('b'));
+    const reader = connectSqlite(path('akamu.db'));
+    reader.exec('BEGIN');
+    reader.prepare('SELECT count(*) FROM records').get();
+    const refused = await akamu('restore', path('b'), '--force');
+    reader.close();
+    assert.match(refused.err, 'is in use by another program; stop that program first');
+    assert.not(existsSync(path('akamu.db.before-restore')));
+  }));
+
+test('while a backup is written, a second one to the same file is refused', () =>
+  withNode(async ({ path, akamu }) => {
+    let second: Awaited<ReturnType<typeof akamu>> | undefined;
+    await writeBackup(path('b'), undefined, async (unfinished) => {
+      await copySqlite(path('akamu.db'), unfinished);
+      second = await akamu('backup', path('b'));
+    });
+    assert.match(second!.err, 'another backup is being written to');
+    assert.is((await akamu('restore', path('b'), '--force')).code, 0);
+    assert.equal(
+      readdirSync(path('.')).filter((name) => name.startsWith('b')),
+      ['b'],
+    );
+  }));
+
+test('a backup replaces only regular files, and needs an existing directory', () =>
+  withNode(async ({ path, akamu }) => {
+    mkdirSync(path('folder'));
+    const folder = await akamu('backup', path('folder'), '--force');
+    assert.match(
+      folder.err,
+      /^akamu backup: \S+folder is not a regular file; choose another name\n$/,
+    );
+    const nowhere = await akamu('backup', path('nowhere/b'));
+    assert.match(
+      nowhere.err,
+      /^akamu backup: the directory for \S+ does not exist; create it first\n$/,
+    );
+    const read = await akamu('restore', path('folder'));
+    assert.match(read.err, /folder is not an Akamu backup\b.*\n$/);
+  }));
+
+test('a file that is not a backup, or is corrupt, is rejected with the reason', () =>
+  withNode(async ({ path, akamu }) => {
+    assert.is((await akamu('backup', path('b'))).code, 0);
+    rmSync(path('akamu.db'));
+    assert.match((await akamu('backup', path('c'))).err, "in the server's working directory");
+    assert.match((await akamu('restore', path('nowhere'))).err, 'nowhere does not exist');
+    assert.match((await akamu('restore', path('akamu.toml'))).err, 'is not an Akamu backup');
+    assert.match(
+      (await akamu('restore', path('b'), '--ca-files', path('secret'))).err,
+      'no CA files',
+    );
+    const damaged = readFileSync(path('b'));
+    writeFileSync(path('cut'), damaged.subarray(0, damaged.length - 20_000));
+    assert.match((await akamu('restore', path('cut'))).err, /is corrupted|is not an Akamu backup/);
+    assert.not(existsSync(path('akamu.db')), 'nothing was begun');
+  }));
+
+test.run();
+for (const each of servers) each.run();

@@ -1,0 +1,164 @@
+// Checks that a node could start with a backup's database and a given set of CA files.
+// Invariant: nothing is written, and no token is opened.
+
+import { CA_ISSUER, readCaRecords } from '../../../core/features/ca/records.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { readAnyPrivateKey, readCertificates } from '../../../io/pki/credentials.ts';
+import { loadKeyFile } from '../../../io/pki/signer/key-file.ts';
+import { passwordFileOf, readPassword } from '../../../io/pki/signer/password.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
+import type { CaKey } from '../../../io/pki/x509/keys.ts';
+import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { MAX_PAGE_RECORDS, rowToRecord } from '../../../io/store/row.ts';
+import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
+import type { Config } from '../../config/config.ts';
+import { storedKeyIds } from '../ca/authorities.ts';
+import { matchIssuer, parseCertificates } from '../ca/authority/checks.ts';
+import { firstSecret, parseSecret, secretBlock } from '../ca/authority/cluster-secret-file.ts';
+import { keyIdsOf } from '../ca/authority/database-match.ts';
+import { localCopy } from '../ca/key-copies.ts';
+import { type CaConfig, clusterSecretFile } from '../ca/settings/cas.ts';
+import { SECRET_FINGERPRINT } from '../cluster/node-secret.ts';
+
+/** A file's content, with one character for each byte; undefined if there is no such file. */
+type ReadFile = (path: string) => string | undefined;
+
+/** `locked`: it is encrypted, and this command cannot read a password. */
+type Key = CaKey | 'missing' | 'locked' | 'in a token';
+
+export interface KeyReport {
+  /** The files that the node needs and lacks. */
+  readonly missing: readonly string[];
+  /** The encrypted keys that could not be tried. */
+  readonly locked: readonly string[];
+}
+
+/** Rejects with an OperatorError if a file is damaged, or belongs to another CA than the backup. */
+export async function checkKeys(
+  backup: Backup,
+  config: Config,
+  read: ReadFile,
+): Promise<KeyReport> {
+  const meta = new Map(await backup.meta());
+  const known = storedKeyIds(meta);
+  // A CA that was added since has nothing to match, unless no CA at all is in the backup.
+  const shared = config.ca.filter(({ id }) => known.has(id));
+  const cas = shared.length > 0 || known.size === 0 ? shared : config.ca;
+  const missing: string[] = [];
+  const locked: string[] = [];
+  const keys: Key[] = [];
+  for (const ca of cas) {
+    const chain = readChain(ca.certFile, read);
+    if (chain === undefined) missing.push(ca.certFile);
+    else requireSameCa(ca, chain, known.get(ca.id) ?? [...known.values()].flat());
+    const key = readKey(ca.keyFile, ca, read);
+    if (key === 'missing') missing.push(ca.keyFile);
+    if (key === 'locked') locked.push(ca.keyFile);
+    if (chain && typeof key === 'object') requireIssuingKey(ca, key, chain, meta);
+    keys.push(key);
+    missing.push(...(await missingNextKeys(backup, ca, read)));
+  }
+  const fingerprint = meta.get(SECRET_FINGERPRINT);
+  if (fingerprint !== undefined && !hasSecret(config, fingerprint, keys, read)) {
+    missing.push(clusterSecretFile(config));
+  }
+  return { missing, locked };
+}
+
+/** The key IDs of all CAs that a backup's database was used with. */
+export async function caKeyIdsIn(backup: Backup): Promise<readonly string[]> {
+  return [...storedKeyIds(new Map(await backup.meta())).values()].flat();
+}
+
+function requireSameCa(ca: CaConfig, chain: readonly Certificate[], ids: readonly string[]): void {
+  const own = keyIdsOf(chain);
+  if (ids.some((id) => own.has(id))) return;
+  throw new OperatorError(
+    `the backup's database belongs to a different CA than ${ca.certFile}; check the file names ` +
+      'and --config. If these CA files are the wrong ones, move them away and restore the right ones',
+  );
+}
+
+/** `cert_file` also has the root's certificate, but a CA that has an intermediate cannot use its key. */
+function requireIssuingKey(
+  ca: CaConfig,
+  key: CaKey,
+  chain: readonly Certificate[],
+  meta: ReadonlyMap<string, string>,
+): void {
+  const [first] = parseCertificates(localCopy(ca.id, meta)?.pem ?? '');
+  const mayBeRoot = first === undefined || isSelfIssued(first);
+  const candidates = chain.filter((each) => mayBeRoot || !isSelfIssued(each));
+  matchIssuer(key, candidates, ca.keyFile, ca.certFile);
+}
+
+function readChain(file: string, read: ReadFile): readonly Certificate[] | undefined {
+  const content = read(file);
+  if (content === undefined) return undefined;
+  const pem = readCertificates(file, Buffer.from(content, 'latin1'));
+  const chain = attempt('the certificate', () => parseCertificates(pem));
+  if (chain.ok) return chain.value;
+  throw new OperatorError(`${file}: ${chain.reason}; replace it with an intact copy`);
+}
+
+function readKey(location: string, ca: CaConfig, read: ReadFile): Key {
+  if (isTokenUri(location)) return 'in a token';
+  const content = read(location);
+  if (content === undefined) return 'missing';
+  const bytes = Buffer.from(content, 'latin1');
+  if (readAnyPrivateKey(location, bytes).isEncrypted && !hasPassword(ca)) return 'locked';
+  return loadKeyFile(location, { keyPasswordFile: ca.keyPasswordFile }, bytes);
+}
+
+/** Only the newest key is required: `next_key_files` may also list retired and future ones. */
+async function missingNextKeys(backup: Backup, ca: CaConfig, read: ReadFile): Promise<string[]> {
+  const rows = await backup.select({ kind: CA_ISSUER.name, limit: MAX_PAGE_RECORDS });
+  const newest = readCaRecords(rows.map((row) => rowToRecord(...row)))
+    .issuers.filter((each) => each.ca === ca.id && !each.isWithdrawn)
+    .filter(({ local, isDistributed }) => local === undefined || isDistributed)
+    .sort((a, b) => a.number - b.number || a.atMs - b.atMs)
+    .at(-1);
+  if (newest?.local === undefined) return [];
+  const mayHoldIt = (location: string): boolean => {
+    const key = readKey(location, ca, read);
+    return typeof key === 'object' ? key.publicKey.spkiHash === newest.key : key !== 'missing';
+  };
+  if (ca.nextKeyFiles.findLast(mayHoldIt) !== undefined) return [];
+  return [`the current key of CA ${ca.id} (next_key_files)`];
+}
+
+function hasSecret(
+  config: Config,
+  fingerprint: string,
+  keys: readonly Key[],
+  read: ReadFile,
+): boolean {
+  const file = clusterSecretFile(config);
+  const content = read(file);
+  if (content === undefined) {
+    // Until it is rotated, the secret can be derived from a CA's key.
+    return keys.some((key) => typeof key !== 'object' || firstSecret(key).includes(fingerprint));
+  }
+  const block = secretBlock(content);
+  if (block.protection === 'token') return true;
+  if (block.protection === 'password' && !config.ca.some(hasPassword)) return true;
+  if (parseSecret(file, block, config.ca).secret.includes(fingerprint)) return true;
+  throw new OperatorError(
+    `the backup's database was used with a cluster secret that is not in ${file}; copy that ` +
+      'file from another node, or move it away and restore with --ca-files',
+  );
+}
+
+/** A systemd credential exists only for the running service. */
+function hasPassword(ca: CaConfig): boolean {
+  const file = passwordFileOf(ca);
+  if (file === undefined) return false;
+  try {
+    readPassword(file);
+    return true;
+  } catch (error) {
+    if (error instanceof OperatorError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,203 @@
+// The part of `akamu config check` that opens the CAs, from their files and the database.
+// Invariant: without the database, no chain is judged, because it may have been replaced there.
+
+import { existsSync } from 'node:fs';
+import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
+import { equalBytes } from '../../../core/lib/bytes.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
+import { FileError } from '../../../io/files/operator-file.ts';
+import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { readCertificates } from '../../../io/pki/credentials.ts';
+import { passwordFileOf, SET_PASSWORD } from '../../../io/pki/signer/password.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import { isSelfIssued } from '../../../io/pki/x509/certificate.ts';
+import { isInMemory } from '../../../io/pki/x509/keys.ts';
+import type { Signer } from '../../../io/pki/x509/signer.ts';
+import { ServerUnavailable } from '../../../io/store/sql/session.ts';
+import { StoreError } from '../../../io/store/store.ts';
+import type { Config } from '../../config/config.ts';
+import type { FileCheck } from '../../config/file-settings.ts';
+import type { OpenedCa } from '../ca/authority/ca.ts';
+import { isSignedBy } from '../ca/authority/chain.ts';
+import { readableCertificates } from '../ca/authority/chain-record.ts';
+import { openKey } from '../ca/authority/checks.ts';
+import {
+  firstSecret,
+  readSecretFile,
+  secretFileProtection,
+} from '../ca/authority/cluster-secret-file.ts';
+import { type Authorities, missingKeyError } from '../ca/issuers.ts';
+import { readCaMarker } from '../ca/marker.ts';
+import { tryNextKey } from '../ca/next-keys.ts';
+import { type PreviewSource, plannedConstraints, previewCa, previewFiles } from '../ca/preview.ts';
+import { type CaConfig, clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
+import { ownNameWarnings, type StartWarning, startWarnings } from '../ca/start-warnings.ts';
+import { peek, peekStoredCas } from '../ca/stored.ts';
+import { requireKnownSecret } from '../cluster/node-secret.ts';
+import type { CheckReport } from './check-report.ts';
+import { isCredential } from './systemd/system.ts';
+
+type Stored = Omit<PreviewSource, 'marker' | 'secret' | 'nextKeys'>;
+
+const DATABASE: FileCheck['settings'] = [[['database', 'url'], '']];
+/** How SQLite, PostgreSQL and MariaDB report that no node has started on a database yet. */
+const NO_TABLES = /no such table|meta" does not exist|meta' doesn't exist/;
+
+export async function checkCas(config: Config, report: CheckReport, nowMs: number): Promise<void> {
+  const stored = await readDatabase(config, report);
+  // A start also goes on without a marker that it cannot read.
+  const marker = readCaMarker(config, () => {});
+  const secret = checkSecret(config, report);
+  const authorities = new Map<string, OpenedCa>();
+  for (const ca of defaultFirst(config.ca)) {
+    const settings = caSettings(config, ca);
+    const key = isTokenUri(ca.keyFile)
+      ? 'locked'
+      : report.attempt(settings, () => openKey('key_file', ca.keyFile, ca), 'locked');
+    const open = (): void => {
+      const files = previewFiles(ca, key);
+      if (stored === undefined) return;
+      const nextKeys = secret === undefined ? [] : openNextKeys(config, ca, report);
+      const opened = previewCa(config, ca, files, { ...stored, marker, secret, nextKeys }, nowMs);
+      if (opened !== undefined) authorities.set(ca.id, opened);
+      const planned = ownNameWarnings(config, ca.id, opened ? [] : plannedConstraints(ca));
+      for (const warning of planned) addWarning(config, report, { ...warning, id: ca.id });
+    };
+    report.attempt(settings, open, undefined);
+  }
+  if (stored === undefined || report.errors.length > 0) return;
+  const keys = [...authorities.values()].map(({ issuer }) => issuer.key);
+  // Without its file, the secret is derived from a CA key.
+  if (secret !== undefined || (!existsSync(clusterSecretFile(config)) && keys.every(isInMemory))) {
+    const candidates = keys.map(firstSecret).concat(secret ?? []);
+    report.attempt(
+      DATABASE,
+      () => requireKnownSecret(config, stored.metadata, candidates),
+      undefined,
+    );
+  }
+  checkIssuers(config, authorities, report, nowMs);
+}
+
+/** What would go wrong once the server has started. */
+function checkIssuers(
+  config: Config,
+  authorities: Authorities,
+  report: CheckReport,
+  nowMs: number,
+): void {
+  for (const warning of startWarnings(config, authorities, nowMs))
+    addWarning(config, report, warning);
+  const message = missingKeyError(authorities, nowMs);
+  if (message !== undefined) {
+    const fix = 'copy it from another node, and list it there';
+    report.add([[['ca', 0], '']], { message, fix, blocksClients: true });
+  }
+  checkServerChain(config, authorities, report);
+}
+
+function caSettings(config: Config, ca: CaConfig): FileCheck['settings'] {
+  const path = ['ca', config.ca.indexOf(ca)];
+  return [
+    [[...path, 'cert_file'], ca.certFile],
+    [[...path, 'key_file'], ca.keyFile],
+    [[...path, 'root_cert_file'], ca.rootCertFile],
+    [path, ca.certFile],
+  ];
+}
+
+function addWarning(
+  config: Config,
+  report: CheckReport,
+  warning: StartWarning & { readonly id: string },
+): void {
+  const { id, setting, message, fields } = warning;
+  const section = ['ca', config.ca.findIndex((ca) => ca.id === id)];
+  report.add(
+    [[...section, setting], [setting], section].map((path) => [path, '']),
+    { ...warning, message: fields?.reason ? `${message}: ${fields.reason}` : message },
+  );
+}
+
+async function readDatabase(
+  { database }: Config,
+  report: CheckReport,
+): Promise<Stored | undefined> {
+  // Its TLS files are unusable.
+  if (report.errors.some(({ paths }) => paths[0]?.[0] === 'database')) return undefined;
+  try {
+    const sql = 'SELECT meta.key, value FROM meta';
+    const rows = (await peek(database, (reader) => reader.rows(sql))) ?? [];
+    const metadata = new Map(rows.map(([key, value]) => [String(key), String(value)]));
+    return { ...(await peekStoredCas(database)), metadata };
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    if (NO_TABLES.test(error.message))
+      return { files: [], records: NO_CA_RECORDS, metadata: new Map() };
+    const target = parseDatabaseUrl(database.url);
+    const isSocket = target !== undefined && 'host' in target && target.host.startsWith('/');
+    report.add(DATABASE, {
+      message: `cannot read the database, so the CA's chain was not checked: ${error.message}`,
+      fix: "check the URL and the database, then run this again as the server's user",
+      // A node waits for a server that is down, and a socket may admit only the service's user.
+      blocksClients: !(error instanceof ServerUnavailable) && !isSocket,
+    });
+    return undefined;
+  }
+}
+
+/** Returns the cluster secret, unless there is none or it is out of reach. */
+function checkSecret(config: Config, report: CheckReport): ClusterSecret | undefined {
+  const file = clusterSecretFile(config);
+  const tokenIndex = config.ca.findIndex(({ keyFile }) => isTokenUri(keyFile));
+  const hasPassword = config.ca.some(passwordFileOf);
+  const settings: FileCheck['settings'] = [
+    [['server', 'cluster_secret_file'], file],
+    [['ca', Math.max(0, tokenIndex), 'key_file'], file],
+  ];
+  const read = (): ClusterSecret | undefined => {
+    const protection = secretFileProtection(file);
+    if (protection === 'token' && tokenIndex >= 0) return undefined;
+    if (protection === 'password' && !hasPassword) {
+      throw new FileError(file, 'is encrypted', SET_PASSWORD, 'ENOKEY');
+    }
+    // An operator who keeps a key in a token does not expect a plain secret on disk.
+    if (protection === 'none' && tokenIndex >= 0) {
+      const advice = hasPassword
+        ? 'restart the server'
+        : `if the token only signs, ${SET_PASSWORD}`;
+      report.add(settings, {
+        message: `the cluster secret ${file} is not encrypted`,
+        fix: `${advice}; the next start encrypts the file`,
+      });
+    }
+    return readSecretFile(file, config.ca)?.secret;
+  };
+  return report.attempt(settings, read, undefined);
+}
+
+function openNextKeys(config: Config, ca: CaConfig, report: CheckReport): readonly Signer[] {
+  return ca.nextKeyFiles.flatMap((file, index) => {
+    if (isTokenUri(file)) return [];
+    const path = ['ca', config.ca.indexOf(ca), 'next_key_files', index];
+    const fix = 'replace the file, or remove it from the list';
+    return tryNextKey(file, ca, (message) => report.add([[path, file]], { message, fix })) ?? [];
+  });
+}
+
+/** Clients trust the root, so a certificate from one of our intermediates must come with it. */
+function checkServerChain({ tls }: Config, authorities: Authorities, report: CheckReport): void {
+  if (!tls.enabled || tls.certFile === undefined || isCredential(tls.certFile)) return;
+  const sent = readableCertificates({ pem: readCertificates(tls.certFile) });
+  const isIncomplete = [...authorities.values()]
+    .flatMap((ca) => [ca, ...ca.successors])
+    .map(({ issuer }) => issuer.certificate)
+    .filter((issuer) => !isSelfIssued(issuer) && sent.some((each) => isSignedBy(each, issuer)))
+    .some((issuer) => !sent.some(({ spki }) => equalBytes(spki, issuer.spki)));
+  if (!isIncomplete) return;
+  report.add([[['tls', 'cert_file'], tls.certFile]], {
+    message: "the server certificate's file lacks the intermediate, so clients cannot verify it",
+    fix: 'use the full chain',
+    blocksClients: true,
+  });
+}

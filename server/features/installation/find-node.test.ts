@@ -1,0 +1,88 @@
+// Which node a command finds, with a service in a scratch root. .ci/pages uses a real installation.
+
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type Invocation, operatorPath } from '../../cli/command.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { enter, put } from '../../cli/testing/node-directory.ts';
+import { findNode } from './find-node.ts';
+import { thisSystem } from './systemd/system.ts';
+
+const before = process.cwd();
+let root = '';
+let config = '';
+let state = '';
+
+test.before.each(() => {
+  root = realpathSync(mkdtempSync(join(tmpdir(), 'akamu-find-')));
+  config = `${root}/etc/akamu/akamu.toml`;
+  state = `${root}/var/lib/akamu`;
+  enter(root, {
+    [config]: '',
+    [`${state}/data/akamu.db`]: 'records',
+    'etc/systemd/system/akamu.service': `WorkingDirectory=${state}\nExecStart=akamu serve -c ${config}`,
+  });
+  enter(`${root}/home`, {});
+});
+test.after.each(() => {
+  process.chdir(before);
+  rmSync(root, { recursive: true });
+});
+
+/** What the command would run with; undefined if it does not look for a node. */
+async function find(line: string): Promise<Invocation | undefined> {
+  let found: Invocation | undefined;
+  await runCommand(line.split(' '), {
+    findNode: async (given) => {
+      found = await findNode(given, { ...thisSystem(), root });
+      throw new Error('stopped before the command runs');
+    },
+  });
+  return found;
+}
+
+async function foundConfig(): Promise<unknown> {
+  return (await find('reload'))!.values.get('config');
+}
+
+test("the service's database is no trial, even if its config is broken", async () => {
+  put({ [config]: 'not TOML' });
+  process.chdir(state);
+  assert.is(await foundConfig(), config);
+});
+
+test("the service's database is no trial outside its directory either", async () => {
+  put({ [config]: `database.url = "sqlite://${root}/home/data/akamu.db"`, 'data/akamu.db': '' });
+  assert.is(await foundConfig(), config);
+});
+
+for (const file of ['akamu.toml', 'data/akamu.db']) {
+  test(`another node's ${file} takes precedence over the service`, async () => {
+    put({ [file]: '' });
+    assert.is(await foundConfig(), undefined);
+    assert.is(process.cwd(), `${root}/home`);
+  });
+}
+
+test('serve does not look for the service', async () => {
+  assert.is(await find('serve'), undefined);
+});
+
+test("paths in the config start in the service's directory, and arguments in the shell's", async () => {
+  const line = 'ca import new.crt -c ../etc/akamu/akamu.toml --ca lab --chain - --key pkcs11:id=1';
+  const { values, context } = (await find(line))!;
+  assert.is(process.cwd(), state);
+  assert.equal(Object.fromEntries(values), {
+    FILE: `${root}/home/new.crt`,
+    config,
+    ca: 'lab',
+    chain: '-',
+    key: 'pkcs11:id=1',
+  });
+  assert.is(operatorPath(context, 'akamu.invite'), `${root}/home/akamu.invite`);
+});
+
+test.run();

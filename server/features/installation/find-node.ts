@@ -1,0 +1,86 @@
+// Finds the node that a command is meant for: its config file, and where its relative paths start.
+// Invariant: a path in a service's config means what it means to the server, and a path on the
+// command line means what it means to the shell. `akamu serve` never looks for the service.
+
+import { existsSync, realpathSync } from 'node:fs';
+import { isAbsolute, resolve } from 'node:path';
+import { errorCode } from '../../../core/lib/errors.ts';
+import { type Invocation, operatorPath, textOption } from '../../cli/command.ts';
+import { warn } from '../../cli/server-command.ts';
+import { fileSettings } from '../../config/file-settings.ts';
+import { DEFAULT_CONFIG_FILE, loadConfig } from '../../config/load.ts';
+import { InstalledService } from './systemd/installed-service.ts';
+import { type System, servicePaths, thisSystem } from './systemd/system.ts';
+
+/** A node in trial mode has this database and no config file. */
+const TRIAL_DATABASE = 'data/akamu.db';
+/** The placeholders of options and arguments that take a path. */
+const PATH_PLACEHOLDERS: readonly string[] = ['FILE', 'CSR', 'LOG'];
+
+/** Changes to the service's directory if its config has relative paths. */
+export async function findNode(
+  invocation: Invocation,
+  system: System = thisSystem(),
+): Promise<Invocation> {
+  const { values, context } = invocation;
+  const paths = servicePaths(system);
+  const option = textOption(values, 'config');
+  const file = option ?? paths.config;
+  if (!existsSync(file) || (option === undefined && existsSync(DEFAULT_CONFIG_FILE))) {
+    return invocation;
+  }
+  const service = InstalledService.find(file, system);
+  if (option !== undefined && service === undefined) return invocation;
+  const directory = service?.directory ?? paths.state;
+  const found = { ...invocation, values: new Map([...values, ['config', file]]) };
+  if (isSameFile('.', directory)) return found;
+
+  const files = await configuredFiles(file, invocation);
+  const isTrial =
+    option === undefined &&
+    existsSync(TRIAL_DATABASE) &&
+    !files.some((each) => isSameFile(TRIAL_DATABASE, resolve(directory, each)));
+  if (isTrial) return invocation;
+  if (service === undefined || files.every(isAbsolute)) return found;
+  const moved = withAbsolutePaths(found);
+  try {
+    process.chdir(directory);
+  } catch (error) {
+    // An operator with a token needs none of the files.
+    warn(context, `cannot enter the service's directory, ${directory} (${errorCode(error)})`);
+  }
+  return moved;
+}
+
+/** Empty if the config file has errors, which the command reports. */
+async function configuredFiles(file: string, { context }: Invocation): Promise<readonly string[]> {
+  const loaded = loadConfig(await context.schema(), file, 'none');
+  if (!loaded.ok) return [];
+  // Imported lazily: most commands on other hosts have no use for it.
+  const { requiredAccess } = await import('./required-access.ts');
+  const { config } = loaded;
+  return [...fileSettings(config), ...requiredAccess(config)].map((each) => each.file);
+}
+
+function withAbsolutePaths({ command, values, context }: Invocation): Invocation {
+  const start = { startDirectory: process.cwd() };
+  const absolute = new Map(values);
+  for (const [name, value] of values) {
+    const placeholder = command.options.find((option) => option.name === name)?.value ?? name;
+    if (value !== true && PATH_PLACEHOLDERS.includes(placeholder)) {
+      absolute.set(name, operatorPath(start, value));
+    }
+  }
+  const rootFile = context.env['AKAMU_ROOT_FILE'];
+  const env = { ...context.env, AKAMU_ROOT_FILE: rootFile && operatorPath(start, rootFile) };
+  return { command, values: absolute, context: { ...context, ...start, env } };
+}
+
+function isSameFile(left: string, right: string): boolean {
+  try {
+    return realpathSync(left) === realpathSync(right);
+  } catch {
+    // One is missing, or out of this user's reach.
+    return false;
+  }
+}

@@ -1,0 +1,26 @@
+// `akamu node accept-loss`: lists what a node's database has lost, and ends the error about it.
+
+import { callRoute } from '../../../cli/admin-client.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
+import { confirm, findServer, report, show } from '../../../cli/server-command.ts';
+
+const QUESTION =
+  'A certificate whose revocation is lost stays valid. Accept this loss? Type yes to confirm: ';
+
+export async function acceptLoss(values: OptionValues, context: Context): Promise<ExitCode> {
+  const server = await findServer(values, context);
+  const loss = await callRoute(server, 'GET /admin/data-loss', {}, 'missing');
+  if (loss.missing.length === 0) {
+    report(values, context, loss, () => 'nothing is missing');
+    return EXIT.ok;
+  }
+  show(values, context, loss, ({ missing }) => `${missing.join('\n')}\n`);
+  if (values.has('dry-run')) {
+    context.stderr('would accept the loss of these; nothing was changed\n');
+    return EXIT.ok;
+  }
+  if (!(await confirm(values, context, QUESTION, 'the loss was not accepted'))) return EXIT.failure;
+  await callRoute(server, 'POST /admin/data-loss/accept', {}, 'missing');
+  context.stderr('accepted the loss on this node\n');
+  return EXIT.ok;
+}

@@ -1,0 +1,232 @@
+// Works out what a restore would write and lose, and checks that the node could start afterwards.
+// Invariant: planning changes nothing, and an existing config file wins over the backup's.
+
+import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { networkInterfaces, tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { SERVER } from '../../../core/features/acme/records/records.ts';
+import { isLoopback, isWildcard, parseListenAddress } from '../../../io/address.ts';
+import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { SET_PASSWORD } from '../../../io/pki/signer/password.ts';
+import { COUNT_RECORDS } from '../../../io/store/copy.ts';
+import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
+import { InvalidConfig } from '../../cli/command.ts';
+import { requireConfig } from '../../cli/server-command.ts';
+import type { Config, Schema } from '../../config/config.ts';
+import { renderErrors } from '../../config/error.ts';
+import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
+import { readConfig } from '../../config/read.ts';
+import { markerFile } from '../ca/marker.ts';
+import { peek } from '../ca/stored.ts';
+import { logRestoreWarnings } from '../issuance-log/files.ts';
+import { caKeyIdsIn, checkKeys } from './backup-keys.ts';
+import { findMissing, type MarkerEntry } from './marker/entries.ts';
+import { readMarker } from './marker/file.ts';
+import { missingFiles, type SavedFiles, unsealFiles } from './node-files.ts';
+import { isCredential, type System, servicePaths } from './systemd/system.ts';
+
+/** The config file that says where everything goes. */
+export interface Target {
+  /** Undefined in trial mode. */
+  readonly file: string | undefined;
+  readonly text: string;
+  /** It comes from the backup, and is still to be written. */
+  readonly isNew: boolean;
+  readonly needsService: boolean;
+}
+
+export interface RestorePlan {
+  readonly backup: Backup;
+  readonly saved: SavedFiles;
+  readonly target: Target;
+  /** Without its secrets, whose files may still have to be restored. */
+  readonly config: Config;
+  readonly records: number;
+  /** The paths to write. */
+  readonly files: readonly string[];
+  /** What the node's marker has, and the backup lacks. */
+  readonly missing: readonly MarkerEntry[];
+  /** How many more unexpired certificates the current database has. */
+  readonly newerCertificates: number;
+  /** The current database has records. */
+  readonly isOccupied: boolean;
+  readonly warnings: readonly string[];
+}
+
+interface PlanOptions {
+  readonly system: System;
+  readonly schema: Schema;
+  readonly passphrase: string | undefined;
+  readonly configFile: string | undefined;
+}
+
+const COUNT_UNEXPIRED = `${COUNT_RECORDS} WHERE kind = 'certificate' AND owner <> ? AND expires_ms > ?`;
+
+/** Rejects with an OperatorError if the backup does not fit this host. */
+export async function planRestore(backup: Backup, options: PlanOptions): Promise<RestorePlan> {
+  const { system, schema, passphrase, configFile } = options;
+  const saved: SavedFiles =
+    passphrase === undefined ? { contents: new Map() } : unsealFiles(backup.sealed, passphrase);
+  const target = chooseTarget(system, schema, saved, configFile);
+  const directory = target.needsService ? servicePaths(system).state : process.cwd();
+  return inDirectory(directory, async () => {
+    const config = readTarget(schema, target, 'none');
+    if (passphrase !== undefined) requirePasswords(config, directory);
+    const files = missingFiles(config, saved);
+    const warnings = [
+      ...configWarnings(config, target, saved),
+      ...(await keyWarnings(backup, config, files)),
+      ...logRestoreWarnings(config),
+    ];
+    if (!backup.hasChecksum)
+      warnings.push('this backup has no checksum, so damage may go unnoticed');
+    if (target.file === undefined && backup.sealed !== undefined && passphrase === undefined) {
+      warnings.push(
+        "the backup also has the node's files; to restore them, repeat this with --ca-files and --force",
+      );
+    }
+    const marker = readMarker(markerFile(config), (message) => warnings.push(message));
+    const isSameCa = (await caKeyIdsIn(backup)).some((id) => marker.caKeyIds.includes(id));
+    return {
+      backup,
+      saved,
+      target,
+      config,
+      records: backup.count(COUNT_RECORDS),
+      files: [...files.map(({ path }) => path), ...(target.isNew ? [target.file!] : [])],
+      missing: isSameCa ? await findMissing(marker.entries, backup, Date.now()) : [],
+      ...(await compareWithCurrent(backup, schema, target)),
+      warnings,
+    };
+  });
+}
+
+export function readTarget(
+  schema: Schema,
+  { file = DEFAULT_CONFIG_FILE, text }: Target,
+  secrets: 'none' | 'database',
+): Config {
+  const read = readConfig(schema, text, file, secrets);
+  if (!read.ok) throw new InvalidConfig(renderErrors(read.errors));
+  return read.config;
+}
+
+/** `option` is the value of --config, or the config file of an installed service. */
+function chooseTarget(
+  system: System,
+  schema: Schema,
+  { config, isService = false }: SavedFiles,
+  option: string | undefined,
+): Target {
+  const service = servicePaths(system);
+  const file =
+    option ??
+    (isService && !existsSync(DEFAULT_CONFIG_FILE) ? service.config : DEFAULT_CONFIG_FILE);
+  const isNew = config !== undefined && !existsSync(file);
+  const needsService =
+    isService && resolve(file) === service.config && (isNew || !existsSync(service.unit));
+  if (isNew)
+    return { file: needsService ? service.config : file, text: config.text, isNew, needsService };
+  return {
+    ...requireConfig(schema, existsSync(file) ? file : option, 'none'),
+    isNew,
+    needsService,
+  };
+}
+
+/** An empty directory stands in for one that the restore has yet to create. */
+async function inDirectory<T>(directory: string, action: () => Promise<T>): Promise<T> {
+  const previous = process.cwd();
+  if (directory === previous) return action();
+  const empty = existsSync(directory) ? undefined : mkdtempSync(join(tmpdir(), 'akamu-'));
+  process.chdir(empty ?? directory);
+  try {
+    return await action();
+  } finally {
+    process.chdir(previous);
+    if (empty !== undefined) rmdirSync(empty);
+  }
+}
+
+function requirePasswords({ ca }: Config, directory: string): void {
+  for (const { keyPasswordFile: file } of ca) {
+    if (file === undefined || isCredential(file) || existsSync(file)) continue;
+    throw new OperatorError(
+      `a backup does not contain the password of the CA keys; put it in ${resolve(directory, file)}, then run this command again`,
+    );
+  }
+}
+
+/** A missing file is no error, because operators may keep the keys apart from the backup. */
+async function keyWarnings(
+  backup: Backup,
+  config: Config,
+  files: readonly NewFile[],
+): Promise<readonly string[]> {
+  const planned = new Map(files.map(({ path, content }) => [path, content]));
+  const read = (path: string) => planned.get(path) ?? readIfPresent(path);
+  const { missing, locked } = await checkKeys(backup, config, read);
+  return [
+    ...missing.map((file) => `the node needs ${file}; put it in place before you start the node`),
+    ...locked
+      .filter((file) => planned.has(file))
+      .map((file) => `${file} is encrypted; before you start the node, ${SET_PASSWORD}`),
+  ];
+}
+
+async function compareWithCurrent(
+  backup: Backup,
+  schema: Schema,
+  target: Target,
+): Promise<Pick<RestorePlan, 'newerCertificates' | 'isOccupied'>> {
+  const empty = { newerCertificates: 0, isOccupied: false };
+  // The backup's own config file may name the database of a node that is running elsewhere.
+  if (target.isNew) return empty;
+  // The node replaces its own certificates at every start.
+  const values = [SERVER, Date.now()];
+  try {
+    const { database } = readTarget(schema, target, 'database');
+    const current = await peek(database, async (reader) => {
+      const [row] = await reader.rows(COUNT_UNEXPIRED, values);
+      const newer = Number(row?.[0]) - backup.count(COUNT_UNEXPIRED, values);
+      const any = await reader.rows('SELECT 1 FROM records LIMIT 1', []);
+      return { newerCertificates: Math.max(0, newer), isOccupied: any.length > 0 };
+    });
+    return current ?? empty;
+  } catch {
+    // An empty or broken database is the usual reason for a restore.
+    return empty;
+  }
+}
+
+function configWarnings(
+  config: Config,
+  { file, text, isNew }: Target,
+  saved: SavedFiles,
+): readonly string[] {
+  if (file === undefined) {
+    return [
+      'there is no config file, so the node would start in trial mode, without your policy; if it had an akamu.toml, put that back first',
+    ];
+  }
+  if (!isNew)
+    return (saved.config?.text ?? text) === text
+      ? []
+      : [`kept ${file}, which differs from the config file in the backup`];
+  const own = Object.values(networkInterfaces()).flatMap((infos = []) =>
+    infos.map(({ address }) => address),
+  );
+  return [
+    config.listenAddr,
+    config.caListenAddr,
+    config.admin.listenAddr,
+    config.gossip?.listenAddr,
+  ].flatMap((address = '') => {
+    const listener = parseListenAddress(address);
+    const host = listener?.kind === 'tcp' ? listener.host : '';
+    if (!isIP(host) || isWildcard(host) || isLoopback(host) || own.includes(host)) return [];
+    return `${host} is not an address of this host; change it in ${file} before you start the node`;
+  });
+}

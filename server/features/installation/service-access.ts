@@ -1,0 +1,79 @@
+// Keeps an installed service able to start after a command that makes it need a password or a PIN.
+// Invariant: planning changes nothing, and only a file that is private to its owner is shared.
+
+import { chmodSync, existsSync, lstatSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import type { AccessGrant } from '../../cli/command.ts';
+import type { Config } from '../../config/config.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import { thisMachine } from '../../host/machine.ts';
+import { accessErrors } from './access-check.ts';
+import { InstalledService } from './systemd/installed-service.ts';
+import {
+  isCredential,
+  isHidden,
+  mustRun,
+  runAsService,
+  SERVICE_USER,
+  type System,
+  servicePaths,
+  thisSystem,
+} from './systemd/system.ts';
+
+/** What the service, if there is one, needs in order to start. Throws if that would not be enough. */
+export function planServiceAccess(
+  loaded: LoadedConfig,
+  system: System = thisSystem(),
+): readonly AccessGrant[] {
+  const service = loaded.file && InstalledService.using(loaded.file, system);
+  if (!service) return [];
+  const mayShare = thisMachine().isRoot && service.user === SERVICE_USER;
+  const grants = mayShare ? passwordGrants(system, loaded.config, service.directory) : [];
+  const granted = grants.map(({ file }) => file);
+  const errors = accessErrors(loaded, service, granted);
+  if (errors.length === 0) return grants;
+  const lines = errors.map(({ message, fix }) => `\n  ${message}; ${fix}`);
+  throw new OperatorError(`the service would not start:${lines.join('')}`);
+}
+
+/** Runs `akamu` as the user of the service, if that is someone else. Returns the error if it fails. */
+export function tryAsService({ file }: LoadedConfig, args: readonly string[]): string | undefined {
+  const system = thisSystem();
+  const { command } = servicePaths(system);
+  if (file === undefined || !existsSync(command)) return undefined;
+  const service = InstalledService.using(file, system);
+  if (!service?.isOtherUser) return undefined;
+  return service.run(command, ...args, '--config', resolve(file));
+}
+
+/** For the key passwords and PINs that only their owner can read, as `init` writes them. */
+export function passwordGrants(
+  system: System,
+  { ca }: Config,
+  directory: string,
+): readonly AccessGrant[] {
+  const named = ca.flatMap(({ keyPasswordFile, keyFile, nextKeyFiles }) => {
+    const uris = [keyFile, ...nextKeyFiles].filter(isTokenUri).map((uri) => parseTokenUri(uri));
+    return [keyPasswordFile, ...uris.map((uri) => ('message' in uri ? undefined : uri.pinFile))];
+  });
+  const files = named.flatMap((file) => (file === undefined ? [] : resolve(directory, file)));
+  return [...new Set(files)].flatMap((file) => readGrant(system, file) ?? []);
+}
+
+function readGrant(system: System, file: string): AccessGrant | undefined {
+  if (isCredential(file) || isHidden(system, file)) return undefined;
+  const stats = lstatSync(file, { throwIfNoEntry: false });
+  if (!stats?.isFile() || (stats.mode & 0o077) !== 0) return undefined;
+  const passes = (...test: string[]) => runAsService(system, 'test', ...test) === undefined;
+  if (passes('-r', file) || !passes('-x', dirname(file))) return undefined;
+  return {
+    file,
+    step: `let the group ${SERVICE_USER} read ${file}`,
+    apply: () => {
+      mustRun(system, 'chgrp', SERVICE_USER, file);
+      chmodSync(file, stats.mode | 0o040);
+    },
+  };
+}

@@ -1,0 +1,163 @@
+// What the installed unit and its drop-ins say about the service: its user, and the files that its
+// sandbox hides or makes read-only (systemd.exec(5)). It reads the files, so systemd need not run.
+
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { join, resolve } from 'node:path';
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
+import { HIDDEN, isWithin, type System, servicePaths } from './system.ts';
+
+/** The settings for which systemd creates a directory, and where. */
+const MANAGED = {
+  StateDirectory: 'var/lib',
+  RuntimeDirectory: 'run',
+  LogsDirectory: 'var/log',
+  CacheDirectory: 'var/cache',
+};
+const ENABLED: readonly string[] = ['yes', 'true', 'on', '1', 'tmpfs', 'disconnected'];
+
+export class InstalledService {
+  readonly #system: System;
+  readonly #settings: ReadonlyMap<string, readonly string[]>;
+
+  /** The service that runs with this config file, if any. */
+  static find(configFile: string, system: System): InstalledService | undefined {
+    const { unit } = servicePaths(system);
+    if (!existsSync(unit) || !existsSync(configFile)) return undefined;
+    const service = new InstalledService(system, readUnit(unit));
+    return service.#uses(configFile) ? service : undefined;
+  }
+
+  /** Like `find`, for checking access as the service's user. Throws if that user cannot be assumed. */
+  static using(configFile: string, system: System): InstalledService | undefined {
+    const service = InstalledService.find(configFile, system);
+    // A dynamic user exists only while the service runs.
+    if (service === undefined || service.#isEnabled('DynamicUser')) return undefined;
+    const { user, isOtherUser } = service;
+    const failure = isOtherUser ? system.run('runuser', '-u', user, '--', 'true') : undefined;
+    if (failure === undefined) return service;
+    throw new OperatorError(`cannot check the files as the user ${user} (${failure}); use sudo`);
+  }
+
+  private constructor(system: System, settings: ReadonlyMap<string, readonly string[]>) {
+    this.#system = system;
+    this.#settings = settings;
+  }
+
+  get user(): string {
+    return this.#words('User').at(-1) ?? 'root';
+  }
+
+  get isOtherUser(): boolean {
+    return userInfo().username !== this.user;
+  }
+
+  get directory(): string {
+    return this.#paths('WorkingDirectory').at(-1) ?? '/';
+  }
+
+  get hasCredentials(): boolean {
+    return [...this.#settings].some(
+      ([name, words]) => name.includes('Credential') && words.length > 0,
+    );
+  }
+
+  get managedDirectories(): readonly string[] {
+    return Object.entries(MANAGED).flatMap(([setting, parent]) => {
+      return this.#words(setting).map((name) => join(this.#system.root, parent, name));
+    });
+  }
+
+  /** Whether the unit mounts something there, so that the host's view of the file says nothing. */
+  isMounted(file: string): boolean {
+    return [...this.#paths('BindPaths'), ...this.#paths('BindReadOnlyPaths')].some((mount) => {
+      return isWithin(mount.split(':')[1] ?? mount, file);
+    });
+  }
+
+  sandboxError(
+    file: string,
+    isWritten: boolean,
+  ): { readonly reason: string; readonly fix: string } | undefined {
+    const isBelow = (directory: string) => isWithin(join(this.#system.root, directory), file);
+    for (const [setting, directories] of Object.entries(HIDDEN)) {
+      if (!this.#isEnabled(setting) || !directories.some(isBelow)) continue;
+      return { reason: `${setting} hides it`, fix: `move it to ${this.directory}` };
+    }
+    if (!isWritten || this.#words('ProtectSystem').at(-1) !== 'strict') return undefined;
+    const writable = ['/dev', ...this.managedDirectories, ...this.#paths('ReadWritePaths')];
+    if (writable.some((each) => existsSync(each) && isWithin(realpathSync(each), file)))
+      return undefined;
+    const fix = 'add it to ReadWritePaths with: systemctl edit akamu';
+    return { reason: 'ProtectSystem makes it read-only', fix };
+  }
+
+  test(permission: 'r' | 'w' | 'x', file: string): boolean {
+    return this.run('test', `-${permission}`, file) === undefined;
+  }
+
+  /** Like `System.run`, as the service's user: with its own groups, and failing that with the unit's. */
+  run(...command: readonly string[]): string | undefined {
+    const runWith = (groups: readonly string[]) => {
+      const identity = ['-u', this.user, ...groups.flatMap((group) => ['-G', group])];
+      return this.#system.run('runuser', ...identity, '--', ...command);
+    };
+    const unitGroups = [...this.#words('Group').slice(-1), ...this.#words('SupplementaryGroups')];
+    const failure = runWith([]);
+    return failure === undefined || runWith(unitGroups) === undefined ? undefined : failure;
+  }
+
+  #uses(configFile: string): boolean {
+    const words = this.#words('ExecStart').flatMap((word) => word.split('='));
+    const named = words.find((_, index) => ['--config', '-c'].includes(words[index - 1] ?? ''));
+    const own = resolve(this.directory, named ?? DEFAULT_CONFIG_FILE);
+    return existsSync(own) && realpathSync(own) === realpathSync(configFile);
+  }
+
+  #words(setting: string): readonly string[] {
+    return this.#settings.get(setting) ?? [];
+  }
+
+  #paths(setting: string): readonly string[] {
+    return this.#words(setting).map((word) => word.replace(/^[-+]{1,2}/, ''));
+  }
+
+  #isEnabled(setting: string): boolean {
+    return ENABLED.includes(this.#words(setting).at(-1) ?? '');
+  }
+}
+
+/** The words of each setting. Assignments add up, and an empty one resets the setting. */
+function readUnit(unit: string): ReadonlyMap<string, readonly string[]> {
+  const names = ifReadable(() => readdirSync(`${unit}.d`).sort()) ?? [];
+  const dropIns = names
+    .filter((name) => name.endsWith('.conf'))
+    .map((name) => join(`${unit}.d`, name));
+  const text = [unit, ...dropIns]
+    .map((file) => ifReadable(() => readFileSync(file, 'utf8')) ?? '')
+    .join('\n');
+  const settings = new Map<string, readonly string[]>();
+  for (const line of text.replaceAll('\\\n', ' ').split('\n')) {
+    const [, name, value = ''] = /^(\w+) *=(.*)/.exec(line.trim()) ?? [];
+    if (name === undefined) continue;
+    // Every other part is in quotes.
+    const words = value
+      .replaceAll('%%', '%')
+      .split('"')
+      .flatMap((part, index) => (index % 2 === 1 ? part : (part.match(/\S+/g) ?? [])));
+    settings.set(name, words.length === 0 ? [] : [...(settings.get(name) ?? []), ...words]);
+  }
+  return settings;
+}
+
+/** A drop-in with secrets may be for root only, which must not stop others from running commands. */
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (errorCode(error) === 'EACCES' || errorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}

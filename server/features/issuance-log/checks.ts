@@ -1,0 +1,73 @@
+// The checks of the issuance log: whether it is stalled, or paused on this node.
+
+import { truncateList } from '../../../io/printable.ts';
+import { type Check, check } from '../../health/check.ts';
+
+/** The first part of each alert's ID, and its name in Alertmanager. */
+export const LOG_ALERT = { id: 'log', name: 'AkamuIssuanceLogStopped' } as const;
+const MAX_VOTERS = 20;
+
+const stalled = check({
+  finds: {
+    'log-stalled': {
+      severity: 'error',
+      scope: 'cluster',
+      canBeTransient: true,
+      doc: 'Too few nodes can vote on the [issuance log](extras/issuance-log.md). Bring them back.',
+    },
+  },
+  run: async ({ node, engine }) => {
+    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+    if (node.log === undefined) return [];
+    const response = await node.command({ kind: 'log-status' });
+    if (!response?.ok) return 'unknown';
+    const { stopped, voters } = response.value;
+    if (stopped === null) return [];
+    const cluster = await node.command({ kind: 'status' });
+    const names = cluster?.ok ? cluster.value.names : {};
+    const reasons = voters
+      .filter(({ votes }) => !votes)
+      .map(({ node: id, url, reason }) => `${names[id] ?? url ?? id}: ${reason}`);
+    const isSingle = voters.length === 1;
+    const fix = isSingle ? 'restore the missing data' : 'bring these nodes back';
+    return [
+      {
+        code: 'log-stalled',
+        alertId: LOG_ALERT.id,
+        message: 'The issuance log is stalled',
+        details: [
+          stopped,
+          ...(cluster?.ok ? truncateList(reasons, MAX_VOTERS) : []),
+          'Other certificates are still issued; orders with the mtc profile are on hold.',
+        ],
+        fix: `${fix}. If you cannot, see “After a restore” in docs/extras/issuance-log.md`,
+        page: '/log',
+      },
+    ];
+  },
+});
+
+const paused = check({
+  finds: {
+    'log-paused': {
+      severity: 'error',
+      scope: 'node',
+      doc: "The node cannot use the issuance log's key or vote file. Fix its permissions.",
+    },
+  },
+  run: ({ node, self }) => {
+    if (node === 'stopped') return 'unknown';
+    if (node.logError === undefined) return [];
+    return [
+      {
+        code: 'log-paused',
+        alertId: `${LOG_ALERT.id}/${self.host}`,
+        message: `The issuance log is paused on ${self.name}`,
+        details: [node.logError],
+        fix: 'give the server read and write access to that path. The log resumes automatically',
+      },
+    ];
+  },
+});
+
+export const LOG_CHECKS: readonly Check[] = [stalled, paused];

@@ -1,0 +1,34 @@
+// The check that this node can reach the OIDC provider.
+
+import { type Check, check } from '../../health/check.ts';
+import { explain } from './errors.ts';
+import { discover } from './provider.ts';
+
+/** Less than `akamu status` waits for a check. */
+const TIMEOUT_SECS = 4;
+
+const provider = check({
+  finds: {
+    'oidc-unavailable': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'Check the [single sign-on](operators.md#single-sign-on) provider. Tokens and open sessions still work.',
+    },
+  },
+  // A provider that hangs must delay neither the start nor every status request.
+  isCostly: true,
+  run: async ({ config: { oidc }, tlsFor, self }) => {
+    if (oidc === undefined) return [];
+    try {
+      await discover(oidc, tlsFor('oidc'), TIMEOUT_SECS);
+      return [];
+    } catch (thrown) {
+      const { error, fix } = explain(thrown, oidc);
+      const message = `Single sign-on is unavailable on ${self.name}`;
+      return [{ code: 'oidc-unavailable', message, details: [error], fix }];
+    }
+  },
+});
+
+export const OIDC_CHECKS: readonly Check[] = [provider];

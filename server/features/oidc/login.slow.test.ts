@@ -1,0 +1,159 @@
+// Logins against a provider that misbehaves.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { hostTls } from '../../../io/pki/client-tls.ts';
+import { until } from '../../../tools/rig/until.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { codesOf } from '../../testing/checks.ts';
+import { configOf, type Member } from '../../testing/member.ts';
+import { type Start, withMembers } from '../../testing/members.ts';
+import { newToken } from '../operators/token.ts';
+import { OIDC_CHECKS } from './checks.ts';
+import { CALLBACK_PATH, START_PATH } from './login.ts';
+import { type Faults, FaultyProvider } from './testing/faulty-provider.ts';
+import { CLIENT_SECRET, oidcSettings } from './testing/settings.ts';
+
+/** As if a proxy terminated TLS. */
+const CONSOLE = 'https://console.test';
+
+function withProvider(
+  run: (node: Member, provider: FaultyProvider, start: Start) => Promise<void>,
+  faults: Faults = {},
+): Promise<void> {
+  return withMembers(async (start, atEnd) => {
+    const provider = new FaultyProvider();
+    provider.faults = faults;
+    await provider.start();
+    atEnd(() => provider.close());
+    const node = await start('a', { settings: oidcSettings(provider.issuer, CONSOLE) });
+    await node.ready();
+    await run(node, provider, start);
+  });
+}
+
+/** `params` override those of the callback. */
+async function logIn({ url }: Member, params: object = {}, back = '/'): Promise<Response> {
+  const started = await fetch(`${url}${START_PATH}?back=${back}`, { redirect: 'manual' });
+  if (started.status !== 303) return started;
+  const sent = new URL(started.headers.get('location')!).searchParams;
+  assert.is(sent.get('redirect_uri'), CONSOLE + CALLBACK_PATH);
+  const query = new URLSearchParams({
+    state: sent.get('state')!,
+    code: sent.get('nonce')!,
+    ...params,
+  });
+  return fetch(`${url}${CALLBACK_PATH}?${query}`, withCookieOf(started));
+}
+
+function withCookieOf({ headers }: Response): RequestInit {
+  return { headers: { cookie: headers.getSetCookie()[0]!.split(';')[0]! } };
+}
+
+async function asHost(node: Member, path: string): Promise<string> {
+  const response = await fetch(node.url + path, { headers: node.asHost('GET', path) });
+  assert.is(response.status, 200);
+  return response.text();
+}
+
+test('each invalid login is refused with its cause, and without the client secret', () =>
+  withProvider(async (node, provider) => {
+    const cases: readonly (readonly [cause: string, faults: Faults, params?: object])[] = [
+      ['gives a role: &lt;b&gt;?', { claims: { groups: ['<b>\n'] } }],
+      ['claim is missing', { claims: { groups: undefined } }],
+      ['wrong issuer', { claims: { iss: 'https://other.test' } }],
+      ['wrong issuer', {}, { iss: 'https://other.test' }],
+      ['issuer is &quot;https://other.test', { metadata: { issuer: 'https://other.test' } }],
+      ['wrong audience', { claims: { aud: 'other' } }],
+      ['wrong nonce', { claims: { nonce: 'other' } }],
+      ['wrong nonce', { claims: { nonce: undefined } }],
+      ['wrong state', {}, { state: 'other' }],
+      ['has expired', { claims: { exp: 1 } }],
+      ['signature verification failed', { hasWrongSignature: true }],
+      ['subject', { claims: { sub: '' } }],
+      ['&quot;sub&quot;', { userInfo: { sub: 'other' } }],
+      ['access_denied (&lt;b&gt;)', {}, { error: 'access_denied', error_description: '<b>' }],
+      [
+        'check client_id',
+        { tokenError: { error: 'invalid_client', error_description: CLIENT_SECRET } },
+      ],
+      ['[redacted]', { tokenError: { error: CLIENT_SECRET } }],
+      ['HTTP 400', { metadata: { error: 'broken' } }],
+      ['larger than 1 MiB', { userInfo: { name: 'x'.repeat(2 ** 20) } }],
+    ];
+    for (const [cause, faults, params] of cases) {
+      provider.faults = faults;
+      const response = await logIn(node, params);
+      const page = await response.text();
+      assert.match(page, cause, `${cause}: ${page}`);
+      assert.not.match(page, CLIENT_SECRET);
+      assert.equal([response.ok, response.headers.getSetCookie()], [false, []]);
+    }
+    const uninvited = await fetch(`${node.url}${CALLBACK_PATH}?code=a&state=b`);
+    assert.match(await uninvited.text(), 'did not start in this browser');
+    assert.equal(JSON.parse(await asHost(node, '/admin/operators')), { operators: [] });
+    await node.logged(/login failed.*oidc:jane.*gives a role/);
+    assert.not.match(node.lines.join() + (await asHost(node, '/admin/config')), CLIENT_SECRET);
+  }));
+
+test('a login stays on this site, and its session ends when [oidc] is removed', () =>
+  withProvider(async (node, _, start) => {
+    const login = await logIn(node, {}, '//other.test');
+    assert.is(login.headers.get('refresh'), '0; url=/admin/ui/');
+    assert.match(login.headers.getSetCookie()[0]!, 'SameSite=Strict; Secure');
+    const session = ({ url }: Member) => fetch(`${url}/admin/session`, withCookieOf(login));
+    assert.match(await (await session(node)).text(), '"name":"oidc:jane","role":"ca_ra"');
+    await node.close();
+    const restarted = await start('a');
+    await restarted.ready();
+    assert.match(await (await session(restarted)).text(), 'session_expired');
+    assert.is((await logIn(restarted)).status, 404);
+  }));
+
+test('without the provider, a node starts, issues, requires credentials and reports it', () =>
+  withProvider(
+    async (node, provider) => {
+      const client = new AcmeClient();
+      await client.register(node);
+      await client.certificate([node], 'www.example.com');
+      assert.is((await fetch(`${node.url}/admin/operators`)).status, 401);
+      await asHost(node, '/admin/operators');
+      assert.match(await (await logIn(node)).text(), 'cannot reach the provider');
+      const config = configOf('.', oidcSettings(provider.issuer, CONSOLE));
+      const findings = () => codesOf(OIDC_CHECKS, { config, tlsFor: () => hostTls });
+      assert.equal(await findings(), ['oidc-unavailable']);
+      provider.faults = {};
+      await until(
+        async () => (await findings()).length === 0,
+        () => 'the finding did not end',
+      );
+      assert.is((await logIn(node)).status, 200);
+    },
+    { isDown: true },
+  ));
+
+test('undoing changes without questions does not lock out people who have only logged in', () =>
+  withProvider(async (node, provider) => {
+    const { text, operator, credential } = newToken();
+    const admin = { operator, credential, name: 'admin', role: 'administrator' } as const;
+    await (node.engine.operator() as OperatorSide).command({ kind: 'create-operator', ...admin });
+    const sinceMs = Date.now() + 1;
+    await until(
+      async () => Date.now() > sinceMs,
+      () => 'the clock has stopped',
+    );
+    await logIn(node);
+    provider.faults = { claims: { groups: ['pki-admins'] } };
+    await logIn(node);
+    const line = `cluster changes --undo --yes --since ${new Date(sinceMs).toISOString()}`;
+    const env = { AKAMU_SERVER: node.url, AKAMU_TOKEN: text };
+    const { code, out, err } = await runCommand(line.split(' '), { env });
+    assert.is((await logIn(node)).status, 200);
+    assert.is(code, 0, err);
+    assert.match(err, /kept operator oidc:jane.*kept role oidc:jane/s);
+    assert.not.match(out, 'token');
+  }));
+
+test.run();

@@ -1,0 +1,123 @@
+// The two pages of a login: one sends the browser to the provider, and one receives it back.
+// Invariant: the redirect URI comes from the settings, never from the request, and every failure is
+// shown and audited. Never here: who gets which role (core/features/oidc).
+
+import { notReady } from '../../../core/admin/errors.ts';
+import { httpStatus } from '../../../core/admin/response.ts';
+import { displayName, type RoleMapping } from '../../../core/features/oidc/claims.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
+import { type Refusal, refusal } from '../../../core/runtime/result.ts';
+import { sanitizeLine } from '../../../io/printable.ts';
+import { withCookie } from '../../api/answer.ts';
+import { isEncrypted, isLocalConnection, queryString } from '../../api/caller.ts';
+import { HTTPS_REQUIRED } from '../../api/handler.ts';
+import { backOf, document, goTo } from '../../console/console.ts';
+import { html } from '../../console/html.ts';
+import { entryPage, refusalPage } from '../../console/login.ts';
+import { UI } from '../../console/paths.ts';
+import type { SignOnRequest, SingleSignOn } from '../operators/single-sign-on.ts';
+import {
+  attemptCookie,
+  CLEAR_ATTEMPT,
+  LIFETIME_MINUTES,
+  newAttempt,
+  resumeAttempt,
+} from './attempt.ts';
+import { explain, MAX_ERROR_LENGTH } from './errors.ts';
+import { authorizationUrl, discover, redeemCode } from './provider.ts';
+import type { OidcConfig } from './settings.ts';
+
+/** `person` is set once the provider has said who is logging in. */
+type Failure = Refusal & { readonly person?: string };
+type Step = (request: SignOnRequest, oidc: OidcConfig) => Promise<WebResponse | Failure>;
+
+export const START_PATH = `${UI}/oidc/login`;
+export const CALLBACK_PATH = `${UI}/oidc/callback`;
+const STEPS = new Map<string, Step>([
+  [START_PATH, start],
+  [CALLBACK_PATH, finish],
+]);
+
+/** Anyone can start a step, and each holds a connection to the provider. */
+const MAX_RUNNING_STEPS = 64;
+let runningSteps = 0;
+
+const BUSY = refusal('unavailable', 'too many logins are in progress', 'retry in a moment');
+const NO_ATTEMPT = refusal(
+  'invalid_credentials',
+  `this login is over ${LIFETIME_MINUTES} minutes old, or did not start in this browser`,
+  'allow cookies for this site, and log in again',
+);
+
+export const OIDC_LOGIN: SingleSignOn = {
+  loginUrl: ({ oidc }) => oidc && startUrl(oidc),
+  serve: (path, request) => {
+    const step = STEPS.get(path);
+    if (step === undefined) return undefined;
+    const { oidc } = request.server.config();
+    return oidc && run(step, request, oidc);
+  },
+};
+
+async function run(step: Step, request: SignOnRequest, oidc: OidcConfig): Promise<WebResponse> {
+  const { message, authentication } = request;
+  const fail = (failure: Failure): WebResponse => {
+    const error = sanitizeLine(failure.error, MAX_ERROR_LENGTH);
+    const person = failure.person && `oidc:${sanitizeLine(failure.person, MAX_ERROR_LENGTH)}`;
+    authentication.reportFailure(message, error, person);
+    const page = refusalPage('Login failed', error, failure.fix, startUrl(oidc));
+    return document(httpStatus(failure), page);
+  };
+  if (!isLocalConnection(message) && !isEncrypted(message)) return fail(HTTPS_REQUIRED);
+  if (runningSteps >= MAX_RUNNING_STEPS) return fail(BUSY);
+  runningSteps++;
+  const outcome = await step(request, oidc).finally(() => runningSteps--);
+  return 'ok' in outcome ? fail(outcome) : outcome;
+}
+
+async function start({ message, server }: SignOnRequest, oidc: OidcConfig): ReturnType<Step> {
+  const back = backOf(new URLSearchParams(queryString(message)).get('back'));
+  const attempt = newAttempt(server.secret().key('sessions'), back, Date.now());
+  const callback = new URL(CALLBACK_PATH, oidc.consoleUrl);
+  const url = await discover(oidc, server.tlsFor('oidc'))
+    .then((provider) => authorizationUrl(provider, attempt, callback, oidc.scopes))
+    .catch((error: unknown) => explain(error, oidc));
+  if (typeof url !== 'string') return url;
+  return withCookie(goTo(url), attemptCookie(attempt, callback.protocol === 'https:'));
+}
+
+async function finish(request: SignOnRequest, oidc: OidcConfig): ReturnType<Step> {
+  const { message, server, authentication } = request;
+  const key = server.secret().key('sessions');
+  const attempt = resumeAttempt(key, message.headers.cookie ?? '', Date.now());
+  if (attempt === undefined) return NO_ATTEMPT;
+  const callback = new URL(`${CALLBACK_PATH}?${queryString(message)}`, oidc.consoleUrl);
+  const identity = await discover(oidc, server.tlsFor('oidc'))
+    .then((provider) => redeemCode(provider, attempt, callback))
+    .catch((error: unknown) => explain(error, oidc));
+  if ('ok' in identity) return identity;
+  const node = request.node();
+  const command = { kind: 'oidc-login', ...identity, mapping: roleMapping(oidc) } as const;
+  const result = node === 'stopped' ? undefined : await node.command(command);
+  if (result === undefined) return notReady(server.unreadyReason() ?? 'recovering');
+  if (!result.ok) return { ...result, person: displayName(identity.claims) ?? identity.subject };
+  const session = authentication.startSession(message, result.value);
+  return withCookie(withCookie(continueTo(backOf(attempt.back)), session), CLEAR_ATTEMPT);
+}
+
+/** A redirect would still count as cross-site, so the browser would withhold the session cookie. */
+function continueTo(path: string): WebResponse {
+  const link = html`<p><a href="${path}">Continue to the console</a></p>`;
+  const page = document(200, entryPage('Logged in', link));
+  return { ...page, headers: [...page.headers, ['Refresh', `0; url=${path}`]] };
+}
+
+/** Absolute, so that the attempt's cookie is set for the host that the provider redirects to. */
+function startUrl({ consoleUrl }: OidcConfig): string {
+  return new URL(START_PATH, consoleUrl).href;
+}
+
+function roleMapping({ roleClaim, roles }: OidcConfig): RoleMapping {
+  const { caRa, caOperations, ...others } = roles;
+  return { claim: roleClaim, roles: { ...others, ca_ra: caRa, ca_operations: caOperations } };
+}

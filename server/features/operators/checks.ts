@@ -1,0 +1,65 @@
+// The checks of operators: whether there is one, and whose token is about to expire.
+
+import {
+  expiringToken,
+  OPERATOR,
+  operatorName,
+} from '../../../core/features/operators/operator.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { formatDate, shellWord } from '../../../io/printable.ts';
+import { type Check, check } from '../../health/check.ts';
+
+/** A token is reported for a third of its lifetime before and after it expires, up to this. */
+const MAX_WARNING_MS = 14 * DAY_MS;
+
+const operators = check({
+  finds: {
+    'token-expiring': {
+      severity: 'warning',
+      scope: 'cluster',
+      minRole: 'administrator',
+      doc: "An operator's token expires within two weeks, or just has. Replace it, or disable the operator.",
+    },
+    'no-operator': {
+      severity: 'advice',
+      scope: 'cluster',
+      doc: '[Create an administrator](operators.md#create-the-first-administrator).',
+    },
+  },
+  run: async ({ node, engine, nowMs }) => {
+    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+    const response = await node.command({ kind: 'operators' });
+    if (!response?.ok) return 'unknown';
+    const active = response.value.operators.filter(({ status }) => status === 'active');
+    if (active.length === 0) {
+      return [
+        {
+          code: 'no-operator',
+          message: 'There is no operator',
+          fix: 'create an administrator',
+          command: 'akamu operator create NAME --role administrator',
+        },
+      ];
+    }
+    const keys = active
+      .filter(({ tokenExpiresMs: ms }) => ms !== null && Math.abs(ms - nowMs) < MAX_WARNING_MS)
+      .map(({ id }) => ({ kind: OPERATOR.name, id }));
+    if (keys.length === 0) return [];
+    return (await node.records.load(keys)).flatMap((operator) => {
+      const token = operator && expiringToken(operator);
+      if (!token || Math.abs(token.expiresMs - nowMs) > (token.days * DAY_MS) / 3) return [];
+      const name = operatorName(operator);
+      const verb = token.expiresMs <= nowMs ? 'expired' : 'expires';
+      return {
+        code: 'token-expiring',
+        subject: name,
+        message: `The token of operator "${name}" ${verb} on ${formatDate(token.expiresMs)}`,
+        fix: 'disable the operator if the token is no longer needed, or replace it',
+        command: `akamu operator token ${shellWord(name)}`,
+        page: '/operators',
+      };
+    });
+  },
+});
+
+export const OPERATOR_CHECKS: readonly Check[] = [operators];

@@ -1,0 +1,80 @@
+// The findings about the node itself.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { WebResponse } from '../../../core/lib/web.ts';
+import { StoreError } from '../../../io/store/store.ts';
+import type { Finding } from '../../health/check.ts';
+import { codesOf, runChecks } from '../../testing/checks.ts';
+import { withMembers } from '../../testing/members.ts';
+import { diskCheck, NODE_CHECKS } from './checks.ts';
+
+const config = { database: { url: 'postgres://db.test/akamu' } };
+
+test('a failed database is an error until it recovers, and the root is still served', () =>
+  withMembers(async (start) => {
+    const member = await start('a');
+    const { engine } = member;
+    const get = (target: string) =>
+      new Promise<WebResponse | undefined>((resolve) => {
+        engine.answer({ method: 'GET', target, contentType: '', body: '' }, resolve);
+      });
+    for (let failures = 1; failures <= 3; failures++) {
+      await member.ready();
+      assert.equal(await codesOf(NODE_CHECKS, { config, engine }), []);
+      engine.running!.driver.fail(new StoreError('failed', 'disk I/O error'));
+      const [found] = await runChecks(NODE_CHECKS, { config, engine });
+      assert.is(found?.code, 'database-unavailable');
+      assert.match(found!.details!.join(), 'disk I/O error');
+      assert.is((await get('/ca/root'))?.body, member.authority.rootPem);
+      assert.equal([await get('/ca/crl'), await get('/ca/other/root.cer')], [undefined, undefined]);
+    }
+    await member.ready();
+    assert.equal(await codesOf(NODE_CHECKS, { config, engine }), ['node-unstable']);
+    const { now } = performance;
+    const laterMs = performance.now() + 600_000;
+    performance.now = () => laterMs;
+    const later = codesOf(NODE_CHECKS, { config, engine });
+    performance.now = now;
+    assert.equal(await later, []);
+  }));
+
+test('a node is in error while it is not ready', async () => {
+  const engine = { unreadyReason: 'starting' };
+  assert.equal(await codesOf(NODE_CHECKS, { config, engine }), ['not-ready']);
+  assert.equal(await codesOf(NODE_CHECKS, { config }), []);
+});
+
+test('a disk is low below 10% free space, and recovers above 12%', async () => {
+  const context = { config: { database: { url: 'sqlite:///nowhere/akamu.db' } } };
+  const seen: unknown[] = [];
+  let findings: readonly Finding[] = [];
+  for (const bavail of [10, 9, 12, 13]) {
+    const disk = diskCheck(async () => ({ bavail, blocks: 100, bsize: 4096 }));
+    findings = await runChecks([disk], context, findings);
+    seen.push(findings.flatMap(({ code, alertId }) => [code, alertId]));
+  }
+  assert.equal(seen, [[], ['disk-low', 'disk/ca.test'], ['disk-low', 'disk/ca.test'], []]);
+});
+
+test('a clock jump is reported until it is corrected', () =>
+  withMembers(async (start) => {
+    const member = await start('a');
+    await member.ready();
+    const { engine } = member;
+    const codes = async () => {
+      // The core reads the clock at its next step.
+      await engine.running!.driver.command({ kind: 'retention-status' });
+      return codesOf(NODE_CHECKS, { config, engine });
+    };
+    const { now } = Date;
+    Date.now = () => now() + 3_600_000;
+    try {
+      assert.equal(await codes(), ['clock-untrusted']);
+    } finally {
+      Date.now = now;
+    }
+    assert.equal(await codes(), []);
+  }));
+
+test.run();

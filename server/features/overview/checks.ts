@@ -1,0 +1,113 @@
+// The checks of the node itself: its readiness, clock and disk. Invariant: they need no database.
+
+import { stat, statfs } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { CLOCK_FIX } from '../../../core/runtime/clock-guard.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
+import { type Check, check } from '../../health/check.ts';
+
+/** Free fractions of the disk. The gap keeps a disk near the threshold from flapping. */
+const LOW_BELOW = 0.1;
+const ENOUGH_ABOVE = 0.12;
+const BYTES_PER_MIB = 1_048_576;
+const DATABASE_FIX = 'check the disk or the database server; the node resumes by itself';
+
+const readiness = check({
+  finds: {
+    'database-unavailable': {
+      severity: 'error',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'The database is down, hangs or cannot be written. Check its disk or server.',
+    },
+    'not-ready': {
+      severity: 'error',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'The node refuses clients. Look up [the reason](#readyz-reports-not-ready).',
+    },
+    'node-unstable': {
+      severity: 'warning',
+      scope: 'node',
+      doc: 'The node failed and recovered three times in ten minutes. Fix the error shown.',
+    },
+  },
+  run: ({ engine: { unreadyReason, reason, isDatabaseDown, repeatedFailure }, self }) => {
+    const unstable = (repeatedFailure === undefined ? [] : [repeatedFailure]).map((error) => ({
+      code: 'node-unstable' as const,
+      message: `Node ${self.name} has failed repeatedly in the last ten minutes`,
+      details: [error],
+      fix: "check the disk or the database server, and read the node's log",
+    }));
+    if (unreadyReason === undefined) return unstable;
+    const details = [unreadyReason, ...(reason?.split('\n') ?? [])];
+    if (isDatabaseDown) {
+      const message = `Node ${self.name} cannot use its database, and refuses clients`;
+      return [{ code: 'database-unavailable', message, details, fix: DATABASE_FIX }, ...unstable];
+    }
+    const message = `Node ${self.name} is not ready`;
+    const fix = 'if this lasts, look up the reason in docs/troubleshooting.md';
+    return [{ code: 'not-ready', message, details, fix }, ...unstable];
+  },
+});
+
+const clock = check({
+  finds: {
+    'clock-untrusted': {
+      severity: 'warning',
+      scope: 'node',
+      doc: 'The [clock](cluster.md#clocks) jumped or disagrees with other nodes, so recalls and pruning wait. Check the time.',
+    },
+  },
+  run: ({ engine: { clockDoubt }, self }) => {
+    if (clockDoubt === undefined) return [];
+    const message = `Recalls and pruning are paused on ${self.name}, because ${clockDoubt}`;
+    return [{ code: 'clock-untrusted', message, fix: CLOCK_FIX }];
+  },
+});
+
+type Statfs = (path: string) => Promise<{ bavail: number; blocks: number; bsize: number }>;
+
+/** Also sets the metrics of the disk. */
+export function diskCheck(measure: Statfs = statfs): Check {
+  return check({
+    finds: {
+      'disk-low': {
+        severity: 'warning',
+        scope: 'node',
+        doc: "SQLite's disk has under 10% free. Free up over 12%, or [set a retention](capacity.md).",
+      },
+    },
+    run: async ({ config, self, metrics }, previous) => {
+      const database = parseDatabaseUrl(config.database.url);
+      if (database?.kind !== 'sqlite') return [];
+      const { path } = database;
+      metrics.set('akamu_store_file_bytes', await sizeOf(path), { file: 'database' });
+      metrics.set('akamu_store_file_bytes', await sizeOf(`${path}-wal`), { file: 'log' });
+      const { bavail, blocks, bsize } = await measure(dirname(path));
+      metrics.set('akamu_store_free_bytes', bavail * bsize);
+      const free = bavail / blocks;
+      const isLow = previous.length > 0 ? free <= ENOUGH_ABOVE : free < LOW_BELOW;
+      if (!isLow) return [];
+      const freeMib = Math.floor((bavail * bsize) / BYTES_PER_MIB);
+      return [
+        {
+          code: 'disk-low',
+          alertId: `disk/${self.host}`,
+          message: `The database disk on ${self.name} is almost full`,
+          details: [
+            `Free space: ${freeMib} MiB (${Math.floor(100 * free)}%)`,
+            'The node stops serving when the disk is full.',
+          ],
+          fix: `free up space for ${path}, or enlarge the disk`,
+        },
+      ];
+    },
+  });
+}
+
+export const NODE_CHECKS: readonly Check[] = [readiness, clock, diskCheck()];
+
+async function sizeOf(file: string): Promise<number> {
+  return (await stat(file).catch(() => undefined))?.size ?? 0;
+}

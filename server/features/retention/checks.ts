@@ -1,0 +1,58 @@
+// The checks of retention: whether pruning is held up, or should be turned on.
+
+import { type Check, check } from '../../health/check.ts';
+import { fetchNodeNames } from '../cluster/node-names.ts';
+import { isWorthPruning } from './queries.ts';
+import { waitingText } from './waiting.ts';
+
+const PREVIEW = 'akamu cert prune --dry-run';
+
+const stalled = check({
+  finds: {
+    'pruning-stalled': {
+      severity: 'warning',
+      scope: 'cluster',
+      canBeTransient: true,
+      doc: '[Pruning](capacity.md) is waiting, so the database grows. The finding says what for.',
+    },
+  },
+  run: async ({ node, engine }) => {
+    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+    const status = await node.command({ kind: 'retention-status' });
+    if (!status?.ok) return 'unknown';
+    const { waitsFor } = status.value;
+    if (waitsFor === null) return [];
+    const names = await fetchNodeNames(node);
+    const nodes = waitsFor.nodes.map((id) => names[id] ?? id);
+    return [
+      {
+        code: 'pruning-stalled',
+        message: 'Expired certificates are not being pruned on schedule',
+        details: [`Pruning is ${waitingText({ ...waitsFor, nodes })}`],
+        fix: 'resolve that, and pruning resumes. To see what it will delete',
+        command: PREVIEW,
+      },
+    ];
+  },
+});
+
+const unset = check({
+  finds: {
+    'no-retention': {
+      severity: 'advice',
+      scope: 'cluster',
+      doc: 'Expired certificates are piling up. [Set a retention](capacity.md).',
+    },
+  },
+  isCostly: true,
+  run: async ({ config, node, reader, nowMs }) => {
+    if (config.server.certificateRetentionDays !== undefined || reader === undefined) return [];
+    if (node === 'stopped') return 'unknown';
+    if (!(await isWorthPruning(reader, nowMs))) return [];
+    const message = 'Expired certificates are piling up in the database';
+    const fix = 'set certificate_retention_days to delete them. For a preview';
+    return [{ code: 'no-retention', message, fix, command: PREVIEW }];
+  },
+});
+
+export const RETENTION_CHECKS: readonly Check[] = [stalled, unset];

@@ -1,0 +1,41 @@
+// The warning before a recall's deadline, on each database.
+
+import * as assert from 'uvu/assert';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import type { CheckContext } from '../../health/check.ts';
+import { certificateOf, HOUR, NOW, onEachDatabase } from '../acme/queries/testing/databases.ts';
+import { RECALL_CHECK } from './checks.ts';
+
+const DEADLINE = { revokeMs: NOW + 48 * HOUR };
+
+function recalled(terms: object, more: StoredRecord['fields'] = {}): StoredRecord {
+  const record = certificateOf(1, { names: ['a'], from: -1, to: 100 });
+  const recall = { at: 'stamp', value: { id: 'r', atMs: NOW, reason: 4, ...terms } };
+  return { ...record, fields: { ...record.fields, recall, ...more } };
+}
+
+async function codesAt(reader: Reader, hours: number): Promise<string> {
+  const context = { nowMs: NOW + hours * HOUR, node: {}, reader } as CheckContext;
+  const findings = await RECALL_CHECK.run(context, []);
+  return findings === 'unknown' ? findings : findings.map(({ code }) => code).join();
+}
+
+onEachDatabase('recall check', {
+  'a waiting certificate is reported halfway to the deadline': async ({ reader, write, clear }) => {
+    const resolutions = [
+      recalled({}),
+      recalled({ ...DEADLINE, isOver: true }),
+      recalled(DEADLINE, { renewed: NOW }),
+      recalled(DEADLINE, { status: 'revoked' }),
+    ];
+    for (const resolved of resolutions) {
+      await clear();
+      await write(recalled(DEADLINE));
+      assert.is(await codesAt(reader, 23), '');
+      assert.is(await codesAt(reader, 24), 'recall-deadline');
+      await write(resolved);
+      assert.is(await codesAt(reader, 24), '');
+    }
+  },
+}).run();

@@ -1,0 +1,39 @@
+// Warns before a recall's deadline revokes certificates that are still in use.
+
+import { formatTime, pluralize } from '../../../core/lib/time.ts';
+import { check, type Finding } from '../../health/check.ts';
+import { findRecalls, mayHaveActiveRecall, type RecallItem } from './queries.ts';
+
+export const RECALL_CHECK = check({
+  finds: {
+    'recall-deadline': {
+      severity: 'warning',
+      scope: 'cluster',
+      doc: 'A recall is halfway to its deadline, and will revoke certificates that have not been replaced. Renew them, or cancel the revocations with `akamu recall end`.',
+    },
+  },
+  isCostly: true,
+  run: async ({ node, reader, nowMs }) => {
+    if (node === 'stopped') return 'unknown';
+    if (reader === undefined || !(await mayHaveActiveRecall(reader, nowMs))) return [];
+    const { items } = await findRecalls(reader, nowMs);
+    return items.flatMap((recall) => deadlineFinding(recall, nowMs) ?? []);
+  },
+});
+
+function deadlineFinding(
+  { id, atMs, revokeMs, waiting, isOver }: RecallItem,
+  nowMs: number,
+): Finding<'recall-deadline'> | undefined {
+  if (isOver || waiting === 0 || revokeMs === undefined) return undefined;
+  // Clients that support ARI get the first half of the time to renew by themselves.
+  if (nowMs < (atMs + revokeMs) / 2) return undefined;
+  return {
+    code: 'recall-deadline',
+    subject: id,
+    message: `Recall "${id}" will revoke ${pluralize(waiting, 'unreplaced certificate')} at ${formatTime(revokeMs)}`,
+    fix: 'renew each one before then, or end the recall. List them',
+    command: `akamu cert list --recall ${id} --progress waiting`,
+    page: `/certificates?recall=${encodeURIComponent(id)}&progress=waiting`,
+  };
+}

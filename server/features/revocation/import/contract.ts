@@ -1,0 +1,24 @@
+// What the import routes and their command share: size limits, and the reasons to skip something.
+
+/** In DER. With its names, a certificate must fit one field of a record. */
+export const MAX_CERTIFICATE_BYTES = 32 * 1024;
+export const MAX_NAMES = 500;
+/** A certificate as PEM, or as a line of an archive. */
+export const MAX_ITEM_LENGTH = 128 * 1024;
+/** In DER: about 300,000 entries. */
+export const MAX_CRL_BYTES = 16 * 1024 * 1024;
+/** Enough for such a CRL as PEM. */
+export const MAX_TEXT_LENGTH = 1.5 * MAX_CRL_BYTES;
+
+export const SKIP_REASONS = {
+  'other-issuer': 'signed by another issuer',
+  'untrusted-issuer': 'signed by a key that is revoked, withdrawn or not on this node',
+  expired: 'expired',
+  'ca-certificate': 'a CA certificate',
+  'serial-taken': 'another certificate has this serial number',
+  hold: 'a hold, which Akamu cannot release',
+  invalid: 'malformed or unsupported',
+} as const;
+
+export type SkipReason = keyof typeof SKIP_REASONS;
+export type Outcome = 'imported' | 'known' | SkipReason;

@@ -1,0 +1,169 @@
+// Reads the files of an import: PEM, DER and archives, compressed or not, recognized by content.
+// Invariant: text is streamed, so memory does not grow with a bundle. Only certificates and CRLs
+// come out, so a private key in the same file or directory never reaches the server.
+
+import { createReadStream, readdirSync, realpathSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { scanPem } from '../../../../core/lib/pem.ts';
+import { detectEncoding, FileError, systemError } from '../../../../io/files/operator-file.ts';
+import { certificatesAndCrls, readCertificates } from '../../../../io/pki/credentials.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { MAX_CRL_BYTES, MAX_ITEM_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
+
+/** `text` is in the form that the import routes take. */
+export interface Entry {
+  readonly type: 'certificate' | 'archive line' | 'CRL';
+  readonly text: string;
+}
+
+type Chunks = AsyncIterable<Buffer>;
+
+/** A file with such a name is never skipped as unrelated. */
+const CRL_NAME = /(^|[-_.])crl\d*(\.pem|\.der)?(\.gz)?$/i;
+const PKCS7_NAME = /\.p7[bc]$/i;
+
+/** The regular files below a directory, and errors for what cannot be listed. Follows links. */
+export function* filesBelow(
+  path: string,
+  visited = new Set<string>(),
+): Generator<string | FileError> {
+  try {
+    const status = statSync(path);
+    if (status.isFile()) yield path;
+    if (!status.isDirectory() || visited.has(realpathSync(path))) return;
+    visited.add(realpathSync(path));
+    for (const name of readdirSync(path).sort()) yield* filesBelow(join(path, name), visited);
+  } catch (error) {
+    yield systemError(path, error as NodeJS.ErrnoException);
+  }
+}
+
+/** "-" is standard input. Throws FileError, also for a file without entries unless `mayHaveNone`. */
+export async function* readEntries(file: string, mayHaveNone = false): AsyncGenerator<Entry> {
+  const stream = file === '-' ? process.stdin : createReadStream(file);
+  try {
+    const { head, chunks } = await decompress(stream);
+    if (isTar(head))
+      throw new FileError(file, 'is a tar archive', 'unpack it, and import the directory');
+    let isEmpty = true;
+    for await (const entry of readerFor(head)(file, chunks)) {
+      isEmpty = false;
+      yield entry;
+    }
+    if (!isEmpty) return;
+    if (CRL_NAME.test(basename(file)))
+      throw new FileError(file, 'contains no CRL', 'export it again, as PEM or DER');
+    // This throws an error that says what the file is, and how to convert it.
+    if (!mayHaveNone || PKCS7_NAME.test(file)) readCertificates(file, head);
+  } catch (error) {
+    const code = errorCode(error);
+    if (error instanceof FileError || code === undefined) throw error;
+    if (code.startsWith('Z_'))
+      throw new FileError(file, 'is truncated or damaged', 'copy it again');
+    throw systemError(file, error as NodeJS.ErrnoException);
+  } finally {
+    stream.destroy();
+  }
+}
+
+/** Read as text, it would yield its PEM files and silently lose those in DER. */
+function isTar(head: Buffer): boolean {
+  return ['ustar\0', 'ustar '].includes(head.toString('latin1', 257, 263));
+}
+
+function readerFor(head: Buffer): typeof readPem {
+  const text = new TextDecoder(detectEncoding(head)).decode(head);
+  const [firstLine = ''] = text.trimStart().split('\n', 1);
+  if (firstLine.startsWith('{') && firstLine.includes('"pem":')) return readArchive;
+  return head[0] === 0x30 && !text.includes('BEGIN ') ? readDer : readPem;
+}
+
+async function* readPem(file: string, chunks: Chunks): AsyncGenerator<Entry> {
+  let pending = '';
+  for await (const text of decode(chunks)) {
+    pending += text;
+    if (text.includes('"revokedMs"')) {
+      const fix = 'import the archive by itself, with one line for each certificate';
+      throw new FileError(file, 'holds an edited archive, whose revocations would be lost', fix);
+    }
+    const end = text.includes('END ') ? scanPem(pending).sections.at(-1)?.end : undefined;
+    if (end !== undefined) {
+      yield* entriesIn(file, Buffer.from(pending.slice(0, end)));
+      pending = pending.slice(end);
+    }
+    if (pending.length > MAX_TEXT_LENGTH) throw tooLarge(file);
+  }
+  yield* entriesIn(file, Buffer.from(pending));
+}
+
+async function* readDer(file: string, chunks: Chunks): AsyncGenerator<Entry> {
+  const parts: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of chunks) {
+    parts.push(chunk);
+    length += chunk.length;
+    if (length > MAX_CRL_BYTES) throw tooLarge(file);
+  }
+  yield* entriesIn(file, Buffer.concat(parts));
+}
+
+async function* readArchive(file: string, chunks: Chunks): AsyncGenerator<Entry> {
+  let pending = '';
+  for await (const text of decode(chunks)) {
+    const lines = (pending + text).split('\n');
+    pending = lines.pop()!;
+    for (const line of lines)
+      if (line.trim() !== '') yield { type: 'archive line', text: line.trim() };
+    if (pending.length > MAX_TEXT_LENGTH) throw tooLarge(file);
+  }
+}
+
+function* entriesIn(file: string, bytes: Uint8Array): Generator<Entry> {
+  for (const { kind, label, der } of certificatesAndCrls(file, bytes)) {
+    if (der.length > MAX_CRL_BYTES) throw tooLarge(file);
+    yield kind === 'CRL'
+      ? { type: kind, text: Buffer.from(der).toString('base64') }
+      : { type: 'certificate', text: toPem(label, der) };
+  }
+}
+
+/** The text always ends with a newline. */
+async function* decode(chunks: Chunks): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  for await (const chunk of chunks) {
+    decoder ??= new TextDecoder(detectEncoding(chunk));
+    yield decoder.decode(chunk, { stream: true });
+  }
+  yield '\n';
+}
+
+async function decompress(stream: Chunks): ReturnType<typeof peek> {
+  const raw = await peek(stream);
+  const isGzip = raw.head[0] === 0x1f && raw.head[1] === 0x8b;
+  // An error in the pipeline reaches whoever reads from it.
+  return isGzip ? peek(pipeline(raw.chunks, createGunzip(), () => {})) : raw;
+}
+
+/** Reads far enough to recognize the format. `chunks` starts with `head`. */
+async function peek(stream: Chunks): Promise<{ readonly head: Buffer; readonly chunks: Chunks }> {
+  const iterator = stream[Symbol.asyncIterator]();
+  let head = Buffer.alloc(0);
+  while (head.length < MAX_ITEM_LENGTH) {
+    const { done, value } = await iterator.next();
+    if (done) break;
+    head = Buffer.concat([head, value]);
+  }
+  async function* chunks(): AsyncGenerator<Buffer> {
+    yield head;
+    yield* { [Symbol.asyncIterator]: () => iterator };
+  }
+  return { head, chunks: chunks() };
+}
+
+function tooLarge(file: string): FileError {
+  const limit = `a CRL or a DER file can have at most ${MAX_CRL_BYTES >> 20} MiB`;
+  return new FileError(file, `is too large (${limit})`, 'check that this is the right file');
+}

@@ -1,0 +1,95 @@
+// Counts what an import has done, and formats it. `--json` prints the public members.
+
+import { pluralize } from '../../../../core/lib/time.ts';
+import { SKIP_REASONS } from './contract.ts';
+import type { ImportResult } from './routes.ts';
+
+const REASONS = { ...SKIP_REASONS, 'other-file': 'no certificate or CRL in PEM or DER' };
+/** For each reason: how many examples are kept, and how many of those are printed as text. */
+const MAX_EXAMPLES = 1000;
+const SHOWN_EXAMPLES = 5;
+const HOLD_WARNING =
+  'certificates on hold count as valid; to revoke one permanently, run: akamu revoke FILE';
+
+type Reason = keyof typeof REASONS;
+type Example = { readonly file: string } & Pick<ImportResult, 'serial' | 'detail'>;
+
+interface SkippedGroup {
+  readonly type: 'certificate' | 'revocation' | 'CRL' | 'file';
+  readonly reason: Reason;
+  count: number;
+  readonly examples: Example[];
+}
+
+export class Summary {
+  readonly dryRun: boolean;
+  readonly certificates = { imported: 0, known: 0 };
+  readonly revocations = { imported: 0, known: 0 };
+  /** The number of CRLs that were accepted. */
+  crls = 0;
+  readonly skipped: SkippedGroup[] = [];
+  readonly warnings: string[] = [];
+  readonly errors: string[] = [];
+
+  constructor(dryRun: boolean) {
+    this.dryRun = dryRun;
+  }
+
+  add(
+    type: SkippedGroup['type'],
+    outcome: ImportResult['outcome'] | Reason,
+    example: Example,
+  ): void {
+    if (outcome === 'imported' || outcome === 'known') {
+      (type === 'certificate' ? this.certificates : this.revocations)[outcome]++;
+      return;
+    }
+    if (outcome === 'hold') this.warn(HOLD_WARNING);
+    let group = this.skipped.find((each) => each.type === type && each.reason === outcome);
+    if (group === undefined) {
+      group = { type, reason: outcome, count: 0, examples: [] };
+      this.skipped.push(group);
+    }
+    if (group.count++ < MAX_EXAMPLES) group.examples.push(example);
+  }
+
+  warn(message: string): void {
+    if (!this.warnings.includes(message)) this.warnings.push(message);
+  }
+
+  /** Why the command has failed, if it has. An old CA's directory always has something to skip. */
+  get failure(): string | undefined {
+    const has = (wanted: Reason) => this.skipped.some(({ reason }) => reason === wanted);
+    if (this.errors.length > 0 || has('invalid') || has('serial-taken')) {
+      return 'some of the input could not be imported';
+    }
+    const accepted = this.certificates.imported + this.certificates.known + this.crls;
+    if (accepted > 0 || has('expired')) return undefined;
+    const fix = has('other-issuer') ? '; compare the issuer with: akamu ca show' : '';
+    return `found nothing to import${fix}`;
+  }
+}
+
+export function summaryText(summary: Summary): string {
+  const { dryRun, certificates, revocations, skipped, warnings, errors } = summary;
+  const counts = (outcome: 'imported' | 'known'): string =>
+    `${pluralize(certificates[outcome], 'certificate')} and ${pluralize(revocations[outcome], 'revocation')}`;
+  return [
+    `${dryRun ? 'would import' : 'imported'} ${counts('imported')}`,
+    ...(certificates.known + revocations.known > 0 ? [`already had ${counts('known')}`] : []),
+    ...skipped.flatMap(skippedLines),
+    ...warnings.map((warning) => `warning: ${warning}`),
+    ...errors.map((error) => `error: ${error}`),
+  ].join('\n');
+}
+
+function skippedLines({ type, reason, count, examples }: SkippedGroup): readonly string[] {
+  const shown = examples.slice(0, SHOWN_EXAMPLES).map(({ file, serial, detail }) => {
+    return `  ${[file, serial, detail].filter(Boolean).join(': ')}`;
+  });
+  return [
+    `skipped ${pluralize(count, type)}: ${REASONS[reason]}`,
+    ...shown,
+    ...(count > shown.length ? [`  and ${count - shown.length} more`] : []),
+  ];
+}

@@ -1,0 +1,91 @@
+// What a feature declares in order to report that something is wrong. The monitor (monitor.ts) runs
+// the checks, and `akamu status`, the console, the metrics, notifications and the log show the result.
+// Invariant: a check judges what is in use now, so a finding ends when its cause does.
+
+import type { Role } from '../../core/lib/role.ts';
+import type { Metrics } from '../../io/metrics.ts';
+import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
+import type { Reader } from '../../io/store/reader.ts';
+import type { Config } from '../config/config.ts';
+import type { Engine, OperatorView } from '../node/engine.ts';
+
+/**
+ * `error`: clients or a guarantee are affected now. `warning`: they will be. `advice`: an open item
+ * of the production checklist.
+ */
+export const SEVERITIES = ['error', 'warning', 'advice'] as const;
+export type Severity = (typeof SEVERITIES)[number];
+
+/** What all findings with one code have in common. */
+export interface FindingType {
+  readonly severity: Severity;
+  /** `cluster`: every node finds it, so only one of them sends the notification. */
+  readonly scope: 'node' | 'cluster';
+  /** The cause and the next step, in Markdown, for the table in docs/troubleshooting.md. */
+  readonly doc: string;
+  /** A restart causes it too, so it is logged and notified only if it lasts. */
+  readonly canBeTransient?: true;
+  /** Who may see it in the API (default: every operator). */
+  readonly minRole?: Role;
+}
+
+export interface Finding<Code extends string = string> {
+  readonly code: Code;
+  /** Tells findings with one code apart, and stays the same while the finding lasts. */
+  readonly subject?: string;
+  /** One sentence, without a final period. Text that clients chose belongs in `details`. */
+  readonly message: string;
+  readonly details?: readonly string[];
+  /** The next step, in lower case and without final punctuation. `command` follows it after a colon. */
+  readonly fix: string;
+  readonly command?: string;
+  /** The console page that shows more, as in `ConsolePage.path`, with its query. */
+  readonly page?: string;
+  /** Operators who are restricted to this CA see it too. */
+  readonly ca?: string;
+  /** Its ID in webhooks, in place of one made of the code and subject. A new ID is sent again. */
+  readonly alertId?: string;
+  /** A notification that was sent before this time is out of date, and is sent again. */
+  readonly staleBeforeMs?: number;
+}
+
+/** What checks can read. Features declare further members. */
+export interface CheckContext {
+  readonly nowMs: number;
+  readonly config: Config;
+  readonly node: OperatorView;
+  readonly engine: Pick<
+    Engine,
+    'unreadyReason' | 'reason' | 'isDatabaseDown' | 'repeatedFailure' | 'clockDoubt'
+  >;
+  readonly secret: ClusterSecret;
+  /** This node, as it is known without a database. `host` survives a change of name. */
+  readonly self: { readonly name: string; readonly host: string };
+  /** Undefined if the database is in memory, and so cannot be searched. */
+  readonly reader: Reader | undefined;
+  readonly metrics: Metrics;
+}
+
+/** `unknown`: the node is down or not ready, so the previous findings stand. */
+type Outcome<Code extends string> = readonly Finding<Code>[] | 'unknown';
+
+export interface Check<Code extends string = string> {
+  /** What it can find, by code. Codes are stable. */
+  readonly finds: { readonly [code in Code]: FindingType };
+  /** It searches the database or calls another server, so it runs less often when it is slow. */
+  readonly isCostly?: true;
+  run(
+    context: CheckContext,
+    previous: readonly Finding[],
+  ): Outcome<NoInfer<Code>> | Promise<Outcome<NoInfer<Code>>>;
+}
+
+/** The next step as one line of text. */
+export function nextStep({ fix, command }: Pick<Finding, 'fix' | 'command'>): string {
+  return command === undefined ? fix : `${fix}: ${command}`;
+}
+
+/** Defines a check, and type-checks its findings against its codes. */
+export function check<Code extends string>(definition: Check<Code>): Check {
+  return definition;
+}

@@ -1,0 +1,36 @@
+// Turns on Node.js's compile cache, which shortens every start after the first.
+// Invariant: only a user who can replace the program can write its cache, because Node.js runs what
+// it finds there. So the cache is inside the installation, and only the owner uses it.
+
+// This file runs unbundled, where an `import` would load all of a module's lazy parts.
+const { lstatSync, mkdirSync, statSync } = process.getBuiltinModule('node:fs');
+const { join } = process.getBuiltinModule('node:path');
+
+/** Added to `node:module` in Node.js 22.8. */
+interface CompileCacheApi {
+  readonly enableCompileCache?: (directory: string) => unknown;
+}
+
+export function useCompileCache(programDirectory: string): void {
+  const { enableCompileCache } = process.getBuiltinModule('node:module') as CompileCacheApi;
+  if (enableCompileCache === undefined || 'NODE_DISABLE_COMPILE_CACHE' in process.env) return;
+  const directory = privateCacheDirectory(programDirectory, process.geteuid?.());
+  if (directory !== undefined) enableCompileCache(directory);
+}
+
+/** Creates the directory if needed. Undefined unless it is known to be private to this user. */
+export function privateCacheDirectory(
+  programDirectory: string,
+  uid: number | undefined,
+): string | undefined {
+  const directory = join(programDirectory, '.compile-cache');
+  try {
+    if (statSync(programDirectory).uid !== uid) return undefined;
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    const stats = lstatSync(directory);
+    const isPrivate = stats.isDirectory() && stats.uid === uid && (stats.mode & 0o077) === 0;
+    return isPrivate ? directory : undefined;
+  } catch {
+    return undefined;
+  }
+}

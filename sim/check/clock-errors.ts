@@ -1,0 +1,44 @@
+// Compares the nodes' clocks with true time, for checkers of what a wrong clock may cause.
+// Its margins are wide, so that it needs no copy of the product's rules.
+
+import { EPOCH_MS, MS } from '../lib/clock.ts';
+import type { Observed } from './checker.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+/** More than drift adds up to in an hour. */
+const FAR_MS = 3 * HOUR_MS;
+
+export class ClockErrors {
+  /** True time at the latest step, Unix ms. */
+  trueMs: number = EPOCH_MS;
+  /** No node can have a reason to doubt its clock. */
+  areAllCorrect = true;
+  /** By node: wall time minus monotonic time at its first step. */
+  readonly #offsetsMs: number[] = [];
+  /** By node: the monotonic time when it was first far ahead; -Infinity if it started that way. */
+  readonly #aheadSince = new Map<number, number>();
+  #isLoneJump = false;
+
+  /** The node of the latest step has run far ahead for under an hour, and no other ever has. */
+  get isLoneJump(): boolean {
+    return this.#isLoneJump;
+  }
+
+  observe({ node, now, input }: Observed<'step'>, nowUs: number): void {
+    this.trueMs = EPOCH_MS + Math.floor(nowUs / MS);
+    const errorMs = now.wallMs - this.trueMs;
+    const offsetMs = now.wallMs - now.monoMs;
+    const shiftMs = offsetMs - (this.#offsetsMs[node] ??= offsetMs);
+    // In a longer run, a peer's time may arrive so late that it seems wrong.
+    const isLong = this.trueMs - EPOCH_MS > 5 * MINUTE_MS;
+    if (isLong || Math.max(Math.abs(errorMs), Math.abs(shiftMs)) > MINUTE_MS)
+      this.areAllCorrect = false;
+    if (errorMs > FAR_MS && input.kind === 'boot') this.#aheadSince.set(node, -Infinity);
+    if (errorMs > FAR_MS && !this.#aheadSince.has(node)) this.#aheadSince.set(node, now.monoMs);
+    this.#isLoneJump =
+      errorMs > 2 * FAR_MS &&
+      this.#aheadSince.size === 1 &&
+      now.monoMs - this.#aheadSince.get(node)! < HOUR_MS;
+  }
+}

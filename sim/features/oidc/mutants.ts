@@ -1,0 +1,26 @@
+// Defects in logins with single sign-on.
+
+import { type Mutant, onCommand } from '../../check/mutant.ts';
+
+const COMMON = {
+  catchers: ['single-sign-on'],
+  seeds: 4,
+  options: { clients: 0, ssoPerHour: 3600 },
+};
+
+export const MUTANTS: readonly Mutant[] = [
+  {
+    ...COMMON,
+    name: 'people are identified by name',
+    what: "a login derives the operator's ID from the name instead of the subject",
+    build: onCommand('oidc-login', ({ claims }) => ({ subject: String(claims[0]?.['name']) })),
+  },
+  {
+    ...COMMON,
+    name: 'there is a default role',
+    what: 'a group that no role lists gives the auditor role',
+    build: onCommand('oidc-login', ({ mapping: { claim, roles } }) => ({
+      mapping: { claim, roles: { ...roles, auditor: ['auditor', 'visitors'] } },
+    })),
+  },
+];

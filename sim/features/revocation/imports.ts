@@ -1,0 +1,84 @@
+// Operators who import on any node: the certificates and CRLs of an earlier CA in any order, and
+// what another node has, as after a restore.
+// Invariant: it draws only from its own streams, and plans nothing unless `importsPerHour` is set.
+
+import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { certificateSpec, MANUAL } from '../../../core/features/acme/records/records.ts';
+import type { ImportItem } from '../../../core/features/revocation/import.ts';
+import { assert } from '../../../core/lib/assert.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { EPOCH_MS } from '../../lib/clock.ts';
+import { stream } from '../../lib/prng.ts';
+import type { Planner } from '../../plan/plan.ts';
+import type { DiskView } from '../../world/observation.ts';
+import type { SimCrypto } from '../acme/crypto.ts';
+import type { Operation } from '../operator.ts';
+import { planActs } from '../operators/plan.ts';
+
+const GAP = stream('import.gap');
+const FLOW = stream('import.flow');
+/** So few that imports overlap. */
+const OLD_CERTIFICATES = 11;
+const ITEMS = 3;
+const HOUR_MS = 3_600_000;
+/** From the start of the run. A run of days prunes those that expire after an hour. */
+const EXPIRIES_MS = [-DAY_MS, HOUR_MS, 60 * DAY_MS, HOUR_MS, 60 * DAY_MS];
+const REASONS = [4, 1, 0];
+
+export const planImports: Planner = planActs(
+  ({ importsPerHour }) => importsPerHour,
+  GAP,
+  (draws, { nodes }, count) => {
+    const sequence = draws.sequence(FLOW, count);
+    const node = sequence.below(nodes);
+    return {
+      node,
+      operation: 'import',
+      with: { of: sequence.below(nodes), pick: sequence.below(1000) },
+    };
+  },
+);
+
+/** By `pick % 4`: old certificates, an old CRL, an old archive, or an export from node `of`. */
+export const runImport: Operation = (operator, { node, with: what }) => {
+  const { crypto, nodes } = operator.world;
+  const pick = Number(what['pick'] ?? 0);
+  const items =
+    pick % 4 === 3
+      ? exportFrom(nodes[Number(what['of'] ?? 0)]!.disk, pick)
+      : Array.from({ length: ITEMS }, (_, offset) => oldItem(crypto, pick, offset));
+  operator.commandAny(node, { kind: 'import', items, dryRun: pick % 7 === 6 }, false);
+};
+
+function oldItem(crypto: SimCrypto, pick: number, offset: number): ImportItem {
+  const index = (pick + offset) % OLD_CERTIFICATES;
+  const name = `imported-${index}`;
+  const identifiers = [{ type: 'dns', value: `${name}.example` }] as const;
+  const issued = crypto.issue({
+    ca: 'default',
+    order: name,
+    identifiers,
+    csr: crypto.encodeCsr(identifiers, crypto.newKey(name)),
+    notBeforeMs: EPOCH_MS - 9 * DAY_MS,
+    notAfterMs: EPOCH_MS + EXPIRIES_MS[index % EXPIRIES_MS.length]!,
+  });
+  assert(issued.ok, 'the earlier CA signs every request');
+  const { serial, ...leaf } = issued.certificate;
+  const revocation = { atMs: EPOCH_MS - 2 * DAY_MS, reason: REASONS[pick % REASONS.length]! };
+  if (pick % 4 === 1 && index % 2 === 0) return { ca: 'default', serial, revocation };
+  const item = { ca: 'default', serial, certificate: { ...leaf, identifiers } };
+  return pick % 4 === 2 && index % 2 === 0 ? { ...item, revocation } : item;
+}
+
+/** Revocations, with the certificate if it is a manual one: no client will ask to download that. */
+function exportFrom(disk: DiskView, pick: number): readonly ImportItem[] {
+  const revoked = disk.select({ kind: 'certificate', state: 'revoked', limit: Infinity });
+  const start = pick % Math.max(1, revoked.length);
+  return revoked.slice(start, start + ITEMS).map((record) => {
+    const { ca, account, der, identifiers, notBeforeMs, notAfterMs, spkiHash } =
+      certificateSpec(record);
+    const certificate = { der, identifiers, notBeforeMs, notAfterMs, spkiHash };
+    const revocation = CERTIFICATE.read(record, 'revocation')!;
+    return { ca, serial: record.id, revocation, ...(account === MANUAL && { certificate }) };
+  });
+}

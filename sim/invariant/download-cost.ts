@@ -1,0 +1,89 @@
+// Checks that a new node's download from a peer never starts over, whichever of the two restarts.
+// It may if that peer has restarted twice, had its disk replaced, or was itself catching up.
+// Misses: a download that resumes too far back, or that runs from several peers at once.
+
+import type { RecordKey } from '../../core/crdt/record.ts';
+import type { JsonObject } from '../../core/lib/json.ts';
+import { type Checker, type Finding, type Observed, on, perDisk } from '../check/checker.ts';
+import { recordsIn } from '../check/deltas.ts';
+import { nodeFinding } from '../check/explanation.ts';
+import { ESTABLISHED, hasAheadKey } from '../world/disk.ts';
+import { hasFeature } from '../world/release.ts';
+import type { NodeView, WorldView } from '../world/world.ts';
+
+const INVARIANT = 'an interrupted download resumes';
+
+/** A download from one peer. Boots are those of that peer. */
+interface Transfer {
+  /** The latest request. */
+  request: { readonly monoMs: number | undefined; readonly atUs: number };
+  /** A delta that the download could resume from, once this record of it is on disk. */
+  pending?: { readonly key: RecordKey; readonly boot: number } | undefined;
+  /** The boot that sent the last such delta to reach the disk. */
+  resumableBoot?: number | undefined;
+}
+
+export function downloadCost(): Checker {
+  const transfersOf = perDisk(() => new Map<string, Transfer>());
+  /** By node: when it last started, or changed which records it holds beyond its vector. */
+  const unsteadyUs: number[] = [];
+  const withoutCheckpoints = new Set<number>();
+
+  /** Whether the peer can have put a checkpoint into any delta since then. */
+  const isSteady = ({ index, disk }: NodeView, sinceUs: number): boolean => {
+    return unsteadyUs[index]! < sinceUs && !hasAheadKey(disk.metadata);
+  };
+
+  const judge = ({ node, input }: Observed<'step'>, world: WorldView): Finding | undefined => {
+    if (input.kind !== 'sync-response') return undefined;
+    const { nodes, ledger } = world;
+    const transfer = transfersOf(node, world).get(input.from);
+    const peer = nodes.find(({ id }) => id === input.from);
+    if (!transfer || !peer || transfer.request.monoMs !== input.requestMonoMs) return undefined;
+    if (withoutCheckpoints.has(node) || withoutCheckpoints.has(peer.index)) return undefined;
+    if (ledger.volume(peer.index).past.length > 0 || ledger.wasDisplaced(peer.id)) return undefined;
+    const { since, complete, isEstablished } = input.page as JsonObject;
+    if (complete) transfersOf(node, world).delete(peer.id);
+    if (complete || !isEstablished) return undefined;
+
+    const isStored = ({ kind, id }: RecordKey) => nodes[node]!.disk.get(kind, id) !== undefined;
+    if (transfer.pending && isStored(transfer.pending.key)) {
+      transfer.resumableBoot = transfer.pending.boot;
+      transfer.pending = undefined;
+    }
+    const mustResume = peer.boot - (transfer.resumableBoot ?? -Infinity) <= 1;
+    if (mustResume) world.judged();
+    if (since === null) {
+      transfersOf(node, world).delete(peer.id);
+      const action = `downloads the data of n${peer.index} from the beginning again`;
+      return mustResume ? nodeFinding(world, INVARIANT, node, action) : undefined;
+    }
+    const key = recordsIn(input).find((record) => !isStored(record));
+    if (key && isSteady(peer, transfer.request.atUs)) transfer.pending ??= { key, boot: peer.boot };
+    return undefined;
+  };
+
+  const hooks = on({
+    start: ({ node, atUs }, world) => {
+      unsteadyUs[node] = atUs;
+      if (!hasFeature(world.nodes[node]!, 'checkpoints')) withoutCheckpoints.add(node);
+      for (const transfer of transfersOf(node, world).values()) transfer.pending = undefined;
+    },
+    durable: ({ node, atUs, changes }) => {
+      if (changes.some(({ metadata }) => hasAheadKey(metadata))) unsteadyUs[node] = atUs;
+    },
+    step: (seen, world) => {
+      const { node, atUs, effects } = seen;
+      if (world.nodes[node]!.disk.metadata.has(ESTABLISHED)) return undefined;
+      const finding = judge(seen, world);
+      const transfers = transfersOf(node, world);
+      for (const effect of effects) {
+        if (effect.kind !== 'send-sync') continue;
+        const request = { monoMs: effect.requestMonoMs, atUs };
+        transfers.set(effect.peer, { ...transfers.get(effect.peer), request });
+      }
+      return finding;
+    },
+  });
+  return { name: 'download-cost', assumesHonestPeers: true, ...hooks };
+}

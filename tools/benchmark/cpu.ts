@@ -1,0 +1,177 @@
+// The CPU benchmark: what a command, a start, an idle minute and a certificate cost.
+// Invariant: builds take turns or run at the same time, so that a busy machine slows them alike.
+
+import { execFile } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { programIn, startCluster } from '../load/akamu.ts';
+import { CsrPool } from '../load/csr-pool.ts';
+import { type Load, openClients, runFlows } from '../load/load.ts';
+import { AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
+import { childrenCpuMs, threadUsageOf } from '../rig/process-usage.ts';
+import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import { figure, median, table } from './report.ts';
+
+export interface CpuBenchOptions {
+  readonly command: 'cpu';
+  readonly parts: readonly ('command' | 'start' | 'idle' | 'load')[];
+  readonly nodes: number;
+  readonly rounds: number;
+  readonly idleSeconds: number;
+  readonly flows: number;
+  /** Another built checkout, to compare with. */
+  readonly before: string | undefined;
+  readonly asJson: boolean;
+  readonly directory: string | undefined;
+}
+
+export interface CpuRow {
+  readonly name: string;
+  readonly unit: string;
+  /** For this build, then for the one of `--before`. */
+  readonly values: readonly number[];
+}
+
+interface Build {
+  readonly program: string;
+  readonly nodes: readonly AkamuProcess[];
+}
+
+interface Run {
+  readonly options: CpuBenchOptions;
+  readonly testbed: Testbed;
+  readonly builds: readonly Build[];
+}
+
+const LOAD: Load = { name: '10 clients', workers: 10, accounts: 10 };
+/** After a start, V8 shrinks its heap, and the periodic jobs run for the first time. */
+const SETTLE_MS = 40_000;
+const MEASURE = {
+  command: measureCommands,
+  start: measureStart,
+  idle: measureIdle,
+  load: measureLoad,
+};
+
+export async function runCpu(
+  options: CpuBenchOptions,
+  print: (line: string) => void,
+): Promise<readonly CpuRow[]> {
+  const testbed = await openTestbed(options.directory);
+  const programs = [ENTRY_POINT];
+  if (options.before !== undefined) programs.push(programIn(options.before));
+  const builds: (Build & { close(): Promise<void> })[] = [];
+  try {
+    for (const program of programs) builds.push(await startBuild(testbed, program, options.nodes));
+    const rows: CpuRow[] = [];
+    for (const part of options.parts) {
+      print(`measuring: ${part}`);
+      rows.push(...(await MEASURE[part]({ options, testbed, builds })));
+    }
+    return rows;
+  } finally {
+    await Promise.all(builds.map((build) => build.close()));
+    testbed.close();
+  }
+}
+
+export function renderCpu(rows: readonly CpuRow[]): string {
+  const lines = rows.map(({ name, unit, values: [now = Number.NaN, before = Number.NaN] }) => [
+    name,
+    unit,
+    ...[now, before, now / before].map(figure),
+  ]);
+  return `${table([[`Node.js ${process.versions.node}`, '', 'this build', 'before', 'ratio'], ...lines])}\n`;
+}
+
+async function startBuild(testbed: Testbed, program: string, size: number) {
+  if (size > 1) {
+    const cluster = await startCluster(testbed, size, { program });
+    return { program, nodes: cluster.nodes, close: () => cluster.close() };
+  }
+  const { validation, tls } = testbed;
+  const directory = mkdtempSync(join(testbed.directory, 'akamu-'));
+  const node = await AkamuProcess.create({ directory, validation, tls, program });
+  await node.start();
+  return { program, nodes: [node], close: () => node.kill() };
+}
+
+async function measureCommands(run: Run): Promise<CpuRow[]> {
+  const rows: CpuRow[] = [];
+  for (const line of ['--version', 'cert list']) {
+    const values = await takeTurns(run, async ({ program, nodes }) => {
+      const startMs = childrenCpuMs();
+      const args = [program, ...line.split(' ')];
+      await promisify(execFile)(process.execPath, args, { cwd: nodes[0]!.directory });
+      return childrenCpuMs() - startMs;
+    });
+    rows.push({ name: `akamu ${line}`, unit: 'ms', values });
+  }
+  return rows;
+}
+
+async function measureStart(run: Run): Promise<CpuRow[]> {
+  const values = await takeTurns(run, async ({ nodes }) => {
+    const node = nodes[0]!;
+    await node.stop();
+    await node.start();
+    return usageOf([node]).cpuMs;
+  });
+  return [{ name: 'start, until ready', unit: 'ms', values }];
+}
+
+async function measureIdle({ options, builds }: Run): Promise<CpuRow[]> {
+  await sleep(SETTLE_MS);
+  const first = builds.map(({ nodes }) => usageOf(nodes));
+  await sleep(options.idleSeconds * 1000);
+  const last = builds.map(({ nodes }) => usageOf(nodes));
+  const perMinute = (key: 'cpuMs' | 'wakeUps'): number[] =>
+    last.map((usage, i) => ((usage[key] - first[i]![key]) * 60) / options.idleSeconds);
+  return [
+    { name: 'idle', unit: 'ms a minute', values: perMinute('cpuMs') },
+    { name: 'idle', unit: 'wake-ups a minute', values: perMinute('wakeUps') },
+  ];
+}
+
+async function measureLoad(run: Run): Promise<CpuRow[]> {
+  const { flows, rounds } = run.options;
+  const { keyAuthorizations } = run.testbed.responder;
+  const pool = new CsrPool('c');
+  const measure = async ({ nodes }: Build): Promise<number> => {
+    const origins = nodes.map(({ origin }) => origin);
+    const clients = await openClients(LOAD, nodes[0]!.directoryUrl, keyAuthorizations, origins);
+    try {
+      const startMs = usageOf(nodes).cpuMs;
+      const { failures } = await runFlows(clients, pool, { flows });
+      if (failures.length > 0) throw new Error(`under load: ${failures[0]}`);
+      return (usageOf(nodes).cpuMs - startMs) / flows;
+    } finally {
+      for (const client of clients) client.close();
+    }
+  };
+  const samples: number[][] = [];
+  for (let i = 0; i < 2 * rounds; i++) samples.push(await Promise.all(run.builds.map(measure)));
+  const warm = samples.slice(rounds);
+  const values = run.builds.map((_, i) => median(warm.map((round) => round[i]!)));
+  return [{ name: LOAD.name, unit: 'ms a certificate', values }];
+}
+
+/** The median for each build, after one round that fills the caches. Every second round runs backwards. */
+async function takeTurns(
+  { options, builds }: Run,
+  measure: (build: Build) => Promise<number>,
+): Promise<number[]> {
+  const samples = new Map<Build, number[]>(builds.map((build) => [build, []]));
+  for (let round = 0; round <= options.rounds; round++) {
+    for (const build of round % 2 === 0 ? builds : builds.toReversed()) {
+      samples.get(build)!.push(await measure(build));
+    }
+  }
+  return [...samples.values()].map((values) => median(values.slice(1)));
+}
+
+function usageOf(nodes: readonly AkamuProcess[]) {
+  return threadUsageOf(nodes.map(({ pid }) => pid));
+}

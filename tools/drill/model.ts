@@ -1,0 +1,173 @@
+// What an operator who has read the manual expects of the CA after the steps so far.
+// Invariant: `revoked` is what was done, and `stored` is what the databases still know of it.
+// Never here: I/O.
+
+import { type Certificate, isRoot } from './certificate.ts';
+
+export interface Root {
+  /** The certificate that clients installed. They keep it when the root is renewed. */
+  readonly certificate: Certificate;
+  readonly isImported: boolean;
+  /** False with `pathlen:1`. */
+  readonly canSignRoots: boolean;
+  keyFile: string;
+  passwordFile: string | undefined;
+}
+
+/** The part of the CA that is in the database. */
+export interface Hierarchy {
+  readonly issuer: Certificate;
+  readonly root: Root;
+  /** Set while certificates have a second chain, to the root before `root`. */
+  readonly oldRoot?: Root | undefined;
+  /** The default chain still leads to `oldRoot`. */
+  readonly isMoving?: boolean;
+}
+
+/** The part of the CA that is in each node's files. */
+export interface Protection {
+  /** The operator's copy of the key password. */
+  readonly passwordFile: string | undefined;
+  readonly isInToken: boolean;
+  readonly usesNextKeyFiles: boolean;
+}
+
+/** A host's certificate, as the clients that trust one root see it. */
+export interface Path {
+  readonly leaf: Certificate;
+  readonly intermediates: readonly Certificate[];
+  /** The host was offered this chain, but not by default. */
+  readonly isAlternate: boolean;
+  readonly root: Root;
+}
+
+export interface Administrator {
+  readonly token: string;
+  /** An ISO time just after it was created. */
+  readonly since: string;
+}
+
+export interface Backup {
+  readonly administrator: Administrator;
+  readonly nodeName: string;
+  readonly address: string;
+  readonly hasCaFiles: boolean;
+  readonly hierarchy: Hierarchy;
+  readonly protection: Protection;
+  readonly stored: ReadonlySet<Fact>;
+  readonly revoked: ReadonlySet<string>;
+}
+
+/** Keys go by their identifier, and certificates by their serial number. */
+export type Fact = `${'account' | 'certificate' | 'key' | 'revocation'} ${string}`;
+
+export class Model {
+  readonly first: Hierarchy;
+  readonly roots: Root[];
+  readonly retiredRoots = new Set<Root>();
+  readonly intermediates = new Set<Certificate>();
+  /** Serial numbers and key identifiers. */
+  revoked = new Set<string>();
+  hierarchy: Hierarchy;
+  protection: Protection;
+  nodeNames: readonly string[] = [];
+  paths: Path[] = [];
+  stored = new Set<Fact>();
+  backup: Backup | undefined;
+
+  constructor(hierarchy: Hierarchy, protection: Protection) {
+    this.first = hierarchy;
+    this.roots = [hierarchy.root];
+    this.hierarchy = hierarchy;
+    this.protection = protection;
+    this.useIssuer(hierarchy.issuer);
+  }
+
+  get hasFirstKey(): boolean {
+    return this.hierarchy.issuer.keyId === this.first.issuer.keyId;
+  }
+
+  /** The issuer is revoked and has no successor, so orders fail. */
+  get isHalted(): boolean {
+    return this.revocationsOf([this.hierarchy.issuer]).length > 0;
+  }
+
+  /** Both roots have signed the intermediate, because the old one cannot sign the new one. */
+  get hasTwoParents(): boolean {
+    return this.hierarchy.oldRoot?.canSignRoots === false;
+  }
+
+  get hasLosses(): boolean {
+    return this.paths.some((path) => this.dependsOnLostData(path));
+  }
+
+  /** The intermediates that the nodes know, and that are not revoked. */
+  get validIntermediates(): readonly Certificate[] {
+    return [...this.intermediates].filter((each) => {
+      return this.stored.has(`certificate ${each.serial}`) && !this.revocationsOf([each]).length;
+    });
+  }
+
+  useIssuer(issuer: Certificate): void {
+    this.hierarchy = { ...this.hierarchy, issuer };
+    this.#addIssuer(issuer);
+  }
+
+  addPath([leaf, ...intermediates]: readonly Certificate[], root: Root, isAlternate = false): void {
+    this.paths.push({ leaf: leaf!, intermediates, root, isAlternate });
+    for (const { serial } of [leaf!, ...intermediates]) this.stored.add(`certificate ${serial}`);
+    if (intermediates[0] !== undefined) this.#addIssuer(intermediates[0]);
+  }
+
+  revoke(serialOrKeyId: string): void {
+    this.revoked.add(serialOrKeyId);
+    this.stored.add(`revocation ${serialOrKeyId}`);
+  }
+
+  revocationsOf(chain: readonly Certificate[]): readonly Fact[] {
+    const ids = chain.flatMap(({ serial, keyId }) => [serial, keyId]);
+    return ids.filter((id) => this.revoked.has(id)).map((id) => `revocation ${id}` as const);
+  }
+
+  /** A restore lost its issuer's key, one of its revocations, or a revoked key's certificate. */
+  dependsOnLostData({ leaf, intermediates }: Path): boolean {
+    const ofRevokedKeys = intermediates.filter(({ keyId }) => this.revoked.has(keyId));
+    const facts: Fact[] = [
+      `key ${leaf.parentKeyId}`,
+      ...this.revocationsOf([leaf, ...intermediates]),
+      ...ofRevokedKeys.map(({ serial }) => `certificate ${serial}` as const),
+    ];
+    return facts.some((fact) => !this.stored.has(fact));
+  }
+
+  parentOf({ parentKeyId }: Certificate): Root {
+    return this.roots.find(({ certificate }) => certificate.keyId === parentKeyId)!;
+  }
+
+  /** The last database was replaced by an older one. */
+  rollBack({ hierarchy, stored }: Pick<Backup, 'hierarchy' | 'stored'>): void {
+    this.hierarchy = hierarchy;
+    this.stored = new Set(stored);
+  }
+
+  /** Stops expecting anything of the chains that depend on lost data. */
+  acceptLosses(): void {
+    this.paths = this.paths.filter((path) => !this.dependsOnLostData(path));
+    this.paths = this.paths.filter(({ intermediates }) => {
+      return intermediates.every(({ serial }) => this.stored.has(`certificate ${serial}`));
+    });
+  }
+
+  /** Only the backup is left, so no node can know what happened after it. */
+  startOver(backup: Backup): void {
+    this.rollBack(backup);
+    this.protection = backup.protection;
+    this.revoked = new Set(backup.revoked);
+    this.acceptLosses();
+  }
+
+  #addIssuer(issuer: Certificate): void {
+    if (!isRoot(issuer)) this.intermediates.add(issuer);
+    this.stored.add(`key ${issuer.keyId}`).add(`certificate ${issuer.serial}`);
+  }
+}

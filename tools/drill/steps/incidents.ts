@@ -1,0 +1,77 @@
+// The steps of the runbooks in docs/security.md: rotating the cluster secret, and undoing changes.
+
+import type { Model } from '../model.ts';
+import { eventually, expect } from '../violation.ts';
+import { hasPeers } from './nodes.ts';
+import { awaitSameKey } from './rollover.ts';
+import type { Context, Step } from './step.ts';
+
+const REKEY = 'cluster rekey --yes';
+
+export const INCIDENT_STEPS: readonly Step[] = [
+  { name: 'rekey', weight: 3, run: ({ node }) => node.run(REKEY) },
+  { name: 'rekey while a peer is stopped', isPossible: hasPeers, run: rekeyWithoutPeer },
+  { name: 'undo', weight: 3, run: undoOwnChanges },
+  { name: "undo a thief's credentials", run: undoCredentials },
+  { name: "undo a thief's key", isPossible: acceptsReplicatedKeys, run: undoForeignKey },
+];
+
+function acceptsReplicatedKeys({ protection }: Model): boolean {
+  return !protection.isInToken && !protection.usesNextKeyFiles && !protection.passwordFile;
+}
+
+async function rekeyWithoutPeer({ site, node }: Context): Promise<void> {
+  const peer = site.peersOf(node)[0]!;
+  await peer.stop();
+  await eventually(async () => {
+    expect((await node.attempt('cluster status')).code === 1, 'a stopped peer is reported');
+  });
+  await node.refuse(REKEY, /start/i);
+  await peer.start();
+  await eventually(() => node.run(REKEY));
+}
+
+/** The period covers all earlier steps. Nodes, and keys that our own roots certified, must stay. */
+function undoOwnChanges(context: Context): Promise<void> {
+  return undoSince(context, context.site.administrator.since);
+}
+
+async function undoCredentials(context: Context): Promise<void> {
+  const { site, node } = context;
+  const since = new Date().toISOString();
+  const line = `operator create ${site.uniqueName('thief')} --role administrator --json`;
+  const { token } = JSON.parse((await node.run(line)).stdout);
+  const { kid } = JSON.parse((await node.run('eab create --json')).stdout);
+  await undoSince(context, since);
+  for (const each of site.nodes) {
+    const { status } = await each.admin('/admin/config', token);
+    expect(status === 401, "the thief's token is rejected", `HTTP ${status}`);
+    const { items } = (await (await each.admin('/admin/eab')).json()) as {
+      items: { kid: string; state: string }[];
+    };
+    const key = items.find((item) => item.kid === kid);
+    expect(key?.state === 'revoked', "the thief's EAB key is revoked", JSON.stringify(key));
+  }
+}
+
+/** The thief stores a key for later, and installs another under a root of their own. */
+async function undoForeignKey(context: Context): Promise<void> {
+  const { site, node } = context;
+  const since = new Date().toISOString();
+  const root = site.uniqueName('foreign');
+  const issuer = site.uniqueName('foreign');
+  site.safe.certify(root);
+  site.safe.certify(issuer, { by: root });
+  const file = site.safe.path(issuer);
+  await node.run('ca csr --new-key');
+  await node.run(
+    `ca import ${file}.pem --key ${file}.key --chain ${site.safe.path(root)}.pem --new-root --delay 0`,
+  );
+  await undoSince(context, since);
+}
+
+async function undoSince(context: Context, since: string): Promise<void> {
+  await context.node.run(`cluster changes --undo --yes --since ${since}`);
+  await context.site.converge();
+  await awaitSameKey(context);
+}

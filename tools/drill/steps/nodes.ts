@@ -1,0 +1,71 @@
+// The steps that restart, add, replace and remove nodes (docs/nodes.md).
+// Never here: copies of a node, or changes that a node misses while it is down.
+
+import type { Model } from '../model.ts';
+import { clusterStatus, type Site } from '../site.ts';
+import { eventually } from '../violation.ts';
+import { saveRootKey } from './root-key.ts';
+import type { Context, Step } from './step.ts';
+
+const MAX_NODES = 3;
+
+export const NODE_STEPS: readonly Step[] = [
+  { name: 'restart', weight: 2, run: ({ node }) => node.restart() },
+  { name: 'crash', run: ({ node }) => node.kill().then(() => node.start()) },
+  {
+    name: 'join',
+    weight: 2,
+    // A new node has no marker, so it could not report what an earlier restore has lost.
+    isPossible: ({ nodeNames, hasLosses }) => nodeNames.length < MAX_NODES && !hasLosses,
+    run: joinNode,
+  },
+  { name: 'replace', weight: 2, isPossible: hasPeers, run: replaceNode },
+  { name: 'remove', weight: 2, isPossible: hasPeers, run: removeNode },
+];
+
+export function hasPeers({ nodeNames }: Model): boolean {
+  return nodeNames.length > 1;
+}
+
+export async function joinNode({ model, site, node }: Context, address?: string): Promise<void> {
+  const invitation = `${site.safe.path(site.uniqueName('invitation'))} --passphrase-file ${site.passphraseFile}`;
+  const isSingle = node.settings.gossip === undefined;
+  // The command would choose the default port, which other tests may be using.
+  if (isSingle) node.configureGossip({ listen_addr: new URL(node.gossipUrl).host });
+  await node.run(`cluster invite --output ${invitation}`);
+  if (isSingle) await node.restart();
+  const joiner = site.addNode(address);
+  await joiner.run(`cluster join ${invitation} --address ${joiner.address}`);
+  joiner.configureGossip({});
+  if (model.protection.passwordFile)
+    joiner.configureCa({ key_password_file: site.keyPasswordFile });
+  await joiner.start();
+}
+
+/** Removes the members that no longer exist, once they count as unreachable. */
+export async function removeLostMembers(site: Site): Promise<void> {
+  const node = site.nodes[0]!;
+  if (node.settings.gossip === undefined) return;
+  const statuses = await Promise.all(site.nodes.map(clusterStatus));
+  for (const member of statuses[0]!.members) {
+    if (statuses.some((status) => status.node === member.node)) continue;
+    await eventually(() => node.run(`node remove -- ${member.node}`));
+  }
+}
+
+async function replaceNode(context: Context): Promise<void> {
+  const { site, node } = context;
+  saveRootKey(context);
+  await site.destroyNode(node);
+  await joinNode({ ...context, node: site.nodes[0]! }, node.address);
+  await removeLostMembers(site);
+}
+
+async function removeNode(context: Context): Promise<void> {
+  const { site, node } = context;
+  await site.peersOf(node)[0]!.refuse(`node remove ${node.name}`, /stop/i);
+  await node.stop();
+  saveRootKey(context);
+  await site.destroyNode(node);
+  await removeLostMembers(site);
+}

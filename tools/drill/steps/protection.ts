@@ -1,0 +1,60 @@
+// The steps that protect the keys of an existing CA (docs/keys.md).
+
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import type { Model } from '../model.ts';
+import { KEY_FILE, type Node } from '../node.ts';
+import type { Site } from '../site.ts';
+import { expect } from '../violation.ts';
+import { isOnline, saveRootKey } from './root-key.ts';
+import type { Context, Step } from './step.ts';
+
+export const PROTECTION_STEPS: readonly Step[] = [
+  {
+    name: 'take the root key offline',
+    weight: 3,
+    isPossible: ({ first }) => isOnline(first.root),
+    run: async (context) => {
+      for (const node of context.site.nodes) saveRootKey({ ...context, node });
+    },
+  },
+  { name: 'encrypt', weight: 2, isPossible: hasKeyFile, run: encrypt },
+  {
+    name: 'move the key into a token',
+    isPossible: (model) => hasKeyFile(model) && model.hasFirstKey,
+    run: moveIntoToken,
+  },
+];
+
+export function requirePassword(site: Site, node: Node, passwordFile: string): void {
+  cpSync(passwordFile, site.keyPasswordFile);
+  node.configureCa({ key_password_file: site.keyPasswordFile, require_encrypted_key: true });
+}
+
+function hasKeyFile({ protection }: Model): boolean {
+  return !protection.isInToken;
+}
+
+/** Sets a password, or changes it. */
+async function encrypt({ model, site }: Context): Promise<void> {
+  const old = model.protection.passwordFile;
+  const passwordFile = site.newPassword();
+  for (const node of site.nodes) {
+    requirePassword(site, node, passwordFile);
+    if (old) await node.refuse('ca encrypt', /--old-password-file/);
+    await node.run(old ? `ca encrypt --old-password-file ${old}` : 'ca encrypt');
+    expect(readFileSync(node.path(KEY_FILE)).includes('ENCRYPTED'), 'the key file is encrypted');
+    await node.restart();
+  }
+  model.protection = { ...model.protection, passwordFile };
+  if (isOnline(model.first.root)) model.first.root.passwordFile = passwordFile;
+}
+
+async function moveIntoToken({ model, site }: Context): Promise<void> {
+  for (const node of site.nodes) {
+    node.configureCa({ key_file: site.tokenUri('issuing') });
+    await node.run(`ca token --import ${KEY_FILE}`);
+    await node.restart();
+    rmSync(node.path(KEY_FILE));
+  }
+  model.protection = { ...model.protection, isInToken: true };
+}

@@ -1,0 +1,22 @@
+// What a step of a sequence is: a procedure from the manual, or a slip in one and its correction.
+// Invariant: a step updates the model, and leaves every node running.
+
+import type { Model } from '../model.ts';
+import type { Node } from '../node.ts';
+import type { Site } from '../site.ts';
+
+export interface Context {
+  readonly model: Model;
+  readonly site: Site;
+  /** Where the operator works. */
+  readonly node: Node;
+}
+
+export interface Step {
+  readonly name: string;
+  /** How often the search picks it. Default: 1. */
+  readonly weight?: number;
+  /** Default: always. */
+  readonly isPossible?: (model: Model) => boolean;
+  readonly run: (context: Context) => Promise<unknown>;
+}

@@ -1,0 +1,107 @@
+// Runs the test runner on small made-up projects.
+
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { compiledPath } from './files.ts';
+
+const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
+const IMPORTS = `import { test } from '${import.meta.resolve('uvu')}';
+import { skip } from '${import.meta.resolve('../../core/testing/skip.js')}';`;
+const PASSING = `test('passes', () => {});`;
+const LAW = `import * as fc from '${import.meta.resolve('fast-check')}';
+import { runs } from '${import.meta.resolve('../../core/testing/property-runs.js')}';
+test('draws', () => console.log('\\ndrew', fc.sample(fc.nat(), runs(3)).join(' ')));`;
+
+function runOn(files: Record<string, string>, ...args: string[]) {
+  const cwd = mkdtempSync(join(tmpdir(), 'akamu-runner-'));
+  try {
+    writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
+    for (const [file, body] of Object.entries(files)) {
+      for (const path of [join(cwd, file), join(cwd, compiledPath(file))]) {
+        mkdirSync(dirname(path), { recursive: true });
+        writeFileSync(path, `${IMPORTS}\n${body}\ntest.run();`);
+      }
+    }
+    return spawnSync(process.execPath, [MAIN, ...args], { cwd, encoding: 'utf8' });
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
+
+test('each way for a file to fail is reported, and the other files still run', () => {
+  const failing = {
+    'io/assertion.test.ts': `test('fails', () => { throw new Error('no'); });`,
+    'io/empty.test.ts': '',
+    'io/exit.test.ts': 'process.exit(0);',
+    'io/hook.test.ts': `test.before(() => { throw new Error('no'); }); ${PASSING}`,
+    'io/import.test.ts': `throw new Error('cannot load');`,
+  };
+  const { status, stdout } = runOn({ ...failing, 'io/z.test.ts': PASSING });
+  assert.is(status, 1);
+  assert.match(stdout, 'Error: cannot load');
+  const commands = Object.keys(failing).map((file) => `  npm test -- ${file} --seed 1\n`);
+  assert.match(stdout, `\nFailed; to run again:\n${commands.join('')}\n`);
+  assert.match(stdout, /\n1 passed, 5 failed, 0 skipped\n$/);
+});
+
+test('the summary explains skips and counts slow files, which only test:all runs', () => {
+  const files = {
+    'io/a.test.ts': `${PASSING} skip(test, 'the oracle', 'it is not installed');`,
+    'sim/b.slow.test.ts': PASSING,
+  };
+  const { status, stdout } = runOn(files);
+  assert.is(status, 0);
+  assert.match(stdout, '\nSkipped:\n  it is not installed: the oracle\n');
+  assert.match(stdout, 'test:all runs: 1\n');
+  assert.match(stdout, /\n1 passed, 0 failed, 1 skipped\n$/);
+  assert.match(runOn(files, '--select', 'all').stdout, /\n2 passed, 0 failed, 1 skipped\n$/);
+  const slowOnly = runOn(files, 'sim/');
+  assert.is(slowOnly.status, 2);
+  assert.match(slowOnly.stderr, /^no test file matches .*; use npm run test:all\n/);
+});
+
+test('a file that passes prints one mark, and skips share a line, unless --verbose is given', () => {
+  const files = {
+    'io/a.test.ts': `test('talks', () => console.log('chatter'));`,
+    'io/b.test.ts': `skip(test, 'one', 'no tool (v2)'); skip(test, 'two', 'no tool (v2)');`,
+  };
+  const [beforeTotals] = runOn(files).stdout.split('\nfiles: ');
+  assert.is(beforeTotals, '.. 2/2\n\nSkipped:\n  no tool (v2): one, and 1 more\n');
+  const { stdout } = runOn(files, '--verbose');
+  assert.match(stdout, 'chatter');
+  assert.match(stdout, 'skipped: two');
+});
+
+test('a pattern that matches nothing is an error, even next to one that matches', () => {
+  const { status, stderr } = runOn({ 'io/a.test.ts': PASSING }, './io/a.test.ts', 'renamed');
+  assert.is(status, 2);
+  assert.match(stderr, /^no test file matches "renamed"\n/);
+});
+
+test('properties try the same cases in every run, unless --seed or --runs is given', () => {
+  const files = { 'core/crdt/law.test.ts': LAW, 'io/other.test.ts': `throw new Error('ran');` };
+  const draw = (...args: string[]) => {
+    const { status, stdout } = runOn(files, '--select', 'laws', ...args);
+    assert.is(status, 0, stdout);
+    return /^drew (.*)/m.exec(stdout)![1]!.split(' ');
+  };
+  const usual = draw();
+  assert.is(usual.length, 3);
+  assert.equal(draw(), usual);
+  const other = draw('--seed', '7', '--runs', '20');
+  assert.is(other.length, 20);
+  assert.not.equal(other.slice(0, 3), usual);
+});
+
+test('the laws are listed with the number of cases that each ran', () => {
+  const law = `${LAW}\ntest('max commutes', () => fc.assert(fc.property(fc.nat(), () => true), runs(12)));`;
+  const { stdout } = runOn({ 'core/crdt/law.test.ts': law }, '--select', 'laws');
+  assert.equal(stdout.match(/\d+ cases .*/g), ['12 cases  max commutes']);
+});
+
+test.run();
