@@ -15,6 +15,7 @@ import { TestCluster } from '../rig/cluster.ts';
 import { untilSettled } from '../rig/cluster-status.ts';
 import { missingFor } from '../rig/databases.ts';
 import { Prng } from '../rig/prng.ts';
+import type { RetryReason } from '../rig/session.ts';
 import { openTestbed } from '../rig/testbed.ts';
 import { holdsWithin } from '../rig/until.ts';
 import { unpackRelease, upgradeNode } from '../rig/upgrade.ts';
@@ -107,9 +108,7 @@ const rate = (ledger.certificates.size / tookSecs).toFixed(0);
 print(`flows           ${flowsDone} in ${tookSecs.toFixed(1)} s, ${rate} certificates/s`);
 print(`requests        ${cluster.balancer.counts.join(', ')} by node`);
 print(`slowest answer  ${gate.slowestMs.toFixed(0)} ms`);
-for (const [reason, count] of Object.entries(gate.retries)) {
-  ledger.check(count === 0, () => `${count} requests had to be made again: ${reason}`);
-}
+checkNoRetries(['badNonce', 'unavailable', 'broken']);
 await examineAll('no fault', true);
 if (options.from !== undefined) await upgradeAll();
 // Not before the upgrade: release fdf05c6 has no /readyz on its ACME listener.
@@ -154,11 +153,17 @@ async function upgradeAll(): Promise<void> {
   for (const node of cluster.nodes.keys()) {
     await upgradeNode(cluster, node);
     await availability.burst();
-    const { unavailable, broken } = gate.retries;
-    ledger.check(unavailable + broken === 0, () => {
-      return `requests had to be made again: ${JSON.stringify(gate.retries)}`;
-    });
+    checkNoRetries(['unavailable', 'broken']);
     await examineAll(`an upgrade of node ${node}`, true);
+  }
+}
+
+function checkNoRetries(reasons: readonly RetryReason[]): void {
+  for (const reason of reasons) {
+    const count = gate.retries[reason];
+    ledger.check(count === 0, () => {
+      return `${count} requests were retried (${reason}), first at ${gate.firstRetries.get(reason)}`;
+    });
   }
 }
 
@@ -209,7 +214,7 @@ function report(): void {
     `checks          ${ledger.checks}; ${ledger.excused.length} stale reads or failed flows excused in partitions`,
   );
   print(`signed twice    ${ledger.signedTwice}: two nodes did, and one signature stays`);
-  print(`made again      ${JSON.stringify(gate.retries)}`);
+  print(`retries         ${JSON.stringify(gate.retries)}`);
   print(`equal digests   after median ${at(0.5)} ms, at most ${at(1)} ms`);
   print(`violations      ${ledger.violations.length}`);
   print(`time            ${((performance.now() - startedMs) / 1000).toFixed(1)} s`);

@@ -23,6 +23,8 @@ export class Gate implements SessionHooks {
     unavailable: 0,
     broken: 0,
   };
+  /** The time, URL and response of the first retry for each reason. */
+  readonly firstRetries = new Map<RetryReason, string>();
   readonly isCluster: boolean;
 
   constructor({ isCluster = false }: { readonly isCluster?: boolean } = {}) {
@@ -51,8 +53,10 @@ export class Gate implements SessionHooks {
     this.slowestMs = Math.max(this.slowestMs, tookMs);
   }
 
-  retried(reason: RetryReason): void {
+  retried(reason: RetryReason, detail: string): void {
     this.retries[reason]++;
+    if (!this.firstRetries.has(reason))
+      this.firstRetries.set(reason, `${new Date().toISOString()} ${detail}`);
   }
 
   /** The last requests that were accepted, oldest first. */
