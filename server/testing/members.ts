@@ -4,6 +4,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { reachesAllPeers } from '../../tools/rig/cluster-status.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { AcmeClient } from './acme-client.ts';
 import { Member, type MemberOptions } from './member.ts';
@@ -33,6 +34,20 @@ export async function withMembers(
   } finally {
     await Promise.all(closes.map((close) => close().catch(() => {})));
     rmSync(directory, { recursive: true });
+  }
+}
+
+/** Waits until the members are ready and can call each other. */
+export async function untilConnected(members: readonly Member[]): Promise<void> {
+  for (const member of members) {
+    await member.ready();
+    const isConnected = async (): Promise<boolean> => {
+      const view = member.engine.gossip();
+      if (typeof view === 'string') return false;
+      const status = await view.driver.command({ kind: 'status' });
+      return status?.ok === true && reachesAllPeers(status.value, members.length);
+    };
+    await until(isConnected, () => member.lines.join('\n'));
   }
 }
 

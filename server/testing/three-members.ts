@@ -1,9 +1,8 @@
 // A cluster of three members that have met, for tests of request forwarding.
 
-import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from './acme-client.ts';
 import type { Member } from './member.ts';
-import type { Start } from './members.ts';
+import { type Start, untilConnected } from './members.ts';
 
 /** An interval that is much longer than an exchange, however busy the machine is. */
 export const INTERVAL = { intervalSecs: 2 };
@@ -13,13 +12,7 @@ export async function three(start: Start): Promise<Member[]> {
   const b = await start('b', { gossip: { ...INTERVAL, peers: [a.url] } });
   const c = await start('c', { gossip: { ...INTERVAL, peers: [a.url, b.url] } });
   const members = [a, b, c];
-  for (const member of members) {
-    await member.ready();
-    await until(
-      () => /\nakamu_gossip_members 2\n/.test(member.metrics()),
-      () => member.lines.join('\n'),
-    );
-  }
+  await untilConnected(members);
   // The first exchanges are slow, because their code is still being compiled.
   for (const member of members) await new AcmeClient().register(member);
   return members;

@@ -5,10 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { withMembers } from '../../../testing/members.ts';
+import { untilConnected, withMembers } from '../../../testing/members.ts';
 import { descriptorOf, exchange, rotate } from '../../../testing/rotation.ts';
 
 /** Messages a node has refused, by reason. */
@@ -21,11 +20,7 @@ test('a peer that has only a retired key reconnects, if both nodes know each oth
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
     const c = await start('c', { gossip: { peers: [a.url] } });
-    for (const member of [a, b, c]) await member.ready();
-    const areMembers = (): boolean => {
-      return [b, c].every((member) => /\nakamu_gossip_members 2\n/.test(member.metrics()));
-    };
-    await until(areMembers, () => b.lines.join('\n'));
+    await untilConnected([a, b, c]);
     await exchange(b, c, 'before');
     const ports = [b.port, c.port];
     await b.close();
@@ -51,11 +46,7 @@ test('the cluster keeps working while one node rotates, and clients see no error
     const c = await start('c', { gossip: { peers: [a.url, b.url] } });
     a.configure([b.url, c.url]);
     const members = [a, b, c];
-    for (const member of members) await member.ready();
-    await until(
-      () => members.every((member) => /\nakamu_gossip_members 2\n/.test(member.metrics())),
-      () => a.lines.join('\n'),
-    );
+    await untilConnected(members);
     const before = members.map(refusals);
     let isOver = false;
     const clients = await Promise.all(
