@@ -1,4 +1,4 @@
-// A cluster of three members that have met, for tests of request forwarding.
+// A cluster of three members that can call each other, for tests of request forwarding.
 
 import { AcmeClient } from './acme-client.ts';
 import type { Member } from './member.ts';

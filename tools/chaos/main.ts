@@ -107,7 +107,7 @@ ledger.check(flowsDone >= flows, () => `only ${flowsDone} of ${flows} flows were
 const rate = (ledger.certificates.size / tookSecs).toFixed(0);
 print(`flows           ${flowsDone} in ${tookSecs.toFixed(1)} s, ${rate} certificates/s`);
 print(`requests        ${cluster.balancer.counts.join(', ')} by node`);
-print(`slowest answer  ${gate.slowestMs.toFixed(0)} ms`);
+print(`max latency     ${gate.slowestMs.toFixed(0)} ms`);
 checkNoRetries(['badNonce', 'unavailable', 'broken']);
 await examineAll('no fault', true);
 if (options.from !== undefined) await upgradeAll();

@@ -83,7 +83,7 @@ test('a removed member has its fast calls refused', async () => {
   });
 });
 
-test('a node that recovers from a failure serves clients without a badNonce', async () => {
+test('a recovered node causes no badNonce once its peer has reconnected', async () => {
   await withMembers(async (start) => {
     const [a, b] = await pair(start);
     const client = new AcmeClient();
