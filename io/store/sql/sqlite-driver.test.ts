@@ -1,10 +1,8 @@
 // Which SQLite drivers load, and the low-level behavior that they must share.
 
-import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoreError } from '../store.ts';
@@ -144,29 +142,5 @@ testEachDriver('a file that cannot be opened gets a remedy', ({ connect, directo
   }
   assert.not.ok(existsSync(join(directory, 'missing')));
 });
-
-// The reader's thread is terminated when a search times out. An addon must not abort the process then.
-testEachDriver(
-  'a worker can be terminated in mid-query',
-  async ({ connect, directory, driver }) => {
-    const script = `
-    const { parentPort, workerData: { module, file, driver } } = require('node:worker_threads');
-    import(module).then(({ connectSqlite }) => {
-      const database = connectSqlite(file, 0, [driver]);
-      const rows = database.prepare(
-        'WITH RECURSIVE c(n) AS (SELECT n FROM t UNION ALL SELECT n + 1 FROM c LIMIT 50000) SELECT n FROM c');
-      parentPort.postMessage(rows.all().length);
-      for (;;) rows.all();
-    });`;
-    const database = connect('a.db');
-    database.exec('PRAGMA journal_mode = WAL; CREATE TABLE t (n); INSERT INTO t VALUES (1)');
-    const module = new URL('./sqlite-driver.js', import.meta.url).href;
-    const workerData = { module, file: join(directory, 'a.db'), driver };
-    const worker = new Worker(script, { eval: true, workerData });
-    const message = await once(worker, 'message').finally(() => worker.terminate());
-    assert.equal(message, [50_000]);
-    assert.is(database.prepare('INSERT INTO t VALUES (2)').run().changes, 1);
-  },
-);
 
 test.run();

@@ -25,7 +25,9 @@ function main(port: NonNullable<typeof parentPort>): void {
   database.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
   /** One prepared statement per shape of search. */
   const statements = new Map<string, SqliteStatement>();
-  port.on('message', ({ sql, values }: Question) => {
+  port.on('message', (message: Question | 'close') => {
+    if (message === 'close') return port.close();
+    const { sql, values } = message;
     let answer: Answer;
     try {
       const statement = statements.get(sql) ?? database.prepare(sql);

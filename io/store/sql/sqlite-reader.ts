@@ -1,6 +1,7 @@
 // Reads a SQLite file that a node is writing to. Queries run in their own thread, so a slow one
 // blocks neither the node nor its commits.
-// Invariant: the thread is terminated if a query times out or cannot be run.
+// Invariant: the thread finishes its query before it exits, even after a timeout. Terminating it
+// while libsql builds a row would abort the process.
 
 import { Worker } from 'node:worker_threads';
 import type { Connection, Rows } from '../reader.ts';
@@ -15,6 +16,7 @@ const WORKER = new URL('./sqlite-reader-worker.js', import.meta.url);
 /** Runs one query at a time. Rejects with a `StoreError`, also if the file cannot be opened. */
 export function readSqlite(file: string, answerMs: number = ANSWER_MS): Connection {
   const worker = new Worker(WORKER, { workerData: file, name: 'sqlite-reader' });
+  const exited = new Promise((resolve) => worker.once('exit', resolve));
   let settle: ((answer: Answer) => void) | undefined;
   let failure: string | undefined;
   const fail = (reason: string): void => {
@@ -36,7 +38,6 @@ export function readSqlite(file: string, answerMs: number = ANSWER_MS): Connecti
     query: async (sql, values): Promise<Rows> => {
       const timer = setTimeout(() => {
         fail(`timed out after ${answerMs / 1000} s; narrow the query`);
-        void worker.terminate();
       }, answerMs);
       const answer = await query({ sql, values });
       clearTimeout(timer);
@@ -44,7 +45,9 @@ export function readSqlite(file: string, answerMs: number = ANSWER_MS): Connecti
       throw new StoreError('failed', answer.error);
     },
     close: async () => {
-      await worker.terminate();
+      worker.ref();
+      worker.postMessage('close');
+      await exited;
     },
   };
 }
