@@ -1,7 +1,7 @@
 // What the test runner prints: a mark for each file, the output of files that fail, and a summary.
 // Invariant: the summary names every file that failed, and every reason why tests did not run.
 
-import { type Counts, conclude } from '../rig/verdict.ts';
+import { conclude } from '../rig/verdict.ts';
 import type { FileResult } from './batch.ts';
 import type { Options } from './options.ts';
 
@@ -46,7 +46,8 @@ export class Report {
     }
     const secs = ((performance.now() - this.#startMs) / 1000).toFixed(1);
     console.log(`\nfiles: ${files.length}, seed: ${seed}, time: ${secs} s`);
-    const sum = (name: keyof Counts) => this.results.reduce((n, result) => n + result[name], 0);
+    const sum = (name: 'passed' | 'failed' | 'skipped') =>
+      this.results.reduce((n, result) => n + result[name], 0);
     conclude({ passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') });
   }
 
