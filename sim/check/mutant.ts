@@ -18,7 +18,7 @@ import type { Changes } from '../world/observation.ts';
 import type { Command, Cryptography, Effect, Input } from '../world/types.ts';
 
 export interface Mutant {
-  /** The defect as a sentence. */
+  /** The mistake in the code, as a verb phrase: "accepts a nonce twice". */
   readonly name: string;
   /** What the mutated part does. */
   readonly what: string;

@@ -35,7 +35,7 @@ test('a swarm names the checkers that judged nothing', () => {
 test('a stalled log excuses its missing entries, but not an order that hangs', () => {
   assert.is(result.verdict, 'pass');
   assert.ok(result.excused['stalled-log']);
-  const mutant = MUTANTS.find(({ name }) => name === 'finalize is never answered')!;
+  const mutant = MUTANTS.find(({ name }) => name === 'never responds to finalize')!;
   assert.is(runDefective(mutant, plan, {}).verdict, 'liveness');
 });
 

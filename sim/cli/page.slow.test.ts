@@ -104,14 +104,16 @@ suiteInChromium('the diagram', (test, start) => {
 
   test('the page opens with the event of the failure report selected', async () => {
     const file = join(directory, 'mutant.html');
-    const mutant = MUTANTS.find(({ name }) => name === 'answers leave before they are durable')!;
+    const mutant = MUTANTS.find(({ name }) => name === 'responds before its commit is durable')!;
     const event = /^Event +(\d+) /m.exec(reportOf(mutant, '--html', file).text)![1];
     assert.match(await selectedIn(file), new RegExp(`\\bevent\\s+${event}\\s`));
   });
 
   test('the request behind a failure is in view, on a scale of milliseconds', async () => {
     const file = join(directory, 'request.html');
-    const mutant = MUTANTS.find(({ name }) => name === 'an answer waits only for the local disk')!;
+    const mutant = MUTANTS.find(
+      ({ name }) => name === 'acknowledges writes before a peer has them',
+    )!;
     const { text } = reportOf(mutant, '--html', file);
     assert.match(text, /^Failure +Losing n\d .*\nViolated .*\nRequest +POST \/acme\/new-account /m);
     await selectedIn(file);

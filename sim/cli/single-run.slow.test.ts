@@ -17,9 +17,9 @@ import { type Printed, printedBy, reportOf } from './testing/session.ts';
 const gitTest = skipIf(test, NO_GIT);
 
 const SMALL = '--seed 42 --nodes 2 --clients 1 --safety-secs 10 --log-secs 0'.split(' ');
-const UNSYNCED = MUTANTS.find(({ name }) => name === 'answers leave before they are durable')!;
+const UNSYNCED = MUTANTS.find(({ name }) => name === 'responds before its commit is durable')!;
 const THROWING: Mutant = {
-  name: 'the core throws when a certificate was issued',
+  name: 'throws after issuing a certificate',
   what: 'throws',
   catchers: ['assertion'],
   seeds: 1,

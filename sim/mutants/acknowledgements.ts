@@ -8,7 +8,7 @@ const CAUGHT = { catchers: ['history'], seeds: 2 } as const;
 
 export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   {
-    name: 'an answer waits only for the local disk',
+    name: 'acknowledges writes before a peer has them',
     what: 'no answer is held, so a destroyed machine takes acknowledged writes with it',
     ...CAUGHT,
     options: { nodes: 3, destroy: 1 },
@@ -16,7 +16,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     patches: [patch(Acknowledgements, 'mustWait', () => () => false)],
   },
   {
-    name: 'a kv write waits only for the local disk',
+    name: 'acknowledges a kv write before a peer has it',
     what: 'a command is not held, whatever its module declares',
     workload: 'kv',
     ...CAUGHT,
@@ -24,7 +24,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     patches: [patch(Transaction, 'acknowledgeReads', () => () => {})],
   },
   {
-    name: 'an answer that only shows a write does not wait',
+    name: 'shows an earlier write before a peer has it',
     what: 'only the writes of the request itself count, so a valid order is shown at once',
     ...CAUGHT,
     build: UNCHANGED,
@@ -37,7 +37,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'the outcome of a validation does not wait',
+    name: 'shows a validation result before a peer has it',
     what: 'an authorization is shown as valid while only one disk has that',
     ...CAUGHT,
     build: UNCHANGED,
@@ -50,7 +50,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'sending a push counts as its confirmation',
+    name: 'treats a sent push as confirmed',
     what: 'a held answer is released without waiting for the response',
     ...CAUGHT,
     build: onStep((step) => (now, input) => {
@@ -61,7 +61,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'strict durability answers anyway',
+    name: 'acknowledges an unconfirmed write in strict mode',
     what: 'an answer that no peer has confirmed is sent in place of the 503',
     ...CAUGHT,
     options: { durability: 1, partitionsPerHour: 600, faultSecs: 5 },

@@ -1,5 +1,5 @@
 // All mutants (seeded defects), and the small base configuration in which they run.
-// Invariant: names are unique sentences.
+// Invariant: names are unique.
 
 import type { Mutant } from '../check/mutant.ts';
 import { KV_MUTANTS } from '../features/kv/mutants.ts';

@@ -13,7 +13,7 @@ const JUMPS = {
 
 export const CLOCK: readonly Mutant[] = [
   {
-    name: 'a node with a wrong clock keeps serving',
+    name: 'ignores the clocks of its peers',
     what: 'the clocks of peers are ignored',
     catchers: ['wrong-clock'],
     seeds: 24,
@@ -22,7 +22,7 @@ export const CLOCK: readonly Mutant[] = [
     patches: [patch(PeerClocks, 'observe', () => () => {})],
   },
   {
-    name: 'one peer with a wrong clock takes a node out of service',
+    name: "counts each peer's clock twice",
     what: 'the clock of each peer counts twice',
     catchers: ['wrong-clock'],
     seeds: 8,
@@ -37,7 +37,7 @@ export const CLOCK: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a node that its clock has cut off keeps serving',
+    name: 'keeps serving when peers reject its timestamps',
     what: 'rejected timestamps are ignored',
     catchers: ['wrong-clock'],
     seeds: 40,

@@ -37,14 +37,14 @@ const BARRIERS: Partial<Options> = { delayUs: 100_000, gossipIntervalMs: 200, fl
 
 export const COMMITS: readonly Mutant[] = [
   {
-    name: 'some changes of the digest are not stored',
+    name: 'does not store some digest updates',
     what: 'every seventh digest update is left out of its commit, and the next one hides that',
     catchers: ['digests'],
     seeds: 1,
     build: withoutMetadata('replica/digest/', () => everyNth(7)),
   },
   {
-    name: 'dots beyond the vector are not stored',
+    name: 'does not store the dots beyond its vector',
     what: 'after a partial delta, the metadata does not show that orphans may exist',
     catchers: ['watermarks'],
     seeds: 1,
@@ -52,7 +52,7 @@ export const COMMITS: readonly Mutant[] = [
     build: withoutMetadata(AHEAD),
   },
   {
-    name: 'a new incarnation drops the last one from the vector',
+    name: 'drops its previous origin from the vector at startup',
     what: 'the commit at a start does not keep the sequence number of the previous origin',
     catchers: ['watermarks'],
     seeds: 2,
@@ -60,7 +60,7 @@ export const COMMITS: readonly Mutant[] = [
     build: withoutMetadata(SEEN, () => (input) => input.kind === 'boot'),
   },
   {
-    name: 'tombstones are purged before their TTL',
+    name: 'purges tombstones before their TTL',
     what: 'the expiry clock is a week ahead',
     workload: 'kv',
     catchers: ['tombstones'],
@@ -70,7 +70,7 @@ export const COMMITS: readonly Mutant[] = [
     patches: [expiryClockAhead(7 * DAY_MS)],
   },
   {
-    name: 'a purge does not raise the GC watermark',
+    name: 'does not raise the GC watermark after a purge',
     what: 'the watermark is left out of the commit that removes the tombstones',
     workload: 'kv',
     catchers: ['tombstones'],
@@ -80,7 +80,7 @@ export const COMMITS: readonly Mutant[] = [
     patches: [expiryClockAhead(0)],
   },
   {
-    name: 'GC ignores the clocks of peers',
+    name: 'purges tombstones by its own clock alone',
     what: 'a node whose clock is ahead purges tombstones that are still young on the others',
     workload: 'kv',
     catchers: ['expiry-votes'],
@@ -97,7 +97,7 @@ export const COMMITS: readonly Mutant[] = [
     patches: [patch(ReportedClocks, 'agreedMs', () => (ownMs) => ownMs)],
   },
   {
-    name: 'a merge keeps the local status',
+    name: 'keeps the local status in a merge',
     what: 'all other fields of the peer’s version are merged',
     catchers: ['merges'],
     seeds: 1,
@@ -108,7 +108,7 @@ export const COMMITS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'the later of two claims wins a lease',
+    name: 'gives a lease to the later of two claims',
     what: 'the lattice itself is wrong on every node, so the nodes still converge',
     workload: 'kv',
     catchers: ['monotonicity-stored', 'vector'],
@@ -118,7 +118,7 @@ export const COMMITS: readonly Mutant[] = [
     patches: [laterClaimWins],
   },
   {
-    name: 'timestamps come from the wall clock alone',
+    name: 'takes timestamps from the wall clock alone',
     what: 'a write can be stamped earlier than one that its node has merged',
     workload: 'kv',
     catchers: ['timestamps'],
@@ -135,7 +135,7 @@ export const COMMITS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a claim skips an epoch',
+    name: 'skips an epoch when it claims a lease',
     what: 'it would beat a concurrent claim that was made earlier',
     catchers: ['lease-epochs'],
     seeds: 1,
@@ -153,7 +153,7 @@ export const COMMITS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a delta carries a wrong digest',
+    name: 'sends a wrong digest in a delta',
     what: 'equal replicas look diverged, and a needless full sync finds nothing',
     catchers: ['self-repair'],
     seeds: 1,
@@ -164,7 +164,7 @@ export const COMMITS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a barrier counts a sync that was already in flight',
+    name: 'counts an in-flight sync toward a new barrier',
     what: 'the response may have been built before the client’s write',
     catchers: ['history'],
     seeds: 6,
@@ -179,7 +179,7 @@ export const COMMITS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'every sync is followed by another',
+    name: 'syncs again after every complete delta',
     what: 'a node asks again at once, although the delta was complete',
     workload: 'kv',
     catchers: ['storms'],
@@ -196,7 +196,7 @@ export const COMMITS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a timer is always due',
+    name: 'reschedules its timer with no delay',
     what: 'each tick asks for the next one at once, so virtual time stops',
     catchers: ['storms'],
     seeds: 1,

@@ -9,7 +9,7 @@ const DOWNLOAD = { clients: 0, archive: 120, pageRecords: 2, delayUs: 150_000, s
 
 export const COST: readonly Mutant[] = [
   {
-    name: 'every repair falls back to a full sync',
+    name: 'sends sketches that cannot be decoded',
     what: 'sketches are garbled, so none can be decoded',
     catchers: ['repair-cost'],
     seeds: 1,
@@ -24,7 +24,7 @@ export const COST: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a download starts over when its source restarts',
+    name: 'omits the checkpoint from download cursors',
     what: 'cursors carry no checkpoint',
     catchers: ['download-cost'],
     seeds: 1,
@@ -36,7 +36,7 @@ export const COST: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a download starts over when the new node restarts',
+    name: 'does not store its download cursor',
     what: 'cursors are not stored with the records',
     catchers: ['download-cost'],
     seeds: 1,

@@ -39,7 +39,7 @@ import type { DiskView } from '../world/observation.ts';
 
 export const EXCHANGE: readonly Mutant[] = [
   {
-    name: 'a page that is not the last moves the vector',
+    name: 'marks a partial delta as complete',
     what: 'every page carries the sender’s vector, as if nothing were left behind it',
     catchers: ['vector', 'convergence'],
     seeds: 2,
@@ -47,7 +47,7 @@ export const EXCHANGE: readonly Mutant[] = [
     build: onDeltaSent(completedEarly),
   },
   {
-    name: 'a checkpoint is ahead of its transfer',
+    name: 'sends a checkpoint that is ahead of the transfer',
     what: 'a transfer that resumes skips one write of each origin',
     catchers: ['vector'],
     seeds: 4,
@@ -70,7 +70,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a complete page lacks a record',
+    name: 'omits a record from a complete delta',
     what: 'the sender leaves out the last record of a page and sends its vector',
     catchers: ['vector'],
     seeds: 1,
@@ -80,7 +80,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'the vector of a page is taken after its records',
+    name: "reads a delta's vector after its records",
     what: 'writes made while the page was being filled count as sent',
     catchers: ['self-repair', 'vector', 'durable-before-visible'],
     seeds: 10,
@@ -90,7 +90,7 @@ export const EXCHANGE: readonly Mutant[] = [
     build: onDeltaSent(claimsTheLatest),
   },
   {
-    name: 'the receiver’s vector moves too far',
+    name: 'advances its vector past the delta it received',
     what: 'one more event of each origin counts as seen than the page says',
     catchers: ['vector', 'durable-before-visible', 'convergence', 'liveness: convergence'],
     seeds: 3,
@@ -101,7 +101,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a record arrives damaged',
+    name: 'corrupts a received record',
     what: 'a pending order of a page is taken in as invalid',
     catchers: ['dots', 'vector'],
     seeds: 2,
@@ -113,7 +113,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'pages count as seen but are not kept',
+    name: 'advances its vector without storing the records',
     what: 'what a page brought is persisted as seen, without its records',
     catchers: ['digests', 'vector'],
     seeds: 1,
@@ -123,7 +123,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'received data is usable before it is durable',
+    name: 'uses received records before they are durable',
     what: 'what a page brought is persisted at every tenth tick only',
     catchers: ['durable-before-visible', 'vector'],
     seeds: 1,
@@ -131,7 +131,7 @@ export const EXCHANGE: readonly Mutant[] = [
     build: onStep(persistsLate),
   },
   {
-    name: 'a repair fetches nothing',
+    name: 'omits the requested records from a repair',
     what: 'records that the requester’s vector covers are left out, although it asked for them',
     catchers: ['liveness: convergence'],
     seeds: 3,
@@ -147,7 +147,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a repair waits for a sketch that never comes',
+    name: 'omits the sketch from a repair response',
     what: 'responses lose their sketch',
     catchers: ['liveness: convergence'],
     seeds: 3,
@@ -155,14 +155,14 @@ export const EXCHANGE: readonly Mutant[] = [
     build: onDeltaSent(({ repair: _, ...page }) => page),
   },
   {
-    name: 'peers are never answered',
+    name: 'never responds to peers',
     what: 'every answer to a peer is thrown away',
     catchers: ['liveness: convergence', 'liveness: nodes'],
     seeds: 1,
     build: onEffect(() => (effect) => (effect.kind === 'reply' ? [] : [effect])),
   },
   {
-    name: 'a peer is taken to have seen more than it has',
+    name: 'assumes that a peer already has all its records',
     what: 'every ask is answered as if its sender had seen all that the answering node has',
     catchers: ['storms', 'liveness: convergence', 'liveness: nodes', 'liveness: clients', 'vector'],
     seeds: 4,
@@ -175,7 +175,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'stamps are so coarse that the first of two writes stays',
+    name: 'compares timestamps only by the hour',
     what: 'of two contacts stamped within the same hour the receiver keeps the one it has',
     catchers: ['dots', 'vector', 'convergence'],
     seeds: 2,
@@ -187,7 +187,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'each receiver clamps stamps to its own clock',
+    name: 'clamps received timestamps to its own clock',
     what: 'stamps ahead of the receiver’s wall clock are replaced by its present moment',
     catchers: ['merges', 'dots', 'vector', 'convergence'],
     seeds: 3,
@@ -196,7 +196,7 @@ export const EXCHANGE: readonly Mutant[] = [
     build: onDeltaReceived((page, _, now) => editRecords(page, (record) => clamped(record, now))),
   },
   {
-    name: 'the bytes of certificates are not replicated',
+    name: 'replicates certificates without their DER',
     what: 'pages carry certificates without their DER',
     catchers: ['durable-before-visible', 'dots', 'vector', 'answers'],
     seeds: 1,
@@ -204,7 +204,7 @@ export const EXCHANGE: readonly Mutant[] = [
     build: onDeltaSent((page) => editRecords(page, withoutDer)),
   },
   {
-    name: 'a page loses the fields a node does not know',
+    name: 'drops a field from the records in a delta',
     what: 'contacts are dropped from accounts on their way',
     catchers: ['vector', 'dots'],
     seeds: 1,
@@ -216,7 +216,7 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a failed link invites no reverse sync',
+    name: 'does not invite a reverse sync on a failed link',
     what: 'a node that cannot call a peer answers its syncs without an invitation',
     catchers: ['reverse-syncs'],
     seeds: 4,

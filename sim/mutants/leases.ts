@@ -6,7 +6,7 @@ import { type Mutant, type Patch, patch, UNCHANGED } from '../check/mutant.ts';
 
 export const LEASES: readonly Mutant[] = [
   {
-    name: 'a renewed lease hides expired ones',
+    name: 'stops the scan for expired leases at a live one',
     what: 'leases stay in the order first seen, and the search for expired ones stops at a live one',
     catchers: ['takeovers'],
     seeds: 8,
@@ -23,7 +23,7 @@ export const LEASES: readonly Mutant[] = [
     patches: [stoppingAtLiveLease()],
   },
   {
-    name: 'a restarted holder works without renewing',
+    name: 'resumes work after a restart without renewing its lease',
     what: 'a new process resumes its work under the lease on its disk, whose age it cannot know',
     catchers: ['leases'],
     seeds: 4,

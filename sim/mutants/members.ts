@@ -19,7 +19,7 @@ import type { Machine } from '../world/machine.ts';
 
 export const MEMBERS: readonly Mutant[] = [
   {
-    name: 'strangers are listened to',
+    name: 'accepts messages from non-members',
     what: 'the shell takes messages of whoever sends them',
     catchers: ['members'],
     seeds: 2,
@@ -35,7 +35,7 @@ export const MEMBERS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a removed node is taken back',
+    name: 'treats a removed node as a member',
     what: 'the record of a removal is read as that of a member',
     catchers: ['members'],
     seeds: 6,
@@ -56,7 +56,7 @@ export const MEMBERS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a new node serves after the first page',
+    name: 'starts serving after its first delta',
     what: 'whatever a peer has told counts as the first contact',
     catchers: ['first-contact'],
     seeds: 3,
@@ -65,7 +65,7 @@ export const MEMBERS: readonly Mutant[] = [
     patches: servesEarly(),
   },
   {
-    name: 'a copy numbers its events as the original',
+    name: "reuses the source's origin on a cloned disk",
     what: 'a node that runs on a copied disk takes the incarnation of the node it was copied from',
     catchers: ['dots', 'nonce-single-use', 'vector', 'convergence'],
     seeds: 12,
@@ -79,7 +79,7 @@ export const MEMBERS: readonly Mutant[] = [
     build: sharesNames,
   },
   {
-    name: 'a restored node keeps the key of its backup',
+    name: 'keeps its old KEM key after a restore',
     what: 'the shell does not heed that others know a later key',
     catchers: ['liveness: convergence', 'liveness: clients', 'liveness: nodes'],
     seeds: 8,
@@ -88,7 +88,7 @@ export const MEMBERS: readonly Mutant[] = [
     patches: [patch(Rotation, 'renew', () => () => {})],
   },
   {
-    name: 'all nodes number revocation lists alike',
+    name: 'omits the node tag from CRL numbers',
     what: 'the number of a list lacks the part that names its maker',
     catchers: ['crl'],
     seeds: 16,

@@ -8,7 +8,7 @@ const REBUILDS = { nodes: 3, clients: 2, rebuilds: 1, emptiesPerHour: 120, fault
 
 export const REBUILT_NODES: readonly Mutant[] = [
   {
-    name: 'the former self of a rebuilt node stays a member',
+    name: "never marks a rebuilt node's old ID as replaced",
     what: 'a member whose URL has passed to a new node is never recorded as replaced',
     catchers: ['liveness: succession'],
     seeds: 4,
@@ -17,7 +17,7 @@ export const REBUILT_NODES: readonly Mutant[] = [
     patches: [patch(RebuildDetector, 'overdue', () => () => [])],
   },
   {
-    name: 'a replaced node cannot come back',
+    name: 'never reinstates a replaced node',
     what: 'neither a handshake nor a sync undoes a replacement',
     catchers: ['liveness: succession', 'liveness: convergence', 'liveness: clients'],
     seeds: 12,

@@ -6,7 +6,7 @@ import { failuresAsStatus } from '../release/format-6.ts';
 
 export const RELEASES: readonly Mutant[] = [
   {
-    name: 'a status is out of order for an older node',
+    name: 'writes a status that older nodes merge wrongly',
     what: 'a failed dns-account-01 challenge is stored as invalid, which as text ranks lowest',
     catchers: ['merges', 'vector', 'convergence'],
     seeds: 3,
@@ -29,7 +29,7 @@ export const RELEASES: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a delta has a member that an older node rejects',
+    name: 'adds a delta member that older nodes reject',
     what: 'nodes add a version to each delta, and only the current release ignores it',
     catchers: ['liveness: convergence', 'liveness: nodes', 'liveness: clients'],
     seeds: 1,

@@ -23,7 +23,7 @@ const CRASHES = { crashesPerHour: 600, faultSecs: 1 } as const;
 
 export const STORAGE: readonly Mutant[] = [
   {
-    name: 'answers leave before they are durable',
+    name: 'responds before its commit is durable',
     what: 'the executor does not wait for commits',
     catchers: ['durable-before-visible'],
     seeds: 1,
@@ -31,7 +31,7 @@ export const STORAGE: readonly Mutant[] = [
     patches: [patch(CommitLog, 'isClean', () => () => true)],
   },
   {
-    name: 'an fsync is dropped',
+    name: 'skips the fsync of its last commit',
     what: 'a crash takes back the last commit that was reported durable',
     catchers: ['durability', 'dots'],
     seeds: 2,
@@ -39,7 +39,7 @@ export const STORAGE: readonly Mutant[] = [
     build: dropsSync,
   },
   {
-    name: 'a commit is torn',
+    name: 'writes only half of a commit',
     what: 'of each tenth commit the second half of the records is not written',
     catchers: ['digests', 'durability', 'durable-before-visible', 'vector'],
     seeds: 1,
@@ -53,7 +53,7 @@ export const STORAGE: readonly Mutant[] = [
     },
   },
   {
-    name: 'a node goes on after a failed commit',
+    name: 'ignores a failed commit',
     what: 'a failing disk drops a commit and reports that it is durable',
     catchers: ['durable-before-visible', 'durability', 'vector'],
     seeds: 2,
@@ -61,7 +61,7 @@ export const STORAGE: readonly Mutant[] = [
     build: ignoresFailure,
   },
   {
-    name: 'a commit has no deadline',
+    name: 'sets no deadline for storage operations',
     what: 'a node whose disk hangs stays ready',
     catchers: ['hung-disk'],
     seeds: 2,
@@ -70,7 +70,7 @@ export const STORAGE: readonly Mutant[] = [
     patches: [patch(StorageWatchdog, 'check', () => () => {})],
   },
   {
-    name: 'a late storage probe never ends',
+    name: 'ignores a storage probe that finishes late',
     what: 'a node whose disk hung during a probe stays unready after the disk has recovered',
     catchers: ['hung-disk', 'liveness: nodes'],
     seeds: 4,
@@ -99,7 +99,7 @@ export const STORAGE: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a restart forgets what the replica was',
+    name: 'loses the replica metadata on restart',
     what: 'the facts beside the records are gone when a process starts again',
     catchers: [
       'watermarks',
@@ -123,7 +123,7 @@ export const STORAGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'records are persisted without their facts',
+    name: 'commits records without their metadata',
     what: 'a commit of records leaves out what the replica is beside them',
     catchers: ['digests', 'durable-before-visible', 'vector'],
     seeds: 1,
@@ -133,7 +133,7 @@ export const STORAGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'event numbers are used again after a restart',
+    name: 'reuses sequence numbers after a restart',
     what: 'a single node begins two events before the last that is durable',
     catchers: ['dots'],
     seeds: 2,
@@ -149,7 +149,7 @@ export const STORAGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a restored database keeps its incarnation',
+    name: 'reuses its origin after a restore',
     what: 'every process of a node calls itself the same when it takes an incarnation',
     catchers: ['dots', 'vector', 'convergence'],
     seeds: 4,
@@ -175,7 +175,7 @@ export const STORAGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'reads return stale rows',
+    name: 'reads stale rows',
     what: 'a load brings the version before the last one',
     catchers: [
       'digests',

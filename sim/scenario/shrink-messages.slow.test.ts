@@ -51,7 +51,7 @@ test('a scenario file that lists the affected messages gives the same run as the
 });
 
 test('a bug that needs a duplicate shrinks to one duplicated message', () => {
-  const mutant = MUTANTS.find(({ name }) => name === 'a nonce is good twice')!;
+  const mutant = MUTANTS.find(({ name }) => name === 'accepts a nonce twice')!;
   const attempt: Attempt = (plan, maxEvents) => {
     return outcomeOf(runDefective(mutant, plan, { maxEvents, maxViolations: 1 }));
   };

@@ -13,13 +13,13 @@ function patched(name: string, what: string, catcher: string, change: Patch): Mu
 
 export const MUTANTS: readonly Mutant[] = [
   patched(
-    'a successor CA issues as soon as it is added',
+    'activates a successor CA without the delay',
     'a node does not wait for the new key to reach its peers',
     'rollover',
     patch(Hierarchy, 'activationMs', (real) => (issuer) => real({ ...issuer, delayMs: 0 })),
   ),
   patched(
-    'a successor CA never takes over',
+    'never activates a successor CA',
     'a replicated key waits for holders, which only local keys have',
     'rollover',
     patch(
@@ -29,7 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'a local CA key takes over by the clock',
+    'activates a local CA key before all nodes have it',
     'a key that operators copy is scheduled like one that replicates',
     'rollover',
     patch(
@@ -39,7 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'one node vouches for all holders of a CA key',
+    'lists every member as a holder of a CA key',
     'the first node that has a local key counts its peers as holders',
     'rollover',
     patch(
@@ -55,7 +55,7 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'a renewed intermediate is not served',
+    'serves the old chain after a CA renewal',
     'the chain that expires first is chosen',
     'served-chains',
     patch(
@@ -65,7 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'a new root is served before clients have it',
+    'serves a new root before clients trust it',
     'the alternate chain is used as the default',
     'served-chains',
     patch(
@@ -80,7 +80,7 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'a renewal undoes the revocation of a CA key',
+    "forgets a CA key's revocation after a renewal",
     'only the certificate in use is looked up',
     'revoked-keys',
     patch(
@@ -93,7 +93,7 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'a superseded certificate revokes its CA key',
+    'treats a CA key as revoked if an old chain is',
     'every earlier chain counts as in use',
     'revoked-keys',
     patch(
@@ -106,7 +106,7 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'a second revoked intermediate replaces the first',
+    'drops earlier entries from a new root CRL',
     'a new root CRL has only the entries that it adds',
     'root-crls',
     patch(
@@ -118,14 +118,14 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'an outdated root CRL is served',
+    'serves an outdated root CRL',
     'the first CRL that is found wins',
     'root-crls',
     patch(Hierarchy, 'preferredCrl', () => (crls) => crls[0]),
   ),
   {
     ...BUSY,
-    name: 'a revoked intermediate keeps signing',
+    name: 'keeps signing with a revoked intermediate',
     what: 'the gate is not told that a key was revoked',
     catchers: ['revoked-keys'],
     options: { caChangesPerHour: 1800 },

@@ -10,7 +10,7 @@ import { Storage } from '../../world/storage.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
-    name: 'a gate opens despite an older member',
+    name: 'opens a feature gate despite an older member',
     what: 'a node assumes that every member speaks its own protocol version',
     catchers: ['feature-gates'],
     seeds: 1,
@@ -25,7 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a gated record is written behind a closed gate',
+    name: 'writes a gated record while its gate is closed',
     what: 'EAB keys get grants, whichever releases the members run',
     catchers: ['feature-gates'],
     seeds: 3,
@@ -38,7 +38,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'gates never open',
+    name: 'never opens a feature gate',
     what: 'a node does not note that all members support its features',
     catchers: ['liveness: feature-gates'],
     seeds: 1,
@@ -47,7 +47,7 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [patch(Announcements, 'open', () => () => {})],
   },
   {
-    name: 'a new key is announced before it is durable',
+    name: 'announces a new KEM key before it is durable',
     what: 'a rotation does not wait for the commit of its key',
     catchers: ['key-rotation'],
     seeds: 4,
@@ -64,7 +64,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a removed node keeps serving after a rekey',
+    name: 'ignores handshakes under an earlier cluster secret',
     what: 'no handshake under an earlier secret is answered',
     catchers: ['liveness: exclusion'],
     seeds: 16,
@@ -73,7 +73,7 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [patch(Admission, 'acceptsEarlierSecret', () => () => false)],
   },
   {
-    name: 'a new cluster secret is confirmed but not saved',
+    name: 'confirms a new cluster secret without saving it',
     what: 'the secret stays in memory',
     catchers: ['exclusion'],
     seeds: 4,
@@ -82,7 +82,7 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [patch(ClusterSecret, 'save', () => () => {})],
   },
   {
-    name: 'a rekey leaves out the node that runs it',
+    name: 'omits its own share from a rekey',
     what: 'shares are written for the peers only',
     catchers: ['exclusion'],
     seeds: 4,

@@ -20,7 +20,7 @@ const OPTIONS: Partial<Options> = { nodes: 3, logSecs: 1, ownershipTtlSecs: 5 };
 
 export const MUTANTS: readonly Mutant[] = [
   {
-    name: 'a voter keeps its promise in memory only',
+    name: 'does not persist a Paxos promise',
     what: 'a promise for the log does not reach the disk before a batch is accepted',
     catchers: ['log-votes'],
     seeds: 2,
@@ -35,7 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a refusal counts as a vote for the log',
+    name: 'counts a rejection as a Paxos vote',
     what: 'whatever a voter answers is read as agreement',
     catchers: ['log-votes', 'log-majority', 'log-content'],
     seeds: 10,
@@ -51,7 +51,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a voter accepts a batch in memory only',
+    name: 'does not persist an accepted log batch',
     what: 'what was accepted for the log does not reach the disk before it is chosen',
     catchers: ['log-majority', 'log-content'],
     seeds: 2,
@@ -65,7 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a restored node votes as if it had forgotten nothing',
+    name: 'trusts its stored Paxos votes after a restore',
     what: 'what the database says of its votes is believed, however old it is',
     catchers: ['log-content', 'log-consistency', 'log-majority', 'log-votes'],
     seeds: 10,
@@ -88,7 +88,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a node that catches up with the log leaves out an entry',
+    name: 'skips an entry when it catches up with the log',
     what: 'of each batch that a node learns the last entry is missing',
     catchers: ['log-content', 'log-consistency'],
     seeds: 3,
@@ -104,7 +104,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a node has another log signed than it has',
+    name: 'signs the wrong hash for the issuance log',
     what: 'now and then one byte of the hash is different',
     catchers: ['log-consistency'],
     seeds: 2,
@@ -119,7 +119,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'some certificates never get into the log',
+    name: 'leaves some certificates out of the issuance log',
     what: 'serial numbers that end with 0, 1, 2 or 3 are passed over',
     catchers: ['liveness: log-completeness'],
     seeds: 2,

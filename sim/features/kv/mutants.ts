@@ -6,7 +6,7 @@ import type { Input } from '../../world/types.ts';
 
 export const KV_MUTANTS: readonly Mutant[] = [
   {
-    name: 'a kv delete removes nothing',
+    name: 'applies a kv delete to the wrong key',
     what: 'a delete is acknowledged, but applied to another key',
     workload: 'kv',
     catchers: ['kv-reads'],
@@ -17,7 +17,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'every node holds a kv lease',
+    name: 'reports every kv lease as its own',
     what: 'a node reports that it holds a lease, whichever node has the claim',
     workload: 'kv',
     catchers: ['kv-holders'],

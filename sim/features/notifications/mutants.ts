@@ -4,7 +4,7 @@ import { type Mutant, onCommand } from '../../check/mutant.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
-    name: 'a notification is sent at every check',
+    name: 'resends a notification at every check',
     what: 'the record of sent notifications is looked up under the wrong ID',
     catchers: ['notifications'],
     seeds: 2,

@@ -11,13 +11,13 @@ const COMMON = {
 export const MUTANTS: readonly Mutant[] = [
   {
     ...COMMON,
-    name: 'people are identified by name',
+    name: 'identifies SSO users by name instead of subject',
     what: "a login derives the operator's ID from the name instead of the subject",
     build: onCommand('oidc-login', ({ claims }) => ({ subject: String(claims[0]?.['name']) })),
   },
   {
     ...COMMON,
-    name: 'there is a default role',
+    name: 'gives a role to an unmapped SSO group',
     what: 'a group that no role lists gives the auditor role',
     build: onCommand('oidc-login', ({ mapping: { claim, roles } }) => ({
       mapping: { claim, roles: { ...roles, auditor: ['auditor', 'visitors'] } },

@@ -11,7 +11,7 @@ const PRUNING = { retentionHours: 36, pruneStepMs: 5000, clients: 0 };
 
 export const MUTANTS: readonly Mutant[] = [
   {
-    name: 'pruning deletes revoked certificates',
+    name: 'prunes revoked certificates',
     what: 'a certificate is selected and judged by its expiry alone',
     catchers: ['pruning'],
     seeds: 6,
@@ -32,7 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'pruning does not wait for the issuance log',
+    name: 'prunes certificates before they are logged',
     what: 'every certificate seems to have an entry',
     catchers: ['pruning'],
     seeds: 10,
@@ -48,7 +48,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'pruning leaves the rows on the disk',
+    name: 'leaves pruned rows on the disk',
     what: 'a single node drops the deletions from its commits',
     catchers: ['answers', 'liveness: pruning'],
     seeds: 2,
@@ -58,7 +58,7 @@ export const MUTANTS: readonly Mutant[] = [
     ]),
   },
   {
-    name: "pruning goes by one node's clock",
+    name: 'prunes by its own clock alone',
     what: "every peer's clock seems to be late enough",
     catchers: ['pruning-watermark'],
     seeds: 6,
@@ -67,7 +67,7 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [patch(Gossip, 'clockOf', () => () => Number.MAX_SAFE_INTEGER)],
   },
   {
-    name: "pruning goes by one node's setting",
+    name: 'prunes by its own retention setting alone',
     what: 'every peer seems to announce our retention',
     catchers: ['pruning-watermark'],
     seeds: 40,

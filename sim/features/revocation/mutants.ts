@@ -18,7 +18,7 @@ import type { DiskView } from '../../world/observation.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
-    name: 'OCSP reports a revoked certificate as good',
+    name: 'reports a revoked certificate as good in OCSP',
     what: 'the status of a single certificate ignores its revocation',
     catchers: ['ocsp'],
     seeds: 2,
@@ -29,7 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'revocation lists lack the newest revocation',
+    name: 'omits the newest revocation from a CRL',
     what: 'a list is built without the last serial number',
     catchers: ['crl-entries', 'crl'],
     seeds: 2,
@@ -41,14 +41,14 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'numbers of revocation lists go back',
+    name: 'decrements the CRL number',
     what: 'each list gets a number one below that of the list before',
     catchers: ['crl'],
     seeds: 2,
     build: onStep(numbersBack),
   },
   {
-    name: 'a CRL ends after its first page',
+    name: 'ends a CRL after the first page of rows',
     what: 'the scan of revoked certificates runs only one query',
     catchers: ['crl', 'crl-entries'],
     seeds: 4,
@@ -65,7 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a CRL omits revocation reasons',
+    name: 'omits revocation reasons from a CRL',
     what: 'every entry has the reason "unspecified"',
     catchers: ['crl-entries'],
     seeds: 4,
@@ -79,7 +79,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a CRL lists the certificates of another CA',
+    name: "lists another CA's certificates in a CRL",
     what: 'after a CA rollover, the scan attributes every certificate to the old CA',
     catchers: ['crl-entries'],
     seeds: 24,
@@ -95,7 +95,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'an import forgets revocation dates',
+    name: 'discards the dates of imported revocations',
     what: 'every imported revocation gets the same date',
     catchers: ['imports'],
     seeds: 2,
@@ -107,7 +107,7 @@ export const MUTANTS: readonly Mutant[] = [
     })),
   },
   {
-    name: 'a recall is acknowledged and dropped',
+    name: 'acknowledges a recall without storing it',
     what: 'a recalled certificate goes to the disk without its recall',
     catchers: ['recall-answers', 'dots'],
     seeds: 2,
@@ -118,7 +118,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a recall revokes an hour early',
+    name: 'revokes recalled certificates an hour early',
     what: 'deadlines and the grace period after a replacement are cut short',
     catchers: ['recalls'],
     seeds: 3,
@@ -126,7 +126,7 @@ export const MUTANTS: readonly Mutant[] = [
     build: onCommand('advance-recalls', ({ aheadMs }) => ({ aheadMs: aheadMs + 3_600_000 })),
   },
   {
-    name: 'a recalled certificate needs no successor',
+    name: 'treats every recalled certificate as replaced',
     what: 'every recalled certificate counts as replaced',
     catchers: ['recalls'],
     seeds: 2,

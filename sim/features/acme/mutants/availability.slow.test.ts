@@ -14,10 +14,10 @@ const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}
   .sort((a, b) => a.options.nodes - b.options.nodes);
 
 for (const name of [
-  'orders are refused while a member is unreachable',
-  'finalize is never answered',
+  'rejects new orders while a member is unreachable',
+  'never responds to finalize',
 ]) {
-  test(`default seeds catch that ${name}`, () => {
+  test(`default seeds catch the mutant that ${name}`, () => {
     const mutant = AVAILABILITY.find((each) => each.name === name)!;
     const isCaught = PLANS.some((plan) => {
       const { violations } = runDefective(mutant, plan, {});

@@ -22,7 +22,7 @@ const LONG_OUTAGE = { ...SMALL, permanentFault: 2, livenessSecs: 900 };
 
 export const AVAILABILITY: readonly Mutant[] = [
   {
-    name: 'orders are refused while a member is unreachable',
+    name: 'rejects new orders while a member is unreachable',
     what: 'a node answers every new order with 503 until the partition ends',
     catchers: ['reasons-for-503'],
     seeds: 1,
@@ -33,7 +33,7 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'finalize is refused for ten minutes after a peer is lost',
+    name: 'awaits a lost peer, so finalize is refused for ten minutes',
     what: 'each 503 has a reason, because that peer may know more about the order',
     catchers: ['liveness: clients'],
     seeds: 1,
@@ -46,7 +46,7 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a node is unready for ten minutes after a peer is lost',
+    name: 'stays unready for ten minutes after losing a peer',
     what: 'it fails /readyz, which would excuse every 503',
     catchers: ['readiness'],
     seeds: 1,
@@ -64,7 +64,7 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'the last node of a strict cluster never answers',
+    name: 'never responds as the last node of a strict cluster',
     what: 'it cannot serve its clients, but must still tell them so',
     catchers: ['liveness: liveness'],
     seeds: 1,
@@ -75,7 +75,7 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'finalize is never answered',
+    name: 'never responds to finalize',
     what: 'ordinary orders hang, which a stalled issuance log must not excuse',
     catchers: ['liveness: clients'],
     seeds: 1,
@@ -85,7 +85,7 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'issuance waits for every member',
+    name: 'issues only while every member is reachable',
     what: 'a signature is discarded while a member is down, so orders finish only once it is back',
     catchers: ['liveness: clients'],
     seeds: 1,
@@ -95,7 +95,7 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a restarted node waits for a peer forever',
+    name: 'waits forever for a peer after a restart',
     what: 'its side of a partition is left without a ready node',
     catchers: ['readiness', 'liveness: nodes'],
     seeds: 6,

@@ -57,7 +57,7 @@ const USED = 'this nonce has already been used';
 
 export const CLUSTER: readonly Mutant[] = [
   {
-    name: 'a redeemed nonce is not marked spent',
+    name: 'lets peers redeem a spent nonce',
     what: 'whoever asks the issuer for a nonce that was used before gets it again',
     catchers: ['nonce-single-use'],
     seeds: 2,
@@ -73,7 +73,7 @@ export const CLUSTER: readonly Mutant[] = [
     }),
   },
   {
-    name: 'nonces of other nodes are accepted unasked',
+    name: "accepts a peer's nonce without redeeming it",
     what: 'a node takes every genuine nonce of another one, and asks nobody',
     catchers: ['nonce-single-use', 'history'],
     seeds: 2,
@@ -82,7 +82,7 @@ export const CLUSTER: readonly Mutant[] = [
     build: onStep(redeemsAlone),
   },
   {
-    name: 'a redemption brings no records',
+    name: 'discards the delta in a nonce redemption',
     what: 'of the answer about a nonce a node keeps the verdict and throws the page away',
     catchers: ['history'],
     seeds: 2,
@@ -98,7 +98,7 @@ export const CLUSTER: readonly Mutant[] = [
     }),
   },
   {
-    name: 'the answers of other nodes are mixed up',
+    name: 'mixes up the responses to forwarded requests',
     what: 'a client gets what another node has answered to the request before',
     catchers: ['answers'],
     seeds: 4,
@@ -114,7 +114,7 @@ export const CLUSTER: readonly Mutant[] = [
     }),
   },
   {
-    name: 'requests do not go to the maker',
+    name: "does not forward requests to the object's creator",
     what: 'the node that has spent a nonce serves whatever it is asked, though the maker is there',
     catchers: ['history'],
     seeds: 4,
@@ -122,7 +122,7 @@ export const CLUSTER: readonly Mutant[] = [
     build: onStep(servesItself),
   },
   {
-    name: 'nobody is asked before a refusal',
+    name: 'skips the sync barrier before an error',
     what: 'a wave of asks is over as soon as a request waits for it, and asks nobody',
     catchers: ['history'],
     seeds: 32,
@@ -131,7 +131,7 @@ export const CLUSTER: readonly Mutant[] = [
     patches: emptyBarriers(),
   },
   {
-    name: 'beside an older node nobody is asked before a refusal',
+    name: 'skips the sync barrier in a mixed-version cluster',
     what: 'as above, where requests cannot be handed on to the maker of an object',
     catchers: ['history'],
     seeds: 32,
@@ -140,7 +140,7 @@ export const CLUSTER: readonly Mutant[] = [
     patches: emptyBarriers(),
   },
   {
-    name: 'an account is unknown as soon as its node is away',
+    name: 'reports an account missing if its creator is unreachable',
     what: 'before a refusal only those members count that can be reached',
     catchers: ['history'],
     seeds: 8,
@@ -155,7 +155,7 @@ export const CLUSTER: readonly Mutant[] = [
     ],
   },
   {
-    name: 'an order is unknown as soon as its maker is away',
+    name: 'returns 404 for an order whose creator is unreachable',
     what: 'a node forgets that it serves in the place of the maker, and says 404 for what it lacks',
     catchers: ['history'],
     seeds: 8,
@@ -164,7 +164,7 @@ export const CLUSTER: readonly Mutant[] = [
     patches: [answersForCreator],
   },
   {
-    name: 'a nonce is good again after its request went to the maker',
+    name: 'does not spend the nonce of a forwarded request',
     what: 'the node that made a nonce says that it is spent, and does not note that',
     catchers: ['nonce-single-use'],
     seeds: 8,
@@ -173,7 +173,7 @@ export const CLUSTER: readonly Mutant[] = [
     patches: spendingOnlyHere(),
   },
   {
-    name: 'the late result of a lost lease is believed',
+    name: 'writes a result after losing the lease',
     what: 'a node writes what came of its work although another one has taken it over',
     catchers: ['leases'],
     seeds: 24,
@@ -189,7 +189,7 @@ export const CLUSTER: readonly Mutant[] = [
     ],
   },
   {
-    name: 'what expires goes by one clock',
+    name: 'sweeps expired records by its own clock alone',
     what: 'a node asks no other clock before it lets go of what has expired by its own',
     catchers: ['expiry-votes', 'durability'],
     seeds: 4,
@@ -206,7 +206,7 @@ export const CLUSTER: readonly Mutant[] = [
     patches: [patch(ReportedClocks, 'agreedMs', () => (ownMs) => ownMs)],
   },
   {
-    name: 'what is handed over counts as seen whatever it builds on',
+    name: 'applies a pushed delta without checking its base',
     what: 'a page that a peer hands over moves the vector though its base is not covered',
     catchers: ['vector'],
     seeds: 16,
@@ -225,7 +225,7 @@ export const CLUSTER: readonly Mutant[] = [
     }),
   },
   {
-    name: 'counting skips a page',
+    name: 'skips an origin when it rebuilds the digest',
     what: 'of a database without a digest the records of one origin are left out of it',
     catchers: ['digests', 'convergence', 'answers', 'monotonicity-stored'],
     seeds: 3,

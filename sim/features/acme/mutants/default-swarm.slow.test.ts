@@ -13,8 +13,8 @@ const DAY_SECS = 86_400;
 const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}, 'any'));
 
 const CAN_REACH: { readonly [mutant: string]: (plan: Plan) => boolean } = {
-  'a valid authorization never expires': ({ options }) => options.safetySecs > DAY_SECS,
-  'a request that had to wait may use the order of another account': ({ options, decisions }) => {
+  'never expires a valid authorization': ({ options }) => options.safetySecs > DAY_SECS,
+  "skips the order's owner check after a request waits": ({ options, decisions }) => {
     const flows = decisions.filter((decision) => decision.kind === 'client');
     return (
       options.sticky === 0 &&
@@ -26,7 +26,7 @@ const CAN_REACH: { readonly [mutant: string]: (plan: Plan) => boolean } = {
 };
 
 for (const [name, canReach] of Object.entries(CAN_REACH)) {
-  test(`default seeds catch that ${name}`, () => {
+  test(`default seeds catch the mutant that ${name}`, () => {
     const { basis: _, ...mutant } = GUARDS.find((mutant) => mutant.name === name)!;
     const plans = PLANS.filter((plan) => plan.options.realCrypto === 0 && canReach(plan));
     assert.ok(

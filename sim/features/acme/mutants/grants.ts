@@ -8,7 +8,7 @@ const BUSY = { grants: 1, nodes: 1, clients: 10, flowsPerHour: 3600, safetySecs:
 
 export const GRANTS: readonly Mutant[] = [
   {
-    name: 'a grant covers every name',
+    name: 'lets any grant cover every name',
     what: 'an account with any grant gets all names and addresses without a challenge',
     catchers: ['grants'],
     seeds: 3,
@@ -22,10 +22,10 @@ export const GRANTS: readonly Mutant[] = [
       }),
     ],
   },
-  widened('an exact grant covers subdomains', (grant) => `*.${grant}`),
-  widened('a wildcard grant covers its own domain', (grant) => grant.replace('*.', '')),
+  widened('lets an exact grant cover subdomains', (grant) => `*.${grant}`),
+  widened('lets a wildcard grant cover its base domain', (grant) => grant.replace('*.', '')),
   {
-    name: 'a grant outlasts its EAB key',
+    name: 'honors the grants of a revoked EAB key',
     what: 'a key with grants is read as active after it has been revoked',
     catchers: ['grants', 'answers'],
     seeds: 3,
@@ -38,7 +38,7 @@ export const GRANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'an open order outlasts its grant',
+    name: 'issues for an open order after its grant is revoked',
     what: 'the gate does not see that an order relies on a grant',
     catchers: ['grants', 'answers'],
     seeds: 6,

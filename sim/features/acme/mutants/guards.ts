@@ -30,7 +30,7 @@ const ALONE = { nodes: 1, flowsPerHour: 2400, livenessSecs: 600 } as const;
 
 export const GUARDS: readonly Mutant[] = [
   {
-    name: 'a request that had to wait may use the order of another account',
+    name: "skips the order's owner check after a request waits",
     what: 'the owner of an order is checked only on the first attempt',
     catchers: ['answers'],
     seeds: 12,
@@ -48,7 +48,7 @@ export const GUARDS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'two orders replace one certificate',
+    name: 'lets two orders replace one certificate',
     what: 'nobody sees that a certificate has been replaced, or is about to be',
     catchers: ['answers'],
     seeds: 10,
@@ -57,7 +57,7 @@ export const GUARDS: readonly Mutant[] = [
     patches: [reading('certificate', ({ replaced: _, replacing: __, ...fields }) => fields)],
   },
   {
-    name: 'a valid authorization never expires',
+    name: 'never expires a valid authorization',
     what: 'handlers ignore the expiry of an authorization once it is valid',
     catchers: ['answers'],
     seeds: 4,
@@ -78,7 +78,7 @@ export const GUARDS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'an external account key is good twice',
+    name: 'accepts an EAB key twice',
     what: 'nobody sees that an external account key was used',
     catchers: ['answers'],
     seeds: 10,
@@ -91,7 +91,7 @@ export const GUARDS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a withdrawn external account key is good',
+    name: 'accepts a revoked EAB key',
     what: 'nobody sees that an external account key was revoked',
     catchers: ['answers'],
     seeds: 20,
@@ -100,7 +100,7 @@ export const GUARDS: readonly Mutant[] = [
     patches: [reading('eab', (fields) => ({ ...fields, status: 'active' }))],
   },
   {
-    name: 'a reported key is certified',
+    name: 'certifies a compromised key',
     what: 'nobody sees that the key of a certificate request was reported as compromised',
     catchers: ['reported-keys', 'answers'],
     seeds: 8,
@@ -115,7 +115,7 @@ export const GUARDS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a disabled operator is let in',
+    name: 'admits a disabled operator',
     what: 'nobody sees that an operator was disabled',
     catchers: ['disabled-operators'],
     seeds: 10,
@@ -124,7 +124,7 @@ export const GUARDS: readonly Mutant[] = [
     patches: [reading('operator', (fields) => ({ ...fields, status: 'active' }))],
   },
   {
-    name: 'whoever has no external account key gets an account',
+    name: 'creates an account without the required EAB key',
     what: 'the configuration that wants one is not heeded',
     catchers: ['answers'],
     seeds: 10,
@@ -138,7 +138,7 @@ export const GUARDS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a deleted operator lives on at other nodes',
+    name: 'does not store tombstones from peers',
     what: 'a deletion that a peer tells of is not stored',
     catchers: ['vector', 'convergence', 'durability'],
     seeds: 10,
@@ -148,7 +148,7 @@ export const GUARDS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a key change needs no signature by the new key',
+    name: 'accepts a key change that the new key did not sign',
     what: 'the inner JWS, which has no nonce, is not verified',
     catchers: ['answers'],
     seeds: 1,
@@ -161,7 +161,7 @@ export const GUARDS: readonly Mutant[] = [
     })),
   },
   {
-    name: 'a key that an account has changed to is free',
+    name: 'does not reserve the new key after a key change',
     what: 'nobody sees to which account a changed key belongs',
     catchers: ['answers'],
     seeds: 20,
@@ -170,7 +170,7 @@ export const GUARDS: readonly Mutant[] = [
     patches: [reading('key', ({ account }) => ({ account: blank(account!) }))],
   },
   {
-    name: 'certificates are issued for keys of accounts',
+    name: 'certifies an account key',
     what: 'the key of a CSR is taken for nobody’s',
     catchers: ['answers'],
     seeds: 10,
@@ -183,7 +183,7 @@ export const GUARDS: readonly Mutant[] = [
     })),
   },
   {
-    name: 'an order belongs to whoever asks for it',
+    name: 'lets any account use any order',
     what: 'each order is read as if the account that signed last had made it',
     catchers: ['answers', 'reasons-for-503'],
     seeds: 10,
@@ -192,7 +192,7 @@ export const GUARDS: readonly Mutant[] = [
     patches: [belongsToAll],
   },
   {
-    name: 'nodes that have drifted apart stay so',
+    name: 'never repairs diverged replicas',
     what: 'neither different digests nor missing rows start a repair',
     catchers: ['liveness: convergence', 'convergence', 'durability'],
     seeds: 10,
@@ -206,7 +206,7 @@ export const GUARDS: readonly Mutant[] = [
     patches: [patch(Repairs, 'lost', () => () => {})],
   },
   {
-    name: 'a row that a peer has lost counts as deleted',
+    name: 'treats a row that a peer has lost as deleted',
     what: 'no manifest is stored, and a listing proves deletions whatever the floor of its sender',
     catchers: ['deletions'],
     seeds: 10,

@@ -19,7 +19,7 @@ import {
 
 export const HISTORY: readonly Mutant[] = [
   {
-    name: 'a revocation is written back',
+    name: 'overwrites a revocation with the earlier version',
     what: 'the next tick after a revocation persists the certificate as it was before',
     catchers: ['monotonicity-stored', 'crl'],
     seeds: 2,
@@ -27,7 +27,7 @@ export const HISTORY: readonly Mutant[] = [
     build: writesBack('certificate', 'revoked'),
   },
   {
-    name: 'a periodic persist overwrites newer rows',
+    name: 'overwrites newer rows with a periodic snapshot',
     what: 'every twentieth tick all rows are persisted as they were at the one before',
     catchers: ['monotonicity-stored', 'history'],
     seeds: 1,
@@ -35,7 +35,7 @@ export const HISTORY: readonly Mutant[] = [
     build: persistsPeriodically,
   },
   {
-    name: 'a restart stamps rows anew',
+    name: 'resets the timestamps of rows on restart',
     what: 'a process begins by giving every register the stamp of its record’s creation',
     catchers: ['monotonicity-stored', 'dots'],
     seeds: 4,
@@ -44,14 +44,14 @@ export const HISTORY: readonly Mutant[] = [
     build: onStep(restamps),
   },
   {
-    name: 'a deactivated account comes back',
+    name: 'reactivates a deactivated account',
     what: 'the next tick after a deactivation persists the account as it was before',
     catchers: ['monotonicity-stored', 'history', 'answers'],
     seeds: 4,
     build: writesBack('account', 'deactivated'),
   },
   {
-    name: 'the last writer wins at a merge',
+    name: 'overwrites records instead of merging them',
     what: 'a peer’s version of a record replaces the own one instead of being joined with it',
     catchers: ['monotonicity-stored', 'vector', 'dots'],
     seeds: 6,
@@ -59,14 +59,14 @@ export const HISTORY: readonly Mutant[] = [
     build: onStep(replacesAtMerge),
   },
   {
-    name: 'records expire by a clock that is fast',
+    name: 'deletes orders and authorizations before they expire',
     what: 'every tenth tick removes three orders or authorizations before their time',
     catchers: ['durability', 'vector', 'resurrection', 'durable-before-visible'],
     seeds: 1,
     build: onStep(expiresEarly),
   },
   {
-    name: 'what was removed comes back',
+    name: 'resurrects swept records',
     what: 'a record that was swept is persisted again with the next change',
     catchers: ['resurrection'],
     seeds: 2,
@@ -80,7 +80,7 @@ export const HISTORY: readonly Mutant[] = [
     build: onStep(resurrects),
   },
   {
-    name: 'a write leaves out fields it does not know',
+    name: "drops an order's CSR when it adds the certificate",
     what: 'an order that gets its certificate loses the CSR it was decided for',
     catchers: ['monotonicity-stored'],
     seeds: 1,
@@ -91,7 +91,7 @@ export const HISTORY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'changed contacts are answered but not kept',
+    name: 'acknowledges a contact change without storing it',
     what: 'the record of an account goes to the disk with its first contacts',
     catchers: ['history', 'answers', 'durability'],
     seeds: 2,

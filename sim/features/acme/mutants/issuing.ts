@@ -22,7 +22,7 @@ const REISSUES = { sticky: 0, crashesPerHour: 1200, faultSecs: 1, flowsPerHour: 
 
 export const ISSUING: readonly Mutant[] = [
   {
-    name: 'work is taken over before its lease has lapsed',
+    name: 'takes over work before its lease expires',
     what: 'each node takes leases for good for a second, where the others say ten',
     catchers: ['leases'],
     seeds: 40,
@@ -36,7 +36,7 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'certificates differ by the node that issues them',
+    name: 'makes notAfter depend on the issuing node',
     what: 'the end of validity depends on the node',
     catchers: ['one-certificate', 'answers'],
     seeds: 40,
@@ -46,7 +46,7 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'certificates differ by the moment of issuance',
+    name: 'takes notBefore from the clock instead of the order',
     what: 'validity begins by the clock of the node and not by the order',
     catchers: ['one-certificate', 'answers'],
     seeds: 40,
@@ -56,7 +56,7 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'certificates follow the profile of today',
+    name: "issues under the current profile, not the order's",
     what: 'the terms of an order are taken from the configuration of the node that issues',
     catchers: ['answers', 'one-certificate'],
     seeds: 30,
@@ -70,7 +70,7 @@ export const ISSUING: readonly Mutant[] = [
     })),
   },
   {
-    name: 'serial numbers are used again',
+    name: 'reuses serial numbers',
     what: 'every second certificate gets the serial number of the one before',
     catchers: ['one-certificate', 'monotonicity-stored', 'answers'],
     seeds: 24,
@@ -85,7 +85,7 @@ export const ISSUING: readonly Mutant[] = [
     },
   },
   {
-    name: 'certificates are not stored',
+    name: 'marks an order valid without storing its certificate',
     what: 'the record of a certificate is left out of the commit that makes its order valid',
     catchers: ['durable-before-visible', 'dots', 'answers'],
     seeds: 1,
@@ -95,14 +95,14 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a certificate that was made is thrown away',
+    name: 'discards some signed certificates',
     what: 'each fifth result of the CA is ignored',
     catchers: ['liveness: clients'],
     seeds: 1,
     build: swallows('issued', 5),
   },
   {
-    name: 'an unavailable signer fails the order',
+    name: 'fails an order when the signer is unavailable',
     what: 'a signature that cannot be made right now counts as a failed issuance',
     catchers: ['signer-outages'],
     seeds: 2,
@@ -120,7 +120,7 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'an order that could not be signed is forgotten',
+    name: 'does not retry an order after a signer outage',
     what: 'a single node does not retry once its signer is back',
     catchers: ['liveness: clients'],
     seeds: 2,
@@ -128,21 +128,21 @@ export const ISSUING: readonly Mutant[] = [
     build: swallows('unsigned', 1),
   },
   {
-    name: 'the result of a probe is ignored',
+    name: 'discards some validation results',
     what: 'each fifth result of a validation is thrown away',
     catchers: ['liveness: clients'],
     seeds: 1,
     build: swallows('validated', 5),
   },
   {
-    name: 'challenges are valid without a probe',
+    name: 'marks challenges valid without validating them',
     what: 'instead of probing, a node says at once that the answer was there',
     catchers: ['answers', 'control'],
     seeds: 1,
     build: onStep(probesNothing),
   },
   {
-    name: 'a failed probe counts as passed',
+    name: 'treats a failed validation as a success',
     what: 'the result of every validation is taken as a success',
     catchers: ['control'],
     seeds: 2,
@@ -152,7 +152,7 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'wildcards are validated over HTTP',
+    name: 'validates wildcards with http-01',
     what: 'the challenge of a wildcard is probed as http-01',
     catchers: ['control'],
     seeds: 3,
@@ -162,7 +162,7 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'work under way is not taken up after a restart',
+    name: 'does not resume work after a restart',
     what: 'what a process would probe or issue anew when it starts is dropped',
     catchers: ['liveness: clients'],
     seeds: 4,
@@ -174,7 +174,7 @@ export const ISSUING: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a revocation is acknowledged and dropped',
+    name: 'acknowledges a revocation without storing it',
     what: 'a revoked certificate goes to the disk as valid',
     catchers: ['digests', 'crl', 'answers', 'dots'],
     seeds: 2,

@@ -16,7 +16,7 @@ const options = { clients: 0, manualPerHour: 7200 };
 
 export const MANUAL_MUTANTS: readonly Mutant[] = [
   {
-    name: 'an operator is above the name policy',
+    name: 'skips the name policy in manual issuance',
     what: 'manual issuance ignores the denied names',
     catchers: ['manual-issuance'],
     seeds: 4,
@@ -24,7 +24,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     build: withoutDeniedNames((input) => input.kind === 'command' || isAfterSigning(input)),
   },
   {
-    name: 'a manual request passes the gate only once',
+    name: 'does not recheck a manual request after signing',
     what: 'a name that is denied while the signer is busy is still certified',
     catchers: ['manual-issuance'],
     seeds: 3,
@@ -32,7 +32,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     build: withoutDeniedNames(isAfterSigning),
   },
   {
-    name: 'manual issuance skips CAA',
+    name: 'skips CAA in manual issuance',
     what: 'the signer gets no CAA questions for names that were never validated',
     catchers: ['manual-issuance'],
     seeds: 1,
@@ -40,7 +40,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     build: onEffect(() => (effect) => [effect.kind === 'issue' ? { ...effect, caa: [] } : effect]),
   },
   {
-    name: "an appliance's own name gets into its certificate",
+    name: "adds the CSR's own name to a manual certificate",
     what: 'the name in the CSR is certified, although the operator replaced it',
     catchers: ['manual-issuance'],
     seeds: 1,
@@ -53,7 +53,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a manual certificate is handed out from one disk',
+    name: 'returns a manual certificate before a peer has it',
     what: 'the answer does not wait for a peer, so a dead machine takes the certificate with it',
     catchers: ['history'],
     seeds: 1,

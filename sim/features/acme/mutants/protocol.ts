@@ -20,7 +20,7 @@ const MINUTE_MS = 60_000;
 
 export const PROTOCOL: readonly Mutant[] = [
   {
-    name: 'a nonce is good twice',
+    name: 'accepts a nonce twice',
     what: 'a request that was answered before is answered the same again',
     catchers: ['nonce-single-use'],
     seeds: 2,
@@ -28,7 +28,7 @@ export const PROTOCOL: readonly Mutant[] = [
     build: onStep(answersAgain),
   },
   {
-    name: 'a node starts again under the same boot id',
+    name: 'reuses its boot ID after a restart',
     what: 'nonces of the process before are taken for own ones',
     catchers: ['nonce-single-use'],
     seeds: 3,
@@ -45,7 +45,7 @@ export const PROTOCOL: readonly Mutant[] = [
     }),
   },
   {
-    name: 'good nonces are refused',
+    name: 'rejects valid nonces',
     what: 'the key of nonces changes every minute, and what is in flight is lost',
     catchers: ['nonce-single-use'],
     seeds: 2,
@@ -61,7 +61,7 @@ export const PROTOCOL: readonly Mutant[] = [
     })),
   },
   {
-    name: 'answers carry no nonce',
+    name: 'omits the Replay-Nonce header',
     what: 'the header that the next request needs is left out',
     catchers: ['answers', 'liveness: clients'],
     seeds: 1,
@@ -71,14 +71,14 @@ export const PROTOCOL: readonly Mutant[] = [
     })),
   },
   {
-    name: 'bad signatures are accepted',
+    name: 'accepts invalid signatures',
     what: 'every signature verifies',
     catchers: ['answers'],
     seeds: 16,
     build: onPrimitives(() => ({ verify: () => true })),
   },
   {
-    name: 'the names of a CSR are read wrong',
+    name: 'ignores the last name in a CSR',
     what: 'the last name of a CSR goes unseen',
     catchers: ['answers'],
     seeds: 1,
@@ -91,7 +91,7 @@ export const PROTOCOL: readonly Mutant[] = [
     })),
   },
   {
-    name: 'an order is shown valid before it has a certificate',
+    name: 'shows an order as valid before it has a certificate',
     what: 'orders that are ready or being processed are answered as valid',
     catchers: ['answers', 'durable-before-visible'],
     options: { flowsPerHour: 2400 },
@@ -104,7 +104,7 @@ export const PROTOCOL: readonly Mutant[] = [
     }),
   },
   {
-    name: 'a client is shown less than before',
+    name: 'shows a valid order as processing again',
     what: 'each second look at a valid order shows it as being processed',
     catchers: ['history', 'answers'],
     options: { flowsPerHour: 2400 },
@@ -119,7 +119,7 @@ export const PROTOCOL: readonly Mutant[] = [
     },
   },
   {
-    name: 'the list of orders names those of others',
+    name: "lists another account's order",
     what: 'an account’s list ends with the order that was made last by anybody',
     catchers: ['answers'],
     seeds: 4,
@@ -135,7 +135,7 @@ export const PROTOCOL: readonly Mutant[] = [
     },
   },
   {
-    name: 'what was made is not found again',
+    name: 'returns 404 for an existing order',
     what: 'each second look at an order is answered as if there were none',
     catchers: ['history', 'answers'],
     seeds: 3,
@@ -149,14 +149,14 @@ export const PROTOCOL: readonly Mutant[] = [
     },
   },
   {
-    name: 'timers are never set',
+    name: 'never sets a timer',
     what: 'a node never asks to be woken',
     catchers: ['liveness: convergence', 'liveness: clients', 'liveness: nodes'],
     seeds: 1,
     build: onEffect(() => (effect) => (effect.kind === 'wake' ? [] : [effect])),
   },
   {
-    name: 'parked requests are never answered',
+    name: 'never responds to parked requests',
     what: 'a request that had to wait gets no answer',
     catchers: ['liveness: clients', 'liveness: liveness'],
     seeds: 2,
@@ -166,7 +166,7 @@ export const PROTOCOL: readonly Mutant[] = [
     }),
   },
   {
-    name: 'an answer of the database goes missing',
+    name: 'loses the results of some database reads',
     what: 'each seventh load is never handed to the node that asked for it',
     catchers: [
       'liveness: clients',

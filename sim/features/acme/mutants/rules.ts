@@ -19,7 +19,7 @@ import { withClosedNames } from '../rules.ts';
 
 export const RULES: readonly Mutant[] = [
   {
-    name: 'rules count on the first node only',
+    name: 'enforces the policy rules on the first node only',
     what: 'the others begin without them, and so allow what it refuses',
     catchers: ['answers', 'rules'],
     seeds: 4,
@@ -32,7 +32,7 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
-    name: 'name policy applies to new orders only',
+    name: 'checks the name policy only for new orders',
     what: 'finalizing and renewing ignore a name that was closed after the order was placed',
     catchers: ['answers', 'rules'],
     seeds: 8,
@@ -49,7 +49,7 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
-    name: 'shared settings are not announced',
+    name: 'does not announce its shared settings',
     what: 'a node withdraws its fingerprints, so its peers cannot notice a difference',
     catchers: ['liveness: announcements'],
     seeds: 2,
@@ -62,7 +62,7 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
-    name: 'two nodes renew one order',
+    name: 'issues a STAR renewal that another node owns',
     what: 'a node that hears of a renewal under way has the certificate made as well',
     catchers: ['leases', 'one-certificate'],
     seeds: 8,
@@ -77,7 +77,7 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
-    name: 'one host speaks for all names below it',
+    name: 'lets http-01 authorize subdomains',
     what: 'what was shown over HTTP is written down as good for a domain',
     catchers: ['control', 'answers'],
     seeds: 2,
@@ -91,7 +91,7 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
-    name: 'every node is on duty',
+    name: 'runs singleton jobs on every node',
     what: 'who asks whether it does what one does for all is always told so',
     catchers: ['leases'],
     seeds: 2,
@@ -103,7 +103,7 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
-    name: 'the end of an audit log is forgotten',
+    name: 'acknowledges audit entries without storing them',
     what: 'lines are acknowledged, and the page that has them is not stored',
     catchers: ['audit-log', 'durable-before-visible', 'dots', 'vector'],
     seeds: 3,
@@ -111,7 +111,7 @@ export const RULES: readonly Mutant[] = [
     build: onRecord((record) => (record.kind === 'audit' ? undefined : record)),
   },
   {
-    name: 'an audit line follows its action',
+    name: 'commits an audit entry separately from its action',
     what: 'the line is stored in a commit of its own, so a crash can separate the two',
     catchers: ['audited-actions'],
     seeds: 1,
@@ -126,7 +126,7 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
-    name: 'an ended session goes on',
+    name: 'accepts an operator session that has ended',
     what: 'a session counts as begun now, whenever it began',
     catchers: ['disabled-operators'],
     seeds: 8,
