@@ -24,7 +24,7 @@ function brokenBy(engine: Partial<Engine>, small: SmallModel): string {
   return broken.invariant;
 }
 
-test('a non-final page that advances the vector is caught', () => {
+test('a partial delta that advances the vector is caught', () => {
   const invariant = brokenBy(
     {
       serve: (state, view, request, limits) => {
@@ -38,7 +38,7 @@ test('a non-final page that advances the vector is caught', () => {
   assert.match(invariant, /does not hold|settled nodes differ/);
 });
 
-test('a complete page that lacks a record is caught', () => {
+test('a complete delta that omits a record is caught', () => {
   const invariant = brokenBy(
     {
       serve: (state, view, request, limits) => {
@@ -51,11 +51,11 @@ test('a complete page that lacks a record is caught', () => {
   assert.match(invariant, /digests differ|does not hold/);
 });
 
-test('a node that comes back empty under its old name is caught', () => {
+test('a node that reuses its origin on an empty disk is caught', () => {
   brokenBy({ reincarnate: (state) => state }, world('comes back empty'));
 });
 
-test('a missed tombstone that is never reconciled is caught', () => {
+test('a node that ignores the GC watermark in a delta is caught', () => {
   const invariant = brokenBy(
     {
       receive: (state, view, key, peer, page, expiredMs) => {
@@ -68,7 +68,7 @@ test('a missed tombstone that is never reconciled is caught', () => {
   assert.match(invariant, /settled nodes differ|comes back|digests differ/);
 });
 
-test('a tombstone that is purged without a trace is caught', () => {
+test('a purge that does not raise the GC watermark is caught', () => {
   const invariant = brokenBy(
     {
       purge: (state, records, nowMs, ttlMs) => {

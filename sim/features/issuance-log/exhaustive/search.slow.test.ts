@@ -46,7 +46,7 @@ test('a ballot without a node ID is caught', () => {
   );
 });
 
-test('a holder that does not finish the batch it finds is caught', () => {
+test('a proposer that ignores an already accepted batch is caught', () => {
   brokenBy((slot, input) => {
     const isPromise = input.kind === 'told' && slot.asking?.question.kind === 'promise';
     if (!isPromise) return step(slot, input);
@@ -54,7 +54,7 @@ test('a holder that does not finish the batch it finds is caught', () => {
   }, log('arrives twice'));
 });
 
-test('a voter that claims to have accepted a batch it only heard about is caught', () => {
+test('a voter that reports its accepted ballot as its promise is caught', () => {
   const small = log('one forgets its votes');
   brokenBy(
     (slot, input) => {
@@ -68,7 +68,7 @@ test('a voter that claims to have accepted a batch it only heard about is caught
   );
 });
 
-test('a voter that recovers its votes for only one position is caught', () => {
+test('a voter that recovers its votes for only one index is caught', () => {
   brokenBy((slot, input) => {
     const [after, effects] = step(slot, input);
     const isReply = input.kind === 'told' && slot.asking?.question.kind === 'recall';
@@ -77,7 +77,7 @@ test('a voter that recovers its votes for only one position is caught', () => {
   }, log('a third voter'));
 });
 
-test('a voter that stays silent forever is caught', () => {
+test('a voter that never finishes recovering its votes is caught', () => {
   const deaf: VoterEngine['step'] = (slot, input) => {
     const isReply = input.kind === 'told' && slot.asking?.question.kind === 'recall';
     return isReply ? [slot, []] : step(slot, input);
