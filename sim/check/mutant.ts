@@ -20,7 +20,7 @@ import type { Command, Cryptography, Effect, Input } from '../world/types.ts';
 export interface Mutant {
   /** The mistake in the code, as a verb phrase: "accepts a nonce twice". */
   readonly name: string;
-  /** What the mutated part does. */
+  /** The details of the mistake, or its effect. */
   readonly what: string;
   /** Checkers that should catch it, likeliest first; one is enough. */
   readonly catchers: readonly string[];

@@ -9,7 +9,7 @@ const CAUGHT = { catchers: ['history'], seeds: 2 } as const;
 export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   {
     name: 'acknowledges writes before a peer has them',
-    what: 'no answer is held, so a destroyed machine takes acknowledged writes with it',
+    what: 'no response is held, so acknowledged writes are lost with a destroyed machine',
     ...CAUGHT,
     options: { nodes: 3, destroy: 1 },
     build: UNCHANGED,
@@ -17,7 +17,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   },
   {
     name: 'acknowledges a kv write before a peer has it',
-    what: 'a command is not held, whatever its module declares',
+    what: 'no command is held, even if its module requires that',
     workload: 'kv',
     ...CAUGHT,
     build: UNCHANGED,
@@ -25,7 +25,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   },
   {
     name: 'shows an earlier write before a peer has it',
-    what: 'only the writes of the request itself count, so a valid order is shown at once',
+    what: 'a response waits only for its own writes, so a valid order is shown immediately',
     ...CAUGHT,
     build: UNCHANGED,
     patches: [
@@ -38,7 +38,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   },
   {
     name: 'shows a validation result before a peer has it',
-    what: 'an authorization is shown as valid while only one disk has that',
+    what: 'an authorization is shown as valid while only one disk has that status',
     ...CAUGHT,
     build: UNCHANGED,
     patches: [
@@ -51,7 +51,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   },
   {
     name: 'treats a sent push as confirmed',
-    what: 'a held answer is released without waiting for the response',
+    what: 'a held response is released before the peer responds',
     ...CAUGHT,
     build: onStep((step) => (now, input) => {
       return step(now, input).flatMap((effect) => {
@@ -62,7 +62,7 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
   },
   {
     name: 'acknowledges an unconfirmed write in strict mode',
-    what: 'an answer that no peer has confirmed is sent in place of the 503',
+    what: 'a response that no peer has confirmed is sent instead of a 503',
     ...CAUGHT,
     options: { durability: 1, partitionsPerHour: 600, faultSecs: 5 },
     build: onEffect(() => (effect) => {

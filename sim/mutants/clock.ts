@@ -14,7 +14,7 @@ const JUMPS = {
 export const CLOCK: readonly Mutant[] = [
   {
     name: 'ignores the clocks of its peers',
-    what: 'the clocks of peers are ignored',
+    what: 'a node whose clock is wrong keeps serving',
     catchers: ['wrong-clock'],
     seeds: 24,
     options: { nodes: 3, skewMs: 1_000_000, clockCheck: 1, safetySecs: 15 },
@@ -23,7 +23,7 @@ export const CLOCK: readonly Mutant[] = [
   },
   {
     name: "counts each peer's clock twice",
-    what: 'the clock of each peer counts twice',
+    what: 'one peer with a wrong clock can take a node out of service',
     catchers: ['wrong-clock'],
     seeds: 8,
     options: { skewMs: 3_000_000, clockCheck: 1, safetySecs: 15 },
@@ -38,7 +38,7 @@ export const CLOCK: readonly Mutant[] = [
   },
   {
     name: 'keeps serving when peers reject its timestamps',
-    what: 'rejected timestamps are ignored',
+    what: 'syncs that fail because of a timestamp are not recorded',
     catchers: ['wrong-clock'],
     seeds: 40,
     options: { ...JUMPS, nodes: 2 },

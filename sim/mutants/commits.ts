@@ -1,4 +1,4 @@
-// Mutants for the checkers that judge each write or commit, the freshness of answers, and storms.
+// Mutants for the checkers of individual writes and commits, of stale responses, and of storms.
 // Most of these defects heal themselves or cost only time, so the end of a run does not show them.
 // The rules in sim/check/mutant.ts apply.
 
@@ -53,7 +53,7 @@ export const COMMITS: readonly Mutant[] = [
   },
   {
     name: 'drops its previous origin from the vector at startup',
-    what: 'the commit at a start does not keep the sequence number of the previous origin',
+    what: 'the first commit of a process omits the sequence number of the previous origin',
     catchers: ['watermarks'],
     seeds: 2,
     options: { crashesPerHour: 400 },
@@ -81,7 +81,7 @@ export const COMMITS: readonly Mutant[] = [
   },
   {
     name: 'purges tombstones by its own clock alone',
-    what: 'a node whose clock is ahead purges tombstones that are still young on the others',
+    what: 'a node whose clock is ahead purges tombstones that have not expired on its peers',
     workload: 'kv',
     catchers: ['expiry-votes'],
     seeds: 3,
@@ -119,7 +119,7 @@ export const COMMITS: readonly Mutant[] = [
   },
   {
     name: 'takes timestamps from the wall clock alone',
-    what: 'a write can be stamped earlier than one that its node has merged',
+    what: 'a write can get an earlier timestamp than one that its node has merged',
     workload: 'kv',
     catchers: ['timestamps'],
     seeds: 2,
@@ -136,7 +136,7 @@ export const COMMITS: readonly Mutant[] = [
   },
   {
     name: 'skips an epoch when it claims a lease',
-    what: 'it would beat a concurrent claim that was made earlier',
+    what: 'the claim would beat an earlier concurrent one',
     catchers: ['lease-epochs'],
     seeds: 1,
     build: UNCHANGED,
@@ -180,7 +180,7 @@ export const COMMITS: readonly Mutant[] = [
   },
   {
     name: 'syncs again after every complete delta',
-    what: 'a node asks again at once, although the delta was complete',
+    what: 'a node sends its next sync request immediately',
     workload: 'kv',
     catchers: ['storms'],
     seeds: 1,
@@ -197,7 +197,7 @@ export const COMMITS: readonly Mutant[] = [
   },
   {
     name: 'reschedules its timer with no delay',
-    what: 'each tick asks for the next one at once, so virtual time stops',
+    what: 'each tick schedules the next one immediately, so virtual time stops',
     catchers: ['storms'],
     seeds: 1,
     build: onStep((step) => (now, input) => {
@@ -223,7 +223,7 @@ function withoutMetadata(
   });
 }
 
-/** The expiry clock also stops waiting for its first hours to pass. */
+/** Sets the expiry clock ahead, and also skips its initial waiting period. */
 function expiryClockAhead(byMs: number): Patch {
   return patch(ExpiryClock, 'read', () => (now) => now.wallMs + byMs);
 }

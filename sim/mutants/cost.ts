@@ -10,7 +10,7 @@ const DOWNLOAD = { clients: 0, archive: 120, pageRecords: 2, delayUs: 150_000, s
 export const COST: readonly Mutant[] = [
   {
     name: 'sends sketches that cannot be decoded',
-    what: 'sketches are garbled, so none can be decoded',
+    what: 'every repair falls back to a full sync',
     catchers: ['repair-cost'],
     seeds: 1,
     options: { clients: 0, archive: 20, safetySecs: 10 },
@@ -25,7 +25,7 @@ export const COST: readonly Mutant[] = [
   },
   {
     name: 'omits the checkpoint from download cursors',
-    what: 'cursors carry no checkpoint',
+    what: 'a download starts over when its source restarts',
     catchers: ['download-cost'],
     seeds: 1,
     options: DOWNLOAD,
@@ -37,7 +37,7 @@ export const COST: readonly Mutant[] = [
   },
   {
     name: 'does not store its download cursor',
-    what: 'cursors are not stored with the records',
+    what: 'a download starts over when the new node restarts',
     catchers: ['download-cost'],
     seeds: 1,
     options: DOWNLOAD,

@@ -1,5 +1,5 @@
-// Mutants of anti-entropy: deltas that claim too much or hold too little, vectors that advance too
-// far, responses that never come, and timestamps that differ by receiver.
+// Mutants of anti-entropy: deltas with missing records or wrong vectors, vectors that advance too
+// far, missing responses, and timestamps that differ by receiver.
 // The rules in sim/check/mutant.ts apply.
 
 import { HLC_ZERO, nextTimestamp, timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
@@ -40,7 +40,7 @@ import type { DiskView } from '../world/observation.ts';
 export const EXCHANGE: readonly Mutant[] = [
   {
     name: 'marks a partial delta as complete',
-    what: 'every page carries the sender’s vector, as if nothing were left behind it',
+    what: "every delta carries the sender's vector, even if more records follow",
     catchers: ['vector', 'convergence'],
     seeds: 2,
     options: { pageRecords: 3 },
@@ -48,7 +48,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'sends a checkpoint that is ahead of the transfer',
-    what: 'a transfer that resumes skips one write of each origin',
+    what: 'a resumed transfer skips one write of each origin',
     catchers: ['vector'],
     seeds: 4,
     options: {
@@ -71,7 +71,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'omits a record from a complete delta',
-    what: 'the sender leaves out the last record of a page and sends its vector',
+    what: 'the sender leaves out the last record, but still sends its vector',
     catchers: ['vector'],
     seeds: 1,
     build: onDeltaSent((page) => {
@@ -81,7 +81,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: "reads a delta's vector after its records",
-    what: 'writes made while the page was being filled count as sent',
+    what: 'writes made while the delta was being built count as sent',
     catchers: ['self-repair', 'vector', 'durable-before-visible'],
     seeds: 10,
     failure: 7,
@@ -91,7 +91,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'advances its vector past the delta it received',
-    what: 'one more event of each origin counts as seen than the page says',
+    what: 'the receiver counts one extra write of each origin as seen',
     catchers: ['vector', 'durable-before-visible', 'convergence', 'liveness: convergence'],
     seeds: 3,
     build: onDeltaReceived((page) => {
@@ -102,7 +102,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'corrupts a received record',
-    what: 'a pending order of a page is taken in as invalid',
+    what: 'a pending order in a delta is stored as invalid',
     catchers: ['dots', 'vector'],
     seeds: 2,
     build: onDeltaReceived((page) => {
@@ -114,7 +114,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'advances its vector without storing the records',
-    what: 'what a page brought is persisted as seen, without its records',
+    what: 'the commit of a delta has only the metadata',
     catchers: ['digests', 'vector'],
     seeds: 1,
     build: onEffect(() => (effect, input) => {
@@ -124,7 +124,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'uses received records before they are durable',
-    what: 'what a page brought is persisted at every tenth tick only',
+    what: 'deltas are committed only at every tenth tick',
     catchers: ['durable-before-visible', 'vector'],
     seeds: 1,
     failure: 16,
@@ -132,7 +132,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'omits the requested records from a repair',
-    what: 'records that the requester’s vector covers are left out, although it asked for them',
+    what: "the sender skips every record that the requester's vector covers",
     catchers: ['liveness: convergence'],
     seeds: 3,
     options: { damagesPerHour: 200 },
@@ -148,7 +148,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'omits the sketch from a repair response',
-    what: 'responses lose their sketch',
+    what: 'the requester waits for a sketch that never arrives',
     catchers: ['liveness: convergence'],
     seeds: 3,
     options: { damagesPerHour: 200 },
@@ -156,14 +156,14 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'never responds to peers',
-    what: 'every answer to a peer is thrown away',
+    what: 'every response to a peer is dropped',
     catchers: ['liveness: convergence', 'liveness: nodes'],
     seeds: 1,
     build: onEffect(() => (effect) => (effect.kind === 'reply' ? [] : [effect])),
   },
   {
     name: 'assumes that a peer already has all its records',
-    what: 'every ask is answered as if its sender had seen all that the answering node has',
+    what: 'the responder joins its own vector into that of each sync request',
     catchers: ['storms', 'liveness: convergence', 'liveness: nodes', 'liveness: clients', 'vector'],
     seeds: 4,
     // Pushed records still arrive, as long as they fit in one delta.
@@ -176,7 +176,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'compares timestamps only by the hour',
-    what: 'of two contacts stamped within the same hour the receiver keeps the one it has',
+    what: 'if two contact updates fall in the same hour, the receiver keeps its own',
     catchers: ['dots', 'vector', 'convergence'],
     seeds: 2,
     failure: 5,
@@ -188,7 +188,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'clamps received timestamps to its own clock',
-    what: 'stamps ahead of the receiver’s wall clock are replaced by its present moment',
+    what: "timestamps ahead of the receiver's wall clock are replaced with its current time",
     catchers: ['merges', 'dots', 'vector', 'convergence'],
     seeds: 3,
     failure: 6,
@@ -197,7 +197,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'replicates certificates without their DER',
-    what: 'pages carry certificates without their DER',
+    what: 'each certificate in a delta has an empty DER field',
     catchers: ['durable-before-visible', 'dots', 'vector', 'answers'],
     seeds: 1,
     failure: 14,
@@ -205,7 +205,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'drops a field from the records in a delta',
-    what: 'contacts are dropped from accounts on their way',
+    what: 'accounts are sent without their contacts',
     catchers: ['vector', 'dots'],
     seeds: 1,
     build: onDeltaSent((page) => {
@@ -217,7 +217,7 @@ export const EXCHANGE: readonly Mutant[] = [
   },
   {
     name: 'does not invite a reverse sync on a failed link',
-    what: 'a node that cannot call a peer answers its syncs without an invitation',
+    what: 'a node that cannot call a peer responds to its syncs without an invitation',
     catchers: ['reverse-syncs'],
     seeds: 4,
     options: { nodes: 3, partitionsPerHour: 240, exchangeTimeoutMs: 3000 },
@@ -246,7 +246,7 @@ function inflated(vector: Json): Json {
   );
 }
 
-/** Adds all that a disk has seen. A diff that was decoded from the wire counts as empty. */
+/** Joins the disk's vector into this one. A diff that was decoded from the wire counts as empty. */
 function joined(vector: Json, disk: DiskView): Json {
   return vectorToJson(joinVectors(originalVector(vector) ?? new Map(), vectorOfDisk(disk)));
 }

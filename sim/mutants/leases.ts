@@ -1,4 +1,4 @@
-// Defects in when leases are renewed and taken over.
+// Mutants of lease renewal and takeover.
 
 import { type Draft, keyText } from '../../core/crdt/record.ts';
 import { Leases, leaseOf, mayTakeOver } from '../../core/lease/leases.ts';
@@ -7,7 +7,7 @@ import { type Mutant, type Patch, patch, UNCHANGED } from '../check/mutant.ts';
 export const LEASES: readonly Mutant[] = [
   {
     name: 'stops the scan for expired leases at a live one',
-    what: 'leases stay in the order first seen, and the search for expired ones stops at a live one',
+    what: 'leases stay in the order first seen, so a renewed lease hides expired ones',
     catchers: ['takeovers'],
     seeds: 8,
     options: {
@@ -24,7 +24,7 @@ export const LEASES: readonly Mutant[] = [
   },
   {
     name: 'resumes work after a restart without renewing its lease',
-    what: 'a new process resumes its work under the lease on its disk, whose age it cannot know',
+    what: 'a new process relies on the lease on its disk, whose age it cannot know',
     catchers: ['leases'],
     seeds: 4,
     options: { serverFailPpm: 500_000, crashesPerHour: 1200, faultSecs: 1 },
@@ -56,7 +56,7 @@ function stoppingAtLiveLease(): Patch {
   });
 }
 
-/** A renewal of a lease that the process is not watching yet leaves it unchanged. */
+/** Skips the write when a process renews a lease that it is not watching yet. */
 function skippingFirstRenewal(): Patch {
   return patch(Leases, 'step', (real) => {
     return function (this: Leases, monoMs, input) {

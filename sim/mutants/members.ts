@@ -1,5 +1,5 @@
 // Mutants of membership: which peers are accepted or readmitted, when a new node starts serving,
-// and which origin numbers its events.
+// and which origin its writes get.
 // The rules in sim/check/mutant.ts apply.
 
 import { Rotation } from '../../core/features/cluster/key-rotator.ts';
@@ -20,7 +20,7 @@ import type { Machine } from '../world/machine.ts';
 export const MEMBERS: readonly Mutant[] = [
   {
     name: 'accepts messages from non-members',
-    what: 'the shell takes messages of whoever sends them',
+    what: 'the host is given every node as a member, and none as removed',
     catchers: ['members'],
     seeds: 2,
     options: { nodes: 4, joins: 2 },
@@ -36,7 +36,7 @@ export const MEMBERS: readonly Mutant[] = [
   },
   {
     name: 'treats a removed node as a member',
-    what: 'the record of a removal is read as that of a member',
+    what: 'the status of every other node is read as "member"',
     catchers: ['members'],
     seeds: 6,
     failure: 12,
@@ -57,7 +57,7 @@ export const MEMBERS: readonly Mutant[] = [
   },
   {
     name: 'starts serving after its first delta',
-    what: 'whatever a peer has told counts as the first contact',
+    what: 'a new node ends its initial sync as soon as any delta arrives',
     catchers: ['first-contact'],
     seeds: 3,
     options: { nodes: 3, joins: 1, pageRecords: 2, flowsPerHour: 2400 },
@@ -66,7 +66,7 @@ export const MEMBERS: readonly Mutant[] = [
   },
   {
     name: "reuses the source's origin on a cloned disk",
-    what: 'a node that runs on a copied disk takes the incarnation of the node it was copied from',
+    what: 'a clone numbers its writes like the first process of the node that it was copied from',
     catchers: ['dots', 'nonce-single-use', 'vector', 'convergence'],
     seeds: 12,
     options: {
@@ -80,7 +80,7 @@ export const MEMBERS: readonly Mutant[] = [
   },
   {
     name: 'keeps its old KEM key after a restore',
-    what: 'the shell does not heed that others know a later key',
+    what: 'the node ignores reports that peers know a later key',
     catchers: ['liveness: convergence', 'liveness: clients', 'liveness: nodes'],
     seeds: 8,
     options: { nodes: 4, rotationsPerHour: 240, restoresPerHour: 240, livenessSecs: 900 },
@@ -89,7 +89,7 @@ export const MEMBERS: readonly Mutant[] = [
   },
   {
     name: 'omits the node tag from CRL numbers',
-    what: 'the number of a list lacks the part that names its maker',
+    what: 'two nodes can give different CRLs the same number',
     catchers: ['crl'],
     seeds: 16,
     options: {

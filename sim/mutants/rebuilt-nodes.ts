@@ -1,4 +1,4 @@
-// Mutants of how a rebuilt node replaces its former self. The rules in sim/check/mutant.ts apply.
+// Mutants of how a rebuilt node replaces its old identity. The rules in sim/check/mutant.ts apply.
 
 import { Gossip } from '../../core/gossip/gossip.ts';
 import { RebuildDetector } from '../../core/gossip/members/rebuild-detector.ts';
@@ -9,7 +9,7 @@ const REBUILDS = { nodes: 3, clients: 2, rebuilds: 1, emptiesPerHour: 120, fault
 export const REBUILT_NODES: readonly Mutant[] = [
   {
     name: "never marks a rebuilt node's old ID as replaced",
-    what: 'a member whose URL has passed to a new node is never recorded as replaced',
+    what: 'the old ID stays a member after its URL has passed to a new node',
     catchers: ['liveness: succession'],
     seeds: 4,
     options: { ...REBUILDS, livenessSecs: 200 },

@@ -7,7 +7,7 @@ import { failuresAsStatus } from '../release/format-6.ts';
 export const RELEASES: readonly Mutant[] = [
   {
     name: 'writes a status that older nodes merge wrongly',
-    what: 'a failed dns-account-01 challenge is stored as invalid, which as text ranks lowest',
+    what: 'a failed dns-account-01 challenge is stored as invalid, which ranks lowest as text',
     catchers: ['merges', 'vector', 'convergence'],
     seeds: 3,
     options: {

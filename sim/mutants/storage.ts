@@ -32,7 +32,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'skips the fsync of its last commit',
-    what: 'a crash takes back the last commit that was reported durable',
+    what: 'a crash undoes the last commit that was reported as durable',
     catchers: ['durability', 'dots'],
     seeds: 2,
     options: CRASHES,
@@ -40,7 +40,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'writes only half of a commit',
-    what: 'of each tenth commit the second half of the records is not written',
+    what: 'every tenth commit loses the second half of its records',
     catchers: ['digests', 'durability', 'durable-before-visible', 'vector'],
     seeds: 1,
     build: (base) => {
@@ -54,7 +54,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'ignores a failed commit',
-    what: 'a failing disk drops a commit and reports that it is durable',
+    what: 'a failing disk drops a commit and reports it as durable',
     catchers: ['durable-before-visible', 'durability', 'vector'],
     seeds: 2,
     options: { diskFaultsPerHour: 600 },
@@ -100,7 +100,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'loses the replica metadata on restart',
-    what: 'the facts beside the records are gone when a process starts again',
+    what: 'the records survive, but the version vector and all other metadata do not',
     catchers: [
       'watermarks',
       'convergence',
@@ -124,7 +124,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'commits records without their metadata',
-    what: 'a commit of records leaves out what the replica is beside them',
+    what: 'a commit that has records leaves out the version vector and the digest',
     catchers: ['digests', 'durable-before-visible', 'vector'],
     seeds: 1,
     build: onEffect(() => (effect) => {
@@ -134,7 +134,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'reuses sequence numbers after a restart',
-    what: 'a single node begins two events before the last that is durable',
+    what: 'a single node rewinds its sequence number by two',
     catchers: ['dots'],
     seeds: 2,
     options: { ...CRASHES, nodes: 1 },
@@ -150,7 +150,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'reuses its origin after a restore',
-    what: 'every process of a node calls itself the same when it takes an incarnation',
+    what: 'every process of a node uses the boot number of the first',
     catchers: ['dots', 'vector', 'convergence'],
     seeds: 4,
     options: {
@@ -176,7 +176,7 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'reads stale rows',
-    what: 'a load brings the version before the last one',
+    what: 'a load returns the previous version of each record',
     catchers: [
       'digests',
       'monotonicity-stored',
@@ -191,7 +191,7 @@ export const STORAGE: readonly Mutant[] = [
   },
 ];
 
-/** The changes that undo these changes on a disk. */
+/** Returns the changes that roll back a commit. */
 function inverse(disk: DiskView, { records, forget, metadata }: Changes): Changes {
   const keys = [...records, ...forget];
   const before = keys.map(({ kind, id }) => disk.get(kind, id));

@@ -20,7 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   patched(
     'never activates a successor CA',
-    'a replicated key waits for holders, which only local keys have',
+    'a replicated key is treated as a local one, so it waits for holders',
     'rollover',
     patch(
       Hierarchy,
@@ -30,7 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   patched(
     'activates a local CA key before all nodes have it',
-    'a key that operators copy is scheduled like one that replicates',
+    'a key that operators copy is scheduled like a replicated one',
     'rollover',
     patch(
       Hierarchy,
@@ -93,8 +93,8 @@ export const MUTANTS: readonly Mutant[] = [
     ),
   ),
   patched(
-    'treats a CA key as revoked if an old chain is',
-    'every earlier chain counts as in use',
+    'stops using a CA key whose old certificate is superseded',
+    'every earlier chain counts as in use, even one that was revoked as superseded',
     'revoked-keys',
     patch(
       Hierarchy,
@@ -126,7 +126,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     ...BUSY,
     name: 'keeps signing with a revoked intermediate',
-    what: 'the gate is not told that a key was revoked',
+    what: 'the issuance gate sees every CA key as unrevoked',
     catchers: ['revoked-keys'],
     options: { caChangesPerHour: 1800 },
     build: onInput((input) => {

@@ -26,7 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'writes a gated record while its gate is closed',
-    what: 'EAB keys get grants, whichever releases the members run',
+    what: 'EAB keys get grants, even if a member runs a release without them',
     catchers: ['feature-gates'],
     seeds: 3,
     options: { older: 1, olderRelease: 2, clients: 1, operatorsPerHour: 1200 },
@@ -39,7 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'never opens a feature gate',
-    what: 'a node does not note that all members support its features',
+    what: 'a node does not record that all members support its features',
     catchers: ['liveness: feature-gates'],
     seeds: 1,
     options: { clients: 1, safetySecs: 5, livenessSecs: 20 },
@@ -65,7 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'ignores handshakes under an earlier cluster secret',
-    what: 'no handshake under an earlier secret is answered',
+    what: 'a removed node never learns of its removal after a rekey, and keeps serving',
     catchers: ['liveness: exclusion'],
     seeds: 16,
     options: { nodes: 4, clients: 0, removals: 2, crashesPerHour: 600, secretsPerHour: 600 },

@@ -1,5 +1,4 @@
-// Mutants of the issuance log: which votes count, which are persisted, what is appended and what is
-// signed.
+// Mutants of the issuance log: counting and persisting votes, appending entries, and signing.
 // The rules in sim/check/mutant.ts apply.
 
 import { IssuanceLog } from '../../../core/features/issuance-log/issuance-log.ts';
@@ -21,7 +20,7 @@ const OPTIONS: Partial<Options> = { nodes: 3, logSecs: 1, ownershipTtlSecs: 5 };
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'does not persist a Paxos promise',
-    what: 'a promise for the log does not reach the disk before a batch is accepted',
+    what: 'a promise reaches the disk only once a batch is accepted',
     catchers: ['log-votes'],
     seeds: 2,
     options: { nodes: 3, logSecs: 1 },
@@ -36,7 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'counts a rejection as a Paxos vote',
-    what: 'whatever a voter answers is read as agreement',
+    what: 'every response from a voter is read as agreement',
     catchers: ['log-votes', 'log-majority', 'log-content'],
     seeds: 10,
     options: { ...OPTIONS, partitionsPerHour: 400, crashesPerHour: 200, faultSecs: 3 },
@@ -52,7 +51,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'does not persist an accepted log batch',
-    what: 'what was accepted for the log does not reach the disk before it is chosen',
+    what: 'an accepted batch stays in memory until it is chosen',
     catchers: ['log-majority', 'log-content'],
     seeds: 2,
     options: OPTIONS,
@@ -66,7 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'trusts its stored Paxos votes after a restore',
-    what: 'what the database says of its votes is believed, however old it is',
+    what: 'the votes in the database count as complete, even if they come from a backup',
     catchers: ['log-content', 'log-consistency', 'log-majority', 'log-votes'],
     seeds: 10,
     options: {
@@ -89,7 +88,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'skips an entry when it catches up with the log',
-    what: 'of each batch that a node learns the last entry is missing',
+    what: 'each batch that a node learns from a peer is missing its last entry',
     catchers: ['log-content', 'log-consistency'],
     seeds: 3,
     options: { ...OPTIONS, crashesPerHour: 200 },
@@ -105,7 +104,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'signs the wrong hash for the issuance log',
-    what: 'now and then one byte of the hash is different',
+    what: 'every third signature covers a hash with one bit flipped',
     catchers: ['log-consistency'],
     seeds: 2,
     options: OPTIONS,
@@ -120,7 +119,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'leaves some certificates out of the issuance log',
-    what: 'serial numbers that end with 0, 1, 2 or 3 are passed over',
+    what: 'serial numbers that end with 0, 1, 2 or 3 are skipped',
     catchers: ['liveness: log-completeness'],
     seeds: 2,
     options: OPTIONS,

@@ -7,7 +7,7 @@ import type { Input } from '../../world/types.ts';
 export const KV_MUTANTS: readonly Mutant[] = [
   {
     name: 'applies a kv delete to the wrong key',
-    what: 'a delete is acknowledged, but applied to another key',
+    what: 'the delete is acknowledged, but its key keeps its value',
     workload: 'kv',
     catchers: ['kv-reads'],
     seeds: 2,
@@ -18,7 +18,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reports every kv lease as its own',
-    what: 'a node reports that it holds a lease, whichever node has the claim',
+    what: 'a node reports that it holds a lease, even if another node does',
     workload: 'kv',
     catchers: ['kv-holders'],
     seeds: 2,

@@ -12,13 +12,13 @@ export const MUTANTS: readonly Mutant[] = [
   {
     ...COMMON,
     name: 'identifies SSO users by name instead of subject',
-    what: "a login derives the operator's ID from the name instead of the subject",
+    what: "a login derives the operator's ID from the name claim",
     build: onCommand('oidc-login', ({ claims }) => ({ subject: String(claims[0]?.['name']) })),
   },
   {
     ...COMMON,
     name: 'gives a role to an unmapped SSO group',
-    what: 'a group that no role lists gives the auditor role',
+    what: 'a group that is not in the role mapping gets the auditor role',
     build: onCommand('oidc-login', ({ mapping: { claim, roles } }) => ({
       mapping: { claim, roles: { ...roles, auditor: ['auditor', 'visitors'] } },
     })),

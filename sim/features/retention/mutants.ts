@@ -12,7 +12,7 @@ const PRUNING = { retentionHours: 36, pruneStepMs: 5000, clients: 0 };
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'prunes revoked certificates',
-    what: 'a certificate is selected and judged by its expiry alone',
+    what: 'a certificate is selected and checked by its expiry alone',
     catchers: ['pruning'],
     seeds: 6,
     options: PRUNING,
@@ -33,7 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'prunes certificates before they are logged',
-    what: 'every certificate seems to have an entry',
+    what: 'every certificate appears to have an entry in the issuance log',
     catchers: ['pruning'],
     seeds: 10,
     options: { ...PRUNING, logSecs: 30 },
@@ -59,7 +59,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'prunes by its own clock alone',
-    what: "every peer's clock seems to be late enough",
+    what: "every peer's clock appears to be past the cutoff",
     catchers: ['pruning-watermark'],
     seeds: 6,
     options: { ...PRUNING, skewMs: 90_000 },
@@ -68,7 +68,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'prunes by its own retention setting alone',
-    what: 'every peer seems to announce our retention',
+    what: "every peer appears to announce this node's retention",
     catchers: ['pruning-watermark'],
     seeds: 40,
     options: { ...PRUNING, reloadsPerHour: 1 },

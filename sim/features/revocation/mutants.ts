@@ -30,7 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'omits the newest revocation from a CRL',
-    what: 'a list is built without the last serial number',
+    what: 'each CRL is built without the most recently revoked certificate',
     catchers: ['crl-entries', 'crl'],
     seeds: 2,
     build: (base) => ({
@@ -42,7 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'decrements the CRL number',
-    what: 'each list gets a number one below that of the list before',
+    what: 'each CRL gets a number one lower than the previous one',
     catchers: ['crl'],
     seeds: 2,
     build: onStep(numbersBack),
@@ -108,7 +108,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'acknowledges a recall without storing it',
-    what: 'a recalled certificate goes to the disk without its recall',
+    what: 'a recalled certificate is stored without its recall',
     catchers: ['recall-answers', 'dots'],
     seeds: 2,
     options: { operatorsPerHour: 1800 },
@@ -127,7 +127,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'treats every recalled certificate as replaced',
-    what: 'every recalled certificate counts as replaced',
+    what: 'the recall job does not check for a successor',
     catchers: ['recalls'],
     seeds: 2,
     options: { jobsPerHour: 7200 },

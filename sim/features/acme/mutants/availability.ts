@@ -23,7 +23,7 @@ const LONG_OUTAGE = { ...SMALL, permanentFault: 2, livenessSecs: 900 };
 export const AVAILABILITY: readonly Mutant[] = [
   {
     name: 'rejects new orders while a member is unreachable',
-    what: 'a node answers every new order with 503 until the partition ends',
+    what: 'every new order gets a 503 until the partition ends',
     catchers: ['reasons-for-503'],
     seeds: 1,
     options: { ...SMALL, permanentFault: 1 },
@@ -47,7 +47,7 @@ export const AVAILABILITY: readonly Mutant[] = [
   },
   {
     name: 'stays unready for ten minutes after losing a peer',
-    what: 'it fails /readyz, which would excuse every 503',
+    what: 'the node fails /readyz, which would excuse every 503',
     catchers: ['readiness'],
     seeds: 1,
     options: LONG_OUTAGE,
@@ -65,7 +65,7 @@ export const AVAILABILITY: readonly Mutant[] = [
   },
   {
     name: 'never responds as the last node of a strict cluster',
-    what: 'it cannot serve its clients, but must still tell them so',
+    what: 'the node cannot serve its clients, but must still send them an error',
     catchers: ['liveness: liveness'],
     seeds: 1,
     options: { ...SMALL, durability: 1, livenessSecs: 30, clientTimeoutMs: 600_000 },

@@ -29,11 +29,11 @@ import {
   UNCHANGED,
 } from '../../../check/mutant.ts';
 
-/** Clients use any node, so they often bring another node's nonce. */
+/** Clients use any node, so they often send another node's nonce. */
 const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
 /** All nodes are legacy peers, which redeem nonces with their issuer instead of forwarding. */
 const OLDER = { ...ANYWHERE, older: 32 } as const;
-/** Nodes are partitioned for a while, with writes that they have just acknowledged. */
+/** Partitions cut nodes off just after they have acknowledged writes. */
 const PARTITIONED = {
   ...ANYWHERE,
   clients: 16,
@@ -58,7 +58,7 @@ const USED = 'this nonce has already been used';
 export const CLUSTER: readonly Mutant[] = [
   {
     name: 'lets peers redeem a spent nonce',
-    what: 'whoever asks the issuer for a nonce that was used before gets it again',
+    what: 'the issuer reports a used nonce as successfully redeemed',
     catchers: ['nonce-single-use'],
     seeds: 2,
     options: { ...OLDER, duplicatePpm: 100_000 },
@@ -74,7 +74,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: "accepts a peer's nonce without redeeming it",
-    what: 'a node takes every genuine nonce of another one, and asks nobody',
+    what: 'a node accepts any authentic nonce of a peer, and never calls that peer',
     catchers: ['nonce-single-use', 'history'],
     seeds: 2,
     failure: 17,
@@ -83,7 +83,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'discards the delta in a nonce redemption',
-    what: 'of the answer about a nonce a node keeps the verdict and throws the page away',
+    what: "a node keeps only the verdict from the issuer's response",
     catchers: ['history'],
     seeds: 2,
     options: OLDER,
@@ -99,7 +99,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'mixes up the responses to forwarded requests',
-    what: 'a client gets what another node has answered to the request before',
+    what: 'a client gets the response to the previous forwarded request',
     catchers: ['answers'],
     seeds: 4,
     options: { ...ANYWHERE, clients: 60, flowsPerHour: 1500 },
@@ -115,7 +115,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: "does not forward requests to the object's creator",
-    what: 'the node that has spent a nonce serves whatever it is asked, though the maker is there',
+    what: 'the node that spent the nonce serves the request, although the creator is reachable',
     catchers: ['history'],
     seeds: 4,
     options: { ...ANYWHERE, clients: 20 },
@@ -123,7 +123,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'skips the sync barrier before an error',
-    what: 'a wave of asks is over as soon as a request waits for it, and asks nobody',
+    what: 'a barrier ends as soon as a request enters it, without contacting any peer',
     catchers: ['history'],
     seeds: 32,
     options: FAST_CLIENTS,
@@ -132,7 +132,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'skips the sync barrier in a mixed-version cluster',
-    what: 'as above, where requests cannot be handed on to the maker of an object',
+    what: 'as above, but an older node keeps requests from being forwarded to the creator',
     catchers: ['history'],
     seeds: 32,
     options: { ...FAST_CLIENTS, older: 1 },
@@ -141,7 +141,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'reports an account missing if its creator is unreachable',
-    what: 'before a refusal only those members count that can be reached',
+    what: 'the barrier before an error covers only the reachable members',
     catchers: ['history'],
     seeds: 8,
     options: PARTITIONED,
@@ -156,7 +156,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'returns 404 for an order whose creator is unreachable',
-    what: 'a node forgets that it serves in the place of the maker, and says 404 for what it lacks',
+    what: 'a node forgets that it is standing in for the creator',
     catchers: ['history'],
     seeds: 8,
     options: PARTITIONED,
@@ -165,7 +165,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'does not spend the nonce of a forwarded request',
-    what: 'the node that made a nonce says that it is spent, and does not note that',
+    what: "the nonce's issuer reports it as spent, but does not record that",
     catchers: ['nonce-single-use'],
     seeds: 8,
     options: { ...ANYWHERE, duplicatePpm: 100_000 },
@@ -174,7 +174,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'writes a result after losing the lease',
-    what: 'a node writes what came of its work although another one has taken it over',
+    what: 'a node stores the result of work that another node has taken over',
     catchers: ['leases'],
     seeds: 24,
     options: { ...ANYWHERE, ownershipTtlSecs: 7, serverFailPpm: 950_000 },
@@ -190,7 +190,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'sweeps expired records by its own clock alone',
-    what: 'a node asks no other clock before it lets go of what has expired by its own',
+    what: 'a node deletes records without checking that they have expired on its peers',
     catchers: ['expiry-votes', 'durability'],
     seeds: 4,
     options: {
@@ -207,7 +207,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'applies a pushed delta without checking its base',
-    what: 'a page that a peer hands over moves the vector though its base is not covered',
+    what: "a push advances the receiver's vector, even if that does not cover the delta's base",
     catchers: ['vector'],
     seeds: 16,
     options: {
@@ -226,7 +226,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
   {
     name: 'skips an origin when it rebuilds the digest',
-    what: 'of a database without a digest the records of one origin are left out of it',
+    what: 'the digest of a database that had none omits the records of one origin',
     catchers: ['digests', 'convergence', 'answers', 'monotonicity-stored'],
     seeds: 3,
     options: { crashesPerHour: 600, faultSecs: 1 },

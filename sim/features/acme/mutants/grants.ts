@@ -39,7 +39,7 @@ export const GRANTS: readonly Mutant[] = [
   },
   {
     name: 'issues for an open order after its grant is revoked',
-    what: 'the gate does not see that an order relies on a grant',
+    what: 'the issuance gate does not see that an order relies on a grant',
     catchers: ['grants', 'answers'],
     seeds: 6,
     options: { ...BUSY, clients: 20 },
@@ -62,7 +62,7 @@ function widened(name: string, widen: (grant: string) => string): Mutant {
       eab: edited(fields['eab']!, { grants: [...grants, ...grants.map(widen)] }),
     };
   });
-  const what = 'each grant also matches the names next to it';
+  const what = 'each grant also matches names one level above or below it';
   return {
     name,
     what,

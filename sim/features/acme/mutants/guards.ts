@@ -49,7 +49,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'lets two orders replace one certificate',
-    what: 'nobody sees that a certificate has been replaced, or is about to be',
+    what: 'handlers ignore both finished and pending replacements of a certificate',
     catchers: ['answers'],
     seeds: 10,
     options: ALONE,
@@ -79,7 +79,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'accepts an EAB key twice',
-    what: 'nobody sees that an external account key was used',
+    what: 'handlers read every EAB key as unused',
     catchers: ['answers'],
     seeds: 10,
     options: ALONE,
@@ -92,7 +92,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'accepts a revoked EAB key',
-    what: 'nobody sees that an external account key was revoked',
+    what: 'handlers read every EAB key as active',
     catchers: ['answers'],
     seeds: 20,
     options: { ...ALONE, operatorsPerHour: 1200 },
@@ -101,7 +101,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'certifies a compromised key',
-    what: 'nobody sees that the key of a certificate request was reported as compromised',
+    what: 'the lookup of compromised keys never finds one',
     catchers: ['reported-keys', 'answers'],
     seeds: 8,
     options: { ...ALONE, operatorsPerHour: 1200 },
@@ -116,7 +116,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'admits a disabled operator',
-    what: 'nobody sees that an operator was disabled',
+    what: 'handlers read every operator as active',
     catchers: ['disabled-operators'],
     seeds: 10,
     options: { ...ALONE, operatorsPerHour: 1200 },
@@ -125,7 +125,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'creates an account without the required EAB key',
-    what: 'the configuration that wants one is not heeded',
+    what: 'the setting that requires external account binding is ignored',
     catchers: ['answers'],
     seeds: 10,
     options: { ...ALONE, bindings: 1 },
@@ -139,7 +139,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'does not store tombstones from peers',
-    what: 'a deletion that a peer tells of is not stored',
+    what: 'a deleted operator remains on the other nodes',
     catchers: ['vector', 'convergence', 'durability'],
     seeds: 10,
     options: { operatorsPerHour: 1200 },
@@ -162,7 +162,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'does not reserve the new key after a key change',
-    what: 'nobody sees to which account a changed key belongs',
+    what: 'handlers do not see which account a changed key belongs to',
     catchers: ['answers'],
     seeds: 20,
     options: ALONE,
@@ -171,7 +171,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'certifies an account key',
-    what: 'the key of a CSR is taken for nobody’s',
+    what: 'the key of a CSR gets an empty thumbprint, so it matches no account',
     catchers: ['answers'],
     seeds: 10,
     options: ALONE,
@@ -184,7 +184,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'lets any account use any order',
-    what: 'each order is read as if the account that signed last had made it',
+    what: 'each order is read as if the requesting account had created it',
     catchers: ['answers', 'reasons-for-503'],
     seeds: 10,
     options: ALONE,
@@ -207,7 +207,7 @@ export const GUARDS: readonly Mutant[] = [
   },
   {
     name: 'treats a row that a peer has lost as deleted',
-    what: 'no manifest is stored, and a listing proves deletions whatever the floor of its sender',
+    what: 'no manifest is stored, and a key scan proves deletions at any GC watermark',
     catchers: ['deletions'],
     seeds: 10,
     // Only a full sync has a key scan, so the sketches must be too small.

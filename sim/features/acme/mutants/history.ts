@@ -28,7 +28,7 @@ export const HISTORY: readonly Mutant[] = [
   },
   {
     name: 'overwrites newer rows with a periodic snapshot',
-    what: 'every twentieth tick all rows are persisted as they were at the one before',
+    what: 'every twentieth tick rewrites all rows as they were twenty ticks earlier',
     catchers: ['monotonicity-stored', 'history'],
     seeds: 1,
     failure: 2,
@@ -36,7 +36,7 @@ export const HISTORY: readonly Mutant[] = [
   },
   {
     name: 'resets the timestamps of rows on restart',
-    what: 'a process begins by giving every register the stamp of its record’s creation',
+    what: 'at startup, every register gets the creation timestamp of its record',
     catchers: ['monotonicity-stored', 'dots'],
     seeds: 4,
     failure: 3,
@@ -52,7 +52,7 @@ export const HISTORY: readonly Mutant[] = [
   },
   {
     name: 'overwrites records instead of merging them',
-    what: 'a peer’s version of a record replaces the own one instead of being joined with it',
+    what: "a peer's version of a record replaces the local one instead of being joined with it",
     catchers: ['monotonicity-stored', 'vector', 'dots'],
     seeds: 6,
     options: { nodes: 3, sticky: 0 },
@@ -60,14 +60,14 @@ export const HISTORY: readonly Mutant[] = [
   },
   {
     name: 'deletes orders and authorizations before they expire',
-    what: 'every tenth tick removes three orders or authorizations before their time',
+    what: 'every tenth tick deletes up to three of them',
     catchers: ['durability', 'vector', 'resurrection', 'durable-before-visible'],
     seeds: 1,
     build: onStep(expiresEarly),
   },
   {
     name: 'resurrects swept records',
-    what: 'a record that was swept is persisted again with the next change',
+    what: 'a swept record is stored again with the next commit',
     catchers: ['resurrection'],
     seeds: 2,
     failure: 4,
@@ -81,7 +81,7 @@ export const HISTORY: readonly Mutant[] = [
   },
   {
     name: "drops an order's CSR when it adds the certificate",
-    what: 'an order that gets its certificate loses the CSR it was decided for',
+    what: 'the write replaces the record with one that is missing a field',
     catchers: ['monotonicity-stored'],
     seeds: 1,
     build: onRecord((record) => {
@@ -92,7 +92,7 @@ export const HISTORY: readonly Mutant[] = [
   },
   {
     name: 'acknowledges a contact change without storing it',
-    what: 'the record of an account goes to the disk with its first contacts',
+    what: 'an account is always stored with its first contacts',
     catchers: ['history', 'answers', 'durability'],
     seeds: 2,
     build: onStep(keepsContacts),

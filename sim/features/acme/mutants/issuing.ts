@@ -1,4 +1,4 @@
-// Mutants of the CA: validation, certificates and revocations.
+// Mutants of validation, issuance and revocation.
 // The rules in sim/check/mutant.ts apply.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
@@ -23,7 +23,7 @@ const REISSUES = { sticky: 0, crashesPerHour: 1200, faultSecs: 1, flowsPerHour: 
 export const ISSUING: readonly Mutant[] = [
   {
     name: 'takes over work before its lease expires',
-    what: 'each node takes leases for good for a second, where the others say ten',
+    what: 'nodes use a lease TTL of one second instead of the configured ten',
     catchers: ['leases'],
     seeds: 40,
     options: { ...REISSUES, faultSecs: 8, ownershipTtlSecs: 10 },
@@ -37,7 +37,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'makes notAfter depend on the issuing node',
-    what: 'the end of validity depends on the node',
+    what: 'two nodes sign different certificates for one order',
     catchers: ['one-certificate', 'answers'],
     seeds: 40,
     options: REISSUES,
@@ -47,7 +47,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'takes notBefore from the clock instead of the order',
-    what: 'validity begins by the clock of the node and not by the order',
+    what: 'a second issuance for one order gives a different certificate',
     catchers: ['one-certificate', 'answers'],
     seeds: 40,
     options: REISSUES,
@@ -57,7 +57,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: "issues under the current profile, not the order's",
-    what: 'the terms of an order are taken from the configuration of the node that issues',
+    what: 'the terms come from the configuration of the issuing node',
     catchers: ['answers', 'one-certificate'],
     seeds: 30,
     options: { reloadsPerHour: 600, flowsPerHour: 2400 },
@@ -71,7 +71,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'reuses serial numbers',
-    what: 'every second certificate gets the serial number of the one before',
+    what: 'every second certificate gets the serial number of the previous one',
     catchers: ['one-certificate', 'monotonicity-stored', 'answers'],
     seeds: 24,
     build: (base) => {
@@ -86,7 +86,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'marks an order valid without storing its certificate',
-    what: 'the record of a certificate is left out of the commit that makes its order valid',
+    what: "the certificate's record is left out of the commit",
     catchers: ['durable-before-visible', 'dots', 'answers'],
     seeds: 1,
     build: onRecord((record, _, { machine }) => {
@@ -96,14 +96,14 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'discards some signed certificates',
-    what: 'each fifth result of the CA is ignored',
+    what: 'every fifth result from the CA is ignored',
     catchers: ['liveness: clients'],
     seeds: 1,
     build: swallows('issued', 5),
   },
   {
     name: 'fails an order when the signer is unavailable',
-    what: 'a signature that cannot be made right now counts as a failed issuance',
+    what: 'a temporary signer error counts as a failed issuance',
     catchers: ['signer-outages'],
     seeds: 2,
     options: { signerFailPpm: 500_000 },
@@ -121,7 +121,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'does not retry an order after a signer outage',
-    what: 'a single node does not retry once its signer is back',
+    what: 'a single node forgets an order that it could not sign',
     catchers: ['liveness: clients'],
     seeds: 2,
     options: { nodes: 1, signerFailPpm: 500_000 },
@@ -129,21 +129,21 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'discards some validation results',
-    what: 'each fifth result of a validation is thrown away',
+    what: 'every fifth validation result is ignored',
     catchers: ['liveness: clients'],
     seeds: 1,
     build: swallows('validated', 5),
   },
   {
     name: 'marks challenges valid without validating them',
-    what: 'instead of probing, a node says at once that the answer was there',
+    what: "a node reports success immediately, and never contacts the client's server",
     catchers: ['answers', 'control'],
     seeds: 1,
     build: onStep(probesNothing),
   },
   {
     name: 'treats a failed validation as a success',
-    what: 'the result of every validation is taken as a success',
+    what: 'every validation result is replaced with a success',
     catchers: ['control'],
     seeds: 2,
     options: { serverFailPpm: 200_000 },
@@ -153,7 +153,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'validates wildcards with http-01',
-    what: 'the challenge of a wildcard is probed as http-01',
+    what: 'the challenge type is replaced for every wildcard name',
     catchers: ['control'],
     seeds: 3,
     build: onEffect(() => (effect) => {
@@ -163,7 +163,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'does not resume work after a restart',
-    what: 'what a process would probe or issue anew when it starts is dropped',
+    what: 'a new process drops the validations and issuances that it should restart',
     catchers: ['liveness: clients'],
     seeds: 4,
     options: { crashesPerHour: 1200, faultSecs: 1, flowsPerHour: 2400, nodes: 1 },
@@ -175,7 +175,7 @@ export const ISSUING: readonly Mutant[] = [
   },
   {
     name: 'acknowledges a revocation without storing it',
-    what: 'a revoked certificate goes to the disk as valid',
+    what: 'a revoked certificate is stored as valid',
     catchers: ['digests', 'crl', 'answers', 'dots'],
     seeds: 2,
     build: onRecord(unrevoked),

@@ -17,7 +17,7 @@ const options = { clients: 0, manualPerHour: 7200 };
 export const MANUAL_MUTANTS: readonly Mutant[] = [
   {
     name: 'skips the name policy in manual issuance',
-    what: 'manual issuance ignores the denied names',
+    what: 'an operator gets certificates for denied names',
     catchers: ['manual-issuance'],
     seeds: 4,
     options: { ...options, rules: 1, nodes: 1 },
@@ -33,7 +33,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'skips CAA in manual issuance',
-    what: 'the signer gets no CAA questions for names that were never validated',
+    what: 'no CAA check is requested for names that were never validated',
     catchers: ['manual-issuance'],
     seeds: 1,
     options,
@@ -54,7 +54,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'returns a manual certificate before a peer has it',
-    what: 'the answer does not wait for a peer, so a dead machine takes the certificate with it',
+    what: 'the response is not held, so the certificate is lost with a destroyed machine',
     catchers: ['history'],
     seeds: 1,
     options,
@@ -69,7 +69,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
   },
 ];
 
-/** The command resumes when the signer has answered, and again when its records are loaded. */
+/** The command resumes when the signer responds, and again when its records are loaded. */
 function isAfterSigning({ kind }: Input): boolean {
   return kind === 'issued' || kind === 'loaded';
 }

@@ -21,7 +21,7 @@ const MINUTE_MS = 60_000;
 export const PROTOCOL: readonly Mutant[] = [
   {
     name: 'accepts a nonce twice',
-    what: 'a request that was answered before is answered the same again',
+    what: 'a replayed request gets the same successful response as the original',
     catchers: ['nonce-single-use'],
     seeds: 2,
     options: { duplicatePpm: 100_000 },
@@ -29,7 +29,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'reuses its boot ID after a restart',
-    what: 'nonces of the process before are taken for own ones',
+    what: 'a process treats the nonces of the previous one as its own',
     catchers: ['nonce-single-use'],
     seeds: 3,
     options: { crashesPerHour: 600, faultSecs: 1 },
@@ -46,7 +46,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'rejects valid nonces',
-    what: 'the key of nonces changes every minute, and what is in flight is lost',
+    what: 'the nonce key changes every minute, which invalidates the outstanding nonces',
     catchers: ['nonce-single-use'],
     seeds: 2,
     build: onPrimitives((real, machine) => ({
@@ -62,7 +62,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'omits the Replay-Nonce header',
-    what: 'the header that the next request needs is left out',
+    what: 'no response carries a nonce for the next request',
     catchers: ['answers', 'liveness: clients'],
     seeds: 1,
     build: onAnswer((response) => ({
@@ -79,7 +79,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'ignores the last name in a CSR',
-    what: 'the last name of a CSR goes unseen',
+    what: 'the CSR parser returns one name too few',
     catchers: ['answers'],
     seeds: 1,
     build: onPrimitives((real) => ({
@@ -92,7 +92,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'shows an order as valid before it has a certificate',
-    what: 'orders that are ready or being processed are answered as valid',
+    what: 'orders that are ready or processing are reported as valid',
     catchers: ['answers', 'durable-before-visible'],
     options: { flowsPerHour: 2400 },
     seeds: 12,
@@ -105,7 +105,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'shows a valid order as processing again',
-    what: 'each second look at a valid order shows it as being processed',
+    what: 'every second poll of a valid order returns the earlier status',
     catchers: ['history', 'answers'],
     options: { flowsPerHour: 2400 },
     seeds: 8,
@@ -120,7 +120,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: "lists another account's order",
-    what: 'an account’s list ends with the order that was made last by anybody',
+    what: "an account's order list ends with the newest order of any account",
     catchers: ['answers'],
     seeds: 4,
     build: (base) => {
@@ -136,7 +136,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'returns 404 for an existing order',
-    what: 'each second look at an order is answered as if there were none',
+    what: 'every second poll of an order gets a 404',
     catchers: ['history', 'answers'],
     seeds: 3,
     options: { flowsPerHour: 2400 },
@@ -150,14 +150,14 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'never sets a timer',
-    what: 'a node never asks to be woken',
+    what: 'every wake effect is dropped',
     catchers: ['liveness: convergence', 'liveness: clients', 'liveness: nodes'],
     seeds: 1,
     build: onEffect(() => (effect) => (effect.kind === 'wake' ? [] : [effect])),
   },
   {
     name: 'never responds to parked requests',
-    what: 'a request that had to wait gets no answer',
+    what: 'a request that had to wait gets no response',
     catchers: ['liveness: clients', 'liveness: liveness'],
     seeds: 2,
     build: onEffect(() => (effect, input) => {
@@ -167,7 +167,7 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'loses the results of some database reads',
-    what: 'each seventh load is never handed to the node that asked for it',
+    what: 'every seventh load never completes',
     catchers: [
       'liveness: clients',
       'liveness: nodes',

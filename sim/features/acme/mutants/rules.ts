@@ -20,7 +20,7 @@ import { withClosedNames } from '../rules.ts';
 export const RULES: readonly Mutant[] = [
   {
     name: 'enforces the policy rules on the first node only',
-    what: 'the others begin without them, and so allow what it refuses',
+    what: 'the other nodes start without rules, and so allow requests that the first rejects',
     catchers: ['answers', 'rules'],
     seeds: 4,
     options: { rules: 1, sticky: 0 },
@@ -33,7 +33,7 @@ export const RULES: readonly Mutant[] = [
   },
   {
     name: 'checks the name policy only for new orders',
-    what: 'finalizing and renewing ignore a name that was closed after the order was placed',
+    what: 'finalize and renewal ignore a name that was denied after the order was created',
     catchers: ['answers', 'rules'],
     seeds: 8,
     options: { rules: 1, nodes: 1, clients: 12, reloadsPerHour: 3600 },
@@ -63,7 +63,7 @@ export const RULES: readonly Mutant[] = [
   },
   {
     name: 'issues a STAR renewal that another node owns',
-    what: 'a node that hears of a renewal under way has the certificate made as well',
+    what: 'a node that learns of a renewal in progress also signs the certificate',
     catchers: ['leases', 'one-certificate'],
     seeds: 8,
     options: { rules: 1, sticky: 0, serverFailPpm: 400_000 },
@@ -78,7 +78,7 @@ export const RULES: readonly Mutant[] = [
   },
   {
     name: 'lets http-01 authorize subdomains',
-    what: 'what was shown over HTTP is written down as good for a domain',
+    what: 'an authorization validated with http-01 is stored as covering its subdomains',
     catchers: ['control', 'answers'],
     seeds: 2,
     options: { rules: 1 },
@@ -92,7 +92,7 @@ export const RULES: readonly Mutant[] = [
   },
   {
     name: 'runs singleton jobs on every node',
-    what: 'who asks whether it does what one does for all is always told so',
+    what: 'every node is reported as the holder of the jobs lease',
     catchers: ['leases'],
     seeds: 2,
     options: { operatorsPerHour: 1800 },
@@ -104,7 +104,7 @@ export const RULES: readonly Mutant[] = [
   },
   {
     name: 'acknowledges audit entries without storing them',
-    what: 'lines are acknowledged, and the page that has them is not stored',
+    what: 'audit records are left out of every commit',
     catchers: ['audit-log', 'durable-before-visible', 'dots', 'vector'],
     seeds: 3,
     options: { operatorsPerHour: 1800, crashesPerHour: 1200, faultSecs: 1 },
@@ -112,7 +112,7 @@ export const RULES: readonly Mutant[] = [
   },
   {
     name: 'commits an audit entry separately from its action',
-    what: 'the line is stored in a commit of its own, so a crash can separate the two',
+    what: 'a crash between the two commits leaves the action unaudited',
     catchers: ['audited-actions'],
     seeds: 1,
     build: onEffect(() => (effect) => {
@@ -127,7 +127,7 @@ export const RULES: readonly Mutant[] = [
   },
   {
     name: 'accepts an operator session that has ended',
-    what: 'a session counts as begun now, whenever it began',
+    what: 'every session counts as newly started',
     catchers: ['disabled-operators'],
     seeds: 8,
     options: { operatorsPerHour: 3600, safetySecs: 100 },
