@@ -94,7 +94,7 @@ test('all requests waiting on a record are answered when it changes', () => {
 test('an unrequested or duplicate load result fails an assertion', () => {
   const rig = new Rig();
   const loaded = { records: [], selections: [], ranges: [] };
-  assert.throws(() => rig.submit({ kind: 'loaded', load: 999, loaded }), /asked for/);
+  assert.throws(() => rig.submit({ kind: 'loaded', load: 999, loaded }), /pending load/);
 });
 
 test.run();

@@ -36,7 +36,7 @@ export function nextTimestamp(
   const wall = Math.min(Math.max(Math.trunc(wallMs), 0), MAX_TIMESTAMP_MS);
   const next = wall > clock.ms ? { ms: wall, counter: 0 } : successor(clock);
   const stamp = `${textOf(next)}-${node}`;
-  assert(isTimestamp(stamp), `not a node id: ${node}`);
+  assert(isTimestamp(stamp), `a timestamp must end in a valid node id, not "${node}"`);
   return [stamp, next];
 }
 
@@ -104,7 +104,10 @@ export function isTimestamp(json: unknown): json is Timestamp {
 
 function successor(clock: HlcState): HlcState {
   if (clock.counter < MAX_COUNTER) return { ms: clock.ms, counter: clock.counter + 1 };
-  assert(clock.ms < MAX_TIMESTAMP_MS, 'the clock has run out of stamps');
+  assert(
+    clock.ms < MAX_TIMESTAMP_MS,
+    'the hybrid logical clock must not pass its maximum timestamp',
+  );
   return { ms: clock.ms + 1, counter: 0 };
 }
 

@@ -119,8 +119,14 @@ export const field = {
     const stored = (value: T): Ranked<T> => `${String(ranks[value]).padStart(3, '0')}:${value}`;
     const names = (Object.keys(ranks) as T[]).sort((a, b) => ranks[a] - ranks[b]);
     const values = names.map(stored);
-    assert(values.length > 0 && values.every(LATTICES.ranked.validate), 'ranks are 0 to 999');
-    assert(new Set(Object.values(ranks)).size === names.length, 'each value has its own rank');
+    assert(
+      values.length > 0 && values.every(LATTICES.ranked.validate),
+      'a ranked field must have at least one value, valid value names, and ranks from 0 to 999',
+    );
+    assert(
+      new Set(Object.values(ranks)).size === names.length,
+      'each value of a ranked field must have its own rank',
+    );
     const read = (json: Json): T => {
       return names.findLast((name) => LATTICES.ranked.leq(stored(name), json)) ?? names[0]!;
     };
@@ -138,7 +144,10 @@ export const field = {
     ...retired: readonly R[]
   ) => {
     const isSorted = values.every((value, at) => at === 0 || values[at - 1]! < value);
-    assert(isSorted, 'older nodes merge this status as text, so its values must be sorted');
+    assert(
+      isSorted,
+      'the values of this status must be sorted, because older nodes merge it as text',
+    );
     const all = [...values, ...retired];
     return { ...plain<T>(LATTICES.status(all)), values: all, retired } as Field<T | R, T>;
   },

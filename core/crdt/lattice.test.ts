@@ -122,7 +122,7 @@ test('lease: a release is final for its claim, and does not release a winning ri
   const mine = claim(undefined, LATE, 'b');
   const done = released(renewed(mine));
   assert.is(join(done, renewed(renewed(mine))), done);
-  assert.throws(() => renewed(done), /claimed anew/);
+  assert.throws(() => renewed(done), /claimed again/);
   const winner = claim(undefined, EARLY, 'a');
   assert.is(join(done, winner), winner);
 });

@@ -124,7 +124,7 @@ export function claim(previous: Json | undefined, claimedAt: Timestamp, node: st
 }
 
 export function renewed(lease: Lease): Lease {
-  assert(!lease.released, 'a released lease is claimed anew, not renewed');
+  assert(!lease.released, 'a released lease must be claimed again, not renewed');
   return { ...lease, renewals: Math.min(lease.renewals + 1, Number.MAX_SAFE_INTEGER) };
 }
 

@@ -27,7 +27,7 @@ export class Recent {
 
   /** `before` has the highest sequence number of each origin that is already stored. */
   constructor(limit: number, before: VersionVector) {
-    assert(limit >= 1, 'something is remembered');
+    assert(limit >= 1, 'the index of recent records must have a limit of at least 1');
     this.#limit = limit;
     this.#before = before;
   }
@@ -74,7 +74,7 @@ export class Recent {
     this.#records.delete(text);
     const { rows } = this.#streams.get(record.dot.origin)!;
     const at = rows.indexOf(record, firstBeyond(rows, record.dot.seq - 1));
-    assert(at >= 0, 'what is remembered is in its stream');
+    assert(at >= 0, "a recent record must belong to its origin's stream");
     rows.splice(at, 1);
   }
 

@@ -37,7 +37,7 @@ export class Schema {
   constructor(kinds: readonly Kind[]) {
     this.kinds = kinds;
     this.#entries = new Map(kinds.map((kind) => [kind.name, entryOf(kind)]));
-    assert(this.#entries.size === kinds.length, 'each kind is declared once');
+    assert(this.#entries.size === kinds.length, 'each record kind must be declared only once');
     const deletable = kinds.filter(({ isDeletable }) => isDeletable);
     this.deletable = deletable.map(({ name }) => name).sort(compareText);
     const sizes = kinds.map(({ fields }) => {
@@ -139,7 +139,7 @@ function entryOf(kind: Kind): Entry {
   const fields = Object.entries(kind.fields);
   assert(
     isKindName(kind.name) && fields.every(([name]) => NAME.test(name)),
-    `names of ${kind.name}`,
+    `the record kind ${kind.name} and its fields must have valid names`,
   );
   return { kind, fields: new Map(fields), shaped: fields.filter(([, { shape }]) => shape) };
 }

@@ -55,7 +55,7 @@ export function scrub(
   see: (row: StoredRecord) => boolean = () => true,
 ): ReplicaUpdate {
   const { scrub: progress } = state;
-  assert(progress !== null, 'a scrub is in progress');
+  assert(progress !== null, 'a scrub must be started before it scans a batch');
   const open = [...entriesAhead(progress.to, progress.from)].slice(0, LIMITS.scrubOrigins);
   if (open.length === 0) return { state: counted(state, progress), put: [], remove: [] };
   const ranges = open.map(([origin]) => ({ origin, afterSeq: progress.from.get(origin) ?? 0 }));

@@ -77,7 +77,10 @@ export function serve(
   request: SyncRequest,
   limits: DeltaLimits,
 ): Delta {
-  assert(limits.records >= 1 && limits.records <= MAX_DELTA_RECORDS, 'a page holds some records');
+  assert(
+    limits.records >= 1 && limits.records <= MAX_DELTA_RECORDS,
+    "a delta's record limit must be from 1 to MAX_DELTA_RECORDS",
+  );
   const since = resumeFrom(state, request.cursor);
   const { streams, areAll } = readStreams(state, view, request, since, limits.records);
   const batch = new Batch(limits);

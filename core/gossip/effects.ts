@@ -32,10 +32,16 @@ export class Effects {
     update: Pick<ReplicaUpdate, 'state'> & Partial<ReplicaUpdate>,
   ): void {
     const { state, put = [], remove = [] } = update;
-    assert(coversAll(state.seen, before.seen), 'the version vector never goes back');
-    assert(coversAll(state.gcWatermark, before.gcWatermark), 'the GC watermark never goes back');
-    assert(state.origin !== before.origin || state.seq >= before.seq, 'a dot is never reused');
-    assert(!state.seen.has(state.origin), 'only this node advances its own origin');
+    assert(coversAll(state.seen, before.seen), 'the version vector must never go back');
+    assert(coversAll(state.gcWatermark, before.gcWatermark), 'the GC watermark must never go back');
+    assert(
+      state.origin !== before.origin || state.seq >= before.seq,
+      "an origin's sequence number must never go back",
+    );
+    assert(
+      !state.seen.has(state.origin),
+      "the vector of seen writes must not include this node's current origin",
+    );
     this.push({ kind: 'commit', update: { state, put, remove } });
   }
 }

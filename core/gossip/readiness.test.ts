@@ -31,7 +31,7 @@ test('a single node is ready after its last start-up task, and no sooner', () =>
   assert.is(new Readiness([], false).state, 'ready');
   const readiness = new Readiness(['a', 'b'], false);
   readiness.finishTask('a');
-  assert.throws(() => readiness.step({ kind: 'started' }), /start-up tasks finish first/);
+  assert.throws(() => readiness.step({ kind: 'started' }), /startup tasks must finish/);
   assert.is(readiness.reason, 'starting');
   readiness.finishTask('b');
   assert.is(readiness.state, 'ready');

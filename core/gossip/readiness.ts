@@ -58,7 +58,10 @@ export class Readiness {
 
   /** `tasks`: the application's start-up tasks. */
   constructor(tasks: readonly string[], isInCluster: boolean) {
-    assert(!tasks.includes(LOAD_MEMBERS), 'only gossip loads the members');
+    assert(
+      !tasks.includes(LOAD_MEMBERS),
+      "the application's startup tasks must not include loading the members",
+    );
     this.#isInCluster = isInCluster;
     this.#pendingTasks = new Set(isInCluster ? [...tasks, LOAD_MEMBERS] : tasks);
     this.#checkTasks();
@@ -87,7 +90,10 @@ export class Readiness {
   step(event: ReadinessEvent): void {
     const next = READINESS_TRANSITIONS[this.#state][event.kind];
     if (next === undefined) return;
-    assert(event.kind in STOP || this.#pendingTasks.size === 0, 'start-up tasks finish first');
+    assert(
+      event.kind in STOP || this.#pendingTasks.size === 0,
+      'startup tasks must finish before the readiness state advances',
+    );
     this.#state = next;
     if ('progress' in event) this.#progress = event.progress;
   }

@@ -107,7 +107,10 @@ export class Leases {
   constructor(options: LeaseOptions) {
     this.#options = options;
     this.#expiryMs = options.ttlMs + Math.ceil(options.ttlMs / RATE_MARGIN);
-    assert(this.#expiryMs > options.ttlMs, 'the holder stops before others take over');
+    assert(
+      this.#expiryMs > options.ttlMs,
+      'a lease must expire for its holder before other nodes may take it over',
+    );
   }
 
   /** Active leases of all nodes. */
@@ -173,7 +176,10 @@ export class Leases {
     const action = row[request.kind];
     const before = leaseOf(record);
     if (action === undefined) return NONE;
-    assert(action === 'claim' || this.#isOwn(before), 'only the holder renews or releases');
+    assert(
+      action === 'claim' || this.#isOwn(before),
+      'a node must hold a lease to renew or release it',
+    );
     const lease =
       request.kind === 'release'
         ? released(before!)
@@ -215,7 +221,10 @@ export class Leases {
       const expiryMonoMs = this.#expiryOf(watched);
       let { checkMonoMs } = watched;
       if (checkMonoMs <= monoMs) {
-        assert(expiryMonoMs <= monoMs, 'a lease is not checked before it expires');
+        assert(
+          expiryMonoMs <= monoMs,
+          'a lease must not be checked for takeover before it expires',
+        );
         const waitMs = this.#released.has(text) ? SHORT_STEP_MS : stepMs;
         const turnMonoMs = expiryMonoMs + waitMs * this.#rank(text, watched, live);
         if (turnMonoMs > monoMs) checkMonoMs = Math.min(turnMonoMs, monoMs + stepMs);

@@ -26,7 +26,10 @@ export class BloomFilter {
    * all further strings. At 10 bits per string, it gives 1 false positive in 85.
    */
   constructor(size: number) {
-    assert(size >= 8 && size <= 2 ** 31 && (size & (size - 1)) === 0, 'the size is a power of two');
+    assert(
+      size >= 8 && size <= 2 ** 31 && (size & (size - 1)) === 0,
+      "a Bloom filter's size must be a power of two from 8 to 2^31",
+    );
     this.#size = size;
     this.clear();
   }

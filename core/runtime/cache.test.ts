@@ -25,8 +25,8 @@ test('a duplicate load result fails an assertion', () => {
   const cache = new Cache(8);
   const load = cache.beginLoad();
   cache.endLoad(load);
-  assert.throws(() => cache.endLoad(load), /answered once/);
-  assert.throws(() => cache.endLoad(99), /answered once/);
+  assert.throws(() => cache.endLoad(load), /must be in flight/);
+  assert.throws(() => cache.endLoad(99), /must be in flight/);
 });
 
 test('an unseen key is uncached, which is not the same as absent', () => {

@@ -38,7 +38,7 @@ export class Cache {
     isEmpty: boolean = true,
     kinds: readonly string[] = [],
   ) {
-    assert(limit >= 2, 'the cache needs room');
+    assert(limit >= 2, 'the cache must have room for at least 2 records');
     this.#limit = limit;
     this.#kinds = new Set(kinds);
     this.#isComplete = isEmpty;
@@ -113,7 +113,7 @@ export class Cache {
   }
 
   endLoad(load: number): void {
-    assert(this.#inFlight.has(load), 'a load is answered once');
+    assert(this.#inFlight.has(load), 'a load must be in flight when it ends');
     this.#trim();
     this.#inFlight.delete(load);
   }

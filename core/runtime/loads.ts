@@ -27,7 +27,10 @@ export class Loads<T extends Task> {
   /** Parks a task until its load completes. `replica` is the current replica state. */
   begin(task: T, miss: Miss, replica: ReplicaState): Load {
     task.loads++;
-    assert(task.loads <= LIMITS.loadsPerInput, `an input never had what it needs: ${task.name}`);
+    assert(
+      task.loads <= LIMITS.loadsPerInput,
+      `the task ${task.name} must finish within its limit of database loads`,
+    );
     const { selections, ranges } = miss;
     for (const key of miss.keys) task.missed.push(key);
     const keys = task.loads > LIMITS.loadsApart ? distinct(task.missed) : miss.keys;
@@ -43,7 +46,7 @@ export class Loads<T extends Task> {
   /** Caches the results of a load. Returns the task to resume, unless it was abandoned. */
   end(load: number, loaded: Loaded): readonly T[] {
     const parked = this.#parked.get(load);
-    assert(parked !== undefined, 'a load that was asked for');
+    assert(parked !== undefined, 'a load result must belong to a pending load');
     const { task, effect } = parked;
     this.#parked.delete(load);
     for (const [index, key] of effect.keys.entries()) this.#cache.fill(key, loaded.records[index]);

@@ -212,7 +212,7 @@ export class Node<A extends App, Command extends Named> {
 
   #startJob(name: string, page: Page = { nowMs: this.#state.now.wallMs, afterId: '' }): void {
     const job = this.#registry.jobs.get(name);
-    assert(job !== undefined, `there is a job named ${name}`);
+    assert(job !== undefined, `the job ${name} must be registered`);
     const run: Runnable<A>['run'] = (tx) => {
       if (job.pauses?.(tx, page)) return pause();
       const after = job.run(tx, page);
@@ -225,7 +225,7 @@ export class Node<A extends App, Command extends Named> {
 
   #startCommand(request: number, input: Command, by?: string, sender?: Sender): void {
     const command = this.#registry.commands.get(input.kind);
-    assert(command !== undefined, `there is a command named ${input.kind}`);
+    assert(command !== undefined, `the command ${input.kind} must be registered`);
     const run: Runnable<A>['run'] = (tx) => {
       tx.memory.sender = sender;
       const isRefused = tx.unready !== undefined && !command.runsUnready;
@@ -251,7 +251,7 @@ export class Node<A extends App, Command extends Named> {
 
   #startInput(input: A['input']): void {
     const handle = this.#registry.handlerOf(input);
-    assert(handle !== undefined, `a module handles ${input.kind}`);
+    assert(handle !== undefined, `a module must handle the input ${input.kind}`);
     this.#start(input.kind, (tx) => handle(tx, input), { input });
   }
 
@@ -289,7 +289,7 @@ export class Node<A extends App, Command extends Named> {
     const invalid = isRejected ? undefined : this.#commit(tx);
     if (invalid !== undefined) {
       // A handler that writes a sidecar has already changed its memory, which only a restart undoes.
-      assert(tx.sidecar === undefined, `${task.name} writes valid records`);
+      assert(tx.sidecar === undefined, `the task ${task.name} must write only valid records`);
       this.#refuse(task, invalid);
       next?.();
       return;

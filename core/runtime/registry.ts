@@ -71,6 +71,6 @@ function merged<T>(
   entries: readonly (readonly [name: string, value: T])[],
 ): ReadonlyMap<string, T> {
   const table = new Map(entries);
-  assert(table.size === entries.length, 'no two modules use the same name');
+  assert(table.size === entries.length, 'each name that a module registers must be unique');
   return table;
 }

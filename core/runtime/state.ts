@@ -125,7 +125,10 @@ export class State<A extends App> implements Context<A>, Backing<A> {
       else changes.push({ before: cache.get(draft) ?? undefined, ...draft });
     }
     const isMerge = tx.update !== undefined;
-    assert(!isMerge || changes.length === 0, 'a transaction either writes or merges');
+    assert(
+      !isMerge || changes.length === 0,
+      'a transaction must not both write and merge replicated records',
+    );
     const { state, put, remove } = tx.update ?? write(this.replica, this.gossip?.hash, changes);
     const invalid = isMerge ? undefined : this.#firstInvalid(put);
     if (invalid !== undefined) return invalid;

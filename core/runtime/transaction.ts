@@ -315,7 +315,7 @@ export class Transaction<A extends App = App> implements RecordReader {
 
   /** Replaces a record of a deletable kind with a tombstone. */
   delete({ name, isDeletable }: Kind, id: string): void {
-    assert(isDeletable === true, `${name} is deletable`);
+    assert(isDeletable === true, `the record kind ${name} must be deletable`);
     this.putUntyped({ kind: name, id }, deletion(this.timestamp()));
   }
 
@@ -364,7 +364,7 @@ export class Transaction<A extends App = App> implements RecordReader {
   /** A new 128-bit id, 22 characters of base64url: the same one each time this input is run. */
   newId(): string {
     const { entropy } = this.memory;
-    assert(entropy !== undefined, 'this input brought no entropy');
+    assert(entropy !== undefined, 'an input must carry entropy to generate an id');
     const text = `${toBase64Url(entropy)}/${this.#drawn++}`;
     return toId(this.primitives.sha256(text).slice(0, 16));
   }

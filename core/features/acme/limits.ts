@@ -68,22 +68,28 @@ export const ACME_LIMITS = {
   retryAfterSecs: 1,
 } as const;
 
-assert(ACME_LIMITS.ordersPage < LIMITS.selectionPage, 'an order list page is one selection');
+assert(
+  ACME_LIMITS.ordersPage < LIMITS.selectionPage,
+  'a page of an order list must fit in one selection',
+);
 assert(
   ACME_LIMITS.orderIdentifiers * 8 < LIMITS.cacheRecords,
-  'an order and its parts fit the cache',
+  'an order and its related records must fit in the cache',
 );
 assert(
   ACME_LIMITS.ordersPageAuthorizations * 4 < LIMITS.cacheRecords,
-  'a list and its parts fit too',
+  'a page of an order list and its authorizations must fit in the cache',
 );
 assert(
   ACME_LIMITS.relayedSpentMs + 2 * LIMITS.waitCheckMs < ACME_LIMITS.relayedMs,
-  'hops fit each other',
+  'relayedSpentMs must be less than relayedMs by more than two timeout checks',
 );
 assert(
   ACME_LIMITS.relayedMs + 2 * LIMITS.waitCheckMs < ACME_LIMITS.relayMs,
-  'an answer comes in time',
+  'a peer must respond to a forwarded request before the forwarding node times out',
 );
-assert(LIMITS.waitCheckMs < ACME_LIMITS.longPollMs, 'waiting ends about when it should');
-assert(ACME_LIMITS.nonceLifetimeMs >= 3_600_000, 'clients send nonces after many minutes');
+assert(
+  LIMITS.waitCheckMs < ACME_LIMITS.longPollMs,
+  'the interval between timeout checks must be shorter than a long poll',
+);
+assert(ACME_LIMITS.nonceLifetimeMs >= 3_600_000, 'a nonce must stay valid for at least an hour');

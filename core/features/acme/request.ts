@@ -80,7 +80,7 @@ export function authenticate(
 export function withCurrentAccount(tx: Transaction, request: SignedRequest): SignedRequest {
   if (request.account === undefined) return request;
   const account = tx.get('account', request.account.id);
-  assert(account !== undefined, 'an account never vanishes');
+  assert(account !== undefined, 'the account that signed a request must still exist');
   requireValid(tx, account);
   return { ...request, account };
 }

@@ -407,7 +407,7 @@ function signed<S extends Signer>(
   handler: (call: CallSignedBy<S>) => Outcome,
 ): Route {
   const run = (call: Call): Outcome => {
-    assert(isSignedBy(call, signer), 'the request was authenticated');
+    assert(isSignedBy(call, signer), 'the request must be authenticated as its route requires');
     return handler(call);
   };
   return { name, path: path.split('/'), signer, payload, about: 'records', run };

@@ -41,7 +41,7 @@ test('the entry of an ordinary certificate has the hash of its signed part in an
     const der = sequence(tbs, sequence(), bitString(new Uint8Array(64)));
     const hash = toHex(sha256(tbs));
     assert.is(toHex(certificateEntry(sha256, der)), `0024ff000020${hash}0000`);
-    assert.throws(() => certificateEntry(sha256, der.subarray(0, length)), /whole/);
+    assert.throws(() => certificateEntry(sha256, der.subarray(0, length)), /truncated/);
   }
 });
 

@@ -82,7 +82,7 @@ export function readExtensions(
 function signedPartOf(der: Uint8Array): Uint8Array {
   const [start] = contentOf(der, 0);
   const [, end] = contentOf(der, start);
-  assert(end <= der.length, 'the certificate is whole');
+  assert(end <= der.length, "the certificate's DER must not be truncated");
   return der.subarray(start, end);
 }
 

@@ -25,7 +25,10 @@ export function advance(
   input: SlotInput,
 ): readonly SlotEffect[] {
   const { slot, durable } = log;
-  assert(slot !== undefined && durable !== undefined, 'the log has begun');
+  assert(
+    slot !== undefined && durable !== undefined,
+    'the issuance log must be initialized before a Paxos step',
+  );
   const [after, effects] = step(slot, input);
   let { head } = durable;
   for (const effect of effects) {

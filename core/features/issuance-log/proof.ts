@@ -12,13 +12,19 @@ export type Proof = readonly Uint8Array[];
 
 /** Proves that the entry at `index` is in a subtree. */
 export function inclusionProof(tiles: Tiles, index: number, subtree: Interval): Proof {
-  assert(isSubtree(subtree) && subtree.start <= index && index < subtree.end, 'it is there');
+  assert(
+    isSubtree(subtree) && subtree.start <= index && index < subtree.end,
+    'an inclusion proof must be for an entry within a valid subtree',
+  );
   return proofWithin(tiles, { start: index, end: index + 1 }, subtree);
 }
 
 /** Proves that a subtree is part of the log of `size` entries. */
 export function consistencyProof(tiles: Tiles, subtree: Interval, size: number): Proof {
-  assert(isSubtree(subtree) && subtree.end <= size, 'the subtree is one of this log');
+  assert(
+    isSubtree(subtree) && subtree.end <= size,
+    'a consistency proof must be for a valid subtree within the log',
+  );
   return subtree.start === subtree.end ? [] : proofWithin(tiles, subtree, { start: 0, end: size });
 }
 

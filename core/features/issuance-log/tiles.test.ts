@@ -110,7 +110,7 @@ test('proofs and appends have logarithmic cost', () => {
 
 test('a log cannot hold more entries than an index can address', () => {
   const log = new Endless();
-  assert.throws(() => tilesAfterAppend(log, 2 ** 48 - 1, [new Uint8Array(32)]), /room/);
+  assert.throws(() => tilesAfterAppend(log, 2 ** 48 - 1, [new Uint8Array(32)]), /maximum/);
 });
 
 test.run();

@@ -37,7 +37,10 @@ export function tilesAfterAppend(
   size: number,
   entries: readonly Uint8Array[],
 ): readonly Tile[] {
-  assert(size + entries.length <= FORMAT.maxEntries, 'the log has room');
+  assert(
+    size + entries.length <= FORMAT.maxEntries,
+    'the issuance log must not exceed its maximum number of entries',
+  );
   const changed: Tile[] = [];
   let added = entries;
   let before = size;
@@ -53,7 +56,7 @@ export function tilesAfterAppend(
 
 /** The Merkle Tree Hash of a subtree; that of a log of `size` entries is over [0, size). */
 export function subtreeHash(tiles: Tiles, interval: Interval): Uint8Array {
-  assert(isSubtree(interval), 'the interval is a subtree');
+  assert(isSubtree(interval), 'the interval to hash must be a valid subtree');
   const { start, end } = interval;
   const size = end - start;
   if (size === 0) return emptyHash(tiles.sha256);
@@ -73,7 +76,7 @@ function fullHash({ sha256, read }: Tiles, start: number, size: number): Uint8Ar
   const from = (first % tileWidth) * hashBytes;
   const to = from + (size / unit) * hashBytes;
   const tile = read(level, Math.floor(first / tileWidth));
-  assert(tile.length >= to, 'the tile has what the log has');
+  assert(tile.length >= to, "the tile must match the log's size");
   return parentHash(sha256, tile.subarray(from, to));
 }
 

@@ -7,7 +7,10 @@ import { concatBytes } from '../../lib/bytes.ts';
 
 /** An unsigned integer of up to six bytes. */
 export function uint(value: number, octets: number): Uint8Array {
-  assert(Number.isSafeInteger(value) && 0 <= value && value < 256 ** octets, 'the number fits');
+  assert(
+    Number.isSafeInteger(value) && 0 <= value && value < 256 ** octets,
+    'the number must be an unsigned integer that fits its TLS field',
+  );
   const bytes = new Uint8Array(octets);
   for (let at = octets - 1, rest = value; at >= 0; at--, rest = Math.floor(rest / 256)) {
     bytes[at] = rest % 256;

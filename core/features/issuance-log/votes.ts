@@ -68,7 +68,10 @@ export function agrees(votes: Votes, question: Question): boolean {
 
 /** The votes on the next batch, once this one is chosen. */
 export function votesAfter({ place, forgottenFrom }: Votes, { entries, voters }: Batch): Votes {
-  assert(entries.length > 0 && voters.length > 0, 'a batch has entries, and voters after it');
+  assert(
+    entries.length > 0 && voters.length > 0,
+    'a chosen batch must have at least one entry and one voter',
+  );
   return { ...firstVotes(voters), place: place + entries.length, forgottenFrom };
 }
 

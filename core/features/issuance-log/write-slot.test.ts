@@ -152,7 +152,7 @@ test('a sole voter that lost its votes never votes again', () => {
 test('a batch with no entries or no next voters fails an assertion', () => {
   for (const wrong of [{ entries: [], voters: ABC }, batch('x', [])]) {
     const slot = startSlot('a', firstVotes(ABC));
-    assert.throws(() => step(slot, { kind: 'learned', place: 0, batch: wrong }), /a batch has/);
+    assert.throws(() => step(slot, { kind: 'learned', place: 0, batch: wrong }), /at least one/);
   }
 });
 

@@ -107,7 +107,7 @@ function handle(slot: WriteSlot, input: SlotInput): Stepped {
     case 'write':
       return write(slot, { epoch: input.epoch, node: slot.node }, input.batch);
     case 'recall':
-      assert(!hasAllVotes(slot.votes), 'who knows its votes asks nobody for them');
+      assert(!hasAllVotes(slot.votes), 'a node that has its votes must not request them');
       if (slot.asking !== null) return [slot, questions(slot)];
       return beginRequest(slot, { kind: 'recall', place: slot.votes.place }, null);
     case 'asked': {
@@ -121,7 +121,10 @@ function handle(slot: WriteSlot, input: SlotInput): Stepped {
       return [{ ...slot, votes, asking: null }, []];
     }
     case 'learned':
-      assert(input.place === slot.votes.place, 'a batch is learned at its place');
+      assert(
+        input.place === slot.votes.place,
+        "a learned batch must start at the log's next index",
+      );
       return append(slot, input.batch);
   }
 }

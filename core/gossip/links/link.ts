@@ -318,7 +318,10 @@ export class Link {
 
   #endRequest(outage: Outage | undefined): void {
     const isFailing = this.#health === 'down' || this.#health === 'quarantined';
-    assert(isFailing === (outage !== undefined), 'only a failed request leaves an outage');
+    assert(
+      isFailing === (outage !== undefined),
+      'a link must have an outage if and only if it is down or quarantined',
+    );
     this.#outage = outage;
     this.#requestMonoMs = undefined;
     this.#hasDeferredPush = false;
@@ -329,7 +332,7 @@ export class Link {
   }
 
   #endBackOff(monoMs: number): void {
-    assert(this.#outage !== undefined, 'only a link that has failed backs off');
+    assert(this.#outage !== undefined, 'a link must have an outage to end its backoff');
     this.#outage.failures = 0;
     this.#outage.retryMonoMs &&= monoMs;
   }

@@ -59,7 +59,7 @@ export class Links {
     for (const link of this.#active) if (!wanted.has(link)) link.deactivate();
     for (const link of added) link.activate();
     this.#active = [...this.#active.filter((link) => wanted.has(link)), ...added];
-    assert(this.#active.length === wanted.size, 'each active link is listed once');
+    assert(this.#active.length === wanted.size, 'each active link must be listed exactly once');
     return added.length > 0;
   }
 

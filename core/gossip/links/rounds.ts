@@ -39,7 +39,7 @@ export class Rounds {
 
   /** `seed` is any 32 bits, so that nodes do not run in lockstep. */
   constructor(options: RoundOptions, seed: number) {
-    assert(options.intervalMs > 0, 'rounds have an interval');
+    assert(options.intervalMs > 0, 'the gossip interval must be positive');
     this.#options = options;
     this.#random = seed >>> 0;
     this.links = new Links(options.intervalMs, options.fanOut);

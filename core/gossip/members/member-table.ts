@@ -92,7 +92,7 @@ export class MemberTable {
   #store(node: string, entry: Member): void {
     const { state } = entry;
     if (state === 'removed' || state === 'leaving') this.#removed.add(node);
-    else assert(!this.#removed.has(node), 'a removed node never comes back');
+    else assert(!this.#removed.has(node), 'a removed node must not become a member again');
     if (state === 'present' || state === 'displaced') this.#members.set(node, entry.descriptor);
     else this.#members.delete(node);
     this.#indexOf(state).set(node, entry);
@@ -112,8 +112,8 @@ function entryFor(
 ): Member {
   if (state === 'removed') return { state };
   const { descriptor, successor } = known;
-  assert(descriptor !== undefined, 'a node whose messages are accepted has a descriptor');
+  assert(descriptor !== undefined, 'a member that is not removed must have a descriptor');
   if (state === 'present' || state === 'leaving') return { state, descriptor };
-  assert(successor !== undefined, 'a displaced or replaced node has a successor');
+  assert(successor !== undefined, 'a displaced or replaced node must have a successor');
   return { state, descriptor, successor };
 }

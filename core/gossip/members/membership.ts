@@ -230,7 +230,7 @@ export class Membership {
 
   /** Switches to a descriptor with new keys. */
   renew(self: NodeDescriptor): void {
-    assert(self.node === this.#self.node, 'a node keeps its id');
+    assert(self.node === this.#self.node, "a renewed descriptor must keep the node's id");
     this.#self = self;
     this.#suspect(undefined);
   }

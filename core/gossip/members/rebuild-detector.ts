@@ -58,7 +58,7 @@ export class RebuildDetector {
   noteResponse(successor: string, url: string, expected: readonly string[]): boolean {
     this.#evidenceOf(successor).url = url;
     const { first, lastMonoMs: nowMs = 0 } = this.#evidenceOf(successor);
-    assert(first !== undefined, 'a response is noted as a contact first');
+    assert(first !== undefined, 'contact with a node must be recorded before its response');
     const displaced = this.#table.inState('displaced');
     const before = displaced.size;
     for (const node of expected) {

@@ -43,7 +43,7 @@ export function stepUrl(entry: UrlEntry, event: UrlEvent, node?: string): UrlEnt
   if (state === 'unknown') return UNKNOWN;
   if (state === 'silent')
     return { state, failures: entry.state === state ? entry.failures + 1 : 1 };
-  assert(node !== undefined, 'a remembered or confirmed URL has a node');
+  assert(node !== undefined, 'a remembered or confirmed peer URL must have a node id');
   return { state, node };
 }
 

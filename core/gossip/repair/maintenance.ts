@@ -50,7 +50,7 @@ export class Maintenance {
   /** Scrubs one batch, and queues the next. */
   scrub(store: RecordReader, out: Effects): void {
     const { replica } = store;
-    assert(replica.scrub !== null, 'only its last batch ends a scrub');
+    assert(replica.scrub !== null, 'a scrub must stay in progress until its last batch');
     const keys: StoredRecord[] = [];
     const update = scrub(replica, viewOf(store), this.#hash, LIMITS.selectionPage, (row) => {
       keys.push(row);

@@ -91,7 +91,7 @@ function rootOwner(call: CaCall): CaPolicy {
 
 function certificate(base64: string | undefined): Outcome {
   const der = fromBase64(base64 ?? '');
-  assert(der !== undefined && der.length > 0, 'a CA has certificates');
+  assert(der !== undefined && der.length > 0, 'a CA certificate must be present and valid base64');
   return current(der, 'application/pkix-cert');
 }
 

@@ -29,7 +29,7 @@ function spend(nonces: NonceBook, nonce: string): void {
 }
 
 test('invalid parameters for a nonce book fail an assertion', () => {
-  assert.throws(() => book({}, 63), /whole bytes/);
+  assert.throws(() => book({}, 63), /multiple of 8/);
   assert.throws(() => book({ issuer: new Uint8Array(7) }), /8 bytes/);
   assert.throws(() => book({ boot: new Uint8Array(8) }), /4 bytes/);
 });
@@ -79,7 +79,7 @@ test('spending a nonce twice fails an assertion', () => {
   const reading = nonces.read(nonces.issue(0, 0), 0);
   if (!reading.ok) throw new Error(reading.reason);
   nonces.spend(reading.counter);
-  assert.throws(() => nonces.spend(reading.counter), /spent once/);
+  assert.throws(() => nonces.spend(reading.counter), /spent twice/);
 });
 
 test('RFC 8555 §6.5.1: nonces can be sent in any order', () => {

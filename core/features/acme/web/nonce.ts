@@ -41,9 +41,9 @@ export class NonceBook {
   #genuine: { readonly nonce: string; readonly body: Uint8Array } | undefined;
 
   constructor(identity: NonceIdentity, primitives: Primitives, window: number, lifetimeMs: number) {
-    assert(window % 8 === 0, 'the window is whole bytes');
-    assert(identity.issuer.length === ISSUER, 'an issuer has 8 bytes');
-    assert(identity.boot.length === BOOT, 'a boot has 4 bytes');
+    assert(window % 8 === 0, 'the nonce window must be a multiple of 8');
+    assert(identity.issuer.length === ISSUER, "a nonce's issuer id must be 8 bytes long");
+    assert(identity.boot.length === BOOT, "a nonce's boot id must be 4 bytes long");
     this.#identity = identity;
     this.#primitives = primitives;
     this.#window = window;
@@ -94,14 +94,14 @@ export class NonceBook {
 
   /** Spends a nonce that `read` has accepted. */
   spend(counter: number): void {
-    assert(!this.#isSpent(counter), 'a nonce is spent once');
+    assert(!this.#isSpent(counter), 'a nonce must not be spent twice');
     this.#mark(counter, true);
   }
 
   /** The `position` at which a nonce was issued. `read` must have accepted it. */
   positionOf(nonce: string): number {
     const bytes = fromBase64Url(nonce);
-    assert(bytes !== undefined && bytes.length === BODY + MAC, 'a nonce that was read');
+    assert(bytes !== undefined && bytes.length === BODY + MAC, 'the nonce must be parsed first');
     return readInteger(bytes, ISSUER + BOOT + COUNTER, POSITION);
   }
 
