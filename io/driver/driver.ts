@@ -196,7 +196,7 @@ function startTimer(delayMs: number, action: () => void): () => void {
 }
 
 function required(peers: PeerPort | undefined): PeerPort {
-  assert(peers !== undefined, 'a node in single-node mode has no peers');
+  assert(peers !== undefined, 'a node in single-node mode must not call peers');
   return peers;
 }
 

@@ -104,7 +104,7 @@ export function checkAddress(address: string, allowed: Allowed): Refusal | undef
 
 function classify(bytes: Uint8Array, allowed: Allowed): Refusal | undefined {
   const row = TABLE.find((candidate) => covers(candidate, bytes));
-  assert(row !== undefined, 'the last row of each family covers every address');
+  assert(row !== undefined, 'the address policy must have a row for every IP address');
   const { verdict, label } = row;
   if (typeof verdict === 'number') {
     const inner = classify(bytes.subarray(verdict, verdict + 4), allowed);
@@ -125,6 +125,6 @@ function isAllowed(bytes: Uint8Array, row: Row, allowed: Allowed): boolean {
 
 function row(cidr: string, verdict: Verdict, label: string): Row {
   const network = parseNetwork(cidr);
-  assert(network !== undefined, `${cidr} is an address block`);
+  assert(network !== undefined, `${cidr} must be a valid CIDR block`);
   return { ...network, verdict, label };
 }

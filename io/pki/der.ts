@@ -81,7 +81,7 @@ export function nullValue(): Uint8Array {
 
 /** A non-negative INTEGER. Numbers must be safe integers. */
 export function integer(value: number | bigint): Uint8Array {
-  if (value < 0) throw new RangeError('integer() encodes non-negative values only');
+  if (value < 0) throw new RangeError('a value for integer() must not be negative');
   const digits = BigInt(value).toString(16);
   return unsignedInteger(fromHex(digits.length % 2 === 0 ? digits : `0${digits}`)!);
 }

@@ -23,7 +23,10 @@ export abstract class BaseStore {
 
   constructor(schema: Schema) {
     // In the worst case, a control character, JSON expands one byte to six.
-    assert(6 * schema.maxFieldsSize <= MAX_FIELDS_BYTES, 'every valid record fits in a row');
+    assert(
+      6 * schema.maxFieldsSize <= MAX_FIELDS_BYTES,
+      'every valid record must fit in a database row',
+    );
     this.schema = schema;
   }
 

@@ -28,7 +28,10 @@ export type Query = Pick<Load, 'keys' | 'selections' | 'ranges'>;
  * that under overload the core rejects individual requests and the database does not appear failed.
  */
 export const MAX_WAITING = 16_384;
-assert(MAX_WAITING > 1.5 * LIMITS.parkedInputs, 'what the core lets wait can wait here');
+assert(
+  MAX_WAITING > 1.5 * LIMITS.parkedInputs,
+  'the store must accept every write that the core defers',
+);
 
 /** Totals since the store was opened. */
 export interface StoreStats {

@@ -59,7 +59,7 @@ test('small and large fast calls and their responses arrive intact', async () =>
       assert.equal(request, { from: alice.node, call });
       const answer = call.kind === 'relay' ? { json: 1, bytes } : { json: page };
       const reply = await bob.sealFastAnswer(request, answer);
-      await throws(/answered already/, () => bob.sealFastAnswer(request, answer));
+      await throws(/only one response/, () => bob.sealFastAnswer(request, answer));
       const received = await alice.openFastAnswer(sent, bob.node, reply);
       assert.equal(received.json, answer.json);
       assert.is(received.bytes && Buffer.compare(received.bytes, bytes), answer.bytes && 0);

@@ -90,7 +90,7 @@ test('a response is created once, accepted once, and only from the node that was
   const sent = await alice.sealSync(bob.node, 1, null);
   const request = await bob.openSync(alice.node, sent.body);
   const body = await bob.sealAnswer(request, 2);
-  await throws(/answered already/, () => bob.sealAnswer(request, 3));
+  await throws(/only one response/, () => bob.sealAnswer(request, 3));
   const other = await alice.sealSync(bob.node, 1, null);
   await refused('unbound', () => alice.openAnswer(sent, EVE.descriptor.node, body));
   await refused('unbound', () => alice.openAnswer({ ...sent }, bob.node, body));
@@ -155,7 +155,7 @@ test('a peer that has replaced its KEM key can be reached with either key', asyn
 
 test("another node's keys are not accepted as new keys", async () => {
   const [alice] = await sharedPair();
-  await throws(/the keys of another node/, () => alice.renew(BOB));
+  await throws(/must belong to this node/, () => alice.renew(BOB));
   assert.equal(alice.descriptor, ALICE.descriptor);
 });
 

@@ -101,7 +101,7 @@ class ThreadedChannel implements Channel {
     this.#descriptor = keys.descriptor;
     this.node = keys.descriptor.node;
     this.boot = boot ?? toBase64Url(randomBytes(BOOT_BYTES));
-    if (!BOOT.test(this.boot)) throw new RangeError('a boot id is 16 bytes in base64url');
+    if (!BOOT.test(this.boot)) throw new RangeError('a boot id must be 16 bytes in base64url');
     this.#nowMs = nowMs;
     this.#monoMs = monoMs ?? (() => performance.now());
     this.#limits = limits;
@@ -166,7 +166,8 @@ class ThreadedChannel implements Channel {
   sealAnswer(request: OpenedSync, page: Json): Promise<Uint8Array> {
     return this.#counted(() => {
       const about = this.#requestBindings.get(request);
-      if (about === undefined) throw new Error('this ask was answered already, or is not ours');
+      if (about === undefined)
+        throw new Error('a sync request must be opened by this channel, and get only one response');
       this.#requestBindings.delete(request);
       return this.#seal('answer', request.from, about.boot, about.hash, { page });
     });
@@ -283,7 +284,7 @@ class ThreadedChannel implements Channel {
 
   async renew(keys: NodeKeys): Promise<void> {
     const { descriptor } = keys;
-    if (descriptor.node !== this.node) throw new Error('these are the keys of another node');
+    if (descriptor.node !== this.node) throw new Error('renewed keys must belong to this node');
     // Publish the new key only once the thread can open messages sealed to it.
     await this.#thread.run(['keys', keys]);
     this.#descriptor = descriptor;
@@ -363,7 +364,8 @@ class ThreadedChannel implements Channel {
 
   #takeDue(request: FastRequest): Pending {
     const due = this.#dueFast.get(request);
-    if (due === undefined) throw new Error('this call was answered already, or is not ours');
+    if (due === undefined)
+      throw new Error('a call must be opened by this channel, and get only one response');
     this.#dueFast.delete(request);
     return due;
   }

@@ -14,7 +14,8 @@ const PURPOSES = {
 
 /** 32 bytes for one purpose. */
 export function clusterKey(clusterSecret: Uint8Array, purpose: keyof typeof PURPOSES): Uint8Array {
-  if (clusterSecret.length !== SECRET_BYTES) throw new RangeError('a cluster secret is 32 bytes');
+  if (clusterSecret.length !== SECRET_BYTES)
+    throw new RangeError('a cluster secret must be 32 bytes long');
   const info = PURPOSES[purpose];
   return new Uint8Array(hkdfSync('sha256', clusterSecret, '', info, SECRET_BYTES));
 }

@@ -37,7 +37,7 @@ export function createPrimitives(
     hmac,
     seal: (context, content) => {
       const [key] = sealingKeys();
-      assert(key !== undefined, 'sealing needs a key');
+      assert(key !== undefined, 'a sealing key must be available to seal data');
       return seal(key, context, content);
     },
     unseal: (context, sealed) => unsealAny(sealingKeys(), context, sealed),

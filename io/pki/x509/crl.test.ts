@@ -80,13 +80,13 @@ test('reasons that a full CRL cannot contain throw', () => {
 test('serial numbers that are not hexadecimal throw', () => {
   for (const serial of ['', '0', 'xy', '01 ', '010g']) {
     const revoked = [{ serial, atMs: NOW_MS, reason: 0 }];
-    assert.throws(() => crlOf(revoked), /serials are hexadecimal/);
+    assert.throws(() => crlOf(revoked), /in hexadecimal/);
   }
 });
 
 test('a CRL with an empty validity period throws', () => {
   const content = { ...times, nextUpdateMs: NOW_MS, issuer, revoked: [] };
-  assert.throws(() => buildCrl(content), /valid for a while/);
+  assert.throws(() => buildCrl(content), /nextUpdate must be after/);
 });
 
 test('RFC 5280 §5.1.2.6: an empty CRL omits revokedCertificates', () => {

@@ -42,7 +42,10 @@ export async function buildCrlAsync(plan: CrlPlan): Promise<Uint8Array> {
 
 function encodeTbs(content: CrlPlan): Uint8Array {
   const { issuer, number, revoked } = content;
-  assert(content.thisUpdateMs < content.nextUpdateMs, 'a CRL is valid for a while');
+  assert(
+    content.thisUpdateMs < content.nextUpdateMs,
+    "a CRL's nextUpdate must be after its thisUpdate",
+  );
   const batches = 'batches' in revoked ? revoked.batches : [encodeEntries(revoked)];
   const entries = Buffer.concat(batches);
   return sequence(
@@ -76,7 +79,10 @@ function encodeSerial(serial: string): Uint8Array {
   const digits = serial.startsWith('-') ? serial.slice(1) : serial;
   // Buffer stops at the first character that is not hexadecimal.
   const magnitude = Buffer.from(digits, 'hex');
-  assert(magnitude.length > 0 && 2 * magnitude.length === digits.length, 'serials are hexadecimal');
+  assert(
+    magnitude.length > 0 && 2 * magnitude.length === digits.length,
+    'a serial number in a CRL must be whole bytes in hexadecimal',
+  );
   if (digits === serial) return unsignedInteger(magnitude);
   // In two's complement, -n has the inverted bits of n - 1.
   const { content } = readDer(integer(BigInt(`0x${digits}`) - 1n), TAG.integer, 'a serial');
@@ -98,6 +104,6 @@ const REASON_EXTENSIONS: ReadonlyMap<number, Uint8Array> = new Map(
 
 function reasonExtensions(reason: number): Uint8Array {
   const extensions = REASON_EXTENSIONS.get(reason);
-  assert(extensions !== undefined, `a CRL entry cannot have reason ${reason}`);
+  assert(extensions !== undefined, `a CRL entry must have a supported reason code, not ${reason}`);
   return extensions;
 }
