@@ -50,7 +50,7 @@ export class Driver extends RuntimeDriver<Akamu, Command> {
     };
     const logKey = (): LogKey => {
       const key = ports.logKey?.();
-      assert(key !== undefined, 'a node that keeps the issuance log has its key');
+      assert(key !== undefined, "a node that keeps the issuance log must have the log's key");
       return key;
     };
     super(node, {

@@ -120,9 +120,9 @@ test('keys are not recorded, and the file is owner-only', ({ dir, log }) => {
 test('the input that crashes the core is recorded, along with the error', ({ dir, log }) => {
   const { stepper } = recordedNode(OPTIONS, { dir, name: 'b1', log }, MOMENT);
   const loaded = { records: [], selections: [], ranges: [] };
-  assert.throws(() => stepper.step(NOW, { kind: 'loaded', load: 9, loaded }), /asked for/);
+  assert.throws(() => stepper.step(NOW, { kind: 'loaded', load: 9, loaded }), /pending load/);
   const text = readFileSync(join(dir, readdirSync(dir)[0]!), 'utf8');
-  assert.match(text, /"load":9.*\n.*"threw".*asked for/);
+  assert.match(text, /"load":9.*\n.*"threw".*pending load/);
 });
 
 test('a recording stops at its size limit, on a step boundary', ({ dir, logged, log }) => {

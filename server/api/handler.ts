@@ -139,7 +139,7 @@ export class OperatorRoutes {
       const call = { ...found, caller, message };
       const result =
         (await this.#authorize(call)) ?? (await this.#run(call, NOTHING, search.join('?')));
-      assert('ok' in result, 'a page is built from results, not from files');
+      assert('ok' in result, 'a route that a console page reads must return a result, not a file');
       return result;
     };
     return { ...identified, results: await Promise.all(targetsFor(caller).map(answer)) };

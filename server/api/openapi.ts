@@ -80,7 +80,7 @@ class Components {
     };
     if (title === undefined) return linked;
     const { source = schema } = this.#byTitle.get(title) ?? {};
-    if (source !== schema) throw new Error(`two schemas have the title ${title}`);
+    if (source !== schema) throw new Error(`the schema title ${title} must be unique`);
     this.#byTitle.set(title, { source, linked });
     return { $ref: `#/components/schemas/${title}` };
   }

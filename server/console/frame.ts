@@ -59,6 +59,6 @@ ${lead === undefined ? undefined : html`<p class="lead">${lead}</p>`}
  */
 export function may({ caller, routes }: Pick<Viewer, 'caller' | 'routes'>, act: string): boolean {
   const route = routes.find(({ method, path }) => `${method} ${path}` === act);
-  assert(route, `there is no route ${act}`);
+  assert(route, `the admin route ${act} must exist`);
   return refuseRole(caller, route) === undefined;
 }

@@ -31,7 +31,7 @@ const INFLATED_BYTES = 64 * 1024 * 1024;
 /** Where other nodes find this one's admin listener. */
 export function advertisedUrl(config: Config, hostname: string): string {
   const url = ownUrl(config, hostname);
-  assert(url !== undefined, 'the configuration refuses a cluster on a Unix socket');
+  assert(url !== undefined, 'a cluster node must listen on TCP or advertise a URL');
   return url;
 }
 

@@ -55,7 +55,7 @@ export function openIssuanceLog({ id, url, intervalMs }: LogSettings, file: LogK
     cosigner,
     logId,
     sign: (order) => {
-      assert(order.log === name, 'the order is for this log');
+      assert(order.log === name, 'a checkpoint to sign must belong to this issuance log');
       const text = checkpointText({ origin: trustAnchorName(logId), ...order });
       const signatures = [signCheckpoint(cosigner, logId, order, TIMELESS)];
       return {

@@ -84,7 +84,7 @@ export class LogUpkeep {
     };
     // Read once, because the engine replaces the store after a failure.
     const node = (await store.meta()).get('node');
-    assert(node !== undefined, 'a node that has started has an id');
+    assert(node !== undefined, 'a started node must have an id in its database');
     if (this.#isNew && this.#tryAgain(node, foreseen)) report();
     signer.error = this.#error?.message;
     const check = (): void => {

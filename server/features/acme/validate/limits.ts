@@ -54,13 +54,22 @@ export function validationLimits(changes: Partial<ValidationLimits> = {}): Valid
   const limits = { ...VALIDATION_LIMITS, ...changes };
   const { retryDelaysMs, ...single } = limits;
   for (const [name, value] of Object.entries(single)) {
-    assert(Number.isSafeInteger(value) && value > 0, `limit ${name} is a positive integer`);
+    assert(
+      Number.isSafeInteger(value) && value > 0,
+      `the validation limit ${name} must be a positive integer`,
+    );
   }
   assert(
     retryDelaysMs.every((delay) => Number.isSafeInteger(delay) && delay >= 0),
-    'retry delays are milliseconds',
+    'validation retry delays must be non-negative integers',
   );
-  assert(limits.attemptMs <= limits.overallMs, 'an attempt fits into a validation');
-  assert(limits.connectMs <= limits.attemptMs, 'a connection fits into an attempt');
+  assert(
+    limits.attemptMs <= limits.overallMs,
+    "an attempt's timeout must not exceed the validation's timeout",
+  );
+  assert(
+    limits.connectMs <= limits.attemptMs,
+    "the connection timeout must not exceed an attempt's timeout",
+  );
   return limits;
 }

@@ -40,7 +40,7 @@ test('invalid options are rejected at startup', () => {
   const overlong = { attemptMs: 60_000 };
   assert.throws(
     () => createValidator({ allowPrivateIps: true, limits: overlong }),
-    /an attempt fits/,
+    /an attempt's timeout must not exceed/,
   );
   for (const server of [
     '192.0.2.1',

@@ -166,7 +166,7 @@ export function buildAuthority(
     leafPolicy: policy,
     warnings: files.warnings ?? (() => []),
     issue: async (request) => {
-      assert(request.ca === config.id, `CA ${config.id} was asked to issue for CA ${request.ca}`);
+      assert(request.ca === config.id, `CA ${config.id} must not issue for CA ${request.ca}`);
       const detail = beyondLimits(limits, request);
       if (detail !== undefined) return { ok: false, problem: 'rejectedIdentifier', detail };
       return issueLeafAsync(authority, request);

@@ -20,7 +20,10 @@ export class WantedEntries {
   add(hash: Uint8Array): void {
     const slot = this.#slotOf(hash);
     if (this.#states[slot] !== STATES.free) return;
-    assert(this.size < WantedEntries.capacity, 'there is room');
+    assert(
+      this.size < WantedEntries.capacity,
+      'the set of wanted log entries must not exceed its capacity',
+    );
     for (let word = 0; word < WORDS; word++) {
       this.#words[slot * WORDS + word] = wordOf(hash, word);
     }
