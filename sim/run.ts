@@ -129,7 +129,7 @@ export class Run {
       return;
     }
     const opens = world.application.windows?.get(decision.when);
-    assert(opens !== undefined, 'the application has this window');
+    assert(opens !== undefined, 'the application must define the window that a decision waits for');
     const fire = (): void => start({ ...decision, atUs: world.nowUs });
     world.schedule(decision.atUs, () => world.triggers.arm({ decision, opens, fire }));
   }
@@ -221,7 +221,7 @@ export class Run {
 
 function cryptoOf({ options }: Plan, { application, realCrypto }: Setup): Cryptography {
   if (options.realCrypto === 0) return application.crypto();
-  assert(realCrypto !== undefined, 'the setup supplies real cryptography');
+  assert(realCrypto !== undefined, 'the setup must supply real cryptography');
   return realCrypto();
 }
 

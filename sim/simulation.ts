@@ -249,7 +249,7 @@ export class Simulation implements World, Environment {
 
   nodeIndex(name: string): number {
     const index = Number(name.slice(1));
-    assert(this.nodes[index] !== undefined, `no machine is called ${name}`);
+    assert(this.nodes[index] !== undefined, `the machine ${name} must exist`);
     return index;
   }
 

@@ -42,7 +42,8 @@ export function replayRecording(
   let used = 0;
   const next = (): Uint8Array => {
     const result = keyed[used++];
-    if (result === undefined) throw new Unrecorded('a keyed function was called once more');
+    if (result === undefined)
+      throw new Unrecorded('a step must not call keyed functions more often than recorded');
     return result;
   };
   const recorded: Primitives = {

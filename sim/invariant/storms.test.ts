@@ -62,7 +62,7 @@ test('a run ends even if a process never returns to its event loop', () => {
   });
   const result = run(plan, { ...workloadOf(plan), checkers: [storms], build });
   assert.is(result.violations[0]?.checker, 'storms');
-  assert.match(result.failure ?? '', 'without returning to its event loop');
+  assert.match(result.failure ?? '', 'must return to its event loop');
 });
 
 test.run();

@@ -254,7 +254,7 @@ function joined(vector: Json, disk: DiskView): Json {
 /** A vector with its delta encoding resolved. */
 function decodedVector(vector: Json): VersionVector {
   const found = originalVector(vector);
-  assert(found !== undefined, 'an honest node has said it');
+  assert(found !== undefined, 'a version vector from an honest node must be decodable');
   return found;
 }
 

@@ -192,9 +192,15 @@ export class Playground {
   #catchUp({ run, activity, requests, plan, isFinal }: Replay, maxSteps: number): void {
     if (!stepUntil(run, this.nowUs, maxSteps)) return;
     this.#replay = undefined;
-    assert(run.recorder.events === this.run.recorder.events, 'a replay repeats the live run');
+    assert(
+      run.recorder.events === this.run.recorder.events,
+      'a replay must have as many events as the live run',
+    );
     if (isFinal) {
-      assert(run.recorder.hash.hex() === this.run.recorder.hash.hex(), 'the trace hashes agree');
+      assert(
+        run.recorder.hash.hex() === this.run.recorder.hash.hex(),
+        'a replay must have the same trace hash as the live run',
+      );
       this.outcome = outcomeOf(
         plan,
         withLimits(APPLICATION, plan.options, () => run.finish()),

@@ -82,7 +82,7 @@ export class Recorder {
     this.lastActivity.observe(observation, index + 1);
     this.#sink?.(observation, index, this.hash);
     if (this.isOver && index === this.violations[this.#limit - 1]!.event + MAX_OVERRUN) {
-      throw new Error('a process keeps stepping without returning to its event loop');
+      throw new Error('a process must return to its event loop instead of stepping forever');
     }
     const watching = this.#watching.get(observation.kind);
     if (watching === undefined) return;

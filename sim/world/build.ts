@@ -68,7 +68,7 @@ function replicaAtStart({ disk, id, index, boot }: Machine, { schema }: Environm
   const name = `${id}-${index}-${boot}`;
   const known = replicaFrom(schema, disk.metadata, name);
   if (known !== undefined) {
-    assert('origin' in known, `the metadata of ${id} cannot be read`);
+    assert('origin' in known, `the replica metadata of ${id} must be readable`);
     return known;
   }
   const fresh = emptyReplica(schema, `${id}.${boot * INCARNATIONS}`, name);

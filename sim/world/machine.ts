@@ -171,7 +171,7 @@ export class Machine implements NodeView, Platform {
 
   /** Starts a process from the contents of the disk. */
   start(): void {
-    assert(!this.isUp, 'one process at a time');
+    assert(!this.isUp, 'a machine must not start a second process');
     const boot = ++this.boot;
     const { id, disk, index } = this;
     this.keys = keysAtStart(disk, this.keys);
@@ -231,7 +231,7 @@ export class Machine implements NodeView, Platform {
   }
 
   replaceDisk(disk: Disk, how: DiskExchange, ofUs: number): void {
-    assert(!this.isUp, 'the process is down');
+    assert(!this.isUp, "a machine's process must be stopped before its disk is replaced");
     this.disk = disk;
     const atUs = this.#env.queue.nowUs;
     this.#env.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });

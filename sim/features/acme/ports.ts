@@ -45,6 +45,6 @@ export function isInternal(effect: Effect, { host }: Process): boolean {
 
 function findInternet({ actors }: Environment): Internet {
   const actor = actors.find((each): each is InternetActor => 'internet' in each);
-  assert(actor !== undefined, 'the setup includes the simulated internet');
+  assert(actor !== undefined, 'the setup must include the simulated internet');
   return actor.internet;
 }

@@ -62,7 +62,7 @@ function oldItem(crypto: SimCrypto, pick: number, offset: number): ImportItem {
     notBeforeMs: EPOCH_MS - 9 * DAY_MS,
     notAfterMs: EPOCH_MS + EXPIRIES_MS[index % EXPIRIES_MS.length]!,
   });
-  assert(issued.ok, 'the earlier CA signs every request');
+  assert(issued.ok, 'the earlier CA must issue every certificate to import');
   const { serial, ...leaf } = issued.certificate;
   const revocation = { atMs: EPOCH_MS - 2 * DAY_MS, reason: REASONS[pick % REASONS.length]! };
   if (pick % 4 === 1 && index % 2 === 0) return { ca: 'default', serial, revocation };

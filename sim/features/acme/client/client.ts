@@ -207,6 +207,6 @@ function unfinished({ index, running, waiting }: ClientState): string | undefine
 
 function stageOf(name: string): Stage {
   const stage = STAGES[name];
-  if (stage === undefined) throw new Error(`there is no stage ${name}`);
+  if (stage === undefined) throw new Error(`the client stage ${name} must exist`);
   return stage;
 }
