@@ -181,7 +181,7 @@ function start(store: Store, replica: ReplicaState, fail: (error: unknown) => vo
     primitives: PRIMITIVES,
   });
   const never = (): never => {
-    throw new Error('nobody asks for that here');
+    throw new Error('the log benchmark must not call this port');
   };
   let looks = 0;
   return new Driver(node, {

@@ -47,11 +47,12 @@ export class DerTemplate {
       .map((at) => at + UTC_TIME.length)
       .filter((at) => /^\d{12}Z$/.test(this.#der.toString('latin1', at, at + TIME_BYTES)));
     this.#signature = this.#numbers();
-    if (this.#names.length === 0) throw new Error(`no ${name} in the template`);
+    if (this.#names.length === 0) throw new Error(`the DER template must contain ${name}`);
   }
 
   fill({ name, point, random, serial, times }: Blanks): Uint8Array {
-    if (name.length !== this.#name.length) throw new Error(`${name} is not as long as the blank`);
+    if (name.length !== this.#name.length)
+      throw new Error(`${name} must be as long as the name in the DER template`);
     const der = Buffer.from(this.#der);
     for (const at of this.#names) der.write(name, at, 'latin1');
     der.set(point, this.#point);
@@ -78,7 +79,7 @@ export class DerTemplate {
 
   #one(what: Buffer): number {
     const at = this.#der.indexOf(what);
-    if (at < 0) throw new Error(`no ${what.toString('hex')} in the template`);
+    if (at < 0) throw new Error(`the DER template must contain ${what.toString('hex')}`);
     return at;
   }
 
@@ -93,7 +94,7 @@ export class DerTemplate {
       const second = first + firstLength + 2;
       return [withoutZero(der, first, firstLength), withoutZero(der, second, der[second - 1]!)];
     }
-    throw new Error('no signature in the template');
+    throw new Error('the DER template must end in an ECDSA signature');
   }
 }
 

@@ -33,7 +33,8 @@ export function fillDatabase({ file, count, seed, hash, isRevoked = false }: Fil
       database.prepare('SELECT key, value FROM meta').all() as [string, string][],
     );
     const before = replicaFrom(SCHEMA, metadata, 'fill');
-    if (before === undefined || 'broken' in before) throw new Error(`${file} holds no replica`);
+    if (before === undefined || 'broken' in before)
+      throw new Error(`${file} must hold valid replica metadata`);
     const indexes = database
       .prepare("SELECT name, sql FROM sqlite_schema WHERE type = 'index' AND sql IS NOT NULL")
       .all() as [name: string, sql: string][];
@@ -68,7 +69,7 @@ export function modelsIn(database: SqliteConnection): Models {
   );
   const found = KINDS.map((kind) => {
     const row = one.get(kind) as Parameters<typeof rowToRecord> | undefined;
-    if (row === undefined) throw new Error(`the database holds no ${kind} yet`);
+    if (row === undefined) throw new Error(`the database must hold a record of kind ${kind}`);
     return [kind, rowToRecord(...row)] as const;
   });
   return Object.fromEntries(found) as unknown as Models;

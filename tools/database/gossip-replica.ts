@@ -54,7 +54,7 @@ export class GossipReplica {
     this.#database = database;
     const state = replicaFrom(SCHEMA, new Map(this.#database.meta()), name);
     if (state === undefined || 'broken' in state)
-      throw new Error(`the database of ${name} holds no replica`);
+      throw new Error(`the database of ${name} must hold valid replica metadata`);
     const keys = makeNodeKeys(`http://${name}.test`, Date.now());
     this.#state = reincarnate(state, `${keys.descriptor.node}.${name}`);
     this.channel = openChannel({
@@ -139,15 +139,15 @@ export class GossipReplica {
 
   #answer(json: Json): Json {
     const request = decodeRequest(json);
-    if (request === undefined) throw new Error('the ask cannot be read');
+    if (request === undefined) throw new Error('the sync request must be decodable');
     return encodeDelta(serve(this.#state, this.#view, request, PAGE));
   }
 
   #take(peer: GossipReplica, json: Json): void {
     const page = decodeDelta(SCHEMA, json);
-    if (page === undefined) throw new Error('the page cannot be read');
+    if (page === undefined) throw new Error('the delta must be decodable');
     const receipt = receive(this.#state, this.#view, this.#hash, peer.channel.node, page, 0);
-    if (receipt.agrees === false) throw new Error('the replicas have diverged');
+    if (receipt.agrees === false) throw new Error('the replicas must not diverge');
     this.#store(receipt);
   }
 

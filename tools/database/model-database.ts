@@ -43,7 +43,7 @@ export function hashOf({ caDirectory }: AkamuProcess): KeyedHash {
     commonName: 'bench',
   } as const;
   const random = (length: number): never => {
-    throw new Error(`the CA is there: nobody needs ${length} random bytes`);
+    throw new Error(`the CA must already exist, but opening it requested ${length} random bytes`);
   };
   return keyedHash(
     digestKey(firstSecret(openCa(config, { nowMs: Date.now(), random }).issuer.key)),

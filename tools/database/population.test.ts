@@ -25,10 +25,10 @@ const MODELS = modelsOf(nameOf(0));
 
 test('a template without the name, or a name of another length, is refused', () => {
   const csr = makeCsr('a.test');
-  assert.throws(() => new DerTemplate(csr, { name: 'b.test' }), /no b\.test/);
+  assert.throws(() => new DerTemplate(csr, { name: 'b.test' }), /must contain b\.test/);
   const template = new DerTemplate(csr, { name: 'a.test' });
   const blanks = { point: randomBytes(64), random: randomBytes };
-  assert.throws(() => template.fill({ ...blanks, name: 'ab.test' }), /not as long/);
+  assert.throws(() => template.fill({ ...blanks, name: 'ab.test' }), /must be as long/);
 });
 
 test('the same seed gives the same records, and a different seed different ones', () => {

@@ -203,7 +203,7 @@ class RecordFactory {
 /** The key hash, which nodes check in a replicated certificate. */
 function spkiHashOf(der: Uint8Array): string {
   const reading = readCertificate(der);
-  if (!reading.ok) throw new Error(`a certificate that was made up: ${reading.reason}`);
+  if (!reading.ok) throw new Error(`a generated certificate must be readable: ${reading.reason}`);
   return reading.value.spkiHash;
 }
 
@@ -214,7 +214,7 @@ function change(kind: string, id: string, model: StoredRecord, fields: Fields): 
 function objectOf(record: StoredRecord, field: string): Object {
   const value = record.fields[field];
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Object;
-  throw new Error(`the model of ${record.kind} has no ${field}`);
+  throw new Error(`the model ${record.kind} record must have an object in ${field}`);
 }
 
 function valueOf(record: StoredRecord, field: string): Object {

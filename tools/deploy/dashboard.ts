@@ -132,7 +132,7 @@ const VARIABLES = [
 ] as const;
 
 function panelOf(name: string, { type, help, labels }: Metric): object {
-  assert(name in PANEL_TITLES, `${name} has a panel title`);
+  assert(name in PANEL_TITLES, `the metric ${name} must have a panel title`);
   const legend = ['instance', ...Object.keys(labels)].map((label) => `{{${label}}}`).join(' ');
   const isTime = name.endsWith('_timestamp_seconds') || name === 'process_start_time_seconds';
   const series = `${name}{${FILTER}}`;
