@@ -34,7 +34,7 @@ const NAME = /^\d{8}T\d{6}Z-[0-9a-f]+\.capsule$/;
 /** The part of a node that the driver uses. */
 export type Steppable = Pick<Node, 'step'>;
 
-/** Creates a node. Steps made through the returned `door` are recorded. */
+/** Creates a node. Steps made through the returned `stepper` are recorded. */
 export function recordedNode(
   options: NodeOptions,
   recorder: RecorderOptions,

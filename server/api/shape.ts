@@ -62,7 +62,7 @@ export class BadRequest extends Error {
 
 const MAX_LENGTH = 4_096;
 
-/** Validates a JSON body, treating a missing one as `{}`. Throws a Mistake. */
+/** Validates a JSON body, treating a missing one as `{}`. Throws a BadRequest. */
 export function readBody(shape: Shape, body: unknown = {}): Values<Shape> {
   if (!isJsonObject(body)) {
     throw new BadRequest('the request body must be a JSON object', bodyFix(shape));
@@ -70,7 +70,7 @@ export function readBody(shape: Shape, body: unknown = {}): Values<Shape> {
   return read(shape, new Map(Object.entries(body)), 'field');
 }
 
-/** Validates a query string. Throws a Mistake. */
+/** Validates a query string. Throws a BadRequest. */
 export function readQuery(shape: Shape, query: URLSearchParams): Values<Shape> {
   const found = new Map<string, unknown>();
   for (const name of new Set(query.keys())) {

@@ -19,7 +19,7 @@ export const OPERATOR = kind('operator', {
   fields: {
     made: field.first(object({ name: text, atMs: time })),
     credential: field.last(object({ hash })),
-    /** The role, and the CAs that it is limited to: see operator-rights.ts. */
+    /** The role, and the CAs that it is limited to: see rights.ts. */
     role: field.last(text),
     rank: field.opaque(text),
     cas: field.opaque(text),

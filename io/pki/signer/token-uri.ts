@@ -7,7 +7,7 @@ import { dirname, isAbsolute } from 'node:path';
 /** The attributes that select a token, as in CK_TOKEN_INFO. */
 export const TOKEN_FIELDS = ['token', 'manufacturer', 'model', 'serial'] as const;
 
-/** As in format.ts, which imports this file. */
+/** As `FormatError` in server/config/setting/format.ts, which imports this file. */
 type Complaint = { readonly message: string; readonly fix: string };
 
 export interface TokenUri {

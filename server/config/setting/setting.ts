@@ -1,6 +1,6 @@
 // The types that describe a setting of akamu.toml: its shape, default, scope and documentation.
 // Invariant: a section's type is inferred from its table (`Values`), so a setting is declared once.
-// Never here: individual settings, or checking values (check-value.ts).
+// Never here: individual settings, or checking values (server/config/check.ts).
 
 import type { FormatName } from './format.ts';
 

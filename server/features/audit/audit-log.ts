@@ -1,5 +1,5 @@
 // The server's side of the audit log. It hands the server's own events, such as logins, to the core,
-// and forwards every durable line to the file and to syslog (audit-feed.ts).
+// and forwards every durable line to the file and to syslog (feed.ts).
 // Invariant: only operators ever wait for it. Events that the core cannot take yet are kept, up to a
 // limit. Never here: events that change the database, which commit with the change (core).
 

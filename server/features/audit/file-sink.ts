@@ -1,6 +1,6 @@
 // The audit sink that appends to a file. Invariant: accepted lines are on disk, and a truncated
 // line does not corrupt the next one. Never here: choosing lines, or retrying those that it cannot
-// accept (audit-feed.ts).
+// accept (feed.ts).
 
 import { closeSync, openSync } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';

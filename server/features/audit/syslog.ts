@@ -2,7 +2,7 @@
 // (RFC 6587 §3.4.1), or UDP (RFC 5426). Local syslog goes through `logger`, because Node.js has no
 // Unix datagram sockets. Invariant: it never blocks callers, and memory stays bounded. Syslog has
 // no acknowledgments, so the last minute's lines are resent after a disconnect or crash. Never
-// here: the content of lines, or retrying those that it has no room for (audit-feed.ts).
+// here: the content of lines, or retrying those that it has no room for (feed.ts).
 
 import { spawn } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';

@@ -84,7 +84,7 @@ export function pruning(): Checker {
   };
 }
 
-/** log-completeness.ts reports the certificates that wait for the log. */
+/** issuance-log/invariant/completeness.ts reports the certificates that wait for the log. */
 function hasMoreToPrune(node: NodeView): boolean {
   const { disk, policy } = node;
   if (!hasFeature(node, 'pruning')) return false;

@@ -180,7 +180,7 @@ function describe<T extends ValueOf<'preview-manually'>>(
   return { ...rest, ...describeLeaf(csr, { identifiers, commonName }, policy) };
 }
 
-/** Reads the CSR and the names. Throws a Mistake. */
+/** Reads the CSR and the names. Throws a BadRequest. */
 function commandFor(
   { csr: text, names = [], replaceNames = false, profile, ca, days }: Values<typeof SIGNING>,
   cas: readonly string[] | undefined,

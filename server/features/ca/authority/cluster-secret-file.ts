@@ -29,7 +29,7 @@ import { CaError } from './config.ts';
 
 export interface SavedSecret {
   readonly secret: ClusterSecret;
-  /** The key IDs of the CAs that it was used with (lineage.ts). */
+  /** The key IDs of the CAs that it was used with (database-match.ts). */
   readonly caKeyIds: readonly string[];
 }
 

@@ -1,6 +1,6 @@
 // `akamu log watch`: prints a line for each certificate for a name logged since the last run.
 // Invariant: each certificate is reported once, in log order; any that could not be printed are
-// left for the next run. Never here: verifying the log (log-verify.ts).
+// left for the next run. Never here: verifying the log (verify.ts).
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,6 +1,6 @@
 // Builds client requests: a JWS (RFC 8555 §6.2) signed with an account key, a bare key or a
 // certificate's key, and deliberately malformed on demand.
-// Invariant: every request is recorded with its parsed metadata (exchange-facts.ts).
+// Invariant: every request is recorded with its parsed metadata (exchange-metadata.ts).
 
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../../../core/lib/json.ts';

@@ -1,4 +1,4 @@
-// Model-checks the issuance log by visiting every state of a small model (log-world.ts defines the
+// Model-checks the issuance log by visiting every state of a small model (world.ts defines the
 // transitions). Safety: no index ever has two different batches. Liveness: from any state, even if
 // all messages in flight are lost, any majority can extend the log and chosen batches stay chosen;
 // with all voters present, one that lost its votes recovers them. The result depends only on the

@@ -2,7 +2,7 @@
 // batches. Write slot holders write, even two in one epoch; messages arrive late, out of order or
 // never; processes restart; votes are lost. A message is pruned only if it can no longer change
 // anything, or could only rule out behavior that is possible without it. The invariants are in
-// log.ts.
+// search.ts.
 
 import {
   agrees,
