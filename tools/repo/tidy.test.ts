@@ -120,6 +120,19 @@ test('files are nouns in kebab-case, with a header that says what they are', () 
   assert.equal(found, []);
 });
 
+test('every source file that a comment names exists', () => {
+  const paths = SOURCES.map(({ path }) => `/${path}`);
+  // sim/release names the files of past releases.
+  const current = SOURCES.filter(({ path }) => !path.startsWith('sim/release/'));
+  const found = current.flatMap(({ path, text }) => {
+    const comments = text.match(/(?:^| )\/\/ .*|\/\*\* [\s\S]*?\*\/|^ +\* .*/gm) ?? [];
+    const names = comments.flatMap((comment) => comment.match(/\w[\w./-]*\.ts\b/g) ?? []);
+    const missing = names.filter((name) => !paths.some((other) => other.endsWith(`/${name}`)));
+    return missing.map((name) => `${path} names ${name}`);
+  });
+  assert.equal(found, []);
+});
+
 test('every test file runs its tests, and none is silently skipped', () => {
   const found = TESTS.flatMap(({ path, text }) => {
     const wrong: string[] = [];
