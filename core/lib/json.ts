@@ -5,17 +5,11 @@
 
 /** A parsed value, or the error message for the client. */
 export type Reading<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };
 
 /** Plain JSON data. Binary content is represented as base64 text. */
 export type Json =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly Json[]
-  | { readonly [member: string]: Json };
+  null | boolean | number | string | readonly Json[] | { readonly [member: string]: Json };
 
 export type JsonObject = { readonly [member: string]: Json };
 

@@ -44,8 +44,7 @@ export const HTTPS_REQUIRED: Refusal = refusal(
 const NOTHING = new Uint8Array();
 
 export type Answers =
-  | { readonly refused: Refusal }
-  | (Authenticated & { readonly results: readonly Result[] });
+  { readonly refused: Refusal } | (Authenticated & { readonly results: readonly Result[] });
 
 /** A request with its route and its authenticated caller. */
 interface Call extends Found {

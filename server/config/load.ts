@@ -30,8 +30,7 @@ export interface LoadedConfig {
   readonly text: string;
 }
 export type LoadResult =
-  | LoadedConfig
-  | { readonly ok: false; readonly errors: readonly ConfigError[] };
+  LoadedConfig | { readonly ok: false; readonly errors: readonly ConfigError[] };
 
 /** Without a path: akamu.toml of the working directory if there is one, else built-in defaults. */
 export function loadConfig(

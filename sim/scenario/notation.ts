@@ -11,11 +11,7 @@ import { CLIENTS, type Endpoint } from '../plan/plan.ts';
 import { durationText, durationUs } from '../plan/text.ts';
 
 export type TomlValue =
-  | string
-  | number
-  | boolean
-  | readonly TomlValue[]
-  | { readonly [name: string]: TomlValue };
+  string | number | boolean | readonly TomlValue[] | { readonly [name: string]: TomlValue };
 
 /** How many nodes and clients a scenario can refer to. */
 export interface WorldSize {

@@ -29,8 +29,7 @@ import type { Edit, Undo } from './undo.ts';
 import { readDecision, writeDecision } from './verbs.ts';
 
 export type Expectation =
-  | { readonly kind: 'pass' }
-  | { readonly kind: 'violates'; readonly invariant: string };
+  { readonly kind: 'pass' } | { readonly kind: 'violates'; readonly invariant: string };
 
 /** The expected trace. `--rewrite` updates it. */
 export interface Golden {

@@ -80,9 +80,7 @@ interface Route {
 
 /** A request that the throttle did not admit is queued, handed back or refused. */
 type Throttled =
-  | Wait
-  | { readonly kind: 'yours' }
-  | { readonly kind: 'refused'; readonly answer: Answer };
+  Wait | { readonly kind: 'yours' } | { readonly kind: 'refused'; readonly answer: Answer };
 
 const ROUTES: readonly Route[] = [
   open('directory', 'acme/directory', directory),

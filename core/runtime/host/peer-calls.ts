@@ -17,8 +17,7 @@ export type SyncCall = Extract<NetworkEffect, { kind: 'send-sync' }>;
 export type SyncRequest = Omit<Extract<NetworkInput, { kind: 'sync-request' }>, 'exchange'>;
 
 export type PeerCall<A extends App = App> =
-  | Extract<NetworkEffect, { url: string }>
-  | Extract<A['effect'], Call>;
+  Extract<NetworkEffect, { url: string }> | Extract<A['effect'], Call>;
 
 /** A peer's request, before it has an exchange number. The core answers it with a `reply`. */
 export type PeerRequest = SyncRequest | Omit<IncomingCall, 'exchange'>;

@@ -7,8 +7,7 @@ import { canonicalIp, ipToBytes, mappedIpv4 } from '../../../lib/names/ip-addres
 import { covers, networkText, parseNetwork, withoutHost } from '../../../lib/names/ip-network.ts';
 
 type Reading =
-  | { readonly ok: true; readonly value: string }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly value: string } | { readonly ok: false; readonly reason: string };
 
 /** Parses a grant that an operator typed, and returns its canonical form. */
 export function readGrant(text: string): Reading {

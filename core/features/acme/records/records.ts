@@ -38,12 +38,7 @@ export interface RecordSource extends Pick<Transaction, 'get' | 'need'> {
 export type AccountStatus = 'valid' | 'deactivated' | 'revoked';
 export type OrderStatus = 'pending' | 'ready' | 'processing' | 'valid' | 'invalid';
 export type AuthorizationStatus =
-  | 'pending'
-  | 'valid'
-  | 'invalid'
-  | 'deactivated'
-  | 'expired'
-  | 'revoked';
+  'pending' | 'valid' | 'invalid' | 'deactivated' | 'expired' | 'revoked';
 export type ChallengeStatus = 'pending' | 'processing' | 'valid' | 'invalid';
 
 export function accountKey(account: Draft): AccountKey {

@@ -10,13 +10,7 @@ import { errorMessage } from '../../../../core/lib/errors.ts';
 const cborg = await import('cborg');
 
 export type CborValue =
-  | boolean
-  | null
-  | number
-  | string
-  | Uint8Array
-  | readonly CborValue[]
-  | CborMap;
+  boolean | null | number | string | Uint8Array | readonly CborValue[] | CborMap;
 export type CborMap = ReadonlyMap<string, CborValue>;
 
 /** A real attestation is three levels deep and has about twenty values. */
