@@ -33,7 +33,7 @@ function unknownIn(expr: string): readonly string[] {
   });
 }
 
-test('generated files are up to date; npm run deploy rewrites them', () => {
+test('generated files are up to date; npm run generate rewrites them', () => {
   for (const [file, content] of generatedFiles()) {
     assert.fixture(readFileSync(file, 'utf8'), content, file.pathname);
   }

@@ -1,4 +1,4 @@
-// `npm run deploy`: generates files in deploy/ and the manual's reference tables.
+// `npm run generate`: generates files in deploy/ and the manual's reference tables.
 // Invariant: a test checks that the committed files match.
 
 import { writeFileSync } from 'node:fs';
