@@ -290,9 +290,10 @@ export const RUN_OPTIONS = {
   olderRelease: {
     default: 1,
     min: 1,
-    max: 4,
+    max: 5,
+    // Not 5 while 0.5 has the current schema and protocol.
     swarm: [1, 1, 4, 3, 4, 2],
-    about: 'Their release, from 1 for 0.1 to 4 for 0.4.',
+    about: 'Their release, from 1 for 0.1 to 5 for 0.5.',
   },
   upgradeSecs: {
     default: 0,

@@ -23,7 +23,7 @@ const { first, last, status, max, lease, set } = field;
 export const hash = matching(/^[A-Za-z0-9_-]{1,64}$/);
 export const base64 = matching(/^[A-Za-z0-9+/]+={0,2}$/);
 export const challenge = status('pending', 'processing', 'valid', 'invalid');
-const serial = matching(/^(?:[0-9a-f]{2}){1,20}$/);
+export const serial = matching(/^(?:[0-9a-f]{2}){1,20}$/);
 const problem = object({ type: text, detail: string });
 const typed = object({ type: text, value: text });
 const identifier = ((name) => {

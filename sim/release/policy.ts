@@ -27,10 +27,12 @@ export function supportedPolicy(policy: Policy, release: AkamuRelease | undefine
     profiles: new Map(),
     ...(Object.fromEntries(settings) as unknown as Policy),
     cas: cas as [CaPolicy, ...CaPolicy[]],
-    // Earlier releases have no issuer standings, but their ARI does go by a revoked key.
-    issuers: cas
-      .filter(({ isRevoked }) => isRevoked)
-      .map(({ id, keyId }) => ({ id, keyId, untrusted: [{ fromMs: 0 }] })),
+    // Releases before 0.5 have no issuer standings, but their ARI does go by a revoked key.
+    ...(!names.includes('issuers') && {
+      issuers: cas
+        .filter(({ isRevoked }) => isRevoked)
+        .map(({ id, keyId }) => ({ id, keyId, untrusted: [{ fromMs: 0 }] })),
+    }),
     challengeTypes: policy.challengeTypes.filter((type) => release.challengeTypes.includes(type)),
     validationRetryMs: release.retriesValidation ? policy.validationRetryMs : 0,
   };

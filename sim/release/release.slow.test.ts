@@ -22,9 +22,11 @@ import { FORMAT_6 } from './format-6.ts';
 import { schemaOf } from './modules.ts';
 import { PROTOCOL_1 } from './protocol-1.ts';
 import { PROTOCOL_2 } from './protocol-2.ts';
+import { PROTOCOL_3 } from './protocol-3.ts';
 import { sampleRecords, variants } from './testing/samples.ts';
 
-const SINCE_PROTOCOL_1 = 'modules crdt/lattice crdt/merge crdt/delta gossip/protocol';
+const SINCE_PROTOCOL_1 = 'modules crdt/lattice crdt/merge crdt/delta';
+const VALIDATION = 'features/acme/contract/validation';
 const COMPILED = [
   [FORMAT_2, 'fdf05c6.tgz', 'crdt/schema crdt/merge crdt/page acme/contents acme/validation'],
   [
@@ -32,8 +34,9 @@ const COMPILED = [
     '06a60a9-wire.tgz',
     'record/schema record/merge replica/page object/contents contract/validation',
   ],
-  [PROTOCOL_1, 'aaf30c9-wire.tgz', `${SINCE_PROTOCOL_1} contract/validation`],
-  [PROTOCOL_2, '84fd95a-wire.tgz', `${SINCE_PROTOCOL_1} features/acme/contract/validation`],
+  [PROTOCOL_1, 'aaf30c9-wire.tgz', `${SINCE_PROTOCOL_1} gossip/protocol contract/validation`],
+  [PROTOCOL_2, '84fd95a-wire.tgz', `${SINCE_PROTOCOL_1} gossip/protocol ${VALIDATION}`],
+  [PROTOCOL_3, '2d32f56-wire.tgz', `${SINCE_PROTOCOL_1} gossip/versions/protocol ${VALIDATION}`],
 ] as const;
 
 /** The exports of these core modules and of the call decoder, in one object. */

@@ -5,6 +5,13 @@ import { FORMAT_2 } from './format-2.ts';
 import { FORMAT_6 } from './format-6.ts';
 import { PROTOCOL_1 } from './protocol-1.ts';
 import { PROTOCOL_2 } from './protocol-2.ts';
+import { PROTOCOL_3 } from './protocol-3.ts';
 
 /** The values of the option `olderRelease` count from 1. */
-export const RELEASES: readonly AkamuRelease[] = [FORMAT_2, FORMAT_6, PROTOCOL_1, PROTOCOL_2];
+export const RELEASES: readonly AkamuRelease[] = [
+  FORMAT_2,
+  FORMAT_6,
+  PROTOCOL_1,
+  PROTOCOL_2,
+  PROTOCOL_3,
+];

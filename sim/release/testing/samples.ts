@@ -27,6 +27,8 @@ export function sampleRecords(): readonly (readonly StoredRecord[])[] {
     manualPerHour: 300,
     caChangesPerHour: 600,
     secretsPerHour: 120,
+    importsPerHour: 600,
+    ssoPerHour: 600,
   };
   watch({ rules: 1, grants: 1, logSecs: 10, ...operators }, (observation) => {
     if (observation.kind !== 'step') return;
