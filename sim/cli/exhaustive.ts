@@ -3,9 +3,9 @@
 
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { ALL_MODELS } from '../exhaustive-models.ts';
-import { threadCount } from './arguments.ts';
-import { inOrder } from './jobs.ts';
-import type { Command } from './session.ts';
+import { threadCount } from './command/arguments.ts';
+import type { Command } from './command/session.ts';
+import { inOrder } from './jobs/jobs.ts';
 
 /** The search of a model is abandoned after this many states. */
 const MAX_STATES = 3_000_000;

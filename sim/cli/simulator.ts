@@ -5,10 +5,10 @@ import { printable, wrap } from '../../io/printable.ts';
 import type { Simulator } from '../../server/cli/command.ts';
 import { WIDTH } from '../../server/cli/layout.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
-import { type Arguments, OPTIONS, readArguments, usageText } from './arguments.ts';
-import { commandFor, ignoredFlags } from './commands.ts';
-import { printLine } from './output.ts';
-import { UsageError } from './output-file.ts';
+import { type Arguments, OPTIONS, readArguments, usageText } from './command/arguments.ts';
+import { commandFor, ignoredFlags } from './command/commands.ts';
+import { printLine } from './command/output.ts';
+import { UsageError } from './command/output-file.ts';
 
 const CRASH_CODE = 2;
 

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readSource } from '../../sim/cli/broken-build.ts';
+import { readSource } from '../../sim/cli/scenarios/broken-build.ts';
 import { readScenario } from '../../sim/scenario/scenario.ts';
 import { applyEdits } from '../../sim/scenario/undo.ts';
 import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';

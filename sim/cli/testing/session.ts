@@ -2,9 +2,9 @@
 
 import type { Mutant } from '../../check/mutant.ts';
 import { mutantPlan, runDefective } from '../../mutants/prove.ts';
-import { readArguments } from '../arguments.ts';
-import type { Session } from '../session.ts';
-import { runAndReport } from '../single-run.ts';
+import { readArguments } from '../command/arguments.ts';
+import type { Session } from '../command/session.ts';
+import { runAndReport } from '../run/single-run.ts';
 
 export interface Printed {
   readonly code: number;

@@ -1,0 +1,31 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMIT_NAMES } from '../../options/limits.ts';
+import { optionSpec } from '../../options/table.ts';
+import { flagOf } from '../../plan/options.ts';
+import { readArguments, usageText } from './arguments.ts';
+
+test('an error names the flag as it was typed', () => {
+  const errorOf = (line: string): string => String(readArguments(line.split(' ')));
+  assert.match(errorOf('--nodes 0'), /^--nodes must be a whole number from 1 to 32, not 0$/);
+  assert.match(errorOf('--selection-page=0'), /^--selection-page must be a whole number/);
+  assert.match(
+    errorOf('--durability strict'),
+    /^--durability must be a number, not "strict"\. .* 1 is strict/,
+  );
+  assert.is(errorOf('--verbos'), 'unknown option --verbos; did you mean --verbose?');
+  assert.is(errorOf('--trace=1'), '--trace takes no value');
+  assert.is(errorOf('--seeds 0'), '--seeds must be at least 1');
+  assert.match(errorOf('--nonce-window 9'), /^--nonce-window must be a multiple of 8$/);
+  assert.match(errorOf('--workload kv --log-secs 2'), /does not support the option --log-secs$/);
+});
+
+test('the help gives the default of every internal limit, within 80 columns', () => {
+  const help = usageText('akamu sim');
+  for (const name of LIMIT_NAMES) {
+    assert.match(help, new RegExp(` ${flagOf(name)} ${optionSpec(name).default}\\s`));
+  }
+  assert.ok(help.split('\n').every((line) => line.length <= 80));
+});
+
+test.run();

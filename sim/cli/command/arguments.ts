@@ -1,0 +1,207 @@
+// Parses the simulator's command line: its flags, and each option of plan/options.ts in kebab-case.
+// Unknown or invalid arguments are errors.
+
+import type { Option } from '../../../server/cli/command.ts';
+import { columns, definitions } from '../../../server/cli/layout.ts';
+import { LIMIT_NAMES, LIMIT_OPTIONS } from '../../options/limits.ts';
+import { OPTION_NAMES, optionSpec, refuseOptions } from '../../options/table.ts';
+import { type WorkloadChoice, workloadError } from '../../options/workload.ts';
+import { flagOf, type OptionName, type Options } from '../../plan/options.ts';
+import { suggestion } from '../../scenario/notation.ts';
+
+/** Flags that take a value, with its placeholder. */
+const VALUED = {
+  seed: 'NUMBER',
+  seeds: 'NUMBER',
+  from: 'NUMBER',
+  jobs: 'NUMBER',
+  minutes: 'NUMBER',
+  'max-events': 'NUMBER',
+  html: 'FILE',
+  play: 'FILE',
+  replay: 'FILE',
+  keep: 'FILE',
+  out: 'FILE',
+  'seeds-per': 'NUMBER',
+  only: 'NAME',
+  capsule: 'FILE',
+  workload: 'NAME',
+} as const;
+/** More threads than this would only waste memory. */
+const MAX_JOBS = 256;
+const BARE = [
+  'check',
+  'trace',
+  'verbose',
+  'shrink',
+  'undo',
+  'mutants',
+  'exhaustive',
+  'hunt',
+  'rewrite',
+  'plan',
+  'quiet',
+  'help',
+] as const;
+
+type Valued = keyof typeof VALUED;
+type Bare = (typeof BARE)[number];
+
+export interface Arguments {
+  readonly values: { readonly [name in Valued]?: string };
+  readonly flags: ReadonlySet<Bare>;
+  readonly workload: WorkloadChoice;
+  /** Options given on the command line. The rest come from the seed. */
+  readonly overrides: Partial<Options>;
+}
+
+const EXAMPLES = [
+  [
+    '--seed 42 --nodes 5',
+    'Run one simulation. The same seed and options always give the same run.',
+  ],
+  ['--seeds 200 [--from 1]', 'Run one simulation for each of 200 consecutive seeds.'],
+  ['--workload kv', 'Simulate only a key-value store (kv), or only the CA (acme).'],
+  ['--jobs 4', 'Use 4 cores for --seeds, --mutants or --exhaustive. Default: 1.'],
+  ['--check', 'Run each seed twice and report the first difference.'],
+  ['--trace', 'Print one line per event.'],
+  ['--verbose', 'Also print every option, count, probe and violation.'],
+  ['--plan', "Print the seed's faults and client actions without running them."],
+  ['--max-events 5000', 'Stop after 5000 events.'],
+  ['--html FILE', 'Save the run as a space-time diagram.'],
+  ['--play FILE.html', 'Write a page that runs an interactive cluster in the browser.'],
+  ['--shrink [--out FILE]', 'Reduce a failing run to a small scenario file.'],
+  ['--replay FILE', 'Run a scenario file.'],
+  ['--replay FILE --undo', "Show a kept bug again, by running the code in the file's [undo]."],
+  [
+    '--keep FILE [--seed 7]',
+    'Turn a seed or scenario that failed before your uncommitted fix into a kept bug. If FILE ' +
+      'is one already, find a new run for it.',
+  ],
+  [
+    '--hunt [--minutes 10]',
+    'Search fresh seeds on all cores, favouring those that reach rare probes. Also takes ' +
+      '--seeds, --from, --jobs and --max-events.',
+  ],
+  ['       [--out DIR]', 'Save shrunk failures in DIR. Default: hunt-failures.'],
+  ['--capsule FILE', "Replay a real server's recording (see [debug] record_dir)."],
+  ['--mutants [--seeds-per 20]', 'Inject deliberate bugs (mutants) and check that each is caught.'],
+  ['          [--only NAME]', 'Run only the mutants whose name contains NAME.'],
+  ['--mutants --shrink', "Report how far each mutant's failing run can be reduced."],
+  ['--exhaustive [--only NAME]', 'Visit every state of a few small models.'],
+] as const;
+
+/** `called` is the command that runs the simulator. */
+export function usageText(called: string): string {
+  const faults = OPTION_NAMES.filter((name) => !(name in LIMIT_OPTIONS)).map((name) => {
+    const { about, min, max } = optionSpec(name);
+    return [`${flagOf(name)} ${min}…${max}`, about] as const;
+  });
+  const limits = LIMIT_NAMES.map((name) => `${flagOf(name)} ${optionSpec(name).default}`);
+  const half = Math.ceil(limits.length / 2);
+  const limitRows = limits.slice(0, half).map((left, at) => [left, limits[half + at] ?? '']);
+  return [
+    `Usage: ${called} [OPTIONS]`,
+    '',
+    ...definitions(EXAMPLES),
+    '',
+    'Workload and fault options, with their ranges. An option that you omit gets its',
+    'value from the seed or a default. Set a fault to 0 to turn it off. Options that',
+    'end in -ppm are in parts per million, and those in -us are in microseconds.',
+    '',
+    ...definitions(faults),
+    '',
+    'Internal limits, with their defaults. They are explained in core/lib/limits.ts',
+    'and core/features/*/limits.ts.',
+    '',
+    ...columns(limitRows).map((line) => `  ${line}`),
+    '',
+    'Exit codes: 0 pass, 1 usage error, 2 crash, 3 safety failure,',
+    '4 liveness failure, 5 nondeterminism.',
+  ].join('\n');
+}
+
+/** All flags, for shell completion. */
+export const OPTIONS: readonly Option[] = [
+  ...Object.entries(VALUED).map(([name, value]) => ({ name, value, doc: '' })),
+  ...BARE.map((name) => ({ name, doc: '' })),
+  ...OPTION_NAMES.map((name) => {
+    return { name: flagOf(name).slice(2), value: 'NUMBER', doc: optionSpec(name).about };
+  }),
+];
+
+/** Returns the parsed arguments or an error message. */
+export function readArguments(argv: readonly string[]): Arguments | string {
+  const values: { [name in Valued]?: string } = {};
+  const flags = new Set<Bare>();
+  const overrides: { [name in OptionName]?: number } = {};
+  for (let at = 0; at < argv.length; at++) {
+    const [name, inline] = splitFlag(argv[at] === '-h' ? '--help' : argv[at]!);
+    if (name === undefined) return `unexpected argument: ${argv[at]}`;
+    const option = OPTION_NAMES.find((candidate) => flagOf(candidate) === `--${name}`);
+    if ((BARE as readonly string[]).includes(name) && inline === undefined) {
+      flags.add(name as Bare);
+      continue;
+    }
+    const next = argv[at + 1];
+    const isSwitch = option !== undefined && optionSpec(option).max === 1;
+    const isBareSwitch = isSwitch && inline === undefined && (next ?? '--').startsWith('--');
+    const value = inline ?? (isBareSwitch ? '1' : next);
+    if (inline === undefined && !isBareSwitch) at++;
+    if (option === undefined && !Object.hasOwn(VALUED, name)) return flagError(name);
+    if (value === undefined) return `--${name} needs a value`;
+    if (option === undefined) values[name as Valued] = value;
+    else if (value.trim() !== '' && !Number.isNaN(Number(value))) overrides[option] = Number(value);
+    else return `--${name} must be a number, not "${value}". ${optionSpec(option).about}`;
+  }
+  const workload = (values.workload ?? 'any') as WorkloadChoice;
+  const error =
+    values.workload === undefined ? undefined : workloadError(workload, overrides, flagOf);
+  if (error !== undefined) return `--workload ${error}`;
+  return (
+    refuseOptions(overrides, flagOf) ??
+    refuseNumbers(values) ?? { values, flags, overrides, workload }
+  );
+}
+
+/** The flags that select this workload and these options again. */
+export function flagsText({ workload, overrides }: Arguments): string {
+  return `${workload === 'any' ? '' : ` --workload ${workload}`}${overridesText(overrides)}`;
+}
+
+/** The number of threads; 1 by default. */
+export function threadCount({ jobs }: Arguments['values']): number {
+  return Number(jobs ?? 1);
+}
+
+/** Formats overrides as command-line flags. */
+export function overridesText(overrides: Partial<Options>): string {
+  return Object.entries(overrides)
+    .map(([name, value]) => ` ${flagOf(name)} ${value}`)
+    .join('');
+}
+
+function refuseNumbers(values: { readonly [name in Valued]?: string }): string | undefined {
+  for (const name of ['seed', 'seeds', 'from', 'jobs', 'max-events', 'seeds-per'] as const) {
+    const text = values[name];
+    if (text === undefined) continue;
+    const isGood = /^\d+$/.test(text) && Number.isSafeInteger(Number(text));
+    if (!isGood) return `--${name} must be a whole number, not ${text}`;
+  }
+  if (Number(values.seeds) === 0) return '--seeds must be at least 1';
+  const jobs = threadCount(values);
+  if (jobs < 1 || jobs > MAX_JOBS) return `--jobs must be from 1 to ${MAX_JOBS}, not ${jobs}`;
+  return undefined;
+}
+
+function flagError(name: string): string {
+  const flags = OPTIONS.map((option) => `--${option.name}`);
+  if (flags.includes(`--${name}`)) return `--${name} takes no value`;
+  return `unknown option --${name}${suggestion(`--${name}`, flags)}`;
+}
+
+function splitFlag(text: string): readonly [name: string | undefined, inline?: string] {
+  const match = /^--([a-z][a-z-]*)(?:=(.*))?$/.exec(text);
+  if (match === null) return [undefined];
+  return match[2] === undefined ? [match[1]] : [match[1], match[2]];
+}

@@ -1,0 +1,77 @@
+// Loads a second simulator, from a temporary copy of the compiled code in which a fix is undone.
+// The checkout itself is never modified.
+
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { applyEdits, type Edit } from '../../scenario/undo.ts';
+import { UsageError } from '../command/output-file.ts';
+import { ROOT } from '../revision.ts';
+
+export type BrokenBuild = typeof import('../setup.ts') & typeof import('./replay.ts');
+
+const NOT_NEEDED = /\.(?:map|ts|tsbuildinfo|test\.js)$/;
+const RELATIVE_IMPORT = /((?:from|import) '\.[^']*)\.ts'/g;
+
+export async function withBrokenBuild<T>(
+  edits: readonly Edit[],
+  use: (build: BrokenBuild) => T,
+): Promise<T> {
+  requireCheckout();
+  const sources = applyEdits(edits, readSource);
+  if (typeof sources === 'string') throw new UsageError(sources);
+  const copy = mkdtempSync(join(tmpdir(), 'akamu-undo-'));
+  try {
+    for (const path of ['package.json', 'dist/core', 'dist/io', 'dist/server', 'dist/sim']) {
+      const filter = (file: string): boolean => !NOT_NEEDED.test(file);
+      cpSync(join(ROOT, path), join(copy, path), { recursive: true, filter });
+    }
+    symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'), 'junction');
+    for (const [file, source] of sources) {
+      writeFileSync(join(copy, 'dist', file.replace(/\.ts$/, '.js')), await compile(file, source));
+    }
+    const load = (name: string) => import(pathToFileURL(join(copy, 'dist/sim/cli', name)).href);
+    return use({ ...(await load('setup.js')), ...(await load('scenarios/replay.js')) });
+  } catch (error) {
+    // The copy throws its own class.
+    const isUsage = error instanceof Error && error.name === UsageError.name;
+    throw isUsage ? new UsageError(error.message) : error;
+  } finally {
+    rmSync(copy, { recursive: true });
+  }
+}
+
+/** An installed package has neither the sources nor a compiler. */
+export function requireCheckout(): void {
+  if (existsSync(join(ROOT, 'core')) && existsSync(join(ROOT, 'node_modules/esbuild'))) return;
+  throw new UsageError("undoing a fix needs Akamu's source code; use a checkout, after npm ci");
+}
+
+export function readSource(file: string): string | undefined {
+  const path = join(ROOT, file);
+  return existsSync(path) ? readFileSync(path, 'utf8').replaceAll('\r\n', '\n') : undefined;
+}
+
+async function compile(file: string, source: string): Promise<string> {
+  const { transform } = await import('esbuild');
+  try {
+    const { code } = await transform(source.replace(RELATIVE_IMPORT, "$1.js'"), {
+      loader: 'ts',
+      sourcefile: file,
+      tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+    });
+    return code;
+  } catch (error) {
+    const reason = (error as Error).message.split('\n').at(-1);
+    throw new UsageError(`the undo does not compile: ${reason}`);
+  }
+}
