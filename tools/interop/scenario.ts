@@ -2,8 +2,8 @@
 // Invariant: a scenario whose programs are missing is skipped and counted, never passed; a nonce
 // that was refused is a failure, even if the client retried.
 
-import type { DnsApi } from './dns-api.ts';
-import { Fixture } from './fixture.ts';
+import type { DnsApi } from './fixture/dns-api.ts';
+import { Fixture } from './fixture/fixture.ts';
 import type { Options } from './options.ts';
 import { isInstalled } from './program.ts';
 

@@ -69,7 +69,7 @@ test('imports go down the layers only', () => {
 
 test('the independent verifier of the issuance log imports none of our code', () => {
   const names = ['mtc-certificate', 'tiled-log', 'x509-reader'];
-  const paths = names.map((name) => `tools/interop/${name}.ts`);
+  const paths = names.map((name) => `tools/interop/log-verifier/${name}.ts`);
   const verifier = SHIPPED.filter(({ path }) => paths.includes(path));
   assert.is(verifier.length, paths.length);
   const shared = verifier

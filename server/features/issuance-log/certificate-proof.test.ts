@@ -12,7 +12,10 @@ import { type Certificate, parseCertificate } from '../../../io/pki/x509/certifi
 import { basicConstraintsLeaf, subjectAltName } from '../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
-import { readAuthority, verifyCertificate } from '../../../tools/interop/mtc-certificate.ts';
+import {
+  readAuthority,
+  verifyCertificate,
+} from '../../../tools/interop/log-verifier/mtc-certificate.ts';
 import {
   authorityName,
   FIRST_SERIAL,

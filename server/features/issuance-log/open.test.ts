@@ -9,7 +9,10 @@ import type { Log } from '../../../io/log.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { isCrlSignedBy, parseCrl } from '../../../io/pki/x509/crl-reader.ts';
-import { readAuthority, verifyCertificate } from '../../../tools/interop/mtc-certificate.ts';
+import {
+  readAuthority,
+  verifyCertificate,
+} from '../../../tools/interop/log-verifier/mtc-certificate.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Config } from '../../config/config.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
