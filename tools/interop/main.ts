@@ -7,9 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { atExit } from '../rig/scope.ts';
 import { conclude } from '../rig/verdict.ts';
+import type { Verdict } from './failures.ts';
 import { DnsApi } from './fixture/dns-api.ts';
 import { readOptions } from './options.ts';
-import { perform, type Verdict } from './scenario.ts';
+import { perform } from './scenario.ts';
 import { ADDRESS_SCENARIOS } from './scenarios/address.ts';
 import { CERTBOT_SCENARIOS } from './scenarios/certbot.ts';
 import { ABSENT_CLIENTS, CLIENT_SCENARIOS } from './scenarios/client.ts';
@@ -70,4 +71,9 @@ await dnsApi.close();
 remove();
 
 const count = (verdict: Verdict): number => verdicts.filter((one) => one === verdict).length;
-conclude({ passed: count('passed'), failed: count('failed'), skipped: count('skipped') });
+conclude({
+  passed: count('passed'),
+  failed: count('failed') + count('transient'),
+  skipped: count('skipped'),
+  transient: count('transient'),
+});

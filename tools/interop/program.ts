@@ -7,12 +7,15 @@ import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { atExit } from '../rig/scope.ts';
+import { TransientError } from '../rig/verdict.ts';
+import { failedTransiently } from './failures.ts';
 
 export interface ProgramRun {
   /** The exit code; undefined when a signal ended it. */
   readonly code: number | undefined;
   /** Standard output and standard error, interleaved. */
   readonly output: string;
+  readonly hitTimeLimit: boolean;
 }
 
 export type Environment = Readonly<Record<string, string>>;
@@ -29,9 +32,9 @@ export async function succeed(
   args: readonly string[],
   environment: Environment = {},
 ): Promise<string> {
-  const { code, output } = await run(program, args, environment);
-  if (code === 0) return output;
-  throw new Error(`${describe(program, args)} ended with ${code}, saying:\n${tail(output)}`);
+  const result = await run(program, args, environment);
+  if (result.code === 0) return result.output;
+  throw errorOf(describe(program, args), result);
 }
 
 /** Runs a program that must fail and say `why`. Throws when it succeeds or says something else. */
@@ -41,8 +44,12 @@ export async function fail(
   args: readonly string[],
   environment: Environment = {},
 ): Promise<void> {
-  const { code, output } = await run(program, args, environment);
+  const result = await run(program, args, environment);
+  const { code, output, hitTimeLimit } = result;
   if (code === 0) throw new Error(`${describe(program, args)} should have failed (${why})`);
+  // A timeout is not a refusal, even if its message matches.
+  const error = errorOf(describe(program, args), result);
+  if (hitTimeLimit || error instanceof TransientError) throw error;
   if (why.test(output)) return;
   throw new Error(`${describe(program, args)} failed without ${why}, saying:\n${tail(output)}`);
 }
@@ -59,7 +66,10 @@ export function isInstalled(program: string): boolean {
   });
 }
 
-/** Runs a long-lived program, and stops it as soon as `isDone`. Throws if it exits first. */
+/**
+ * Runs a long-lived program, and stops it as soon as `isDone`. Throws if it exits first. Such
+ * programs retry after any error, so reaching the time limit is not a transient failure.
+ */
 export async function runUntil(
   isDone: () => boolean,
   program: string,
@@ -87,7 +97,11 @@ function run(
   const env = { PATH: process.env['PATH'] ?? '', LANG: 'C.UTF-8', ...environment };
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const forget = atExit(() => child.kill('SIGKILL'));
-  const timer = setTimeout(() => child.kill('SIGKILL'), TIME_LIMIT_MS);
+  let hitTimeLimit = false;
+  const timer = setTimeout(() => {
+    hitTimeLimit = true;
+    child.kill('SIGKILL');
+  }, TIME_LIMIT_MS);
   ending?.addEventListener('abort', () => child.kill('SIGTERM'));
   let output = '';
   for (const stream of [child.stdout, child.stderr]) {
@@ -101,9 +115,15 @@ function run(
     child.once('close', (code) => {
       clearTimeout(timer);
       forget();
-      resolve({ code: code ?? undefined, output });
+      resolve({ code: code ?? undefined, output, hitTimeLimit });
     });
   });
+}
+
+function errorOf(command: string, { code, output, hitTimeLimit }: ProgramRun): Error {
+  const end = hitTimeLimit ? `was killed after ${TIME_LIMIT_MS / 1000} s` : `ended with ${code}`;
+  const message = `${command} ${end}, saying:\n${tail(output)}`;
+  return failedTransiently(output, hitTimeLimit) ? new TransientError(message) : new Error(message);
 }
 
 function describe(program: string, args: readonly string[]): string {

@@ -2,6 +2,7 @@
 // Invariant: a scenario whose programs are missing is skipped and counted, never passed; a nonce
 // that was refused is a failure, even if the client retried.
 
+import { type Verdict, verdictOf } from './failures.ts';
 import type { DnsApi } from './fixture/dns-api.ts';
 import { Fixture } from './fixture/fixture.ts';
 import type { Options } from './options.ts';
@@ -15,8 +16,6 @@ export interface Scenario {
   readonly oneServer?: string;
   readonly play: (fixture: Fixture) => Promise<void>;
 }
-
-export type Verdict = 'passed' | 'failed' | 'skipped';
 
 /** Failures that are shown in full. */
 const MAX_SHOWN = 3;
@@ -39,37 +38,40 @@ export async function perform(
   }
   const startedMs = performance.now();
   const house = await Fixture.open(name, parent, dnsApi, oneServer === undefined ? nodes : 1);
-  const failures: string[] = [];
+  const errors: unknown[] = [];
+  const reports: string[] = [];
+  let passes = 0;
   for (let time = 1; time <= times; time++) {
     const fixture = house.again(time);
-    try {
-      await play(fixture).finally(() => fixture.close());
-    } catch (error) {
-      failures.push(`${(error as Error).stack ?? String(error)}\n${fixture.serverLogs()}`);
-    }
+    const thrown: unknown[] = [];
+    await play(fixture).catch((error) => thrown.push(error));
+    await fixture.close().catch((error) => thrown.push(error));
+    errors.push(...thrown);
+    if (thrown.length === 0) passes++;
+    else reports.push([...thrown.map(stackOf), fixture.serverLogs()].join('\n'));
     if (time % PROGRESS_TIMES === 0 && time < times) {
-      process.stdout.write(`  ${scenario.title}: ${time - failures.length} of ${time} times\n`);
+      process.stdout.write(`  ${scenario.title}: ${passes} of ${time} times\n`);
     }
   }
-  const left = await house.close().then(
-    () => [],
-    (error: Error) => [error.message],
-  );
+  const shown = reports.slice(0, MAX_SHOWN);
+  await house.close().catch((error: Error) => {
+    errors.push(error);
+    shown.push(error.message);
+  });
   const { badNonces } = house;
-  const verdict = failures.length + left.length + badNonces === 0 ? 'passed' : 'failed';
+  const verdict = verdictOf(errors, badNonces);
   print(
     verdict,
     scenario,
     [
       ...(nodes > 1 && oneServer !== undefined ? [`with one server: ${oneServer}`] : []),
-      ...(times > 1 ? [`${times - failures.length} of ${times} times`] : []),
+      ...(times > 1 ? [`${passes} of ${times} times`] : []),
       ...(nodes > 1 || badNonces > 0 ? [`${badNonces} badNonce`] : []),
+      ...(verdict === 'transient' ? ['only timeouts or retried requests'] : []),
       seconds(startedMs),
     ].join('; '),
   );
-  for (const failure of [...failures.slice(0, MAX_SHOWN), ...left]) {
-    process.stdout.write(`${indent(failure)}\n`);
-  }
+  for (const report of shown) process.stdout.write(`${indent(report)}\n`);
   return verdict;
 }
 
@@ -81,8 +83,12 @@ export function expect(what: string, actual: unknown, expected: unknown): void {
 }
 
 function print(verdict: Verdict, { title }: Scenario, remark: string): void {
-  const mark = { passed: '✔', failed: '✘', skipped: '–' }[verdict];
+  const mark = { passed: '✔', transient: '✘', failed: '✘', skipped: '–' }[verdict];
   process.stdout.write(`${mark} ${title} (${remark})\n`);
+}
+
+function stackOf(error: unknown): string {
+  return (error as Error).stack ?? String(error);
 }
 
 function seconds(startedMs: number): string {

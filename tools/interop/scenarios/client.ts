@@ -10,6 +10,7 @@ import { LIBRARY_CLIENTS } from '../clients/libraries.ts';
 import { SCRIPT_CLIENTS } from '../clients/scripts.ts';
 import { SERVER_CLIENTS, TRAEFIK } from '../clients/servers.ts';
 import type { Client } from '../clients/visit.ts';
+import { combine } from '../failures.ts';
 import type { Fixture } from '../fixture/fixture.ts';
 import { isInstalled } from '../program.ts';
 import type { Scenario } from '../scenario.ts';
@@ -46,13 +47,15 @@ async function alone(fixture: Fixture, client: Client): Promise<void> {
 
 async function throughThree(fixture: Fixture): Promise<void> {
   const { nodes } = await fixture.cluster({ databases: ['sqlite', 'sqlite', 'sqlite'] });
-  const failures: string[] = [];
+  const errors: Error[] = [];
+  const messages: string[] = [];
   for (const client of CLIENTS) {
-    await visit(fixture, client, nodes[0]!).catch(({ message }: Error) => {
-      failures.push(`${client.title}: ${message}`);
+    await visit(fixture, client, nodes[0]!).catch((error: Error) => {
+      errors.push(error);
+      messages.push(`${client.title}: ${error.message}`);
     });
   }
-  if (failures.length > 0) throw new Error(failures.join('\n'));
+  if (errors.length > 0) throw combine(errors, messages.join('\n'));
 }
 
 async function visit(
