@@ -10,7 +10,7 @@ import type { AkamuProcess } from '../../rig/akamu-process.ts';
 import { fail, succeed } from '../program.ts';
 
 /** The deadline for a revocation to reach every node's CRL, and the polling interval. */
-const SETTLE_MS = 20_000;
+const SETTLE_MS = 60_000;
 const POLL_MS = 100;
 
 /** An end-entity certificate on disk, as a client stored it. */

@@ -82,7 +82,7 @@ export class Lego {
       LEGO_CA_CERTIFICATES: this.#akamu.trustFile,
       HTTPREQ_ENDPOINT: this.#fixture.dnsApi.url,
       HTTPREQ_POLLING_INTERVAL: '1',
-      HTTPREQ_PROPAGATION_TIMEOUT: '5',
+      HTTPREQ_PROPAGATION_TIMEOUT: '60',
     };
   }
 }

@@ -25,7 +25,7 @@ order = client.new_order(identifiers: [name])
 challenge = order.authorizations.first.http
 File.write(File.join(webroot, challenge.token), challenge.file_content)
 challenge.request_validation
-while challenge.status == 'pending'
+while %w[pending processing].include?(challenge.status)
   sleep 0.2
   challenge.reload
 end

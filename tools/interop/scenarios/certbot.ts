@@ -2,6 +2,7 @@
 // account, wildcards, and get an error it can show when something is wrong.
 // Invariant: every certificate is verified by OpenSSL.
 
+import { until } from '../../rig/until.ts';
 import { leafOf, revocationReason, verifyChain, verifyRevocation } from '../checks/openssl.ts';
 import { Certbot } from '../clients/certbot.ts';
 import type { Fixture } from '../fixture/fixture.ts';
@@ -84,8 +85,10 @@ async function account(fixture: Fixture): Promise<void> {
   expect('the account shows its new address', /second@example\.test/.test(shown), true);
   await certbot.run(...certbot.http01([name]));
   await certbot.run('unregister');
-  const log = fixture.serverLogs();
-  expect('a server deactivated the account', /account deactivated/.test(log), true);
+  await until(
+    () => fixture.serverLogs().includes('account deactivated'),
+    () => 'no server logged that it deactivated the account',
+  );
   await certbot.refuses(/Could not find|no existing account|not find an existing/i, 'unregister');
   await certbot.run(...certbot.http01([name], '--force-renewal'));
   await verifyChain(certbot.archived(name, 2), [name]);

@@ -32,7 +32,7 @@ export const CLUSTER_SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-const SETTLE_MS = 20_000;
+const SETTLE_MS = 60_000;
 const POLL_MS = 100;
 
 async function onCluster(

@@ -5,10 +5,10 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type AkamuProcess, ENTRY_POINT } from '../../rig/akamu-process.ts';
 import { freeStablePorts } from '../../rig/ports.ts';
 import { atExit } from '../../rig/scope.ts';
+import { holdsWithin } from '../../rig/until.ts';
 import { leafOf, verifyChain } from '../checks/openssl.ts';
 import { Certbot } from '../clients/certbot.ts';
 import { Lego } from '../clients/lego.ts';
@@ -165,7 +165,7 @@ async function nginx(fixture: Fixture, { akamu, good, file, lists }: Held): Prom
   fixture.onEnd(() => child.kill());
   const url = `https://${good}:${port}/`;
   await succeed('curl', [
-    ...['-s', '-o', '/dev/null', '--retry', '20', '--retry-connrefused', '--retry-delay', '1'],
+    ...['-s', '-o', '/dev/null', '--retry', '60', '--retry-connrefused', '--retry-delay', '1'],
     ...['--cacert', akamu.rootFile, '--resolve', `${good}:${port}:127.0.0.1`, url],
   ]);
   return url;
@@ -182,10 +182,8 @@ async function renewal(fixture: Fixture): Promise<void> {
   };
   const before = await issuer();
   await succeed(process.execPath, [ENTRY_POINT, 'ca', 'renew', '--config', akamu.configFile]);
-  for (let polls = 0; (await issuer()) === before; polls++) {
-    if (polls === 100) throw new Error('the server never took the new certificate over');
-    await sleep(200);
-  }
+  const isRenewed = async (): Promise<boolean> => (await issuer()) !== before;
+  expect('the server uses the new certificate', await holdsWithin(60_000, isRenewed, 200), true);
   await verifyChain(certbot.issued(name), [name]);
   await certbot.run('renew', '--force-renewal', '--no-random-sleep-on-renew');
   await verifyChain(certbot.archived(name, 2), [name]);

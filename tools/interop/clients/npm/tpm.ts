@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { atExit } from '../../../rig/scope.ts';
+import { until } from '../../../rig/until.ts';
 
 export interface TpmKeyHandle {
   readonly handle: number;
@@ -54,7 +54,10 @@ export class Tpm {
       ...['--flags', 'not-need-init,startup-clear'],
     ]);
     atExit(() => program.kill());
-    for (let tries = 0; !existsSync(path) && tries < TRIES; tries++) await sleep(50);
+    await until(
+      () => existsSync(path),
+      () => 'swtpm did not start',
+    );
     const socket = connect(path);
     await once(socket, 'connect');
     return new Tpm(socket, program);
