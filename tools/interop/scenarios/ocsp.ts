@@ -3,6 +3,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { freeStablePorts } from '../../rig/ports.ts';
+import { JAVA_OPTIONS } from '../checks/java.ts';
 import { Lego } from '../clients/lego.ts';
 import type { Fixture } from '../fixture/fixture.ts';
 import { succeed } from '../program.ts';
@@ -82,7 +83,8 @@ async function queryResponder(fixture: Fixture, caKeyType: string): Promise<void
 
   const source = fixture.path('Ocsp.java');
   writeFileSync(source, CHECKER);
-  const output = (await succeed('java', [source, rootFile, ...files])).trim().split('\n');
+  const java = [...JAVA_OPTIONS, source, rootFile, ...files];
+  const output = (await succeed('java', java)).trim().split('\n');
   expect(
     'what Java says',
     output.map((line) => line.split(' ')[0]),

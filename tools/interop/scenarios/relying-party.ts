@@ -9,6 +9,7 @@ import { type AkamuProcess, ENTRY_POINT } from '../../rig/akamu-process.ts';
 import { freeStablePorts } from '../../rig/ports.ts';
 import { atExit } from '../../rig/scope.ts';
 import { holdsWithin } from '../../rig/until.ts';
+import { JAVA_OPTIONS } from '../checks/java.ts';
 import { leafOf, verifyChain } from '../checks/openssl.ts';
 import { Certbot } from '../clients/certbot.ts';
 import { Lego } from '../clients/lego.ts';
@@ -120,7 +121,7 @@ async function otherPrograms(fixture: Fixture): Promise<void> {
   ]);
   const source = fixture.path('Pkix.java');
   writeFileSync(source, PKIX);
-  const java = ['-Dcom.sun.security.enableCRLDP=true', source, akamu.rootFile];
+  const java = [...JAVA_OPTIONS, '-Dcom.sun.security.enableCRLDP=true', source, akamu.rootFile];
   await succeed('java', [...java, file(good, 'crt')]);
   await fail(/CertificateRevoked/, 'java', [...java, file(revoked, 'crt')]);
 

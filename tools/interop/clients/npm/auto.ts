@@ -4,10 +4,11 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as acme from 'acme-client';
+import { POLLING } from './polling.ts';
 
 const [directoryUrl = '', name = '', webroot = '', chainFile = ''] = process.argv.slice(2);
 const accountKey = await acme.crypto.createPrivateEcdsaKey();
-const client = new acme.Client({ directoryUrl, accountKey });
+const client = new acme.Client({ directoryUrl, accountKey, ...POLLING });
 const [, csr] = await acme.crypto.createCsr({ commonName: name });
 const chain = await client.auto({
   csr,

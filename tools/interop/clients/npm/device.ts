@@ -30,6 +30,7 @@ import {
   readTpmKey,
   readTpmSignature,
 } from '../../../../server/features/acme/validate/tpm-structure.ts';
+import { POLLING } from './polling.ts';
 import { Tpm, type TpmKeyHandle } from './tpm.ts';
 
 /** The library has no API for a challenge response other than an empty object. */
@@ -88,7 +89,7 @@ const privateKey = createPrivateKey(readFileSync(manufacturerFile));
 const manufacturer = root({ keys: { privateKey, publicKey: createPublicKey(privateKey) } });
 
 const accountKey = await acme.crypto.createPrivateEcdsaKey();
-const client = new acme.Client({ directoryUrl, accountKey });
+const client = new acme.Client({ directoryUrl, accountKey, ...POLLING });
 await client.createAccount({ termsOfServiceAgreed: true });
 const order = await client.createOrder({
   identifiers: [{ type: 'permanent-identifier', value: serial }],

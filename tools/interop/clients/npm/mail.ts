@@ -9,6 +9,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as acme from 'acme-client';
 import { createTransport } from 'nodemailer';
+import { POLLING } from './polling.ts';
 
 /** The library does not know this challenge. */
 interface EmailChallenge {
@@ -29,7 +30,7 @@ const [
 ] = process.argv.slice(2);
 
 const accountKey = await acme.crypto.createPrivateEcdsaKey();
-const client = new acme.Client({ directoryUrl, accountKey });
+const client = new acme.Client({ directoryUrl, accountKey, ...POLLING });
 await client.createAccount({ termsOfServiceAgreed: true });
 const order = await client.createOrder({ identifiers: [{ type: 'email', value: address }] });
 const [authorization] = await client.getAuthorizations(order);

@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import * as acme from 'acme-client';
+import { POLLING } from './polling.ts';
 
 /** The library's internal method for sending any challenge response. Its types omit it. */
 interface Api {
@@ -12,7 +13,7 @@ interface Api {
 
 const [directoryUrl = '', name = '', deskUrl = '', chainFile = ''] = process.argv.slice(2);
 const accountKey = await acme.crypto.createPrivateEcdsaKey();
-const client = new acme.Client({ directoryUrl, accountKey });
+const client = new acme.Client({ directoryUrl, accountKey, ...POLLING });
 await client.createAccount({ termsOfServiceAgreed: true });
 
 const { meta } = (await (await fetch(directoryUrl)).json()) as {

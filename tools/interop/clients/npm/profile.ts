@@ -4,12 +4,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as acme from 'acme-client';
+import { POLLING } from './polling.ts';
 
 const [directoryUrl = '', name = '', webroot = '', chainFile = '', more = '{}'] =
   process.argv.slice(2);
 const accountKey = await acme.crypto.createPrivateEcdsaKey();
-// By default it waits five seconds before polling again.
-const client = new acme.Client({ directoryUrl, accountKey, backoffMin: 250 });
+const client = new acme.Client({ directoryUrl, accountKey, ...POLLING });
 await client.createAccount({ termsOfServiceAgreed: true });
 // It sends whatever members it is given.
 const request = { identifiers: [{ type: 'dns', value: name }], ...JSON.parse(more) };
