@@ -135,20 +135,25 @@ test('a thread that throws, exits, runs out of memory or hangs is reported with 
       if (seed === 1) throw new TypeError('broken');
       if (seed === 2) process.exit(7);
       if (seed === 3) for (const heap = []; ; ) heap.push(new Array(10000).fill(seed));
-      if (seed === 4) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      if (seed === 5) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
       parentPort.postMessage({ seed, outcome: 'pass', events: 1, probes: [] });
     });`;
   const module = new URL(`data:text/javascript,${encodeURIComponent(source)}`);
-  const { code, text } = await simulate('--hunt --seeds 5 --from 1 --jobs 1', (session) => {
-    const newWorker = () => new HuntWorker({ module, heapMb: 16, hungSecs: 5 });
-    return new Hunt(session, huntSettings(session.arguments) as HuntSettings, newWorker).run();
-  });
+  const hunt = (seeds: string, hungSecs: number) =>
+    simulate(`--hunt ${seeds} --jobs 1`, (session) => {
+      const newWorker = () => new HuntWorker({ module, heapMb: 16, hungSecs });
+      return new Hunt(session, huntSettings(session.arguments) as HuntSettings, newWorker).run();
+    });
+  const { code, text } = await hunt('--seeds 4 --from 1', 600);
   assert.is(code, 2);
   assert.match(text, /seed 1 failed: simulator: TypeError: broken/);
   assert.match(text, /seed 2 failed: simulator: the thread exited with code 7/);
   assert.match(text, /seed 3 failed: simulator: .*OUT_OF_MEMORY/);
-  assert.match(text, /seed 4 failed: simulator: hung/);
   assert.match(text, /\n {2}pass +1\n/);
+  // Only this seed gets a short limit, which the others could exceed on a busy machine.
+  const hung = await hunt('--seeds 1 --from 5', 1);
+  assert.is(hung.code, 2);
+  assert.match(hung.text, /seed 5 failed: simulator: hung/);
 });
 
 test('Ctrl-C prints the summary so far', async () => {
