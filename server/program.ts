@@ -40,7 +40,7 @@ const context: Context = {
   schema: async () => (await import('./config/schema.ts')).loadSchema(FEATURES),
   serve: async (...start) => {
     const signals = listenForSignals();
-    return (await import('./serve.ts')).serve(signals, ...start);
+    return (await import('./serve/serve.ts')).serve(signals, ...start);
   },
   simulator: async () => (await import('../sim/cli/simulator.ts')).simulator('akamu sim'),
   hostProof,

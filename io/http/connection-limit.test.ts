@@ -1,4 +1,4 @@
-// A server that has run out of connections. server/serve.slow.test.ts covers its recovery.
+// A server that has run out of connections. server/serve/serve.slow.test.ts covers its recovery.
 
 import { createServer } from 'node:http';
 import { test } from 'uvu';

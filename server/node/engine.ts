@@ -1,4 +1,4 @@
-// What listeners, routes and jobs see of a node's engine. server/serve-engine.ts implements it.
+// What listeners, routes and jobs see of a node's engine. server/serve/engine.ts implements it.
 
 import type { Sender } from '../../core/lib/sender.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';

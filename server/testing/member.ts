@@ -49,10 +49,10 @@ import { ALL_METRICS } from '../metrics.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
 import { PAGES, ROUTES } from '../routes.ts';
-import { adminHandler, adminServer } from '../serve-admin.ts';
-import { ServerEngine } from '../serve-engine.ts';
-import { createMonitor } from '../serve-health.ts';
-import { exposition, watchCore } from '../serve-metrics.ts';
+import { adminHandler, adminServer } from '../serve/admin.ts';
+import { ServerEngine } from '../serve/engine.ts';
+import { createMonitor } from '../serve/health.ts';
+import { exposition, watchCore } from '../serve/metrics.ts';
 import { readConfig } from './config.ts';
 
 export const BASE_URL = 'https://acme.test';

@@ -9,7 +9,7 @@ import { FEATURES } from '../../server/features.ts';
 import { findingTypes } from '../../server/health/monitor.ts';
 import { ALL_METRICS } from '../../server/metrics.ts';
 import { ROUTES } from '../../server/routes.ts';
-import { CHECKS } from '../../server/serve-health.ts';
+import { CHECKS } from '../../server/serve/health.ts';
 import { STATE_DIAGRAMS } from './state-diagrams.ts';
 
 type Row = readonly string[];

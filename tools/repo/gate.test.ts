@@ -25,7 +25,7 @@ test('only the host passes orders to the signer', () => {
     'core/features/acme/effects.ts',
     'server/driver.ts',
     'server/features/ca/issuers.ts',
-    'server/serve-engine.ts',
+    'server/serve/engine.ts',
   ]);
 });
 

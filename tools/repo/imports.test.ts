@@ -11,7 +11,7 @@ type Graph = ReadonlyMap<string, readonly string[]>;
 
 /** The generic core, the ports, the server's frames and the simulator's engine. */
 const GENERIC = [
-  /^(?:core|server)\/(?!features\/)[^/]+\//,
+  /^(?:core|server)\/(?!features\/|serve\/)[^/]+\//,
   /^io\//,
   /^sim\/(?:lib|plan|world|trace|check|invariant)\/|^sim\/(?:run|simulation|faults|outage)\.ts/,
 ];
@@ -63,7 +63,7 @@ test('every form of import is found, and a cycle is named in full', () => {
   assert.equal(importsOf('x/a.ts', text), ['x/b.ts', 'x/c.ts', 'd.ts', 'x/e.ts']);
   const graph = new Map(Object.entries({ a: ['b', 'd'], b: ['c', 'd'], c: ['b'], d: [] }));
   assert.equal(cyclesIn(graph), ['b → c → b']);
-  assert.ok(IMPORTS.get('server/program.ts')?.includes('server/serve.ts'));
+  assert.ok(IMPORTS.get('server/program.ts')?.includes('server/serve/serve.ts'));
 });
 
 function importsOf(path: string, text: string): string[] {

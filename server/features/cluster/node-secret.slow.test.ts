@@ -13,7 +13,7 @@ import { SCHEMA } from '../../../core/modules.ts';
 import { createLog } from '../../../io/log.ts';
 import type { LoadResult } from '../../config/load.ts';
 import { openStore } from '../../node/store.ts';
-import { ServerNode } from '../../serve-node.ts';
+import { ServerNode } from '../../serve/node.ts';
 import { readConfig } from '../../testing/config.ts';
 import { identitySource } from '../acme/own-certificates/server-identity.ts';
 import { plainConfig } from '../ca/authorities.ts';

@@ -1,24 +1,24 @@
 // Connects the features' metrics to the core and to each scrape. Invariant: measuring has no side
 // effects.
 
-import { nodeNames } from '../core/features/cluster/names.ts';
-import { stoppedLog } from '../core/features/issuance-log/status.ts';
-import { retentionStatus } from '../core/features/retention/status.ts';
-import type { Input } from '../core/modules.ts';
-import { labelOf } from '../core/runtime/labels.ts';
-import type { Metrics } from '../io/metrics.ts';
-import type { Watch } from './driver.ts';
-import { countAcmeEffect } from './features/acme/metrics.ts';
+import { nodeNames } from '../../core/features/cluster/names.ts';
+import { stoppedLog } from '../../core/features/issuance-log/status.ts';
+import { retentionStatus } from '../../core/features/retention/status.ts';
+import type { Input } from '../../core/modules.ts';
+import { labelOf } from '../../core/runtime/labels.ts';
+import type { Metrics } from '../../io/metrics.ts';
+import type { Watch } from '../driver.ts';
+import { countAcmeEffect } from '../features/acme/metrics.ts';
 import {
   clusterMeter,
   countPeerInput,
   showPeerNames,
   showSecretRotations,
-} from './features/cluster/metrics.ts';
-import { measurePruning } from './features/retention/metrics.ts';
-import type { HealthMonitor } from './health/monitor.ts';
-import { storeMeter } from './node/meter.ts';
-import type { ServerEngine } from './serve-engine.ts';
+} from '../features/cluster/metrics.ts';
+import { measurePruning } from '../features/retention/metrics.ts';
+import type { HealthMonitor } from '../health/monitor.ts';
+import { storeMeter } from '../node/meter.ts';
+import type { ServerEngine } from './engine.ts';
 
 /** Counts the core's inputs and effects. */
 export function watchCore(metrics: Metrics): Watch {

@@ -11,11 +11,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { suite, test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { chooseDriver, connectSqlite } from '../io/store/sql/sqlite-driver.ts';
-import { freeStablePorts } from '../tools/rig/ports.ts';
-import { until } from '../tools/rig/until.ts';
+import { chooseDriver, connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
+import { freeStablePorts } from '../../tools/rig/ports.ts';
+import { until } from '../../tools/rig/until.ts';
 
-const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 
 // Node.js 24 warns on stderr if both are set, and the test runner sets one of them.
 delete process.env['FORCE_COLOR'];

@@ -2,13 +2,13 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { OFFERED_TYPES } from '../core/features/acme/contract/validation.ts';
-import type { Effect, Input } from '../core/modules.ts';
-import { ATTEMPT } from '../core/testing/attempt.ts';
-import { createMetrics } from '../io/metrics.ts';
-import { showSecretRotations, syncAgeOf } from './features/cluster/metrics.ts';
-import { ALL_METRICS } from './metrics.ts';
-import { watchCore } from './serve-metrics.ts';
+import { OFFERED_TYPES } from '../../core/features/acme/contract/validation.ts';
+import type { Effect, Input } from '../../core/modules.ts';
+import { ATTEMPT } from '../../core/testing/attempt.ts';
+import { createMetrics } from '../../io/metrics.ts';
+import { showSecretRotations, syncAgeOf } from '../features/cluster/metrics.ts';
+import { ALL_METRICS } from '../metrics.ts';
+import { watchCore } from './metrics.ts';
 
 const NOW = { wallMs: 0, monoMs: 0 };
 const FAILED: Input = {

@@ -1,12 +1,12 @@
 // Connects the features' checks to a node.
 
-import { parseDatabaseUrl } from '../io/address.ts';
-import type { Log } from '../io/log.ts';
-import type { Config } from './config/config.ts';
-import { FEATURES } from './features.ts';
-import type { Check, CheckContext } from './health/check.ts';
-import { HealthMonitor } from './health/monitor.ts';
-import type { ServerEngine } from './serve-engine.ts';
+import { parseDatabaseUrl } from '../../io/address.ts';
+import type { Log } from '../../io/log.ts';
+import type { Config } from '../config/config.ts';
+import { FEATURES } from '../features.ts';
+import type { Check, CheckContext } from '../health/check.ts';
+import { HealthMonitor } from '../health/monitor.ts';
+import type { ServerEngine } from './engine.ts';
 
 type Services = Omit<
   CheckContext,

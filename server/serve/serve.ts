@@ -3,23 +3,23 @@
 // The database closes last.
 
 import { setFlagsFromString } from 'node:v8';
-import { SCHEMA } from '../core/modules.ts';
-import { watchConnectionLimits } from '../io/http/connection-limit.ts';
-import type { Log } from '../io/log.ts';
-import { preloadNoble } from '../io/pki/crypto/noble.ts';
-import type { Config } from './config/config.ts';
-import type { LoadResult } from './config/load.ts';
-import { operatorIssuer } from './features/acme/own-certificates/operator-certificate.ts';
-import { greeting } from './features/acme/welcome/greeting.ts';
-import { welcomeFirstOperator } from './features/operators/first-operator.ts';
-import { thisMachine } from './host/machine.ts';
-import { type Signals, sleepUntilSignal, terminate } from './host/signals.ts';
-import { requireFree } from './http/listeners.ts';
-import { nodeEvent } from './node/events.ts';
-import { awaitStore, logSqliteDriver, warnIfStartHangs } from './node/store.ts';
-import { NodeListeners } from './serve-listeners.ts';
-import { ServerNode } from './serve-node.ts';
-import { BackgroundTasks } from './serve-tasks.ts';
+import { SCHEMA } from '../../core/modules.ts';
+import { watchConnectionLimits } from '../../io/http/connection-limit.ts';
+import type { Log } from '../../io/log.ts';
+import { preloadNoble } from '../../io/pki/crypto/noble.ts';
+import type { Config } from '../config/config.ts';
+import type { LoadResult } from '../config/load.ts';
+import { operatorIssuer } from '../features/acme/own-certificates/operator-certificate.ts';
+import { greeting } from '../features/acme/welcome/greeting.ts';
+import { welcomeFirstOperator } from '../features/operators/first-operator.ts';
+import { thisMachine } from '../host/machine.ts';
+import { type Signals, sleepUntilSignal, terminate } from '../host/signals.ts';
+import { requireFree } from '../http/listeners.ts';
+import { nodeEvent } from '../node/events.ts';
+import { awaitStore, logSqliteDriver, warnIfStartHangs } from '../node/store.ts';
+import { NodeListeners } from './listeners.ts';
+import { ServerNode } from './node.ts';
+import { BackgroundTasks } from './tasks.ts';
 
 /**
  * How much the old generation may grow between collections. On a machine with spare memory, V8

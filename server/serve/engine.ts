@@ -2,55 +2,55 @@
 // supervisor (node/supervisor.ts) asks for, and tells from all of them whether the node is ready.
 
 import { randomBytes } from 'node:crypto';
-import type { Policy } from '../core/features/acme/policy.ts';
-import { respondWithoutNode } from '../core/features/acme/routes.ts';
-import type { GossipOptions } from '../core/gossip/gossip.ts';
-import { admitsClients, type HostConditions, unreadyReason } from '../core/gossip/readiness.ts';
-import { fromBase64Url, toHex } from '../core/lib/bytes.ts';
-import { LIMITS } from '../core/lib/limits.ts';
-import type { Primitives } from '../core/lib/primitives.ts';
-import type { Sender } from '../core/lib/sender.ts';
-import { type NodeOptions, SCHEMA } from '../core/modules.ts';
-import { Node } from '../core/node.ts';
-import { clockDoubt } from '../core/runtime/clock-guard.ts';
-import { entropy, hostNow } from '../io/host.ts';
-import type { LogFields } from '../io/log.ts';
-import { Handover } from '../io/peer/handover.ts';
-import { PeerLog, writeLogEffect } from '../io/peer/peer-log.ts';
-import { Driver, type Ports, type Watch } from './driver.ts';
+import type { Policy } from '../../core/features/acme/policy.ts';
+import { respondWithoutNode } from '../../core/features/acme/routes.ts';
+import type { GossipOptions } from '../../core/gossip/gossip.ts';
+import { admitsClients, type HostConditions, unreadyReason } from '../../core/gossip/readiness.ts';
+import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import type { Primitives } from '../../core/lib/primitives.ts';
+import type { Sender } from '../../core/lib/sender.ts';
+import { type NodeOptions, SCHEMA } from '../../core/modules.ts';
+import { Node } from '../../core/node.ts';
+import { clockDoubt } from '../../core/runtime/clock-guard.ts';
+import { entropy, hostNow } from '../../io/host.ts';
+import type { LogFields } from '../../io/log.ts';
+import { Handover } from '../../io/peer/handover.ts';
+import { PeerLog, writeLogEffect } from '../../io/peer/peer-log.ts';
+import { Driver, type Ports, type Watch } from '../driver.ts';
 import {
   type OwnCertificate,
   OwnCertificateQueue,
-} from './features/acme/own-certificates/own-certificate.ts';
-import type { Validator } from './features/acme/validate/validator.ts';
+} from '../features/acme/own-certificates/own-certificate.ts';
+import type { Validator } from '../features/acme/validate/validator.ts';
 import {
   type Authorities,
   findAuthority,
   issueCertificate,
   missingKeyError,
-} from './features/ca/issuers.ts';
-import { TokenWatch } from './features/ca/token-watch.ts';
-import type { PeerView } from './features/cluster/endpoints.ts';
+} from '../features/ca/issuers.ts';
+import { TokenWatch } from '../features/ca/token-watch.ts';
+import type { PeerView } from '../features/cluster/endpoints.ts';
 import {
   type ClusterConnection,
   type ClusterOptions,
   joinCluster,
   leaveCluster,
-} from './features/cluster/join.ts';
-import type { NodeSecret } from './features/cluster/node-secret.ts';
-import { PeerWatch } from './features/cluster/peer-watch.ts';
-import { createRotation, type KeyRotation } from './features/cluster/rotation.ts';
-import { SecretRotation } from './features/cluster/secret-rotation.ts';
-import { awaitStart, saveStartBudget } from './features/cluster/start-budget.ts';
-import type { Marker } from './features/installation/marker/marker.ts';
-import { LogReader } from './features/issuance-log/log-reader.ts';
-import { LogSigner } from './features/issuance-log/log-signer.ts';
-import { buildRevocationList } from './features/revocation/crl-source.ts';
-import { RefusedCrls } from './features/revocation/refused-crls.ts';
-import type { Engine, OperatorView, RequestHandler } from './node/engine.ts';
-import { loadIdentity, type NodeIdentity } from './node/identity.ts';
-import { type Boot, type Run, Supervisor, type SupervisorOptions } from './node/supervisor.ts';
-import { recordedNode, type Steppable } from './recorder.ts';
+} from '../features/cluster/join.ts';
+import type { NodeSecret } from '../features/cluster/node-secret.ts';
+import { PeerWatch } from '../features/cluster/peer-watch.ts';
+import { createRotation, type KeyRotation } from '../features/cluster/rotation.ts';
+import { SecretRotation } from '../features/cluster/secret-rotation.ts';
+import { awaitStart, saveStartBudget } from '../features/cluster/start-budget.ts';
+import type { Marker } from '../features/installation/marker/marker.ts';
+import { LogReader } from '../features/issuance-log/log-reader.ts';
+import { LogSigner } from '../features/issuance-log/log-signer.ts';
+import { buildRevocationList } from '../features/revocation/crl-source.ts';
+import { RefusedCrls } from '../features/revocation/refused-crls.ts';
+import type { Engine, OperatorView, RequestHandler } from '../node/engine.ts';
+import { loadIdentity, type NodeIdentity } from '../node/identity.ts';
+import { type Boot, type Run, Supervisor, type SupervisorOptions } from '../node/supervisor.ts';
+import { recordedNode, type Steppable } from '../recorder.ts';
 
 export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' | 'log'> {
   readonly primitives: Primitives;

@@ -2,29 +2,32 @@
 // console. Invariant: every request gets exactly one response, even if its handler fails.
 
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import { toResponse } from '../core/admin/response.ts';
-import type { WebResponse } from '../core/lib/web.ts';
-import { refusal } from '../core/runtime/result.ts';
-import type { Log } from '../io/log.ts';
-import { METRICS_CONTENT_TYPE, type Metrics } from '../io/metrics.ts';
-import { Intake } from '../io/peer/intake.ts';
-import { GOSSIP_PATHS, type GossipPathName, isPeerPath } from '../io/peer/paths.ts';
-import { PeerLog } from '../io/peer/peer-log.ts';
-import { type Answer, rendered } from './api/answer.ts';
-import { isOverLoopback } from './api/caller.ts';
-import { OperatorRoutes } from './api/handler.ts';
-import type { Refusals } from './api/refusals.ts';
-import type { ServerSide } from './api/route.ts';
-import type { Console } from './console/console.ts';
-import { otherIssuers, presentedChain, revokedChainError } from './features/ca/distrust.ts';
-import { Endpoints, type PeerView } from './features/cluster/endpoints.ts';
-import { acceptMux, MuxMessage } from './features/cluster/mux-server.ts';
-import { Authentication, type AuthenticationOptions } from './features/operators/authentication.ts';
-import { describeCaller } from './http/client-address.ts';
-import { healthPages, type Page, pathOf, renderPage, withHealth } from './http/health.ts';
-import { createServer, send } from './http/server.ts';
-import type { Engine } from './node/engine.ts';
-import { ROUTES, SINGLE_SIGN_ON } from './routes.ts';
+import { toResponse } from '../../core/admin/response.ts';
+import type { WebResponse } from '../../core/lib/web.ts';
+import { refusal } from '../../core/runtime/result.ts';
+import type { Log } from '../../io/log.ts';
+import { METRICS_CONTENT_TYPE, type Metrics } from '../../io/metrics.ts';
+import { Intake } from '../../io/peer/intake.ts';
+import { GOSSIP_PATHS, type GossipPathName, isPeerPath } from '../../io/peer/paths.ts';
+import { PeerLog } from '../../io/peer/peer-log.ts';
+import { type Answer, rendered } from '../api/answer.ts';
+import { isOverLoopback } from '../api/caller.ts';
+import { OperatorRoutes } from '../api/handler.ts';
+import type { Refusals } from '../api/refusals.ts';
+import type { ServerSide } from '../api/route.ts';
+import type { Console } from '../console/console.ts';
+import { otherIssuers, presentedChain, revokedChainError } from '../features/ca/distrust.ts';
+import { Endpoints, type PeerView } from '../features/cluster/endpoints.ts';
+import { acceptMux, MuxMessage } from '../features/cluster/mux-server.ts';
+import {
+  Authentication,
+  type AuthenticationOptions,
+} from '../features/operators/authentication.ts';
+import { describeCaller } from '../http/client-address.ts';
+import { healthPages, type Page, pathOf, renderPage, withHealth } from '../http/health.ts';
+import { createServer, send } from '../http/server.ts';
+import type { Engine } from '../node/engine.ts';
+import { ROUTES, SINGLE_SIGN_ON } from '../routes.ts';
 
 /** The dependencies of the listener. */
 export interface AdminViews

@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { findingTypes } from './health/monitor.ts';
-import { CHECKS } from './serve-health.ts';
+import { findingTypes } from '../health/monitor.ts';
+import { CHECKS } from './health.ts';
 
 test('no two checks share a code', () => {
   const codes = CHECKS.flatMap(({ finds }) => Object.keys(finds));

@@ -1,12 +1,12 @@
 // The background tasks of `akamu serve`: the features' jobs, upkeep of the issuance log, the
 // health checks and the watcher of the CA files.
 
-import { errorMessage } from '../core/lib/errors.ts';
-import { auditPendingExports } from './features/ca/key-export.ts';
-import { holdsJobsLease } from './features/cluster/jobs-lease.ts';
-import { FEATURES } from './features.ts';
-import { runSingletonJobs } from './node/jobs.ts';
-import type { ServerNode } from './serve-node.ts';
+import { errorMessage } from '../../core/lib/errors.ts';
+import { auditPendingExports } from '../features/ca/key-export.ts';
+import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
+import { FEATURES } from '../features.ts';
+import { runSingletonJobs } from '../node/jobs.ts';
+import type { ServerNode } from './node.ts';
 
 export class BackgroundTasks {
   readonly #node: ServerNode;
