@@ -70,7 +70,7 @@ import { watchCore } from './metrics.ts';
 /** Read once, because an upgrade replaces the file while the old release still runs. */
 const VERSION = programVersion();
 
-interface NodeOptions {
+export interface NodeOptions {
   readonly config: Config;
   readonly readConfig: () => LoadResult;
   readonly store: Store;

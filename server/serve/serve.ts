@@ -1,9 +1,7 @@
-// The composition root of `akamu serve`: starts the node, its background tasks and its listeners,
-// and stops them in order. Nothing listens before the node can answer, unless its start has to wait.
-// The database closes last.
+// `akamu serve`: runs the server (server.ts) and its background tasks as a process, which follows
+// signals, notifies the service manager and greets the operator.
 
 import { setFlagsFromString } from 'node:v8';
-import { SCHEMA } from '../../core/modules.ts';
 import { watchConnectionLimits } from '../../io/http/connection-limit.ts';
 import type { Log } from '../../io/log.ts';
 import { preloadNoble } from '../../io/pki/crypto/noble.ts';
@@ -16,9 +14,8 @@ import { thisMachine } from '../host/machine.ts';
 import { type Signals, sleepUntilSignal, terminate } from '../host/signals.ts';
 import { requireFree } from '../http/listeners.ts';
 import { nodeEvent } from '../node/events.ts';
-import { awaitStore, logSqliteDriver, warnIfStartHangs } from '../node/store.ts';
-import { NodeListeners } from './listeners.ts';
-import { ServerNode } from './node.ts';
+import type { ServerNode } from './node.ts';
+import { Server } from './server.ts';
 import { BackgroundTasks } from './tasks.ts';
 
 /**
@@ -45,54 +42,35 @@ export async function serve(
   };
   preloadNoble();
   await requireFree(config);
-  // The database opens first: it says which CAs exist, and so whether keys may be generated.
-  const store = await awaitStore(SCHEMA, config.database, log);
-  const cancelWarning = warnIfStartHangs(log);
-  try {
-    logSqliteDriver(store, log);
-    await run(await ServerNode.open({ config, readConfig, store, log }), signals, cancelWarning);
-    log.info('node', 'stopped');
-  } finally {
-    cancelWarning();
-    await store.close().catch(() => {});
-  }
+  await run(await Server.open({ config, readConfig, log }), signals);
+  log.info('node', 'stopped');
 }
 
-async function run(node: ServerNode, signals: Signals, cancelWarning: () => void): Promise<void> {
-  const listeners = new NodeListeners(node);
+async function run(server: Server, signals: Signals): Promise<void> {
+  const { node, listeners } = server;
   const tasks = new BackgroundTasks(node);
   const stopWatchingShortage = watchConnectionLimits(Object.values(listeners.servers), node.log);
   try {
-    await node.start(async () => {
-      cancelWarning();
-      // Otherwise a liveness probe or a start timeout would kill the process while it waits.
-      await listeners.open();
+    await server.start(() => {
       signals.onHangUp = () => void node.reload();
       node.serviceManager.ready();
     });
-    cancelWarning();
     await tasks.start();
-    node.engine.announceStart();
-    await listenUntilStopped(node, listeners, signals);
+    await listenUntilStopped(server, signals);
   } finally {
     // Also after a failed start: anything left open would keep the process alive.
     signals.onHangUp = () => {};
     stopWatchingShortage();
-    listeners.stopRenewals();
     tasks.stop();
-    await listeners.close();
-    await node.close();
+    await server.close();
   }
 }
 
-async function listenUntilStopped(
-  node: ServerNode,
-  listeners: NodeListeners,
-  signals: Signals,
-): Promise<void> {
+async function listenUntilStopped(server: Server, signals: Signals): Promise<void> {
+  const { node, listeners } = server;
   const { config, engine, serviceManager } = node;
   const { report } = node.audit;
-  const addresses = await listeners.open();
+  const addresses = await server.listen();
   // Install the handlers first: a signal may follow the announcement immediately.
   signals.onHangUp = () => void node.reload();
   const stopped = new Promise<string>((resolve) => {
@@ -113,7 +91,7 @@ async function listenUntilStopped(
   const signal = await stopped;
   report(nodeEvent({ kind: 'node-stopping', signal }));
   serviceManager.stopping();
-  await serveUntilRebalanced(node, listeners);
+  await serveUntilRebalanced(server);
   limitShutdown(node, signal);
 }
 
@@ -128,7 +106,7 @@ function limitShutdown({ engine, log }: ServerNode, signal: string): void {
 }
 
 /** Gives the load balancer time to notice the stop. A node that is not ready has no use for it. */
-async function serveUntilRebalanced(node: ServerNode, listeners: NodeListeners): Promise<void> {
+async function serveUntilRebalanced({ node, listeners }: Server): Promise<void> {
   const secs = node.live.current.server.shutdownDelaySecs;
   if (secs === 0 || node.engine.unreadyReason !== undefined) return;
   listeners.announceStop();

@@ -1,5 +1,5 @@
-// The background tasks of `akamu serve`: the features' jobs, upkeep of the issuance log, the
-// health checks and the watcher of the CA files.
+// The background tasks of `akamu serve`: the features' jobs, the health checks and the watcher of
+// the CA files.
 
 import { errorMessage } from '../../core/lib/errors.ts';
 import { auditPendingExports } from '../features/ca/key-export.ts';
@@ -18,9 +18,7 @@ export class BackgroundTasks {
 
   /** Starts the tasks that need a running node. */
   async start(): Promise<void> {
-    const { issuanceLog, engine, store, live, caWatch, log } = this.#node;
-    const changed = (): void => this.#node.configure();
-    await issuanceLog.begin(engine.logSigner, store, changed);
+    const { engine, live, caWatch, log } = this.#node;
     const config = () => live.current;
     this.#stops.push(caWatch.start());
     auditPendingExports(config(), engine, this.#node.audit).catch((error: unknown) => {
@@ -37,7 +35,5 @@ export class BackgroundTasks {
   /** Safe to call after a failed start. */
   stop(): void {
     for (const stop of this.#stops) stop();
-    this.#node.health.close();
-    this.#node.issuanceLog.close();
   }
 }
