@@ -1,13 +1,12 @@
 // Calls every admin route on real nodes and checks each response against the OpenAPI document.
 // GET routes are called automatically. A new route with another method needs a call here.
 
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { ValidationRequest } from '../../core/features/acme/contract/validation.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { ServerProcess } from '../../tools/rig/server-process.ts';
 import { until } from '../../tools/rig/until.ts';
@@ -21,13 +20,10 @@ import { ApiClient, Coverage, DOCUMENT, type Loose, violations } from './testing
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 const FAILING = 'failing.example.com';
-const VALIDATOR = {
-  validate: async ({ identifier }: ValidationRequest) => {
-    if (identifier.value !== FAILING) return { ok: true };
-    return { ok: false, problem: 'incorrectResponse', detail: 'wrong key authorization' };
-  },
-  close: () => {},
-} as unknown as Validator;
+const validate: Validator['validate'] = async ({ identifier }) => {
+  if (identifier.value !== FAILING) return { ok: true };
+  return { ok: false, problem: 'incorrectResponse', detail: 'wrong key authorization' };
+};
 
 const coverage = new Coverage();
 
@@ -76,13 +72,9 @@ test('the checker reports missing, undocumented and mistyped members', () => {
 test('responses about certificates, accounts, orders and the logs match their schemas', () => {
   return withMembers(async (start, _, directory) => {
     const auditFile = join(directory, 'audit.jsonl');
-    const node = await start('a', { gossip: {}, validator: VALIDATOR, auditFile });
+    const node = await start('a', { gossip: {}, validate, auditFile, logFounder: 'a' });
     await node.ready();
     const api = await administratorOf(node);
-    await api.ok('GET', '/admin/log');
-    await api.fails('not_enabled', 'GET', '/admin/log/entries/0');
-    mkdirSync(join(directory, 'log'));
-    node.keepLog({ id: 'log', founder: node.node, intervalMs: 100 }, join(directory, 'log'));
 
     const client = new AcmeClient();
     await client.register(node, { contact: ['mailto:ops@example.com'] });
@@ -155,7 +147,7 @@ test('responses about the cluster match their schemas', () => {
     const b = await start('b', { gossip: { peers: [a.url] } });
     await b.ready();
     await poll(api, '/admin/gossip/status', ({ members }) => members[0]?.lagEvents);
-    for (const member of [a, b]) member.announce({ base_url: member.url });
+    b.reload({ settings: '[server]\nexternal_account_required = true' });
     await poll(api, '/admin/gossip/status', ({ settingsDrift }) => settingsDrift[0]);
     const ofB = new ApiClient(b.url, coverage, b.asHost('GET', '/admin/gossip/identity'));
     await api.ok('POST', '/admin/gossip/register', await ofB.ok('GET', '/admin/gossip/identity'));
@@ -207,6 +199,8 @@ test('errors have a code, including those that no route produces', () => {
     }
     await api.fails('method_not_allowed', 'DELETE', '/admin/certs');
     await api.fails('already_exists', 'POST', '/admin/operators', jane);
+    await api.ok('GET', '/admin/log');
+    await api.fails('not_enabled', 'GET', '/admin/log/entries/0');
     await api.fails('not_enabled', 'GET', '/admin/gossip/status');
     await api.fails('not_enabled', 'GET', '/admin/gossip/identity');
     await api.fails('too_large', 'POST', '/admin/revoke', { serial: 'a'.repeat(70_000) });

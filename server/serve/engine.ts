@@ -65,7 +65,7 @@ export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' |
   /** Where the flight recorder writes; undefined: nothing is recorded. */
   readonly recordDir: string | undefined;
   /** Lifts the limit on how often a cluster node starts. */
-  readonly unlimitedStarts?: boolean;
+  readonly unlimitedStarts: boolean;
 }
 
 interface Running extends Run {

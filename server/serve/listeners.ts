@@ -49,6 +49,8 @@ type Routes = ReturnType<typeof withLog>;
 export class NodeListeners {
   readonly servers: Listeners;
   readonly firstLogin: FirstLogin = new FirstLogin();
+  /** Renders the metrics. */
+  readonly scrape: () => string;
   readonly #node: ServerNode;
   readonly #refusals: Refusals;
   readonly #acmeTls: ListenerTls | undefined;
@@ -66,11 +68,11 @@ export class NodeListeners {
     const names = ownNames(config, hostname());
     const admin = this.#adminRoutes(names);
     this.#adminTls = adminTls(node, names);
-    const scrape = exposition(metrics, engine, node.health);
-    const peerMetrics = config.gossip?.serveMetrics ? scrape : undefined;
+    this.scrape = exposition(metrics, engine, node.health);
+    const peerMetrics = config.gossip?.serveMetrics ? this.scrape : undefined;
     this.servers = {
       acme,
-      admin: adminServer(engine, scrape, admin, log, sharesAdminPort(config), peerMetrics),
+      admin: adminServer(engine, this.scrape, admin, log, sharesAdminPort(config), peerMetrics),
       ca: caServer(config, engine, routes, log),
       gossip: peerServer(engine, admin, log, peerMetrics),
     };

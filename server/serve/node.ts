@@ -6,6 +6,7 @@ import type { Policy } from '../../core/features/acme/policy.ts';
 import { activeIssuer } from '../../core/features/ca/rollover.ts';
 import { nodeNames } from '../../core/features/cluster/names.ts';
 import { SCHEMA } from '../../core/modules.ts';
+import { parseDatabaseUrl } from '../../io/address.ts';
 import { allowedBy } from '../../io/http/address-policy.ts';
 import { proxyAt } from '../../io/http/proxy.ts';
 import type { Log } from '../../io/log.ts';
@@ -15,6 +16,7 @@ import { createPrimitives } from '../../io/pki/crypto/primitives.ts';
 import { readCertificate } from '../../io/pki/x509/certificate.ts';
 import { readCsr } from '../../io/pki/x509/csr.ts';
 import { readPublicKey } from '../../io/pki/x509/public-key.ts';
+import type { ProcessSample } from '../../io/process-sampler.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Store } from '../../io/store/store.ts';
 import { programVersion } from '../cli/run.ts';
@@ -57,14 +59,15 @@ import { logReader } from '../features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from '../features/issuance-log/settings.ts';
 import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
 import { isWithdrawn, revokedSerials } from '../features/revocation/own-revocation.ts';
-import type { HealthMonitor } from '../health/monitor.ts';
+import type { Check, CheckContext } from '../health/check.ts';
+import { HealthMonitor } from '../health/monitor.ts';
 import { ServiceManager } from '../host/service-manager.ts';
 import type { ListenerTls } from '../http/tls.ts';
 import { ALL_METRICS } from '../metrics.ts';
 import { LiveConfig, type ReloadCheck, type Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
 import { ServerEngine } from './engine.ts';
-import { createMonitor } from './health.ts';
+import { CHECKS } from './health.ts';
 import { watchCore } from './metrics.ts';
 
 /** Read once, because an upgrade replaces the file while the old release still runs. */
@@ -75,6 +78,12 @@ export interface NodeOptions {
   readonly readConfig: () => LoadResult;
   readonly store: Store;
   readonly log: Log;
+  /** Default: validates over the network, as configured. */
+  readonly validator?: Validator;
+  /** Default: the health checks of all features. */
+  readonly checks?: readonly Check[];
+  /** A sampler cannot be stopped, so the servers of one process share it. Default: a new one. */
+  readonly sampleProcess?: () => ProcessSample;
 }
 
 type OpenedCas = Awaited<ReturnType<typeof openAuthorities>> & {
@@ -93,7 +102,7 @@ export class ServerNode {
   readonly secret: NodeSecret;
   readonly marker: Marker;
   readonly caWatch: CaWatch;
-  readonly metrics: Metrics = createMetrics(ALL_METRICS);
+  readonly metrics: Metrics;
   readonly validator: Validator;
   readonly issuanceLog: LogUpkeep;
   readonly engine: ServerEngine;
@@ -140,6 +149,7 @@ export class ServerNode {
     this.authorities = authorities;
     this.secret = secret;
     this.marker = marker;
+    this.metrics = createMetrics(ALL_METRICS, options.sampleProcess);
     this.#outbound = new OutboundTls({
       config,
       authorities,
@@ -154,7 +164,7 @@ export class ServerNode {
     });
     const audit = openAuditLog(config, log, this.#outbound.to('syslog'));
     this.audit = audit;
-    this.validator = openValidator(config, log);
+    this.validator = options.validator ?? openValidator(config, log);
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), log));
     const reader = (id: string) => logReader(this.engine.operator(), id);
     const tls = this.#outbound.to(LOG_DESTINATION);
@@ -176,7 +186,7 @@ export class ServerNode {
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
     this.refusedClients = new RefusedClients(audit.report);
-    this.health = this.#createMonitor();
+    this.health = this.#createMonitor(options.checks ?? CHECKS);
   }
 
   get policy(): Policy {
@@ -265,25 +275,28 @@ export class ServerNode {
     );
   }
 
-  #createMonitor(): HealthMonitor {
-    const { config, authorities, caWatch, reader, refusedClients, marker, metrics } = this;
+  #createMonitor(checks: readonly Check[]): HealthMonitor {
+    const { config, engine, authorities, caWatch, refusedClients, marker, metrics, log } = this;
     const { host } = new URL(config.gossip ? advertisedUrl(config, hostname()) : config.baseUrl);
-    const services = () => {
-      const self = { name: this.#policy.label?.name ?? host, host };
-      const listenerCertificate = this.listenerTls?.certificate;
-      return {
-        self,
-        listenerCertificate,
-        tlsFor: this.tlsFor,
-        authorities,
-        caWatch,
-        reader,
-        refusedClients,
-        marker,
-        metrics,
-      };
-    };
-    return createMonitor(this.engine, () => this.live.current, services, this.log);
+    const isInMemory = parseDatabaseUrl(config.database.url)?.kind === 'memory';
+    const context = (): CheckContext => ({
+      self: { name: this.#policy.label?.name ?? host, host },
+      nowMs: Date.now(),
+      config: this.live.current,
+      engine,
+      node: engine.operator(),
+      reader: isInMemory ? undefined : this.reader,
+      listenerCertificate: this.listenerTls?.certificate,
+      tlsFor: this.tlsFor,
+      secret: this.secret.current,
+      refusedCrls: engine.refusedCrls,
+      authorities,
+      caWatch,
+      refusedClients,
+      marker,
+      metrics,
+    });
+    return new HealthMonitor({ checks, context, log });
   }
 
   #buildPolicy(config: Config): Policy {

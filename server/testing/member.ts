@@ -1,68 +1,43 @@
-// A node of a cluster within the test's process: a real engine on a real database, gossiping over
-// real HTTP on loopback; only validation is a stand-in that passes every challenge.
-// Invariant: all nodes of one directory share a CA; what was logged is kept line by line.
+// A server (server/serve/server.ts) within the test's process, on a real database and real HTTP on
+// loopback. Validation is a stand-in, and the background tasks do not run, so that results do not
+// depend on timers: call `caWatch.refresh()` or `health.refresh()` instead.
+// Invariant: all members of one directory share a CA; what was logged is kept line by line.
 
-import { randomBytes } from 'node:crypto';
-import type { Server } from 'node:http';
+import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { createSecureContext } from 'node:tls';
-import { NO_CA_RECORDS } from '../../core/features/ca/records.ts';
-import type { LogPolicy } from '../../core/features/issuance-log/contract.ts';
-import type { Fingerprints } from '../../core/gossip/contract.ts';
-import { SCHEMA } from '../../core/modules.ts';
-import { listen } from '../../io/http/listen.ts';
-import { createLog, type Log } from '../../io/log.ts';
-import { createMetrics } from '../../io/metrics.ts';
-import { createPrimitives } from '../../io/pki/crypto/primitives.ts';
-import { readCertificate } from '../../io/pki/x509/certificate.ts';
-import { readCsr } from '../../io/pki/x509/csr.ts';
-import { readPublicKey } from '../../io/pki/x509/public-key.ts';
-import type { Reader } from '../../io/store/reader.ts';
+import { createResolver } from '../../io/dns/resolver.ts';
+import { createLog } from '../../io/log.ts';
+import { processSampler } from '../../io/process-sampler.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
-import { Refusals } from '../api/refusals.ts';
+import type { Config } from '../config/config.ts';
+import { renderErrors } from '../config/error.ts';
+import type { LoadedConfig } from '../config/load.ts';
 import type { GossipConfig } from '../config/node/gossip.ts';
-import { openConsole } from '../console/console.ts';
-import { RefusedClients } from '../features/acme/http/refused-clients.ts';
-import { AdminTls } from '../features/acme/own-certificates/admin-tls.ts';
-import { buildPolicy } from '../features/acme/policy.ts';
-import { certificateSource } from '../features/acme/queries/issued.ts';
-import { StatisticsService } from '../features/acme/queries/statistics.ts';
+import { validationLimits } from '../features/acme/validate/limits.ts';
 import type { Validator } from '../features/acme/validate/validator.ts';
-import { AuditLog } from '../features/audit/audit-log.ts';
-import { AuditFile } from '../features/audit/file-sink.ts';
-import { auditChain } from '../features/audit/queries.ts';
-import { type CertificateAuthority, type OpenedCa, openCa } from '../features/ca/authority/ca.ts';
-import { firstSecret, readSecretFile } from '../features/ca/authority/cluster-secret-file.ts';
-import { NextKeys } from '../features/ca/next-keys.ts';
-import { CaWatch } from '../features/ca/watch.ts';
-import { NodeSecret } from '../features/cluster/node-secret.ts';
-import { sharedSettings } from '../features/cluster/shared-settings.ts';
-import { Marker } from '../features/installation/marker/marker.ts';
-import type { LogKey } from '../features/issuance-log/log-signer.ts';
-import { VoteFile } from '../features/issuance-log/vote-file.ts';
-import { FirstLogin } from '../features/operators/first-login.ts';
+import type { AuditLog } from '../features/audit/audit-log.ts';
+import type { OpenedCa } from '../features/ca/authority/ca.ts';
+import type { CaWatch } from '../features/ca/watch.ts';
+import type { NodeSecret } from '../features/cluster/node-secret.ts';
+import { LOG_KEY_NAME } from '../features/issuance-log/settings.ts';
+import type { FirstLogin } from '../features/operators/first-login.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
 import type { HealthMonitor } from '../health/monitor.ts';
-import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';
-import { ALL_METRICS } from '../metrics.ts';
-import type { Reloaded } from '../node/live-config.ts';
-import { openReader, openStore } from '../node/store.ts';
-import { PAGES, ROUTES } from '../routes.ts';
-import { adminHandler, adminServer } from '../serve/admin.ts';
-import { ServerEngine } from '../serve/engine.ts';
-import { createMonitor } from '../serve/health.ts';
-import { exposition, watchCore } from '../serve/metrics.ts';
+import type { ServerEngine } from '../serve/engine.ts';
+import { CHECKS } from '../serve/health.ts';
+import { Server } from '../serve/server.ts';
 import { readConfig } from './config.ts';
 
 export const BASE_URL = 'https://acme.test';
 
 export interface MemberOptions {
-  /** Holds the CA of all members and a database for each. */
+  /** Holds the CA of all members, and a database and a folder for each. */
   readonly directory: string;
   readonly name: string;
   /** The directory with its CA. Default: the members' directory. */
   readonly caDirectory?: string;
+  /** The port of the admin listener, which also serves peers. */
   readonly port?: number;
   /** TOML that continues the `[[ca]]` section. */
   readonly settings?: string;
@@ -71,253 +46,90 @@ export interface MemberOptions {
   readonly host?: string;
   /** Default: an SQLite file in the directory. */
   readonly databaseUrl?: string;
-  /** Undefined: single-node mode. */
+  /** Undefined: single-node mode. Not validated, so an interval can be less than a second. */
   readonly gossip?: Partial<GossipConfig> | undefined;
-  /** External account keys of its configuration. */
-  readonly eabKeys?: { readonly [kid: string]: Uint8Array };
+  /** Enables the issuance log. The member of this name creates its key, and others copy it. */
+  readonly logFounder?: string;
   /** By default every challenge passes. */
-  readonly validator?: Validator;
+  readonly validate?: Validator['validate'];
 }
 
+type Options = MemberOptions & { host: string; port: number };
+
 const GOSSIP: GossipConfig = {
-  nodeName: undefined,
-  peers: [],
-  listenAddr: undefined,
-  advertiseUrl: undefined,
+  ...configOf('.', '[gossip]').gossip!,
   intervalSecs: 0.2,
   tombstoneTtlSecs: 3600,
   ownershipTtlSecs: 5,
-  discovery: false,
-  serveMetrics: false,
-  fanOut: 0,
-  durability: 'replicated',
   clockSkewToleranceSecs: 30,
-  gossipEnvelopeMaxAgeSecs: undefined,
 };
-const ALWAYS_PROVEN: Validator = {
-  validate: async () => ({ ok: true }),
-  close: () => {},
-} as unknown as Validator;
+
+/** Tests must not depend on this machine's free disk space. */
+const PORTABLE_CHECKS = CHECKS.filter(({ finds }) => !Object.hasOwn(finds, 'disk-low'));
+
+const sampleProcess = processSampler();
 
 export class Member {
   readonly url: string;
+  readonly port: number;
   readonly lines: readonly string[];
   readonly engine: ServerEngine;
   readonly first: FirstLogin;
   readonly audit: AuditLog;
-  readonly authority: CertificateAuthority;
-  readonly secret: NodeSecret;
-  readonly metrics: () => string;
-  readonly health: HealthMonitor;
-  readonly #server: Server;
-  readonly #reader: Reader;
-  readonly #statistics: StatisticsService;
+  /** The default CA, as it was at the start. */
+  readonly authority: OpenedCa;
   readonly authorities: Map<string, OpenedCa>;
+  readonly secret: NodeSecret;
   readonly caWatch: CaWatch;
-  readonly #policy: ReturnType<typeof buildPolicy>;
-
-  private constructor(
-    url: string,
-    parts: {
-      engine: ServerEngine;
-      render: () => string;
-      health: HealthMonitor;
-      server: Server;
-      lines: readonly string[];
-      first: FirstLogin;
-      audit: AuditLog;
-      authority: CertificateAuthority;
-      secret: NodeSecret;
-      reader: Reader;
-      statistics: StatisticsService;
-      authorities: Map<string, OpenedCa>;
-      caWatch: CaWatch;
-    },
-    policy: ReturnType<typeof buildPolicy>,
-  ) {
-    this.url = url;
-    this.engine = parts.engine;
-    this.lines = parts.lines;
-    this.first = parts.first;
-    this.audit = parts.audit;
-    this.authority = parts.authority;
-    this.secret = parts.secret;
-    this.#server = parts.server;
-    this.#reader = parts.reader;
-    this.#statistics = parts.statistics;
-    this.authorities = parts.authorities;
-    this.caWatch = parts.caWatch;
-    this.#policy = policy;
-    this.metrics = parts.render;
-    this.health = parts.health;
-  }
-
-  /** Reloads the node with these fingerprints of its shared settings. */
-  announce(fingerprints: Fingerprints): void {
-    this.engine.configure({ ...this.#policy, fingerprints }, undefined);
-  }
+  readonly health: HealthMonitor;
+  readonly metrics: () => string;
+  readonly #server: Server;
+  /** Stands for the configuration file: the server rereads it at a reload. */
+  readonly #options: Options;
 
   /** Starts a node. With `port`, it replaces the node that used that port. */
-  static async start(options: MemberOptions): Promise<Member> {
-    const { directory, name, gossip, host = '127.0.0.1' } = options;
-    const port = options.port ?? (await freeStablePort());
-    const url = `http://${host}:${port}`;
+  static async start(given: MemberOptions): Promise<Member> {
+    const options = { host: '127.0.0.1', ...given, port: given.port ?? (await freeStablePort()) };
+    prepareFolder(options);
+    const read = () => loadedConfig(options);
+    const { config } = read();
     const lines: string[] = [];
-    const log: Log = createLog({
-      level: 'debug',
-      format: 'text',
-      timestamps: false,
-      now: Date.now,
-      write: (line) => lines.push(line.trimEnd()),
-    });
-    const { auditFile } = options;
-    const sinks = auditFile === undefined ? [] : [new AuditFile(auditFile, log)];
-    const audit = new AuditLog({ sinks, log, now: Date.now });
-    const config = configOf(options.caDirectory ?? directory, options.settings);
-    const authority = openCa(config.ca[0]! as Parameters<typeof openCa>[0], {
-      nowMs: Date.now(),
-      random: (length) => new Uint8Array(randomBytes(length)),
-    });
-    const authorities = new Map([['default', authority]]);
-    const secretFile = join(directory, `${name}-secret.pem`);
-    const secret = new NodeSecret(secretFile, {
-      secret: readSecretFile(secretFile)?.secret ?? firstSecret(authority.issuer.key),
-      caKeyIds: [...authority.keyIds],
-    });
-    const eabKeys = new Map(Object.entries(options.eabKeys ?? {}));
-    const label = { name, version: '1.2.3' };
-    const policy = { ...buildPolicy(config, authorities, Date.now()), label, eabKeys };
-    const metrics = createMetrics(ALL_METRICS, () => ({
-      akamu_event_loop_lag_max_seconds: 0,
-      process_resident_memory_bytes: 0,
-      process_cpu_seconds_total: 0,
-      process_start_time_seconds: 0,
-    }));
-    const file = join(directory, `${name}.db`);
-    const databaseUrl = options.databaseUrl ?? `sqlite://${file}`;
-    const database = { url: databaseUrl, maxConnections: 1, requireTls: false };
-    const cluster = gossip && {
-      config: { ...GOSSIP, ...gossip },
-      url: gossip.advertiseUrl ?? url,
-      log,
-      metrics,
-      settings: () => sharedSettings(config),
-    };
-    const marker = new Marker(undefined, log);
-    const engine = new ServerEngine(
-      {
-        open: (how) => openStore(SCHEMA, database, how),
-        primitives: createPrimitives({ readCsr, readCertificate, checkSpki: readPublicKey }, () =>
-          secret.current.keys('records'),
-        ),
-        authorities,
-        secret,
-        marker,
-        validator: options.validator ?? ALWAYS_PROVEN,
-        log,
-        audited: audit.audited,
-        watch: watchCore(metrics),
-        cluster,
-        recordDir: undefined,
-      },
-      policy,
-    );
-    audit.view = engine.operator;
-    const { gossip: peers, operator } = engine;
-    const reload = (): Reloaded => ({ ok: true, file: null, changed: {}, needRestart: [] });
-    const first = new FirstLogin();
-    const reader = openReader(database);
-    audit.read = (chain, page) => auditChain(reader, chain, page);
-    const statistics = new StatisticsService(openReader(database));
-    const caWatch = new CaWatch(
-      {
-        config: () => config,
-        secret: () => secret.current,
-        node: operator,
-        async changed() {},
-        authorities,
-        log,
-        metrics,
-      },
-      { files: [], records: NO_CA_RECORDS, nextKeys: new NextKeys(log), secret: secret.current },
-    );
-    const self = { name, host: new URL(url).host };
-    const refusedClients = new RefusedClients(audit.report);
-    const tlsFor = () => () => ({ secureContext: createSecureContext() });
-    const services = () => ({
-      tlsFor,
-      self,
-      authorities,
-      caWatch,
-      reader,
-      refusedClients,
-      marker,
-      metrics,
-    });
-    // Without a path, the tests do not depend on this machine's free disk space.
-    const checked = {
-      ...config,
-      database: { ...config.database, url: 'postgres://db.test/akamu' },
-    };
-    const health = createMonitor(engine, () => checked, services, log);
-    const render = exposition(metrics, engine, health);
-    const views = {
-      gossip: peers,
-      operator,
-      first,
-      names: [],
-      refusals: new Refusals(audit.report),
-      server: {
-        reload,
-        audit,
-        config: () => config,
-        reader,
-        statistics,
-        cosigners: () => [],
-        authorities,
-        caWatch,
-        version: '1.2.3',
-        secret: () => secret.current,
-        health,
-        marker,
-        unreadyReason: () => engine.unreadyReason,
-        tlsFor,
-        certificates: certificateSource(reader),
-        caIds: () => [...authorities.keys()],
-        readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
-      },
-      pages: openConsole(() => ({ caName: 'Test CA', routes: ROUTES, pages: PAGES })),
-      secret: () => secret.current,
-      settings: () => config.admin,
-    };
-    const gossipPaths = adminHandler(views, log, metrics);
-    const server = adminServer(engine, render, gossipPaths, log);
-    const tls = new AdminTls({
+    const write = (line: string) => lines.push(line.trimEnd());
+    const { level } = config.log;
+    const server = await Server.open({
       config,
-      hosts: [host],
-      issuing: () => authority,
-      issued: engine.record,
-      log,
+      readConfig: read,
+      log: createLog({ level, format: 'text', timestamps: false, now: Date.now, write }),
+      validator: standInValidator(options.validate),
+      checks: PORTABLE_CHECKS,
+      sampleProcess,
     });
-    acceptTlsOnSamePort(server, tls.server, log);
-    await engine.start();
-    await listen(server, `${host}:${port}`, 'port');
-    const parts = {
-      engine,
-      render,
-      health,
-      server,
-      lines,
-      first,
-      authority,
-      secret,
-      audit,
-      reader,
-      statistics,
-      authorities,
-      caWatch,
-    };
-    return new Member(url, parts, policy);
+    try {
+      await server.start();
+      await server.listen();
+    } catch (error) {
+      await server.close();
+      throw error;
+    }
+    return new Member(server, options, lines);
+  }
+
+  private constructor(server: Server, options: Options, lines: readonly string[]) {
+    const { node, listeners } = server;
+    this.url = `http://${options.host}:${options.port}`;
+    this.port = options.port;
+    this.lines = lines;
+    this.engine = node.engine;
+    this.first = listeners.firstLogin;
+    this.audit = node.audit;
+    this.authority = node.defaultCa;
+    this.authorities = node.authorities;
+    this.secret = node.secret;
+    this.caWatch = node.caWatch;
+    this.health = node.health;
+    this.metrics = listeners.scrape;
+    this.#server = server;
+    this.#options = options;
   }
 
   get node(): string {
@@ -326,30 +138,19 @@ export class Member {
     return view.cluster!.descriptor.node;
   }
 
-  get port(): number {
-    return Number(new URL(this.url).port);
-  }
-
   /** The header with which the command line proves that it can read the cluster secret. */
   asHost(method: string, target: string, body = ''): { readonly Authorization: string } {
     const key = this.secret.current.key('host');
     return { Authorization: hostProof(key, { method, target, body }, Date.now()) };
   }
 
-  configure(peers: readonly string[]): void {
-    this.engine.configure(this.#policy, peers);
-  }
-
-  /** Enables the issuance log. The key signs only sizes, but the vote file is real. */
-  keepLog(log: LogPolicy, directory: string): void {
-    const file = new VoteFile(directory, log.id);
-    const key: LogKey = {
-      sign: ({ size }) => ({ note: `${log.id} ${size}`, signatures: [] }),
-      voteFile: () => file.read() ?? `${log.founder} 0\n`,
-      writeVoteFile: (text) => file.write(text),
-    };
-    this.engine.logSigner.opened = { key };
-    this.engine.configure({ ...this.#policy, log }, undefined);
+  /** Replaces these options and reloads the configuration. Throws unless all of it is applied. */
+  reload(changes: Pick<MemberOptions, 'settings' | 'gossip'>): void {
+    Object.assign(this.#options, changes);
+    const reloaded = this.#server.node.reload();
+    if (!reloaded.ok) throw new Error(renderErrors(reloaded.errors));
+    const { needRestart } = reloaded;
+    if (needRestart.length > 0) throw new Error(`a reload cannot change ${needRestart.join(', ')}`);
   }
 
   /** Waits for a log line. */
@@ -368,24 +169,77 @@ export class Member {
     );
   }
 
+  /** Stops without the handover to peers, which `engine.leave()` does. */
   async close(): Promise<void> {
     await this.audit.close();
     await this.engine.close();
-    await this.#hangUp();
+    this.#hangUp();
+    await this.#server.close();
   }
 
   /** Aborts all incoming calls, as if the process were killed. */
   async kill(): Promise<void> {
-    await this.#hangUp();
+    this.#hangUp();
     await this.engine.close();
+    await this.#server.close();
   }
 
-  async #hangUp(): Promise<void> {
-    await Promise.all([this.#reader.close(), this.#statistics.close()]);
-    const closed = new Promise((resolve) => this.#server.close(resolve));
-    this.#server.closeAllConnections();
-    await closed;
+  #hangUp(): void {
+    for (const listener of Object.values(this.#server.listeners.servers)) {
+      listener.close();
+      listener.closeAllConnections();
+    }
   }
+}
+
+/** A member's folder holds the files that nodes do not share, such as its marker and its votes. */
+function prepareFolder({ directory, name, logFounder = name }: MemberOptions): void {
+  mkdirSync(join(directory, name), { recursive: true });
+  if (logFounder === name) return;
+  copyFileSync(join(directory, logFounder, LOG_KEY_NAME), join(directory, name, LOG_KEY_NAME));
+}
+
+function loadedConfig(options: Options): LoadedConfig {
+  const { directory, name, caDirectory = directory, settings, host, port, gossip } = options;
+  const { databaseUrl = `sqlite://${join(directory, `${name}.db`)}` } = options;
+  const shared = configOf(caDirectory, settings);
+  const config: Config = {
+    ...shared,
+    listenAddr: `${host}:0`,
+    // Otherwise the ACME listener's own certificate would be in every search.
+    tls: { ...shared.tls, enabled: false },
+    admin: { ...shared.admin, listenAddr: `${host}:${port}` },
+    server: {
+      ...shared.server,
+      auditLogFile: options.auditFile,
+      clusterSecretFile: join(directory, name, 'cluster-secret.pem'),
+    },
+    database: { ...shared.database, url: databaseUrl, maxConnections: 1 },
+    gossip: gossip && { ...GOSSIP, nodeName: name, ...gossip },
+    log: { ...shared.log, level: 'debug' },
+    ...(options.logFounder !== undefined && {
+      mtc: {
+        ...shared.mtc,
+        enabled: true,
+        trustAnchorId: '32473.1',
+        checkpointIntervalSecs: 0.1,
+        signingKey: { keyFile: join(directory, name, LOG_KEY_NAME), keyType: 'ml-dsa-44' },
+      },
+    }),
+  };
+  const text = configText(caDirectory, settings);
+  return { ok: true, config, ignored: [], file: undefined, text };
+}
+
+function standInValidator(validate: Validator['validate'] = async () => ({ ok: true })): Validator {
+  return {
+    validate,
+    permit: async () => ({ ok: true }),
+    allowPrivateIps: () => {},
+    sendBy: () => {},
+    resolver: createResolver({ limits: validationLimits() }),
+    close: () => {},
+  };
 }
 
 /** The configuration shared by all members of a directory. */
@@ -397,7 +251,7 @@ cert_file = ${JSON.stringify(join(directory, 'ca', 'cert.pem'))}
 ${settings}`;
 }
 
-export function configOf(directory: string, settings = ''): Parameters<typeof buildPolicy>[0] {
+export function configOf(directory: string, settings = ''): Config {
   const read = readConfig(configText(directory, settings), 'test');
   if (!read.ok) throw new Error(JSON.stringify(read.errors));
   return read.config;

@@ -53,7 +53,7 @@ export interface ClusterOptions {
   readonly config: GossipConfig;
   /** Where other nodes find this one's admin listener. */
   readonly url: string;
-  readonly tls?: ClientTls;
+  readonly tls: ClientTls;
   readonly log: Log;
   readonly metrics: Metrics;
   /** The settings that all nodes must share, from the active configuration. */

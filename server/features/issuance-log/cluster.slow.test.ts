@@ -1,20 +1,18 @@
 // The issuance log of real nodes: votes over HTTP, rows in real databases, and the vote file.
 
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { until } from '../../../tools/rig/until.ts';
+import type { OperatorSide } from '../../node/engine.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import type { Member } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
-import { logReader } from './log-signer.ts';
 import type { LogStatus } from './schemas.ts';
 
-const LOG = 'log';
+const LOG = { logFounder: 'a' };
 
 async function loggedOn(member: Member): Promise<readonly string[]> {
-  const reader = logReader(member.engine.operator(), LOG)!;
+  const reader = (member.engine.operator() as OperatorSide).log!;
   const size = (await reader.checkpoint())?.size ?? 0;
   const entries = (await reader.entries(0)).slice(0, size);
   return entries.map(({ serial, entry }) => `${serial} ${Buffer.from(entry).toString('hex')}`);
@@ -24,14 +22,8 @@ async function serialsOf(member: Member): Promise<number> {
   return (await loggedOn(member)).filter((entry) => !entry.startsWith(' ')).length;
 }
 
-/** All nodes share one log, which the first one created. */
-function keepLog(members: readonly Member[], directory: string): void {
-  const founder = members[0]!.node;
-  for (const [at, member] of members.entries()) {
-    const own = join(directory, `key${at}`);
-    mkdirSync(own);
-    member.keepLog({ id: LOG, founder, intervalMs: 100 }, own);
-  }
+async function statusOf({ url }: Member, query = ''): Promise<LogStatus> {
+  return (await (await fetch(`${url}/admin/log${query}`)).json()) as LogStatus;
 }
 
 async function haveLogged(members: readonly Member[], count: number): Promise<void> {
@@ -44,21 +36,24 @@ async function haveLogged(members: readonly Member[], count: number): Promise<vo
 }
 
 test('nodes agree on a log over HTTP and backfill earlier certificates', () => {
-  return withMembers(async (start, _, directory) => {
-    const a = await start('a', { gossip: {} });
-    const b = await start('b', { gossip: { peers: [a.url] } });
+  return withMembers(async (start) => {
+    const first = await start('a', { gossip: {} });
+    const second = await start('b', { gossip: { peers: [first.url] } });
+    for (const member of [first, second]) await member.ready();
+    const client = new AcmeClient();
+    await client.register(first);
+    await client.certificate([first], 'before.test');
+    for (const member of [first, second]) await member.close();
+
+    const a = await start('a', { ...LOG, port: first.port, gossip: {} });
+    const b = await start('b', { ...LOG, port: second.port, gossip: { peers: [a.url] } });
     const members = [a, b];
     for (const member of members) await member.ready();
-    const client = new AcmeClient();
-    await client.register(a);
-    await client.certificate([a], 'before.test');
-    keepLog(members, directory);
     await client.certificate([b], 'after.test');
     await haveLogged(members, 2);
     assert.equal(await loggedOn(a), await loggedOn(b));
 
-    const response = await (await fetch(`${b.url}/admin/log?find=after`)).json();
-    const { isOn, size, waiting, stopped, voters, certificates } = response as LogStatus;
+    const { isOn, size, waiting, stopped, voters, certificates } = await statusOf(b, '?find=after');
     assert.equal([isOn, waiting, stopped], [true, 0, null]);
     assert.ok(voters.every(({ url, votes }) => votes && members.some((each) => each.url === url)));
     assert.equal(certificates?.[0]?.names, ['after.test']);
@@ -68,19 +63,22 @@ test('nodes agree on a log over HTTP and backfill earlier certificates', () => {
 });
 
 test('another node takes over the log as soon as the writer shuts down gracefully', () => {
-  return withMembers(async (start, _, directory) => {
+  return withMembers(async (start) => {
     // A node that waited for the lease to expire would fail this test.
     const ownershipTtlSecs = 3600;
-    const a = await start('a', { gossip: { ownershipTtlSecs } });
-    const b = await start('b', { gossip: { ownershipTtlSecs, peers: [a.url] } });
-    const c = await start('c', { gossip: { ownershipTtlSecs, peers: [a.url, b.url] } });
+    const a = await start('a', { ...LOG, gossip: { ownershipTtlSecs } });
+    const b = await start('b', { ...LOG, gossip: { ownershipTtlSecs, peers: [a.url] } });
+    const c = await start('c', { ...LOG, gossip: { ownershipTtlSecs, peers: [a.url, b.url] } });
     const members = [a, b, c];
     for (const member of members) await member.ready();
-    keepLog(members, directory);
     const client = new AcmeClient();
     await client.register(a);
     await client.certificate([a], 'before.test');
     await haveLogged(members, 1);
+    await until(
+      async () => (await statusOf(a)).voters.length === members.length,
+      () => a.lines.join('\n'),
+    );
     await until(
       async () => (await a.engine.leave()).length === 0,
       () => a.lines.join('\n'),

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import type { Role } from '../../../core/lib/role.ts';
 import { NO_EXPIRY_MS } from '../../../io/pki/x509/certificate.ts';
 import { until } from '../../../tools/rig/until.ts';
+import { programVersion } from '../../cli/run.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
@@ -38,7 +39,7 @@ test('a single node shows its status and its CA, and a limited operator sees onl
     await client.certificate([member], 'a.example.com');
     const status = await akamu('status');
     assert.is(status.code, 0, status.err);
-    assert.match(status.out, /^node +ready\nversion +akamu 1\.2\.3\n/);
+    assert.is(/^node +ready\nversion +akamu (.+)\n/.exec(status.out)?.[1], programVersion());
     assert.match(status.out, /^certificates +1 valid$/m);
     assert.match(status.out, /^expiring +0 overdue for renewal, 0 recently expired unrenewed$/m);
     assert.match(status.out, /^cluster +single-node mode$/m);
@@ -68,16 +69,15 @@ test('an unreachable node makes the status fail, and is named', () =>
     const b = await start('b', { gossip: { peers: [a.url] } });
     const akamu = await operatorOf(b, 'auditor');
     let seen: CommandRun | undefined;
-    const shows = (text: string) => async (): Promise<boolean> => {
+    const shows = (text: string, code: number) => async (): Promise<boolean> => {
       seen = await akamu('status');
-      return seen.out.includes(text);
+      // The summary and the findings come from separate requests, so they can briefly disagree.
+      return seen.out.includes(text) && seen.code === code;
     };
-    await until(shows('healthy, 2 of 2'), () => JSON.stringify(seen));
-    assert.is(seen?.code, 0);
+    await until(shows('healthy, 2 of 2', 0), () => JSON.stringify(seen));
     assert.match(b.metrics(), `akamu_gossip_peer_info{peer="${a.node}",name="a"} 1`);
     await a.kill();
-    await until(shows('degraded, 1 of 2'), () => JSON.stringify(seen));
-    assert.is(seen?.code, 1);
+    await until(shows('degraded, 1 of 2', 1), () => JSON.stringify(seen));
     assert.match(
       seen!.out,
       new RegExp(`^error: Node a is unreachable .*\n +a at ${a.url} has been`, 'm'),

@@ -51,9 +51,10 @@ async function piped(mail: string | Buffer): Promise<{ code: number; output: str
 test('delivery succeeds for the mail server, whatever the outcome of the reply', async () => {
   const { code, out } = await handOver(mailFile);
   assert.is(code, 0);
-  assert.is(out, 'rejected: this node reads no mails\n');
+  const detail = 'the subject does not match any recent challenge email from this CA';
+  assert.is(out, `rejected: ${detail}\n`);
   const answer = JSON.parse((await handOver(mailFile, '--json')).out);
-  assert.equal(answer, { proven: false, detail: 'this node reads no mails' });
+  assert.equal(answer, { proven: false, detail });
   assert.equal(await piped(MAIL), { code: 0, output: out });
 });
 

@@ -33,14 +33,9 @@ function akamu(node: Member, token: string, ...args: readonly string[]) {
 
 test('a signed CSR is replicated, audited, logged, watched for expiry and revocable', () =>
   withMembers(async (start, _, directory) => {
-    const a = await start('a', { gossip: {} });
-    const b = await start('b', { gossip: { peers: [a.url] } });
+    const a = await start('a', { gossip: {}, logFounder: 'a' });
+    const b = await start('b', { gossip: { peers: [a.url] }, logFounder: 'a' });
     await Promise.all([a.ready(), b.ready()]);
-    for (const node of [a, b]) {
-      const folder = join(directory, `log-${node.node}`);
-      mkdirSync(folder);
-      node.keepLog({ id: 'log', founder: a.node, intervalMs: 100 }, folder);
-    }
     const key = generateCaKey('ec:P-256', () => new Uint8Array());
     const der = makeCsr({ key, names: [], commonName: 'ilo.example.com' });
     const file = join(directory, 'ilo.req');

@@ -29,7 +29,11 @@ test.before(async (context) => {
   context.before = process.cwd();
   context.directory = mkdtempSync(join(tmpdir(), 'akamu-join-'));
   context.member = await Member.start({
-    ...{ directory: context.directory, name: 'a', host: ELSEWHERE, gossip: {} },
+    directory: context.directory,
+    name: 'a',
+    host: ELSEWHERE,
+    // A joining node copies this setting, and accepts only whole seconds.
+    gossip: { intervalSecs: 1 },
   });
   await context.member.ready();
 });

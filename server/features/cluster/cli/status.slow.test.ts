@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { painter } from '../../../cli/layout.ts';
+import { programVersion } from '../../../cli/run.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
 import type { ClusterStatus } from '../schemas.ts';
@@ -172,13 +173,13 @@ test('a cluster is watched while a node joins it, and while one is removed', asy
       async () => isHealthy(await statusOf(b)),
       () => `it never got well:\n${b.lines.join('\n')}`,
     );
-    const peerRow = /^a +(in sync|syncing) +1\.2\.3 /m;
+    const peerRow = /^a +(?:in sync|syncing) +(\S+) /m;
     let shown!: CommandRun;
     // A delayed response looks like clock skew until the next one arrives.
     await until(
       async () => {
         shown = await akamu(b.port, ['cluster', 'status']);
-        return peerRow.test(shown.out);
+        return peerRow.exec(shown.out)?.[1] === programVersion();
       },
       () => shown.out,
     );

@@ -231,7 +231,7 @@ test('a reload adds a new peer', async () => {
     await client.register(a);
     const { url, pem } = await client.certificate([a], 'reload.test');
     assert.not.ok(await serves(client, b, url, pem));
-    a.configure([b.url]);
+    a.reload({ gossip: { peers: [b.url] } });
     await receives(client, b, url, pem);
   });
 });

@@ -28,7 +28,7 @@ test.before(async () => {
   directory = mkdtempSync(join(tmpdir(), 'akamu-liar-'));
   victim = await Member.start({ directory, name: 'victim', gossip: {} });
   witness = await Member.start({ directory, name: 'witness', gossip: { peers: [victim.url] } });
-  victim.configure([witness.url]);
+  victim.reload({ gossip: { peers: [witness.url] } });
   await Promise.all([victim.ready(), witness.ready()]);
   liar = new Liar(directory);
   victimId = await liar.join(victim.url);

@@ -44,7 +44,7 @@ test('the cluster keeps working while one node rotates, and clients see no error
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
     const c = await start('c', { gossip: { peers: [a.url, b.url] } });
-    a.configure([b.url, c.url]);
+    a.reload({ gossip: { peers: [b.url, c.url] } });
     const members = [a, b, c];
     await untilConnected(members);
     const before = members.map(refusals);
@@ -76,7 +76,7 @@ test('the cluster keeps working while one node rotates, and clients see no error
     await exchange(a, b, 'b');
     await exchange(a, c, 'c');
     assert.equal(members.map(refusals), before, 'nothing was refused by anybody');
-    const line = `INFO gossip: node KEM key rotated node="${id}" by="local operator"`;
+    const line = `INFO gossip: node KEM key rotated node="${id}" by="local operator" node_name="a"`;
     assert.is(a.lines.filter((each) => each === line).length, 4);
     for (const peer of [b, c]) {
       await peer.logged(new RegExp(`INFO gossip: peer rotated its KEM key peer="${id}"`));
@@ -90,7 +90,7 @@ for (const caller of ['the one that was away', 'the one that rotated'] as const)
       const isAwayCaller = caller === 'the one that was away';
       const a = await start('a', { gossip: {} });
       const b = await start('b', { gossip: { peers: isAwayCaller ? [a.url] : [] } });
-      if (!isAwayCaller) a.configure([b.url]);
+      if (!isAwayCaller) a.reload({ gossip: { peers: [b.url] } });
       await exchange(a, b, 'before');
       const { port } = b;
       await b.close();

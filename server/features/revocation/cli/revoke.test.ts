@@ -150,8 +150,8 @@ test('an account is deactivated once', async () => {
 test('an external account key is revoked, whatever its identifier', async () => {
   const kid = 'a/b+c=%?#';
   const port = await freeStablePort();
-  const keys = { [kid]: new Uint8Array(32) };
-  const alone = await Member.start({ directory, name: 'eab', port, eabKeys: keys });
+  const settings = `[server.eab_keys]\n"${kid}" = "${'A'.repeat(43)}"`;
+  const alone = await Member.start({ directory, name: 'eab', port, settings });
   try {
     await alone.ready();
     const first = await akamuAt(port, ['eab', 'revoke', kid]);
