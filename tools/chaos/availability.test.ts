@@ -2,8 +2,8 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { FlowOutcome } from '../crash/client.ts';
 import { Availability, type Retries } from './availability.ts';
+import type { FlowOutcome } from './client.ts';
 
 const LIMITS = { minFlows: 2, timeoutMs: 0, windowPauseMs: 0, gracePauseMs: 0 };
 const SUCCESS: FlowOutcome = { error: undefined, outage: undefined };

@@ -2,8 +2,8 @@
 // Invariant: a window in which too few flows ran is a violation, so it never passes untested.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { FlowObserver, FlowOutcome } from '../crash/client.ts';
 import { holdsWithin } from '../rig/until.ts';
+import type { FlowObserver, FlowOutcome } from './client.ts';
 
 /** `none`: a 503 or a broken connection fails the flow, as it does for most real clients. */
 export type Retries = 'none' | 'allowed';

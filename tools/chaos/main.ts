@@ -7,10 +7,6 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { Examiner } from '../crash/examination.ts';
-import { Gate } from '../crash/gate.ts';
-import { Ledger } from '../crash/ledger.ts';
-import { startWorkload } from '../crash/workload.ts';
 import { TestCluster } from '../rig/cluster.ts';
 import { untilSettled } from '../rig/cluster-status.ts';
 import { missingFor } from '../rig/databases.ts';
@@ -21,8 +17,12 @@ import { holdsWithin } from '../rig/until.ts';
 import { unpackRelease, upgradeNode } from '../rig/upgrade.ts';
 import { conclude } from '../rig/verdict.ts';
 import { Availability } from './availability.ts';
+import { Examiner } from './examination.ts';
+import { Gate } from './gate.ts';
+import { Ledger } from './ledger.ts';
 import { eachOnce, Nemesis, obstacleTo } from './nemesis.ts';
 import { readOptions } from './options.ts';
+import { startWorkload } from './workload.ts';
 
 const SETTLE_LIMIT_MS = 60_000;
 /** A flow takes tenths of a second, with all clients at once. */

@@ -5,15 +5,15 @@
 import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Gate } from '../crash/gate.ts';
-import type { Ledger } from '../crash/ledger.ts';
 import type { TestCluster } from '../rig/cluster.ts';
 import { untilSettled } from '../rig/cluster-status.ts';
 import type { DatabaseKind } from '../rig/databases.ts';
 import type { Link } from '../rig/link.ts';
 import type { Prng } from '../rig/prng.ts';
 import type { Availability } from './availability.ts';
+import type { Gate } from './gate.ts';
 import { hungDiskArguments } from './hung-disk.ts';
+import type { Ledger } from './ledger.ts';
 
 export interface Target {
   readonly cluster: TestCluster;

@@ -2,8 +2,8 @@
 // Invariant: every violation is printed, up to a bound, with the kill after which it was found.
 
 import type { Counts } from '../rig/verdict.ts';
+import type { CrashOptions } from './crash-options.ts';
 import type { Ledger } from './ledger.ts';
-import type { CrashOptions } from './options.ts';
 
 export interface Kill {
   readonly kill: number;

@@ -12,10 +12,10 @@ import { Prng } from '../rig/prng.ts';
 import { openTestbed } from '../rig/testbed.ts';
 import { holdsWithin } from '../rig/until.ts';
 import { conclude } from '../rig/verdict.ts';
+import { readOptions } from './crash-options.ts';
 import { Examiner } from './examination.ts';
 import { Gate } from './gate.ts';
 import { Ledger } from './ledger.ts';
-import { readOptions } from './options.ts';
 import { Report } from './report.ts';
 import { startWorkload } from './workload.ts';
 
