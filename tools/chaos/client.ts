@@ -1,5 +1,5 @@
-// A crash test client: repeats typical ACME operations while the server is being killed, and
-// records the responses in the ledger.
+// A client that repeats typical ACME operations while faults are injected, and records the
+// responses in the ledger.
 // Invariant: a request is recorded before it is sent, and its response afterwards. So a lost
 // response allows both outcomes, and a received one allows only one.
 
@@ -18,7 +18,7 @@ export interface ClientEnvironment {
   readonly ledger: Ledger;
   /** The key authorizations that the shared web server serves, by token. */
   readonly keyAuthorizations: Map<string, string>;
-  readonly observer?: FlowObserver;
+  readonly observer: FlowObserver | undefined;
 }
 
 export interface FlowObserver {
@@ -50,8 +50,8 @@ const FIRST_POLL_MS = 10;
 const MAX_POLL_MS = 100;
 const REVOCATION_REASONS = 6;
 
-export class CrashClient {
-  readonly #world: ClientEnvironment;
+export class Client {
+  readonly #environment: ClientEnvironment;
   readonly #prng: Prng;
   readonly #name: string;
   readonly #session: Session;
@@ -61,11 +61,11 @@ export class CrashClient {
   #lastNames: Names | undefined;
   #flows = 0;
 
-  constructor(world: ClientEnvironment, prng: Prng, name: string) {
-    this.#world = world;
+  constructor(environment: ClientEnvironment, prng: Prng, name: string) {
+    this.#environment = environment;
     this.#prng = prng;
     this.#name = name;
-    this.#session = new Session(world.directoryUrl, { hooks: world.gate });
+    this.#session = new Session(environment.directoryUrl, { hooks: environment.gate });
   }
 
   /** Completed flows. */
@@ -76,7 +76,7 @@ export class CrashClient {
   /** Runs until the gate ends it. */
   async run(): Promise<void> {
     for (;;) {
-      const endFlow = await this.#world.observer?.beginFlow();
+      const endFlow = await this.#environment.observer?.beginFlow();
       // Requests are forwarded to the issuer of their nonce, so a chain of nonces sticks to one node.
       this.#session.forgetNonce();
       try {
@@ -87,7 +87,7 @@ export class CrashClient {
         if (error instanceof Ended) return;
         const { message } = error as Error;
         endFlow?.({ error: message, outage: this.#session.takeOutage() });
-        this.#world.ledger.fail(`client ${this.#name}: ${message}`);
+        this.#environment.ledger.fail(`client ${this.#name}: ${message}`);
         // Whatever this account was in the middle of, the next one starts afresh.
         this.#account = undefined;
         if (!(error instanceof Broken || error instanceof SilentServer)) throw error;
@@ -137,7 +137,7 @@ export class CrashClient {
       requestedContacts: [],
       status: 'valid',
     };
-    const { ledger } = this.#world;
+    const { ledger } = this.#environment;
     ledger.accounts.set(account.url, account);
     ledger.touched.add(account.url);
     return account;
@@ -155,7 +155,7 @@ export class CrashClient {
     const finalize = fixed<string>(order, 'finalize');
     const answer = await this.#post(account, finalize, { csr: key.csr(names) });
     this.#require(answer, [200], 'finalize');
-    this.#world.ledger.see('order', order.url, account, answer.body);
+    this.#environment.ledger.see('order', order.url, account, answer.body);
     // Most clients poll the order again, whatever finalize returned.
     await this.#read(account, 'order', order.url);
     await this.#until(account, order, ['valid']);
@@ -164,7 +164,7 @@ export class CrashClient {
     const download = await this.#post(account, order.certificate ?? url);
     this.#require(download, [200], 'certificate');
     const { serialNumber } = new X509Certificate(download.body);
-    const { ledger } = this.#world;
+    const { ledger } = this.#environment;
     return { certificate: ledger.seeCertificate(url, account, download.body, serialNumber), key };
   }
 
@@ -173,14 +173,14 @@ export class CrashClient {
     const answer = await this.#post(account, newOrder, { identifiers: names });
     this.#require(answer, [201], 'new-order');
     this.#orders++;
-    return this.#world.ledger.see('order', answer.location, account, answer.body);
+    return this.#environment.ledger.see('order', answer.location, account, answer.body);
   }
 
   async #prove(account: Account, order: Resource, url: string): Promise<void> {
     const authorization = await this.#read(account, 'authorization', url);
     if (authorization.status === 'valid') return;
     const token = fixed<string>(authorization, 'http-01 token');
-    const { keyAuthorizations, ledger } = this.#world;
+    const { keyAuthorizations, ledger } = this.#environment;
     // RFC 8555 §8.1, with the key the account has now.
     keyAuthorizations.set(token, `${token}.${account.key.thumbprint}`);
     try {
@@ -212,7 +212,7 @@ export class CrashClient {
     const wasDone = answer.problem === 'alreadyRevoked' && !answer.isFirstTry;
     if (!wasDone) this.#require(answer, [200], 'revoke-cert');
     certificate.revocation = 'acknowledged';
-    this.#world.ledger.touched.add(certificate.url);
+    this.#environment.ledger.touched.add(certificate.url);
   }
 
   /** Deactivates an authorization of a new order, before or after it is valid. */
@@ -225,7 +225,7 @@ export class CrashClient {
     order.mayFail = true;
     const answer = await this.#post(account, url, { status: 'deactivated' });
     this.#require(answer, [200], 'deactivation of an authorization');
-    this.#world.ledger.see('authorization', url, account, answer.body);
+    this.#environment.ledger.see('authorization', url, account, answer.body);
     await this.#until(account, order, ['invalid']);
   }
 
@@ -236,7 +236,7 @@ export class CrashClient {
     const answer = await this.#post(account, account.url, { contact });
     this.#require(answer, [200], 'change of contacts');
     const shown = JSON.stringify((JSON.parse(answer.body) as { contact: unknown }).contact);
-    const { ledger } = this.#world;
+    const { ledger } = this.#environment;
     ledger.check(shown === contacts, () => `${account.url} took ${contacts} and shows ${shown}`);
     account.contacts = contacts;
     account.requestedContacts = [];
@@ -259,7 +259,7 @@ export class CrashClient {
     account.key = next;
     account.nextKey = undefined;
     // Authorizations validated with the old key still belong to the account.
-    this.#world.ledger.touched.add(account.url);
+    this.#environment.ledger.touched.add(account.url);
   }
 
   async #deactivate(account: Account): Promise<void> {
@@ -268,7 +268,7 @@ export class CrashClient {
     const wasDone = answer.problem === 'unauthorized' && !answer.isFirstTry;
     if (!wasDone) this.#require(answer, [200], 'deactivation of an account');
     account.status = 'deactivated';
-    this.#world.ledger.touched.add(account.url);
+    this.#environment.ledger.touched.add(account.url);
   }
 
   async #until(account: Account, resource: Resource, wanted: readonly string[]): Promise<void> {
@@ -289,7 +289,7 @@ export class CrashClient {
   async #read(account: Account, kind: Resource['kind'], url: string): Promise<Resource> {
     const answer = await this.#post(account, url);
     this.#require(answer, [200], kind);
-    return this.#world.ledger.see(kind, url, account, answer.body);
+    return this.#environment.ledger.see(kind, url, account, answer.body);
   }
 
   #post(account: Account, url: string, payload?: object): Promise<AcmeResponse> {

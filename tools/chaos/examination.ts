@@ -1,4 +1,4 @@
-// Examines a server that was just restarted: does it still show what was acknowledged?
+// Examines a node after a fault: does it still show what was acknowledged?
 // Invariant: it queries as the clients would, over HTTP, and compares with the ledger; it changes
 // nothing on the server.
 
@@ -28,8 +28,8 @@ export class Examiner {
   #list: RevocationList | undefined;
   #replays = 0;
 
-  /** `origin`: one node of a cluster, which is behind the base URL with others. */
-  constructor(baseUrl: string, ledger: Ledger, prng: Prng, origin: string = baseUrl) {
+  /** `origin`: the node, which may share the base URL with others. */
+  constructor(baseUrl: string, ledger: Ledger, prng: Prng, origin: string) {
     this.#baseUrl = baseUrl;
     this.#origin = origin;
     this.#ledger = ledger;
@@ -109,7 +109,7 @@ export class Examiner {
     const retired: SigningKey | undefined = account.retiredKeys.at(-1);
     if (retired === undefined) return;
     const old = await session.post({ key: retired, kid: url }, url);
-    ledger.check(old.status >= 400, () => `${url} accepts the key it had before`);
+    ledger.check(old.status >= 400, () => `${url} accepts its previous key`);
   }
 
   /** RFC 8555 §7.1.2.1: the list has every order that is not invalid. */
@@ -121,7 +121,10 @@ export class Examiner {
     const listed = new Set(orders);
     for (const resource of this.#ledger.resources.values()) {
       if (resource.kind !== 'order' || resource.account !== account || resource.mayFail) continue;
-      this.#ledger.check(listed.has(resource.url), () => `${account.url} lacks ${resource.url}`);
+      this.#ledger.check(
+        listed.has(resource.url),
+        () => `${account.url} does not list ${resource.url}`,
+      );
     }
   }
 
@@ -149,10 +152,16 @@ export class Examiner {
       requested.set(certificate.serial, certificate);
       const isListed = list.entries.has(certificate.serial);
       const mustBe = certificate.revocation === 'acknowledged';
-      this.#ledger.check(isListed || !mustBe, () => `${certificate.serial} is not revoked now`);
+      this.#ledger.check(
+        isListed || !mustBe,
+        () => `${certificate.serial} is missing from the CRL`,
+      );
     }
     for (const serial of list.entries.keys()) {
-      this.#ledger.check(requested.has(serial), () => `nobody asked to revoke ${serial}`);
+      this.#ledger.check(
+        requested.has(serial),
+        () => `${serial} is revoked, but no client requested that`,
+      );
     }
     if (before === undefined) return;
     const { number, entries } = list;

@@ -1,10 +1,16 @@
-// Where the clients of a crash test stop while the server is examined.
+// Where the clients wait while the nodes are examined.
 // Invariant: once `close` has settled, no request is in flight until `open`.
 
 import type { RetryReason, SessionHooks, SignedRequest } from '../rig/session.ts';
 
 /** Thrown at the gate when the test is over. */
 export class Ended extends Error {}
+
+export interface Retries {
+  readonly count: number;
+  /** The time, URL and response of the first. */
+  readonly first: string;
+}
 
 const KEPT_REQUESTS = 64;
 
@@ -15,16 +21,9 @@ export class Gate implements SessionHooks {
   #waiting: (() => void)[] = [];
   #onIdle: (() => void)[] = [];
   #accepted: SignedRequest[] = [];
+  #retries = new Map<RetryReason, Retries>();
   /** The longest wait for a response so far, in ms. */
   slowestMs = 0;
-  /** Retried requests, by reason. */
-  readonly retries: { [reason in RetryReason]: number } = {
-    badNonce: 0,
-    unavailable: 0,
-    broken: 0,
-  };
-  /** The time, URL and response of the first retry for each reason. */
-  readonly firstRetries = new Map<RetryReason, string>();
   readonly isCluster: boolean;
 
   constructor({ isCluster = false }: { readonly isCluster?: boolean } = {}) {
@@ -54,9 +53,16 @@ export class Gate implements SessionHooks {
   }
 
   retried(reason: RetryReason, detail: string): void {
-    this.retries[reason]++;
-    if (!this.firstRetries.has(reason))
-      this.firstRetries.set(reason, `${new Date().toISOString()} ${detail}`);
+    const known = this.#retries.get(reason);
+    const first = known?.first ?? `${new Date().toISOString()} ${detail}`;
+    this.#retries.set(reason, { count: (known?.count ?? 0) + 1, first });
+  }
+
+  /** The requests that were retried since the last call. */
+  takeRetries(): ReadonlyMap<RetryReason, Retries> {
+    const retries = this.#retries;
+    this.#retries = new Map();
+    return retries;
   }
 
   /** The last requests that were accepted, oldest first. */

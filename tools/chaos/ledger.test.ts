@@ -1,4 +1,4 @@
-// The ledger decides whether a crash test fails, so it must catch every way in which a server can
+// The ledger decides whether a run fails, so it must catch every way in which a server can
 // break a guarantee.
 
 import { test } from 'uvu';

@@ -1,5 +1,5 @@
-// The last acknowledged state of every resource in a crash test. Later responses are compared with
-// it: acknowledged state must not be lost, change an immutable member, or regress
+// The last acknowledged state of every resource that the clients use. Later responses are compared
+// with it: acknowledged state must not be lost, change an immutable member, or regress
 // (RFC 8555 §7.1.6).
 // Invariant: a resource only moves forward here, and any contradiction is a violation.
 
@@ -76,7 +76,7 @@ export class Ledger {
   readonly #orderOfCertificate = new Map<string, string>();
   /**
    * The nodes cannot all talk to each other. Each side of a partition keeps serving, so a client may
-   * see an older state or fail. Such observations are excused, and only what it was told counts.
+   * see an older state or fail. Such observations are excused, and only acknowledged writes count.
    */
   isPartitioned = false;
   readonly excused: string[] = [];

@@ -15,7 +15,7 @@ import type { Gate } from './gate.ts';
 import { hungDiskArguments } from './hung-disk.ts';
 import type { Ledger } from './ledger.ts';
 
-export interface Target {
+export interface Setup {
   readonly cluster: TestCluster;
   readonly gate: Gate;
   readonly availability: Availability;
@@ -107,28 +107,29 @@ export class Nemesis {
   readonly #databases: readonly DatabaseKind[];
   readonly #backups: string;
   readonly #graceMs: number;
-  readonly struck: Map<string, number> = new Map();
 
-  constructor(target: Target) {
-    this.#cluster = target.cluster;
-    this.#gate = target.gate;
-    this.#availability = target.availability;
-    this.#prng = target.prng;
-    this.#databases = target.databases;
-    this.#backups = target.backups;
-    this.#graceMs = target.graceMs;
+  constructor(setup: Setup) {
+    this.#cluster = setup.cluster;
+    this.#gate = setup.gate;
+    this.#availability = setup.availability;
+    this.#prng = setup.prng;
+    this.#databases = setup.databases;
+    this.#backups = setup.backups;
+    this.#graceMs = setup.graceMs;
   }
 
-  /** Injects and heals one of these faults, and returns a description of it. */
-  async strike(ledger: Pick<Ledger, 'isPartitioned'>, names: readonly string[]): Promise<string> {
+  /** Injects and heals one of these faults. */
+  async strike(
+    ledger: Pick<Ledger, 'isPartitioned'>,
+    names: readonly string[],
+  ): Promise<{ readonly name: string; readonly details: string }> {
     const faults = FAULTS.filter(({ name }) => names.includes(name));
     let at = this.#prng.between(0, faults.reduce((sum, { weight }) => sum + weight, 0) - 1);
     const fault = faults.find(({ weight }) => (at -= weight) < 0)!;
     for (const node of this.#cluster.nodes.keys()) await this.#cluster.untilServing(node);
     await this.#availability.burst();
     ledger.isPartitioned = fault.partitions ?? false;
-    this.struck.set(fault.name, (this.struck.get(fault.name) ?? 0) + 1);
-    return `${fault.name} ${await fault.strike(this)}`;
+    return { name: fault.name, details: await fault.strike(this) };
   }
 
   /** SIGTERM, a pause, and a new process. The balancer learns of it only from its health checks. */
@@ -164,7 +165,7 @@ export class Nemesis {
         for (const reachStage of stages) {
           await reachStage();
           await sleep(this.#prng.between(LIFE_MS.low, LIFE_MS.high));
-          if (!akamu.isRunning) throw new Error(`node ${node} ended by itself`);
+          if (!akamu.isRunning) throw new Error(`node ${node} exited during a crash loop`);
           await akamu.kill();
           akamu.launch();
         }
@@ -294,6 +295,7 @@ export class Nemesis {
     meanwhile: () => Promise<void> = async () => {},
   ): Promise<void> {
     const akamu = this.#cluster.nodes[node]!;
+    if (akamu.hasEndedByItself) throw new Error(`node ${node} exited before its restart`);
     await akamu.kill();
     await meanwhile();
     await sleep(downMs);
@@ -323,7 +325,7 @@ function copyDatabase(from: string, to: string): void {
 }
 
 /** Node.js arguments that skew the wall clock. */
-export function clockArguments(offMs: number): readonly string[] {
+function clockArguments(offMs: number): readonly string[] {
   const code = `
     const RealDate = Date;
     const now = () => RealDate.now() + ${offMs};

@@ -1,15 +1,22 @@
-// The command line of the cluster test.
-// Invariant: an invalid option ends the program.
+// The command line. Its first word names the test, and the npm scripts supply that.
+// Invariant: each test rejects the options of the other.
 
 import { parseArgs } from 'node:util';
-import { integerOption, readCommandLine } from '../rig/command-line.ts';
+import { integerOption } from '../rig/command-line.ts';
 import { DATABASE_KINDS, type DatabaseKind } from '../rig/databases.ts';
 import { FAULT_GROUPS, FAULT_NAMES } from './nemesis.ts';
 
-export interface Options {
+export type Options = ClusterOptions | CrashOptions;
+
+interface CommonOptions {
+  readonly seed: number;
+  readonly clients: number;
+}
+
+export interface ClusterOptions extends CommonOptions {
+  readonly test: 'cluster';
   /** The number of client flows to complete before any fault. */
   readonly flows: number;
-  readonly clients: number;
   /** How long to keep injecting faults; 0 for none. */
   readonly seconds: number;
   readonly faults: readonly string[];
@@ -19,73 +26,100 @@ export interface Options {
   readonly graceSecs: number;
   readonly intervalSecs: number;
   readonly roundTripMs: number;
-  readonly seed: number;
   readonly databases: readonly DatabaseKind[];
   /** The package of an earlier release, which the nodes are upgraded from. */
   readonly from: string | undefined;
 }
 
-const USAGE = `Usage: npm run cluster -- [OPTIONS]
+export interface CrashOptions extends CommonOptions {
+  readonly test: 'crash';
+  readonly kills: number;
+  readonly database: DatabaseKind;
+}
 
-  --flows 500      what clients do from beginning to end, before any fault
-  --clients 10     so many at once
-  --seconds 120    how long faults follow one another; 0: none
-  --faults kill,restart
-                   only these faults (default: all). "lasting" means the hung disk
-                   and the three cuts, and "brief" all others
-  --each           each fault once, instead of at random for --seconds
-  --grace 30       flows must succeed from this many seconds into a lasting fault
-  --interval 1     seconds between gossip rounds
-  --latency 0      milliseconds of a round trip between nodes
-  --seed N         the same faults again
-  --databases sqlite,postgres,mariadb
-                   of the nodes, in turn
-  --from FILE.tgz  the nodes begin as that release, and are upgraded`;
+const CLUSTER_USAGE = `Usage: npm run cluster -- [OPTIONS]
 
-/** Parses the arguments of this process. */
-export function readOptions(): Options {
-  return readCommandLine(USAGE, optionsIn);
+Injects faults into a cluster under load.
+
+  --flows N         client flows to complete before the first fault (default: 500)
+  --clients N       concurrent clients (default: 10)
+  --seconds N       how long to inject faults; 0 for none (default: 120)
+  --faults LIST     inject only these faults, such as kill,restart. "lasting" means
+                    the hung disk and the three cuts, and "brief" all others
+  --each            inject each fault once, instead of at random for --seconds
+  --grace N         flows must succeed from N seconds into a lasting fault (default: 30)
+  --interval N      seconds between gossip rounds (default: 1)
+  --latency N       round-trip time between nodes, in milliseconds (default: 0)
+  --databases LIST  one database for each node (default: sqlite,postgres,mariadb)
+  --from FILE.tgz   start the nodes on this release, and upgrade them
+  --seed N          repeat the faults of an earlier run`;
+
+const CRASH_USAGE = `Usage: npm run crash -- [OPTIONS]
+
+Kills a single node under load.
+
+  --kills N         how often to kill the node or its database connections (default: 50)
+  --clients N       concurrent clients (default: 6)
+  --database KIND   sqlite (default), postgres or mariadb
+  --seed N          repeat the kills of an earlier run`;
+
+const TEXT = { type: 'string' } as const;
+const CLUSTER_FLAGS = {
+  flows: TEXT,
+  seconds: TEXT,
+  faults: TEXT,
+  each: { type: 'boolean' },
+  grace: TEXT,
+  interval: TEXT,
+  latency: TEXT,
+  databases: TEXT,
+  from: TEXT,
+} as const;
+const CRASH_FLAGS = { kills: TEXT, database: TEXT } as const;
+const FLAGS = { seed: TEXT, clients: TEXT, ...CLUSTER_FLAGS, ...CRASH_FLAGS } as const;
+
+export function usageOf(test: string | undefined): string {
+  return test === 'crash' ? CRASH_USAGE : CLUSTER_USAGE;
 }
 
 /** Throws on an invalid option. The default seed is the time. */
-function optionsIn(args: readonly string[]): Options {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      flows: { type: 'string', default: '500' },
-      clients: { type: 'string', default: '10' },
-      seconds: { type: 'string', default: '120' },
-      faults: { type: 'string', default: FAULT_NAMES.join(',') },
-      each: { type: 'boolean', default: false },
-      grace: { type: 'string', default: '30' },
-      interval: { type: 'string', default: '1' },
-      latency: { type: 'string', default: '0' },
-      seed: { type: 'string', default: String(Date.now() % 1_000_000) },
-      databases: { type: 'string', default: DATABASE_KINDS.join(',') },
-      from: { type: 'string' },
-    },
-  });
+export function parseOptions([test, ...args]: readonly string[]): Options {
+  if (test !== 'cluster' && test !== 'crash') throw new Error('name the test: cluster or crash');
+  const { values } = parseArgs({ args, options: FLAGS });
+  const isCluster = test === 'cluster';
+  const foreign = Object.keys(isCluster ? CRASH_FLAGS : CLUSTER_FLAGS).find(
+    (name) => name in values,
+  );
+  if (foreign !== undefined) throw new Error(`the ${test} test has no option --${foreign}`);
+  const integer = (name: keyof typeof FLAGS, fallback: number, low: number, high: number) => {
+    return integerOption(name, String(values[name] ?? fallback), low, high);
+  };
+  const seed = integer('seed', Date.now() % 1_000_000, 0, 0xffff_ffff);
+  const clients = integer('clients', isCluster ? 10 : 6, 1, 64);
+  if (!isCluster) {
+    const database = oneOf('database', values.database ?? 'sqlite', DATABASE_KINDS);
+    return { test, seed, clients, kills: integer('kills', 50, 1, 10_000), database };
+  }
+  const faults = values.faults?.split(',') ?? FAULT_NAMES;
+  const databases = values.databases?.split(',') ?? DATABASE_KINDS;
   return {
-    flows: integerOption('flows', values.flows, 1, 100_000),
-    clients: integerOption('clients', values.clients, 1, 64),
-    seconds: integerOption('seconds', values.seconds, 0, 86_400),
-    faults: listOf('faults', values.faults, [...FAULT_NAMES, ...FAULT_GROUPS.keys()]).flatMap(
-      (name) => FAULT_GROUPS.get(name) ?? name,
-    ),
-    isEachOnce: values.each,
-    graceSecs: integerOption('grace', values.grace, 0, 600),
-    intervalSecs: integerOption('interval', values.interval, 1, 30),
-    roundTripMs: integerOption('latency', values.latency, 0, 1_000),
-    seed: integerOption('seed', values.seed, 0, 0xffff_ffff),
-    databases: listOf('databases', values.databases, DATABASE_KINDS),
+    test,
+    seed,
+    clients,
+    flows: integer('flows', 500, 1, 100_000),
+    seconds: integer('seconds', 120, 0, 86_400),
+    faults: faults.flatMap((name) => FAULT_GROUPS.get(name) ?? oneOf('faults', name, FAULT_NAMES)),
+    isEachOnce: values.each ?? false,
+    graceSecs: integer('grace', 30, 0, 600),
+    intervalSecs: integer('interval', 1, 1, 30),
+    roundTripMs: integer('latency', 0, 0, 1_000),
+    databases: databases.map((name) => oneOf('databases', name, DATABASE_KINDS)),
     from: values.from,
   };
 }
 
-function listOf<T extends string>(option: string, list: string, known: readonly T[]): readonly T[] {
-  return list.split(',').map((text) => {
-    const found = known.find((each) => each === text);
-    if (found !== undefined) return found;
-    throw new Error(`--${option} lists some of ${known.join(', ')}, not "${text}"`);
-  });
+function oneOf<T extends string>(option: string, text: string, known: readonly T[]): T {
+  const found = known.find((each) => each === text);
+  if (found !== undefined) return found;
+  throw new Error(`--${option} accepts ${known.join(', ')}, but not "${text}"`);
 }

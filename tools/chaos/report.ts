@@ -1,95 +1,98 @@
-// What a crash test prints: the seed first, periodic progress, the counts at the end.
-// Invariant: every violation is printed, up to a bound, with the kill after which it was found.
+// What both tests print: their settings, one line for each round, and a summary.
+// Invariant: a part that did not take place is counted as skipped, never as passed.
 
+import type { AkamuProcess } from '../rig/akamu-process.ts';
 import type { Counts } from '../rig/verdict.ts';
-import type { CrashOptions } from './crash-options.ts';
 import type { Ledger } from './ledger.ts';
 
-export interface Kill {
-  readonly kill: number;
-  readonly restartMs: number;
-  readonly examinationMs: number;
+export interface Totals {
   readonly ledger: Ledger;
+  readonly flows: number;
+  readonly replays: number;
 }
 
-const KILLS_PER_LINE = 10;
+/** For each round. */
 const MAX_SHOWN = 20;
+const LABEL_WIDTH = 16;
 
 export class Report {
-  readonly #options: CrashOptions;
+  readonly #print: (line: string) => void;
   readonly #startedMs: number = performance.now();
-  readonly #restartsMs: number[] = [];
-  readonly #examinationsMs: number[] = [];
-  #violationsSeen = 0;
-  #passed = 0;
-  firstStartMs = 0;
-  killedWhileStarting = 0;
+  readonly #counts = { passed: 0, failed: 0, skipped: 0 };
+  readonly #tallies = new Map<string, Map<string, number>>();
+  readonly #timesMs = new Map<string, number[]>();
 
-  constructor(options: CrashOptions) {
-    this.#options = options;
-    const { seed, kills, clients, database } = options;
-    print(
-      `crash test: --seed ${seed} --kills ${kills} --clients ${clients} --database ${database}`,
-    );
+  constructor(print: (line: string) => void = console.log) {
+    this.#print = print;
   }
 
-  killed({ kill, restartMs, examinationMs, ledger }: Kill): void {
-    this.#restartsMs.push(restartMs);
-    this.#examinationsMs.push(examinationMs);
-    const found = ledger.violations.slice(this.#violationsSeen);
-    this.#violationsSeen = ledger.violations.length;
-    if (found.length === 0) this.#passed++;
-    for (const violation of found.slice(0, MAX_SHOWN)) print(`  VIOLATION ${kill}: ${violation}`);
-    if (kill % KILLS_PER_LINE !== 0 && kill !== this.#options.kills) return;
-    const { certificates } = ledger;
-    print(`  ${kill} kills, ${certificates.size} certificates, ${ledger.checks} checks`);
+  get counts(): Counts {
+    return this.#counts;
   }
 
-  end(totals: { readonly ledger: Ledger; readonly replays: number; readonly flows: number }): void {
-    const { ledger, replays, flows } = totals;
-    for (const violation of ledger.violations.slice(this.#violationsSeen, MAX_SHOWN)) {
-      print(`  VIOLATION at the end: ${violation}`);
+  row(label: string, text: string): void {
+    this.#print(`${label.padEnd(LABEL_WIDTH)}${text}`);
+  }
+
+  skip(part: string): void {
+    this.#counts.skipped++;
+    this.row('skipped', part);
+  }
+
+  /** Counts one test, which passed if it has no violations. */
+  result(description: string, violations: readonly string[]): void {
+    const hasPassed = violations.length === 0;
+    this.#counts[hasPassed ? 'passed' : 'failed']++;
+    this.#print(`${hasPassed ? '  ok  ' : 'FAILED'} ${description}`);
+    for (const violation of violations.slice(0, MAX_SHOWN)) this.#print(`  VIOLATION ${violation}`);
+    if (violations.length > MAX_SHOWN) this.#print(`  and ${violations.length - MAX_SHOWN} more`);
+  }
+
+  excuse(observations: readonly string[]): void {
+    this.count('excused', 'stale reads or failed flows in partitions', observations.length);
+    for (const text of observations.slice(0, MAX_SHOWN)) this.#print(`  excused: ${text}`);
+  }
+
+  logs(nodes: readonly Pick<AkamuProcess, 'logTail'>[]): void {
+    for (const [index, node] of nodes.entries()) {
+      this.#print(`log of node ${index}:\n${node.logTail()}`);
     }
-    const resources = [...ledger.resources.values()];
-    const revocations = [...ledger.certificates.values()].filter(
-      ({ revocation }) => revocation === 'acknowledged',
-    );
-    const size = (kind: string): number => resources.filter((one) => one.kind === kind).length;
-    print(
-      `kills           ${this.#options.kills} under load, ${this.killedWhileStarting} more while starting`,
-    );
-    print(`flows finished  ${flows}`);
-    print(
-      `acknowledged    ${ledger.accounts.size} accounts, ${size('order')} orders, ` +
-        `${size('authorization')} authorizations, ${ledger.certificates.size} certificates, ` +
-        `${revocations.length} revocations`,
-    );
-    print(`checks          ${ledger.checks}, of them ${replays} replayed requests`);
-    print(`first start     ${Math.round(this.firstStartMs)} ms to /readyz`);
-    print(`restart         ${summary(this.#restartsMs)} to /readyz`);
-    print(`examination     ${summary(this.#examinationsMs)}`);
-    print(`violations      ${ledger.violations.length}`);
-    print(`time            ${((performance.now() - this.#startedMs) / 1000).toFixed(1)} s`);
   }
 
-  /**
-   * Each kill counts as a test; a violation that no kill accounts for counts as one more failure.
-   */
-  counts({ violations }: Ledger): Counts {
-    const failed = this.#options.kills - this.#passed;
-    const isUnaccounted = violations.length > this.#violationsSeen && failed === 0;
-    return { passed: this.#passed, failed: failed + (isUnaccounted ? 1 : 0), skipped: 0 };
+  /** Adds to a count in the summary's row with this label. */
+  count(label: string, name: string, count: number = 1): void {
+    if (count === 0) return;
+    const tally = this.#tallies.get(label) ?? new Map<string, number>();
+    this.#tallies.set(label, tally.set(name, (tally.get(name) ?? 0) + count));
+  }
+
+  /** Adds a duration to the summary's row with this label. */
+  time(label: string, ms: number): void {
+    const timesMs = this.#timesMs.get(label) ?? [];
+    timesMs.push(ms);
+    this.#timesMs.set(label, timesMs);
+  }
+
+  summary({ ledger, flows, replays }: Totals): void {
+    for (const { kind } of ledger.resources.values()) this.count('acknowledged', `${kind}s`);
+    this.count('acknowledged', 'accounts', ledger.accounts.size);
+    for (const { revocation } of ledger.certificates.values()) {
+      this.count('acknowledged', 'certificates');
+      if (revocation === 'acknowledged') this.count('acknowledged', 'revocations');
+    }
+    this.count('signed twice', 'certificates', ledger.signedTwice);
+    this.row('flows finished', String(flows));
+    for (const [label, tally] of this.#tallies) {
+      this.row(label, [...tally].map(([name, count]) => `${count} ${name}`).join(', '));
+    }
+    this.row('checks', `${ledger.checks}, including ${replays} replayed requests`);
+    for (const [label, timesMs] of this.#timesMs) this.row(label, percentiles(timesMs));
+    this.row('time', `${((performance.now() - this.#startedMs) / 1000).toFixed(1)} s`);
   }
 }
 
-function summary(valuesMs: readonly number[]): string {
-  const sorted = [...valuesMs].sort((left, right) => left - right);
-  const at = (part: number): number => {
-    return Math.round(sorted[Math.floor((sorted.length - 1) * part)] ?? 0);
-  };
+function percentiles(timesMs: readonly number[]): string {
+  const sorted = timesMs.toSorted((left, right) => left - right);
+  const at = (part: number): number => Math.round(sorted[Math.floor((sorted.length - 1) * part)]!);
   return `median ${at(0.5)} ms, 95 % ${at(0.95)} ms, at most ${at(1)} ms`;
-}
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
 }

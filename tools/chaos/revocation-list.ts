@@ -1,4 +1,4 @@
-// Reading a CRL (RFC 5280 §5.1) as far as a crash test needs it: its number and its entries.
+// Reading a CRL (RFC 5280 §5.1) as far as the examination needs it: its number and its entries.
 // Invariant: an entry is kept as raw bytes, so that any change shows.
 // Never here: its signature, which the interop scenarios have OpenSSL verify.
 

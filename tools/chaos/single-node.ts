@@ -1,27 +1,24 @@
-// `npm run crash`: kills a real server with SIGKILL at random moments under load, starts it again,
-// and examines whether everything it acknowledged is still there. With `--database postgres` or
-// `mariadb` most kills hit the connection to the database instead, and the server must recover.
-// Invariant: one kill counts as passed only if the examination after it found nothing at all. Power
-// loss is not covered. The kernel keeps what a killed process has written; the tests of the
+// The target of `npm run crash`: one node, which gets SIGKILL at random moments under load. With a
+// database server, most kills hit its connections instead, and the node must recover.
+// Invariant: its ledger excuses nothing, not even a second signature on a certificate.
+// Never here: power loss. The kernel keeps what a killed process has written; the tests of the
 // database adapters show that commits are synced.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AkamuProcess } from '../rig/akamu-process.ts';
-import { createDatabase } from '../rig/databases.ts';
+import { createDatabase, type NodeDatabase } from '../rig/databases.ts';
 import { Prng } from '../rig/prng.ts';
-import { openTestbed } from '../rig/testbed.ts';
-import { holdsWithin } from '../rig/until.ts';
-import { conclude } from '../rig/verdict.ts';
-import { readOptions } from './crash-options.ts';
-import { Examiner } from './examination.ts';
+import type { Testbed } from '../rig/testbed.ts';
+import { holdsWithin, until } from '../rig/until.ts';
 import { Gate } from './gate.ts';
 import { Ledger } from './ledger.ts';
-import { Report } from './report.ts';
-import { startWorkload } from './workload.ts';
+import type { CrashOptions } from './options.ts';
+import type { Report } from './report.ts';
+import type { Round, Target } from './target.ts';
 
 /** The time from a new certificate to the kill. */
 const LIFE_MS = { low: 40, high: 600 } as const;
-/** Sometimes the server is killed again, this long after its start. */
+/** Sometimes the node is killed again, this long after its start. */
 const START_MS = { low: 20, high: 400 } as const;
 const KILLED_WHILE_STARTING_PERCENT = 25;
 /** With a database server, this share of the kills still hits the process. */
@@ -30,84 +27,105 @@ const PROCESS_KILLED_PERCENT = 25;
 const RECOVERY_LIMIT_MS = 60_000;
 const RECOVERY_LOG = /node: request processing failed.*node: recovered/s;
 
-const options = readOptions();
-const report = new Report(options);
-const prng = new Prng(options.seed);
-const testbed = await openTestbed();
-const { directory, validation } = testbed;
-const database = await createDatabase(options.database, directory);
-const akamu = await AkamuProcess.create({ directory, validation, databaseUrl: database.url });
-report.firstStartMs = await akamu.start();
+export class SingleNode implements Target {
+  readonly baseUrl: string;
+  readonly nodes: readonly AkamuProcess[];
+  readonly gate: Gate = new Gate();
+  readonly ledger: Ledger = new Ledger();
+  readonly #akamu: AkamuProcess;
+  readonly #database: NodeDatabase;
+  readonly #kills: number;
+  readonly #prng: Prng;
+  readonly #report: Report;
 
-const gate = new Gate();
-const ledger = new Ledger();
-const world = {
-  directoryUrl: akamu.directoryUrl,
-  gate,
-  ledger,
-  keyAuthorizations: testbed.responder.keyAuthorizations,
-};
-const workload = startWorkload(world, options.clients, options.seed);
-const examiner = new Examiner(akamu.baseUrl, ledger, new Prng(options.seed, 1000));
+  private constructor(
+    akamu: AkamuProcess,
+    database: NodeDatabase,
+    options: CrashOptions,
+    report: Report,
+  ) {
+    this.baseUrl = akamu.baseUrl;
+    this.nodes = [akamu];
+    this.#akamu = akamu;
+    this.#database = database;
+    this.#kills = options.kills;
+    this.#prng = new Prng(options.seed);
+    this.#report = report;
+  }
 
-for (let kill = 1; kill <= options.kills; kill++) {
-  await untilNewCertificate();
-  await sleep(prng.between(LIFE_MS.low, LIFE_MS.high));
-  if (!akamu.isRunning) ledger.violations.push(`the server ended by itself: ${akamu.logTail()}`);
-  const isProcess = !database.isServer || prng.chance(PROCESS_KILLED_PERCENT);
-  const restartMs = await (isProcess ? killProcess() : killConnections());
-  await gate.close();
-  const startedMs = performance.now();
-  await examiner.examine({ everything: kill === options.kills, spent: gate.lastAccepted });
-  report.killed({ kill, restartMs, examinationMs: performance.now() - startedMs, ledger });
-  gate.open();
-}
+  static async start(options: CrashOptions, testbed: Testbed, report: Report): Promise<SingleNode> {
+    const { seed, kills, clients, database: kind } = options;
+    report.row(
+      'crash test',
+      `--seed ${seed} --kills ${kills} --clients ${clients} --database ${kind}`,
+    );
+    const { directory, validation } = testbed;
+    const database = await createDatabase(kind, directory);
+    const akamu = await AkamuProcess.create({ directory, validation, databaseUrl: database.url });
+    report.row('first start', `${Math.round(await akamu.start())} ms`);
+    return new SingleNode(akamu, database, options, report);
+  }
 
-await workload.stop();
-await akamu.stop();
-const damage = await database.damage();
-ledger.check(damage === undefined, () => `the database is damaged: ${damage}`);
-await database.dispose();
-report.end({ ledger, replays: examiner.replays, flows: workload.flows() });
-testbed.close();
-conclude(report.counts(ledger));
+  async *rounds(): AsyncIterable<Round> {
+    for (let kill = 1; kill <= this.#kills; kill++) {
+      await this.#untilNewCertificate();
+      await sleep(this.#prng.between(LIFE_MS.low, LIFE_MS.high));
+      if (!this.#akamu.isRunning) throw new Error(`the node exited before kill ${kill}`);
+      const isProcess = !this.#database.isServer || this.#prng.chance(PROCESS_KILLED_PERCENT);
+      const fault = await (isProcess ? this.#killProcess() : this.#dropConnections());
+      this.#report.count('faults', fault);
+      yield {
+        description: `${fault} (${kill} of ${this.#kills})`,
+        everything: kill === this.#kills,
+      };
+    }
+  }
 
-/** Without this, a slow machine could kill the server each time before it has issued anything. */
-async function untilNewCertificate(): Promise<void> {
-  const before = ledger.certificates.size;
-  const hasIssued = (): boolean => ledger.certificates.size > before;
-  await holdsWithin(RECOVERY_LIMIT_MS, () => hasIssued() || !akamu.isRunning);
-  ledger.check(hasIssued(), () => 'the server issued no certificate');
-}
+  async checkDatabases(): Promise<void> {
+    const damage = await this.#database.damage();
+    this.ledger.check(damage === undefined, () => `the database is damaged: ${damage}`);
+  }
 
-async function killProcess(): Promise<number> {
-  await akamu.kill();
-  if (prng.chance(KILLED_WHILE_STARTING_PERCENT)) await killWhileStarting();
-  return akamu.start();
-}
+  close(): Promise<void> {
+    return this.#database.dispose();
+  }
 
-/**
- * Ends the node's database connections: it must notice and recover. The outage can be too short to
- * see at /readyz, so the log is the evidence.
- */
-async function killConnections(): Promise<number> {
-  const startedMs = performance.now();
-  const logOffset = akamu.log().length;
-  const killed = await database.kill();
-  ledger.check(killed > 0, () => 'the server had no connection to its database');
-  const hasRecovered = async (): Promise<boolean> => {
-    const log = akamu.log().slice(logOffset);
-    return RECOVERY_LOG.test(log) && akamu.isReady();
-  };
-  const isBack = await holdsWithin(RECOVERY_LIMIT_MS, hasRecovered);
-  ledger.check(isBack, () => `it did not recover: ${akamu.logTail()}`);
-  if (!akamu.isRunning) await akamu.start();
-  return performance.now() - startedMs;
-}
+  /** Without this, a slow machine could kill the node each time before it has issued anything. */
+  async #untilNewCertificate(): Promise<void> {
+    const { certificates } = this.ledger;
+    const before = certificates.size;
+    const hasIssued = (): boolean => certificates.size > before;
+    await holdsWithin(RECOVERY_LIMIT_MS, () => hasIssued() || !this.#akamu.isRunning);
+    this.ledger.check(hasIssued(), () => 'the node issued no certificate');
+  }
 
-async function killWhileStarting(): Promise<void> {
-  akamu.launch();
-  await sleep(prng.between(START_MS.low, START_MS.high));
-  await akamu.kill();
-  report.killedWhileStarting++;
+  async #killProcess(): Promise<string> {
+    const akamu = this.#akamu;
+    await akamu.kill();
+    const killsAgain = this.#prng.chance(KILLED_WHILE_STARTING_PERCENT);
+    if (killsAgain) {
+      akamu.launch();
+      await sleep(this.#prng.between(START_MS.low, START_MS.high));
+      if (!akamu.isRunning) throw new Error('the node exited while it was starting');
+      await akamu.kill();
+    }
+    this.#report.time('recovery', await akamu.start());
+    return killsAgain ? 'kill and kill while starting' : 'kill';
+  }
+
+  /** The outage can be too short to see at /readyz, so the log is the evidence of a recovery. */
+  async #dropConnections(): Promise<string> {
+    const akamu = this.#akamu;
+    const startedMs = performance.now();
+    const logOffset = akamu.log().length;
+    const dropped = await this.#database.kill();
+    this.ledger.check(dropped > 0, () => 'the node had no connection to its database');
+    await until(
+      async () => RECOVERY_LOG.test(akamu.log().slice(logOffset)) && akamu.isReady(),
+      () => 'the node did not recover from the loss of its database connections',
+      RECOVERY_LIMIT_MS,
+    );
+    this.#report.time('recovery', performance.now() - startedMs);
+    return 'dropped connections';
+  }
 }

@@ -1,7 +1,7 @@
-// Runs the clients of a crash or cluster test until it ends.
+// Runs the clients until the test ends.
 
 import { Prng } from '../rig/prng.ts';
-import { type ClientEnvironment, CrashClient } from './client.ts';
+import { Client, type ClientEnvironment } from './client.ts';
 
 export interface Workload {
   /** How many flows have finished. */
@@ -11,21 +11,25 @@ export interface Workload {
   stop(): Promise<void>;
 }
 
-export function startWorkload(world: ClientEnvironment, count: number, seed: number): Workload {
+export function startWorkload(
+  environment: ClientEnvironment,
+  count: number,
+  seed: number,
+): Workload {
   const clients = Array.from({ length: count }, (_, index) => {
-    return new CrashClient(world, new Prng(seed, index + 1), `client-${index}`);
+    return new Client(environment, new Prng(seed, index + 1), `client-${index}`);
   });
   let isBroken = false;
   const running = Promise.all(clients.map((client) => client.run())).catch((error: Error) => {
     isBroken = true;
-    world.ledger.violations.push(`a client broke: ${error.stack}`);
+    environment.ledger.violations.push(`a client broke: ${error.stack}`);
   });
   return {
     flows: () => clients.reduce((sum, client) => sum + client.flows, 0),
     isBroken: () => isBroken,
     stop: async () => {
-      await world.gate.close();
-      world.gate.end();
+      await environment.gate.close();
+      environment.gate.end();
       await running;
       for (const client of clients) client.close();
     },

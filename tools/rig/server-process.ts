@@ -30,6 +30,7 @@ const LOG_TAIL_CHARACTERS = 3_000;
 export class ServerProcess {
   readonly #launch: Launch;
   #child: ChildProcess | undefined;
+  #wasKilled = false;
 
   constructor(launch: Launch) {
     this.#launch = launch;
@@ -47,6 +48,11 @@ export class ServerProcess {
 
   get isRunning(): boolean {
     return this.#child?.exitCode === null && this.#child.signalCode === null;
+  }
+
+  /** Whether its latest run has exited without a call of `kill` or `stop`. */
+  get hasEndedByItself(): boolean {
+    return this.#child !== undefined && !this.isRunning && !this.#wasKilled;
   }
 
   /** The output of all its runs. */
@@ -87,6 +93,7 @@ export class ServerProcess {
     child.once('exit', cleanUp);
     child.once('error', (error) => appendFileSync(logFile, `${error.message}\n`));
     this.#child = child;
+    this.#wasKilled = false;
   }
 
   async isReady(): Promise<boolean> {
@@ -115,6 +122,7 @@ export class ServerProcess {
   /** Sends a signal and waits for the exit. A server that hangs gets SIGKILL. */
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     if (!this.isRunning) return;
+    this.#wasKilled = true;
     const timer = setTimeout(() => this.signal('SIGKILL'), STOP_TIMEOUT_MS);
     this.signal(signal);
     await once(this.#child!, 'exit');

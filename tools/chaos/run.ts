@@ -1,0 +1,90 @@
+// The loop of both tests: while clients work, a fault is injected and healed. Then the clients pause,
+// and every node must show every acknowledged write.
+// Invariant: a round passes only if nothing at all was found in it. An error that stops the run is
+// reported together with the violations found before it.
+
+import { Prng } from '../rig/prng.ts';
+import { Examiner } from './examination.ts';
+import type { Options } from './options.ts';
+import type { Report } from './report.ts';
+import type { Round, Target } from './target.ts';
+import { startWorkload } from './workload.ts';
+
+const FIRST_EXAMINER_STREAM = 1_000;
+
+export async function run(
+  target: Target,
+  { seed, clients }: Pick<Options, 'seed' | 'clients'>,
+  keyAuthorizations: Map<string, string>,
+  report: Report,
+): Promise<void> {
+  const { baseUrl, nodes, gate, ledger, observer } = target;
+  const directoryUrl = `${baseUrl}/acme/directory`;
+  const environment = { directoryUrl, gate, ledger, keyAuthorizations, observer };
+  const workload = startWorkload(environment, clients, seed);
+  const examiners = nodes.map(({ origin }, node) => {
+    return new Examiner(baseUrl, ledger, new Prng(seed, FIRST_EXAMINER_STREAM + node), origin);
+  });
+  try {
+    for await (const round of target.rounds(workload)) {
+      await gate.close();
+      const startedMs = performance.now();
+      await examine(target, examiners, round);
+      report.time('examination', performance.now() - startedMs);
+      judge(target, round, report);
+      gate.open();
+    }
+    await workload.stop();
+    await Promise.all(nodes.map((node) => node.stop()));
+    await target.checkDatabases?.();
+  } catch (error) {
+    ledger.violations.push((error as Error).message);
+    await workload.stop();
+    await Promise.all(nodes.map((node) => node.kill()));
+  }
+  judge(target, { description: 'shutdown' }, report);
+  const replays = examiners.reduce((sum, examiner) => sum + examiner.replays, 0);
+  report.summary({ ledger, flows: workload.flows(), replays });
+  await target.close();
+}
+
+async function examine(
+  target: Target,
+  examiners: readonly Examiner[],
+  { everything }: Round,
+): Promise<void> {
+  const { gate, ledger } = target;
+  await target.settle?.();
+  ledger.isPartitioned = false;
+  const touched = [...ledger.touched];
+  for (const examiner of examiners) {
+    for (const url of touched) ledger.touched.add(url);
+    await examiner.examine({ everything, spent: gate.lastAccepted });
+  }
+}
+
+/** Reports everything that was found since the previous round. */
+function judge(
+  { nodes, gate, ledger }: Target,
+  round: Omit<Round, 'everything'>,
+  report: Report,
+): void {
+  const retries = gate.takeRetries();
+  for (const [reason, { count, first }] of retries) {
+    report.count('retries', reason, count);
+    if (!round.forbiddenRetries?.includes(reason)) continue;
+    ledger.violations.push(`${count} requests were retried (${reason}), first at ${first}`);
+  }
+  for (const [index, node] of nodes.entries()) {
+    if (node.hasEndedByItself) ledger.violations.push(`node ${index} ended by itself`);
+  }
+  report.excuse(ledger.excused.splice(0));
+  const violations = ledger.violations.splice(0);
+  if (violations.length > 0) report.logs(nodes);
+  const facts = [
+    `${ledger.certificates.size} certificates`,
+    `${ledger.checks} checks`,
+    ...[...retries].map(([reason, { count }]) => `${count} retries (${reason})`),
+  ];
+  report.result(`${round.description}: ${facts.join(', ')}`, violations);
+}
