@@ -68,6 +68,8 @@ export class TestCluster {
       }
       await Promise.all(nodes.map((node) => cluster.#untilConnected(node)));
     } catch (error) {
+      // A node that is still starting may not stop cleanly, and that error would replace this one.
+      await Promise.all(nodes.map((node) => node.kill()));
       await cluster.close();
       throw error;
     }

@@ -6,6 +6,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { type Reply, readReply } from './http-message.ts';
+import { TransientError } from './verdict.ts';
 
 export interface Origin {
   /** As in a URL: `https://127.0.0.1:14000`. */
@@ -21,7 +22,7 @@ interface Waiting {
 }
 
 /** The server accepted a request and never responded, so it is considered hung. */
-export class SilentServer extends Error {}
+export class SilentServer extends TransientError {}
 
 const REQUEST_TIMEOUT_MS = 30_000;
 const MAX_REPLY_BYTES = 1 << 20;

@@ -7,7 +7,8 @@ import { once } from 'node:events';
 import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { getText } from './connection.ts';
 import { atExit } from './scope.ts';
-import { until } from './until.ts';
+import { holdsWithin } from './until.ts';
+import { TransientError } from './verdict.ts';
 
 export interface Launch {
   readonly name: string;
@@ -31,6 +32,7 @@ export class ServerProcess {
   readonly #launch: Launch;
   #child: ChildProcess | undefined;
   #wasKilled = false;
+  #wasReady = false;
 
   constructor(launch: Launch) {
     this.#launch = launch;
@@ -70,7 +72,7 @@ export class ServerProcess {
     const startedMs = performance.now();
     this.launch();
     try {
-      await this.until(`respond at ${url}`, async () => (await getText(url)) !== undefined);
+      await this.#untilResponds(url, `respond at ${url}`);
     } catch (error) {
       await this.kill();
       throw error;
@@ -94,6 +96,7 @@ export class ServerProcess {
     child.once('error', (error) => appendFileSync(logFile, `${error.message}\n`));
     this.#child = child;
     this.#wasKilled = false;
+    this.#wasReady = false;
   }
 
   async isReady(): Promise<boolean> {
@@ -101,7 +104,7 @@ export class ServerProcess {
   }
 
   untilReady(timeoutMs?: number): Promise<void> {
-    return this.until('get ready', () => this.isReady(), timeoutMs);
+    return this.#untilResponds(this.#launch.readyUrl, 'get ready', timeoutMs);
   }
 
   /** Waits for a condition. Rejects with the end of the log if the server exits or time runs out. */
@@ -109,10 +112,11 @@ export class ServerProcess {
     goal: string,
     holds: () => boolean | Promise<boolean>,
     timeoutMs: number = READY_TIMEOUT_MS,
+    Timeout: new (message: string) => Error = Error,
   ): Promise<void> {
-    const timedOut = () => this.#describe(`did not ${goal}`);
-    await until(() => !this.isRunning || holds(), timedOut, timeoutMs, POLL_MS);
+    const isInTime = await holdsWithin(timeoutMs, () => !this.isRunning || holds(), POLL_MS);
     if (!this.isRunning) throw new Error(this.#describe(`exited before it could ${goal}`));
+    if (!isInTime) throw new Timeout(this.#describe(`did not ${goal}`));
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -134,6 +138,13 @@ export class ServerProcess {
     if (!this.isRunning) return;
     await this.kill('SIGTERM');
     if (this.#child!.exitCode !== 0) throw new Error(this.#describe('did not stop cleanly'));
+  }
+
+  /** A timeout is transient only during a start. Later it means that the server did not recover. */
+  async #untilResponds(url: string, goal: string, timeoutMs?: number): Promise<void> {
+    const responds = async (): Promise<boolean> => (await getText(url)) !== undefined;
+    await this.until(goal, responds, timeoutMs, this.#wasReady ? Error : TransientError);
+    if (url === this.#launch.readyUrl) this.#wasReady = true;
   }
 
   #describe(failure: string): string {

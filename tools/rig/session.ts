@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection, originOf, SilentServer } from './connection.ts';
 import type { Reply } from './http-message.ts';
 import type { SigningKey } from './signing-key.ts';
+import { TransientError } from './verdict.ts';
 
 export interface SessionOptions {
   /** Default: a connection to the directory's origin. */
@@ -180,7 +181,10 @@ export class Session {
   /** Rejects after the last try. */
   async #backOff(url: string, tries: number, reply: Reply | undefined): Promise<void> {
     const outage = reply ? unexpected(url, reply).message : `${url}: a broken connection`;
-    if (tries >= MAX_TRIES) throw new Error(`gave up after ${tries} tries: ${outage}`);
+    if (tries >= MAX_TRIES) {
+      // A server that does not listen may be slow to start. A lasting 503 may hide lost data.
+      throw new (reply ? Error : TransientError)(`gave up after ${tries} tries: ${outage}`);
+    }
     this.#outage ??= outage;
     await sleep(Math.min(tries * FIRST_RETRY_MS, MAX_RETRY_MS));
   }

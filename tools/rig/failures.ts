@@ -1,0 +1,15 @@
+// Classifies failures by their type, for the verdict of a test program.
+// Invariant: only a TransientError is transient, and one failure of any other type outweighs it.
+
+import { TransientError } from './verdict.ts';
+
+/** Whether there are failures, and all of them are transient. */
+export function areTransient(failures: readonly unknown[]): boolean {
+  return failures.length > 0 && failures.every((failure) => failure instanceof TransientError);
+}
+
+/** Says where a failure happened, and keeps it transient if it is. */
+export function withContext(context: string, cause: Error): Error {
+  const Failure = cause instanceof TransientError ? TransientError : Error;
+  return new Failure(`${context}: ${cause.message}`, { cause });
+}
