@@ -2,17 +2,18 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { TransientError } from '../rig/verdict.ts';
 import { Availability, type Retries } from './availability.ts';
 import type { FlowOutcome } from './client.ts';
 
 const LIMITS = { minFlows: 2, timeoutMs: 0, windowPauseMs: 0, gracePauseMs: 0 };
 const SUCCESS: FlowOutcome = { error: undefined, outage: undefined };
-const FAILURE: FlowOutcome = { error: 'HTTP 404', outage: undefined };
+const FAILURE: FlowOutcome = { error: new Error('HTTP 404'), outage: undefined };
 const RETRIED: FlowOutcome = { error: undefined, outage: 'HTTP 503' };
 
 /** Runs one flow for each outcome in a window. `undefined` is a flow that never ends. */
 async function judge(retries: Retries, outcomes: readonly (FlowOutcome | undefined)[]) {
-  const violations: string[] = [];
+  const violations: Error[] = [];
   const availability = new Availability(violations, LIMITS);
   const endEarlierFlow = await availability.beginFlow();
   const summary = await availability.require(retries, async () => {
@@ -22,26 +23,49 @@ async function judge(retries: Retries, outcomes: readonly (FlowOutcome | undefin
       if (outcome !== undefined) end(outcome);
     }
   });
-  return { summary, violations };
+  return { summary, violations: violations.map(describe) };
+}
+
+function describe(error: Error): string {
+  return `${error instanceof TransientError ? 'transient' : 'hard'}: ${error.message}`;
 }
 
 test('a flow that fails is a violation, even if retries are allowed', async () => {
   assert.equal(await judge('allowed', [SUCCESS, FAILURE]), {
     summary: '1 of 2 flows succeeded',
-    violations: ['a flow that had to succeed failed: HTTP 404'],
+    violations: ['hard: a flow that had to succeed failed: HTTP 404'],
   });
 });
 
 test('a retry after a 503 is a violation unless retries are allowed', async () => {
   const { violations } = await judge('none', [SUCCESS, RETRIED]);
-  assert.equal(violations, ['a flow that had to succeed failed: HTTP 503']);
+  assert.equal(violations, ['transient: a flow that had to succeed failed: HTTP 503']);
   assert.equal((await judge('allowed', [SUCCESS, RETRIED])).violations, []);
 });
 
+test('a flow that times out is transient', async () => {
+  const timeout = { ...SUCCESS, error: new TransientError('no response') };
+  const { violations } = await judge('allowed', [SUCCESS, timeout]);
+  assert.equal(violations, ['transient: a flow that had to succeed failed: no response']);
+});
+
+test('a failed flow is recorded even if the fault then ends with a timeout', async () => {
+  const violations: Error[] = [];
+  const availability = new Availability(violations, LIMITS);
+  const window = availability.require('allowed', async () => {
+    (await availability.beginFlow())(FAILURE);
+    throw new TransientError('a slow start');
+  });
+  assert.instance(await window.catch((error: unknown) => error), TransientError);
+  assert.equal(violations.map(describe), ['hard: a flow that had to succeed failed: HTTP 404']);
+});
+
 test('too few flows are a violation, and so is a flow that never ends', async () => {
-  assert.equal((await judge('none', [SUCCESS])).violations, ['only 1 of 2 flows started']);
+  assert.equal((await judge('none', [SUCCESS])).violations, [
+    'transient: only 1 of 2 flows started',
+  ]);
   const { violations } = await judge('none', [SUCCESS, undefined]);
-  assert.equal(violations, ['1 flows that had to succeed never ended']);
+  assert.equal(violations, ['hard: 1 flows that had to succeed never ended']);
 });
 
 test('a flow that started before the window is not judged', async () => {

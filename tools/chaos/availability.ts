@@ -2,7 +2,9 @@
 // Invariant: a window in which too few flows ran is a violation, so it never passes untested.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withContext } from '../rig/failures.ts';
 import { holdsWithin } from '../rig/until.ts';
+import { TransientError } from '../rig/verdict.ts';
 import type { FlowObserver, FlowOutcome } from './client.ts';
 
 /** `none`: a 503 or a broken connection fails the flow, as it does for most real clients. */
@@ -19,8 +21,10 @@ export interface Limits {
 }
 
 interface Window {
+  readonly retries: Retries;
   started: number;
-  readonly outcomes: FlowOutcome[];
+  ended: number;
+  failed: number;
 }
 
 const LIMITS: Limits = { minFlows: 40, timeoutMs: 60_000, windowPauseMs: 200, gracePauseMs: 1_000 };
@@ -29,14 +33,14 @@ const THROTTLE_MS = 400;
 const BURST_FLOWS = 16;
 
 export class Availability implements FlowObserver {
-  readonly #violations: string[];
+  readonly #violations: Error[];
   readonly #limits: Limits;
   #window: Window | undefined;
   #pauseMs = 0;
   #throttleMs = 0;
   #burstFlowsLeft = 0;
 
-  constructor(violations: string[], limits: Limits = LIMITS) {
+  constructor(violations: Error[], limits: Limits = LIMITS) {
     this.#violations = violations;
     this.#limits = limits;
   }
@@ -46,8 +50,9 @@ export class Availability implements FlowObserver {
     if (this.#burstFlowsLeft > 0) this.#burstFlowsLeft--;
     else if (pauseMs > 0) await sleep(pauseMs);
     const window = this.#window;
-    if (window !== undefined) window.started++;
-    return (outcome) => window?.outcomes.push(outcome);
+    if (window === undefined) return () => {};
+    window.started++;
+    return (outcome) => this.#judge(window, outcome);
   }
 
   /** From now on, clients run at full speed only in bursts. */
@@ -71,7 +76,7 @@ export class Availability implements FlowObserver {
   /** Judges the flows that start while `action` runs, waits for their end, and returns a summary. */
   async require(retries: Retries, action: () => Promise<unknown>): Promise<string> {
     const { minFlows, windowPauseMs } = this.#limits;
-    const window: Window = { started: 0, outcomes: [] };
+    const window: Window = { retries, started: 0, ended: 0, failed: 0 };
     [this.#window, this.#pauseMs] = [window, windowPauseMs];
     try {
       await action();
@@ -79,17 +84,25 @@ export class Availability implements FlowObserver {
     } finally {
       [this.#window, this.#pauseMs] = [undefined, 0];
     }
-    const { started, outcomes } = window;
-    await this.#until(() => outcomes.length === started);
-    const failures = outcomes.flatMap(({ error, outage }) => {
-      return error ?? (retries === 'none' ? outage : undefined) ?? [];
-    });
-    this.#violations.push(...failures.map((why) => `a flow that had to succeed failed: ${why}`));
-    if (started < minFlows) this.#violations.push(`only ${started} of ${minFlows} flows started`);
-    if (outcomes.length < started) {
-      this.#violations.push(`${started - outcomes.length} flows that had to succeed never ended`);
+    await this.#until(() => window.ended === window.started);
+    const { started, ended, failed } = window;
+    if (started < minFlows) {
+      this.#violations.push(new TransientError(`only ${started} of ${minFlows} flows started`));
     }
-    return `${outcomes.length - failures.length} of ${started} flows succeeded`;
+    if (ended < started) {
+      this.#violations.push(new Error(`${started - ended} flows that had to succeed never ended`));
+    }
+    return `${ended - failed} of ${started} flows succeeded`;
+  }
+
+  /** Records a failure at once, because the window's action may throw before it ends. */
+  #judge(window: Window, { error, outage }: FlowOutcome): void {
+    window.ended++;
+    const isForbidden = window.retries === 'none' && outage !== undefined;
+    const failure = error ?? (isForbidden ? new TransientError(outage) : undefined);
+    if (failure === undefined) return;
+    window.failed++;
+    this.#violations.push(withContext('a flow that had to succeed failed', failure));
   }
 
   async #until(isDone: () => boolean): Promise<void> {

@@ -5,10 +5,11 @@
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SilentServer } from '../rig/connection.ts';
+import { withContext } from '../rig/failures.ts';
 import type { Prng } from '../rig/prng.ts';
 import { type AcmeResponse, Session } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
+import { TransientError } from '../rig/verdict.ts';
 import { Ended, type Gate } from './gate.ts';
 import type { Account, Certificate, ChallengeBody, Ledger, Resource } from './ledger.ts';
 
@@ -28,7 +29,7 @@ export interface FlowObserver {
 
 export interface FlowOutcome {
   /** Why the client gave up. */
-  readonly error: string | undefined;
+  readonly error: Error | undefined;
   /** The first 503 or broken connection that the client retried. */
   readonly outage: string | undefined;
 }
@@ -45,7 +46,8 @@ type Names = readonly { readonly type: 'dns'; readonly value: string }[];
 
 /** Orders of one account are listed on one page (RFC 8555 §7.1.2.1). */
 const ORDERS_PER_ACCOUNT = 60;
-const STUCK_MS = 15_000;
+/** With their pauses, 15 seconds. A count, because time spent in slow requests must not use it up. */
+const MAX_POLLS = 155;
 const FIRST_POLL_MS = 10;
 const MAX_POLL_MS = 100;
 const REVOCATION_REASONS = 6;
@@ -85,12 +87,11 @@ export class Client {
         endFlow?.({ error: undefined, outage: this.#session.takeOutage() });
       } catch (error) {
         if (error instanceof Ended) return;
-        const { message } = error as Error;
-        endFlow?.({ error: message, outage: this.#session.takeOutage() });
-        this.#environment.ledger.fail(`client ${this.#name}: ${message}`);
+        endFlow?.({ error: error as Error, outage: this.#session.takeOutage() });
+        this.#environment.ledger.fail(withContext(this.#name, error as Error));
         // Whatever this account was in the middle of, the next one starts afresh.
         this.#account = undefined;
-        if (!(error instanceof Broken || error instanceof SilentServer)) throw error;
+        if (!(error instanceof Broken || error instanceof TransientError)) throw error;
       }
     }
   }
@@ -272,10 +273,9 @@ export class Client {
   }
 
   async #until(account: Account, resource: Resource, wanted: readonly string[]): Promise<void> {
-    const deadlineMs = performance.now() + STUCK_MS;
     for (let polls = 1; !wanted.includes(resource.status); polls++) {
-      if (performance.now() > deadlineMs) {
-        throw new Broken(`${resource.url} is ${resource.status} after ${STUCK_MS} ms`);
+      if (polls > MAX_POLLS) {
+        throw new Broken(`${resource.url} is ${resource.status} after ${MAX_POLLS} polls`);
       }
       await sleep(Math.min(polls * FIRST_POLL_MS, MAX_POLL_MS));
       await this.#read(account, resource.kind, resource.url);

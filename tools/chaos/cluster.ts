@@ -13,6 +13,7 @@ import { Prng } from '../rig/prng.ts';
 import type { Testbed } from '../rig/testbed.ts';
 import { holdsWithin } from '../rig/until.ts';
 import { unpackRelease, upgradeNode } from '../rig/upgrade.ts';
+import { TransientError } from '../rig/verdict.ts';
 import { Availability } from './availability.ts';
 import { Gate } from './gate.ts';
 import { Ledger } from './ledger.ts';
@@ -106,7 +107,9 @@ export class Cluster implements Target {
     await holdsWithin(limitMs, () => workload.flows() >= flows || workload.isBroken());
     const finished = workload.flows();
     const tookSecs = (performance.now() - startedMs) / 1000;
-    this.ledger.check(finished >= flows, () => `only ${finished} of ${flows} flows finished`);
+    if (finished < flows) {
+      this.ledger.fail(new TransientError(`only ${finished} of ${flows} flows finished`));
+    }
     const rate = (this.ledger.certificates.size / tookSecs).toFixed(0);
     this.#report.row('flows', `${finished} in ${tookSecs.toFixed(1)} s, ${rate} certificates/s`);
     this.#report.row('requests', `${this.#cluster.balancer.counts.join(', ')} by node`);

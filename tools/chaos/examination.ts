@@ -5,6 +5,7 @@
 import type { Prng } from '../rig/prng.ts';
 import { connectTo, Session, type SignedRequest } from '../rig/session.ts';
 import type { SigningKey } from '../rig/signing-key.ts';
+import { TransientError } from '../rig/verdict.ts';
 import type { Account, Certificate, Ledger } from './ledger.ts';
 import { type RevocationList, readRevocationList } from './revocation-list.ts';
 
@@ -53,7 +54,9 @@ export class Examiner {
       const work = async (session: Session): Promise<void> => {
         while (next < urls.length) await this.#look(session, urls[next++]!, everything);
       };
-      await Promise.all(sessions.map(work));
+      // One session's timeout must not hide another's error.
+      const record = (error: Error): void => this.#ledger.fail(error);
+      await Promise.all(sessions.map((session) => work(session).catch(record)));
       await this.#checkList(sessions[0]!);
       await this.#replay(sessions[0]!, [...spent, ...own.slice(-REPLAYS)]);
     } finally {
@@ -179,10 +182,15 @@ export class Examiner {
     for (const request of requests.slice(-2 * REPLAYS)) {
       const reply = await session.send(request);
       this.#replays++;
-      const isRefused = reply?.status === 400 && reply.body.includes(':badNonce"');
+      if (reply === undefined || reply.status === 503) {
+        const outage = reply ? `HTTP 503 ${reply.body}` : 'a broken connection';
+        this.#ledger.fail(new TransientError(`a replayed request needs a retry after ${outage}`));
+        continue;
+      }
+      const isRefused = reply.status === 400 && reply.body.includes(':badNonce"');
       this.#ledger.check(isRefused, () => {
-        const text = JSON.stringify(reply?.body.slice(0, 100));
-        return `a replayed request got HTTP ${reply?.status} ${text}`;
+        const text = JSON.stringify(reply.body.slice(0, 100));
+        return `a replayed request got HTTP ${reply.status} ${text}`;
       });
     }
   }

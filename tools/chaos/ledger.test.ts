@@ -36,7 +36,7 @@ function violations(kind: 'order' | 'authorization', ...sights: readonly string[
   const ledger = new Ledger();
   const url = kind === 'order' ? ORDER : AUTHORIZATION;
   for (const sight of sights) ledger.see(kind, url, account, sight);
-  return ledger.violations;
+  return ledger.violations.map(({ message }) => message);
 }
 
 test('an order that regresses to any earlier status is caught', () => {
@@ -121,7 +121,7 @@ test('only a partition excuses a status that goes backwards', () => {
   for (const status of ['processing', 'ready']) ledger.see('order', ORDER, account, order(status));
   ledger.isPartitioned = true;
   for (const status of ['valid', 'ready']) ledger.see('order', ORDER, account, order(status));
-  assert.equal(ledger.violations, [`${ORDER} went from processing to ready`]);
+  assert.equal(ledger.violations.map(String), [`Error: ${ORDER} went from processing to ready`]);
   assert.equal(ledger.excused, [`${ORDER} went from valid to ready`]);
 });
 

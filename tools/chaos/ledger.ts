@@ -70,7 +70,8 @@ export class Ledger {
   readonly accounts = new Map<string, Account>();
   readonly resources = new Map<string, Resource>();
   readonly certificates = new Map<string, Certificate>();
-  readonly violations: string[] = [];
+  /** A TransientError is a timeout or a retry. Any other error is a hard failure. */
+  readonly violations: Error[] = [];
   /** The URLs of resources, certificates and accounts seen since this was last cleared. */
   readonly touched = new Set<string>();
   readonly #orderOfCertificate = new Map<string, string>();
@@ -102,12 +103,13 @@ export class Ledger {
   /** Counts one comparison, and records it if it failed. */
   check(isRight: boolean, what: () => string): void {
     this.#checks++;
-    if (!isRight) this.fail(what());
+    if (!isRight) this.fail(new Error(what()));
   }
 
   /** Records a failed comparison, or a flow that a client could not complete. */
-  fail(why: string): void {
-    (this.isPartitioned ? this.excused : this.violations).push(why);
+  fail(error: Error): void {
+    if (this.isPartitioned) this.excused.push(error.message);
+    else this.violations.push(error);
   }
 
   /** Records an acknowledged state of an order or an authorization. */

@@ -19,7 +19,7 @@ try {
     : SingleNode.start(options, testbed, report));
   await run(target, options, testbed.responder.keyAuthorizations, report);
 } catch (error) {
-  report.result('the run', [(error as Error).message]);
+  report.result('setup or cleanup', [error as Error]);
 }
 testbed.close();
 conclude(report.counts);

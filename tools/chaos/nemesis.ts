@@ -284,7 +284,8 @@ export class Nemesis {
   }
 
   async #stopAndStart(node: number, downMs: number): Promise<void> {
-    await this.#cluster.stopGracefully(node).finally(() => this.#restart(node, downMs));
+    await this.#cluster.stopGracefully(node);
+    await this.#restart(node, downMs);
     await this.#cluster.untilServing(node);
   }
 

@@ -1,8 +1,10 @@
 // What both tests print: their settings, one line for each round, and a summary.
-// Invariant: a part that did not take place is counted as skipped, never as passed.
+// Invariant: a part that did not take place is counted as skipped, never as passed. A failed
+// round is transient only if all its violations are.
 
 import type { AkamuProcess } from '../rig/akamu-process.ts';
-import type { Counts } from '../rig/verdict.ts';
+import { areTransient } from '../rig/failures.ts';
+import { type Counts, TransientError } from '../rig/verdict.ts';
 import type { Ledger } from './ledger.ts';
 
 export interface Totals {
@@ -18,7 +20,7 @@ const LABEL_WIDTH = 16;
 export class Report {
   readonly #print: (line: string) => void;
   readonly #startedMs: number = performance.now();
-  readonly #counts = { passed: 0, failed: 0, skipped: 0 };
+  readonly #counts = { passed: 0, failed: 0, skipped: 0, transient: 0 };
   readonly #tallies = new Map<string, Map<string, number>>();
   readonly #timesMs = new Map<string, number[]>();
 
@@ -40,11 +42,19 @@ export class Report {
   }
 
   /** Counts one test, which passed if it has no violations. */
-  result(description: string, violations: readonly string[]): void {
+  result(description: string, violations: readonly Error[]): void {
     const hasPassed = violations.length === 0;
     this.#counts[hasPassed ? 'passed' : 'failed']++;
+    if (areTransient(violations)) this.#counts.transient++;
     this.#print(`${hasPassed ? '  ok  ' : 'FAILED'} ${description}`);
-    for (const violation of violations.slice(0, MAX_SHOWN)) this.#print(`  VIOLATION ${violation}`);
+    // Hard failures come first, so that the limit cannot hide them.
+    const hard = violations.filter((error) => !(error instanceof TransientError));
+    const transient = violations.filter((error) => error instanceof TransientError);
+    const lines = [
+      ...hard.map(({ message }) => `  VIOLATION ${message}`),
+      ...transient.map(({ message }) => `  transient ${message}`),
+    ];
+    for (const line of lines.slice(0, MAX_SHOWN)) this.#print(line);
     if (violations.length > MAX_SHOWN) this.#print(`  and ${violations.length - MAX_SHOWN} more`);
   }
 

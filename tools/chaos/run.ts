@@ -4,6 +4,7 @@
 // reported together with the violations found before it.
 
 import { Prng } from '../rig/prng.ts';
+import { TransientError } from '../rig/verdict.ts';
 import { Examiner } from './examination.ts';
 import type { Options } from './options.ts';
 import type { Report } from './report.ts';
@@ -38,7 +39,7 @@ export async function run(
     await Promise.all(nodes.map((node) => node.stop()));
     await target.checkDatabases?.();
   } catch (error) {
-    ledger.violations.push((error as Error).message);
+    ledger.violations.push(error as Error);
     await workload.stop();
     await Promise.all(nodes.map((node) => node.kill()));
   }
@@ -73,10 +74,12 @@ function judge(
   for (const [reason, { count, first }] of retries) {
     report.count('retries', reason, count);
     if (!round.forbiddenRetries?.includes(reason)) continue;
-    ledger.violations.push(`${count} requests were retried (${reason}), first at ${first}`);
+    ledger.violations.push(
+      new TransientError(`${count} requests were retried (${reason}), first at ${first}`),
+    );
   }
   for (const [index, node] of nodes.entries()) {
-    if (node.hasEndedByItself) ledger.violations.push(`node ${index} ended by itself`);
+    if (node.hasEndedByItself) ledger.violations.push(new Error(`node ${index} ended by itself`));
   }
   report.excuse(ledger.excused.splice(0));
   const violations = ledger.violations.splice(0);

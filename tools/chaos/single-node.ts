@@ -10,6 +10,7 @@ import { createDatabase, type NodeDatabase } from '../rig/databases.ts';
 import { Prng } from '../rig/prng.ts';
 import type { Testbed } from '../rig/testbed.ts';
 import { holdsWithin, until } from '../rig/until.ts';
+import { TransientError } from '../rig/verdict.ts';
 import { Gate } from './gate.ts';
 import { Ledger } from './ledger.ts';
 import type { CrashOptions } from './options.ts';
@@ -96,7 +97,7 @@ export class SingleNode implements Target {
     const before = certificates.size;
     const hasIssued = (): boolean => certificates.size > before;
     await holdsWithin(RECOVERY_LIMIT_MS, () => hasIssued() || !this.#akamu.isRunning);
-    this.ledger.check(hasIssued(), () => 'the node issued no certificate');
+    if (!hasIssued()) this.ledger.fail(new TransientError('the node issued no certificate'));
   }
 
   async #killProcess(): Promise<string> {

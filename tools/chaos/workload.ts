@@ -20,10 +20,11 @@ export function startWorkload(
     return new Client(environment, new Prng(seed, index + 1), `client-${index}`);
   });
   let isBroken = false;
-  const running = Promise.all(clients.map((client) => client.run())).catch((error: Error) => {
+  const recordError = (error: Error): void => {
     isBroken = true;
-    environment.ledger.violations.push(`a client broke: ${error.stack}`);
-  });
+    environment.ledger.violations.push(new Error(`a client broke: ${error.stack}`));
+  };
+  const running = Promise.all(clients.map((client) => client.run().catch(recordError)));
   return {
     flows: () => clients.reduce((sum, client) => sum + client.flows, 0),
     isBroken: () => isBroken,
