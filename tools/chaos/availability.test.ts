@@ -2,21 +2,22 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Outage } from '../rig/session.ts';
 import { TransientError } from '../rig/verdict.ts';
-import { Availability, type Retries } from './availability.ts';
+import { Availability } from './availability.ts';
 import type { FlowOutcome } from './client.ts';
 
 const LIMITS = { minFlows: 2, timeoutMs: 0, windowPauseMs: 0, gracePauseMs: 0 };
-const SUCCESS: FlowOutcome = { error: undefined, outage: undefined };
-const FAILURE: FlowOutcome = { error: new Error('HTTP 404'), outage: undefined };
-const RETRIED: FlowOutcome = { error: undefined, outage: 'HTTP 503' };
+const SUCCESS: FlowOutcome = { error: undefined, outages: new Map() };
+const FAILURE: FlowOutcome = { error: new Error('HTTP 404'), outages: new Map() };
+const RETRIED: FlowOutcome = { error: undefined, outages: new Map([['unavailable', 'HTTP 503']]) };
 
 /** Runs one flow for each outcome in a window. `undefined` is a flow that never ends. */
-async function judge(retries: Retries, outcomes: readonly (FlowOutcome | undefined)[]) {
+async function judge(allowed: readonly Outage[], outcomes: readonly (FlowOutcome | undefined)[]) {
   const violations: Error[] = [];
   const availability = new Availability(violations, LIMITS);
   const endEarlierFlow = await availability.beginFlow();
-  const summary = await availability.require(retries, async () => {
+  const summary = await availability.require(allowed, async () => {
     endEarlierFlow(FAILURE);
     for (const outcome of outcomes) {
       const end = await availability.beginFlow();
@@ -31,28 +32,37 @@ function describe(error: Error): string {
 }
 
 test('a flow that fails is a violation, even if retries are allowed', async () => {
-  assert.equal(await judge('allowed', [SUCCESS, FAILURE]), {
-    summary: '1 of 2 flows succeeded',
+  assert.equal(await judge(['unavailable'], [SUCCESS, FAILURE]), {
+    summary: '1 of 2 flows succeeded, 0 of them after an outage',
     violations: ['hard: a flow that had to succeed failed: HTTP 404'],
   });
 });
 
 test('a retry after a 503 is a violation unless retries are allowed', async () => {
-  const { violations } = await judge('none', [SUCCESS, RETRIED]);
+  const { violations } = await judge([], [SUCCESS, RETRIED]);
   assert.equal(violations, ['transient: a flow that had to succeed failed: HTTP 503']);
-  assert.equal((await judge('allowed', [SUCCESS, RETRIED])).violations, []);
+  assert.equal(await judge(['unavailable'], [SUCCESS, RETRIED]), {
+    summary: '2 of 2 flows succeeded, 1 of them after an outage',
+    violations: [],
+  });
+});
+
+test('an allowed 503 does not hide a broken connection in the same flow', async () => {
+  const outages = new Map(RETRIED.outages).set('broken', 'a reset');
+  const { violations } = await judge(['unavailable'], [SUCCESS, { ...SUCCESS, outages }]);
+  assert.equal(violations, ['transient: a flow that had to succeed failed: a reset']);
 });
 
 test('a flow that times out is transient', async () => {
   const timeout = { ...SUCCESS, error: new TransientError('no response') };
-  const { violations } = await judge('allowed', [SUCCESS, timeout]);
+  const { violations } = await judge(['unavailable'], [SUCCESS, timeout]);
   assert.equal(violations, ['transient: a flow that had to succeed failed: no response']);
 });
 
 test('a failed flow is recorded even if the fault then ends with a timeout', async () => {
   const violations: Error[] = [];
   const availability = new Availability(violations, LIMITS);
-  const window = availability.require('allowed', async () => {
+  const window = availability.require(['unavailable'], async () => {
     (await availability.beginFlow())(FAILURE);
     throw new TransientError('a slow start');
   });
@@ -61,16 +71,14 @@ test('a failed flow is recorded even if the fault then ends with a timeout', asy
 });
 
 test('too few flows are a violation, and so is a flow that never ends', async () => {
-  assert.equal((await judge('none', [SUCCESS])).violations, [
-    'transient: only 1 of 2 flows started',
-  ]);
-  const { violations } = await judge('none', [SUCCESS, undefined]);
+  assert.equal((await judge([], [SUCCESS])).violations, ['transient: only 1 of 2 flows started']);
+  const { violations } = await judge([], [SUCCESS, undefined]);
   assert.equal(violations, ['hard: 1 flows that had to succeed never ended']);
 });
 
 test('a flow that started before the window is not judged', async () => {
-  assert.equal(await judge('none', [SUCCESS, SUCCESS]), {
-    summary: '2 of 2 flows succeeded',
+  assert.equal(await judge([], [SUCCESS, SUCCESS]), {
+    summary: '2 of 2 flows succeeded, 0 of them after an outage',
     violations: [],
   });
 });

@@ -3,12 +3,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withContext } from '../rig/failures.ts';
+import type { Outage } from '../rig/session.ts';
 import { holdsWithin } from '../rig/until.ts';
 import { TransientError } from '../rig/verdict.ts';
 import type { FlowObserver, FlowOutcome } from './client.ts';
-
-/** `none`: a 503 or a broken connection fails the flow, as it does for most real clients. */
-export type Retries = 'none' | 'allowed';
 
 export interface Limits {
   /** A window stays open until this many flows have started in it. */
@@ -21,10 +19,11 @@ export interface Limits {
 }
 
 interface Window {
-  readonly retries: Retries;
+  readonly allowed: readonly Outage[];
   started: number;
   ended: number;
   failed: number;
+  retried: number;
 }
 
 const LIMITS: Limits = { minFlows: 40, timeoutMs: 60_000, windowPauseMs: 200, gracePauseMs: 1_000 };
@@ -73,10 +72,13 @@ export class Availability implements FlowObserver {
     this.#pauseMs = 0;
   }
 
-  /** Judges the flows that start while `action` runs, waits for their end, and returns a summary. */
-  async require(retries: Retries, action: () => Promise<unknown>): Promise<string> {
+  /**
+   * Judges the flows that start while `action` runs, waits for their end, and returns a summary.
+   * A flow may retry after the `allowed` outages. Any other fails it, as it would most real clients.
+   */
+  async require(allowed: readonly Outage[], action: () => Promise<unknown>): Promise<string> {
     const { minFlows, windowPauseMs } = this.#limits;
-    const window: Window = { retries, started: 0, ended: 0, failed: 0 };
+    const window: Window = { allowed, started: 0, ended: 0, failed: 0, retried: 0 };
     [this.#window, this.#pauseMs] = [window, windowPauseMs];
     try {
       await action();
@@ -85,22 +87,25 @@ export class Availability implements FlowObserver {
       [this.#window, this.#pauseMs] = [undefined, 0];
     }
     await this.#until(() => window.ended === window.started);
-    const { started, ended, failed } = window;
+    const { started, ended, failed, retried } = window;
     if (started < minFlows) {
       this.#violations.push(new TransientError(`only ${started} of ${minFlows} flows started`));
     }
     if (ended < started) {
       this.#violations.push(new Error(`${started - ended} flows that had to succeed never ended`));
     }
-    return `${ended - failed} of ${started} flows succeeded`;
+    return `${ended - failed} of ${started} flows succeeded, ${retried} of them after an outage`;
   }
 
   /** Records a failure at once, because the window's action may throw before it ends. */
-  #judge(window: Window, { error, outage }: FlowOutcome): void {
+  #judge(window: Window, { error, outages }: FlowOutcome): void {
     window.ended++;
-    const isForbidden = window.retries === 'none' && outage !== undefined;
-    const failure = error ?? (isForbidden ? new TransientError(outage) : undefined);
-    if (failure === undefined) return;
+    const forbidden = [...outages].find(([kind]) => !window.allowed.includes(kind));
+    const failure = error ?? (forbidden && new TransientError(forbidden[1]));
+    if (failure === undefined) {
+      if (outages.size > 0) window.retried++;
+      return;
+    }
     window.failed++;
     this.#violations.push(withContext('a flow that had to succeed failed', failure));
   }

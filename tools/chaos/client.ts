@@ -7,7 +7,7 @@ import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withContext } from '../rig/failures.ts';
 import type { Prng } from '../rig/prng.ts';
-import { type AcmeResponse, Session } from '../rig/session.ts';
+import { type AcmeResponse, type Outage, Session } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { Ended, type Gate } from './gate.ts';
@@ -30,8 +30,8 @@ export interface FlowObserver {
 export interface FlowOutcome {
   /** Why the client gave up. */
   readonly error: Error | undefined;
-  /** The first 503 or broken connection that the client retried. */
-  readonly outage: string | undefined;
+  /** The first outage of each kind that the client retried. */
+  readonly outages: ReadonlyMap<Outage, string>;
 }
 
 interface Issued {
@@ -84,10 +84,10 @@ export class Client {
       try {
         await this.#doSomething();
         this.#flows++;
-        endFlow?.({ error: undefined, outage: this.#session.takeOutage() });
+        endFlow?.({ error: undefined, outages: this.#session.takeOutages() });
       } catch (error) {
         if (error instanceof Ended) return;
-        endFlow?.({ error: error as Error, outage: this.#session.takeOutage() });
+        endFlow?.({ error: error as Error, outages: this.#session.takeOutages() });
         this.#environment.ledger.fail(withContext(this.#name, error as Error));
         // Whatever this account was in the middle of, the next one starts afresh.
         this.#account = undefined;

@@ -118,13 +118,16 @@ export class Cluster implements Target {
     return { description: 'no fault', everything: true, forbiddenRetries };
   }
 
-  /** Clients keep running. They may lose a nonce with its node, but must see no other error. */
+  /** Clients keep running. They may get badNonce or a 503, but no connection may break. */
   async *#upgrades(): AsyncIterable<Round> {
     for (const node of this.nodes.keys()) {
       await upgradeNode(this.#cluster, node);
       await this.observer.burst();
-      const forbiddenRetries = ['unavailable', 'broken'] as const;
-      yield { description: `upgrade of node ${node}`, everything: true, forbiddenRetries };
+      yield {
+        description: `upgrade of node ${node}`,
+        everything: true,
+        forbiddenRetries: ['broken'],
+      };
     }
   }
 

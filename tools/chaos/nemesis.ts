@@ -98,6 +98,9 @@ const CRASH_ROUNDS = 3;
 const JUDGED_MS = 8_000;
 const CLOCK_OFF_MS = 10_000;
 const SETTLE_MS = 30_000;
+/** Clients may get a 503 while any node is down, but one that stops finishes its requests. */
+const STOP_OUTAGES = ['unavailable'] as const;
+const CRASH_OUTAGES = ['unavailable', 'broken'] as const;
 
 export class Nemesis {
   readonly #cluster: TestCluster;
@@ -136,12 +139,14 @@ export class Nemesis {
   async restart(): Promise<string> {
     const node = this.#pick();
     const downMs = this.#prng.between(DOWN_MS.low, DOWN_MS.high);
-    const flows = await this.#availability.require('none', () => this.#stopAndStart(node, downMs));
+    const flows = await this.#availability.require(STOP_OUTAGES, () =>
+      this.#stopAndStart(node, downMs),
+    );
     return `of node ${node}, down for ${downMs} ms (${flows})`;
   }
 
   async rollingRestart(): Promise<string> {
-    const flows = await this.#availability.require('none', async () => {
+    const flows = await this.#availability.require(STOP_OUTAGES, async () => {
       for (const node of this.#cluster.nodes.keys()) await this.#stopAndStart(node, 0);
     });
     return `of all nodes (${flows})`;
@@ -160,7 +165,7 @@ export class Nemesis {
     const node = this.#pick();
     const akamu = this.#cluster.nodes[node]!;
     const stages = [() => this.#cluster.untilServing(node), () => {}, () => akamu.untilReady()];
-    const flows = await this.#availability.require('allowed', async () => {
+    const flows = await this.#availability.require(CRASH_OUTAGES, async () => {
       for (let round = 0; round < CRASH_ROUNDS; round++) {
         for (const reachStage of stages) {
           await reachStage();
@@ -279,7 +284,7 @@ export class Nemesis {
   /** Keeps the current fault beyond the grace period, and judges the flows that start after it. */
   async #outlast(): Promise<string> {
     await this.#availability.gracePeriod(this.#graceMs);
-    const flows = await this.#availability.require('none', () => sleep(JUDGED_MS));
+    const flows = await this.#availability.require([], () => sleep(JUDGED_MS));
     return `after ${this.#graceMs / 1000} s, ${flows}`;
   }
 

@@ -21,6 +21,14 @@ test('each test has its own defaults', () => {
   assert.equal([clients, flows, seconds, databases.length], [10, 500, 120, 3]);
 });
 
+test('the default grace period is long enough to bridge a one-way cut', () => {
+  const lines = ['cluster', 'cluster --interval 15', 'cluster --interval 15 --grace 10'];
+  assert.equal(
+    lines.map((line) => (parse(line) as ClusterOptions).graceSecs),
+    [30, 35, 10],
+  );
+});
+
 test('a group of faults stands for its members', () => {
   const { faults } = parse('cluster --faults kill,lasting') as ClusterOptions;
   assert.equal(faults, ['kill', 'one-way cut', 'outbound cut', 'inbound cut', 'hung disk']);

@@ -47,7 +47,8 @@ Injects faults into a cluster under load.
   --faults LIST     inject only these faults, such as kill,restart. "lasting" means
                     the hung disk and the three cuts, and "brief" all others
   --each            inject each fault once, instead of at random for --seconds
-  --grace N         flows must succeed from N seconds into a lasting fault (default: 30)
+  --grace N         flows must succeed from N seconds into a lasting fault
+                    (default: 30, or twice --interval plus 5 if that is longer)
   --interval N      seconds between gossip rounds (default: 1)
   --latency N       round-trip time between nodes, in milliseconds (default: 0)
   --databases LIST  one database for each node (default: sqlite,postgres,mariadb)
@@ -100,6 +101,7 @@ export function parseOptions([test, ...args]: readonly string[]): Options {
     const database = oneOf('database', values.database ?? 'sqlite', DATABASE_KINDS);
     return { test, seed, clients, kills: integer('kills', 50, 1, 10_000), database };
   }
+  const intervalSecs = integer('interval', 1, 1, 30);
   const faults = values.faults?.split(',') ?? FAULT_NAMES;
   const databases = values.databases?.split(',') ?? DATABASE_KINDS;
   return {
@@ -110,12 +112,17 @@ export function parseOptions([test, ...args]: readonly string[]): Options {
     seconds: integer('seconds', 120, 0, 86_400),
     faults: faults.flatMap((name) => FAULT_GROUPS.get(name) ?? oneOf('faults', name, FAULT_NAMES)),
     isEachOnce: values.each ?? false,
-    graceSecs: integer('grace', 30, 0, 600),
-    intervalSecs: integer('interval', 1, 1, 30),
+    graceSecs: integer('grace', defaultGraceSecs(intervalSecs), 0, 600),
+    intervalSecs,
     roundTripMs: integer('latency', 0, 0, 1_000),
     databases: databases.map((name) => oneOf('databases', name, DATABASE_KINDS)),
     from: values.from,
   };
+}
+
+/** The manual's limits for noticing a hung disk, and for bridging a one-way cut. */
+function defaultGraceSecs(intervalSecs: number): number {
+  return Math.max(30, 2 * intervalSecs + 5);
 }
 
 function oneOf<T extends string>(option: string, text: string, known: readonly T[]): T {

@@ -34,7 +34,9 @@ export interface SessionHooks {
   readonly isCluster?: boolean;
 }
 
-export type RetryReason = 'badNonce' | 'unavailable' | 'broken';
+/** A 503, or a broken connection. */
+export type Outage = 'unavailable' | 'broken';
+export type RetryReason = 'badNonce' | Outage;
 
 export interface Signer {
   readonly key: SigningKey;
@@ -83,7 +85,7 @@ export class Session {
   readonly #maxNonceRetries: number;
   #directory: Directory | undefined;
   #nonce: string | undefined;
-  #outage: string | undefined;
+  #outages = new Map<Outage, string>();
   tally: Tally = { requests: 0, badNonces: 0 };
 
   constructor(directoryUrl: string, options: SessionOptions = {}) {
@@ -153,11 +155,11 @@ export class Session {
     this.#nonce = undefined;
   }
 
-  /** The first 503 or broken connection that was retried since the last call. */
-  takeOutage(): string | undefined {
-    const outage = this.#outage;
-    this.#outage = undefined;
-    return outage;
+  /** The first outage of each kind that was retried since the last call. */
+  takeOutages(): ReadonlyMap<Outage, string> {
+    const outages = this.#outages;
+    this.#outages = new Map();
+    return outages;
   }
 
   /** Drops the connection and the nonce. A later request gets new ones. */
@@ -185,7 +187,8 @@ export class Session {
       // A server that does not listen may be slow to start. A lasting 503 may hide lost data.
       throw new (reply ? Error : TransientError)(`gave up after ${tries} tries: ${outage}`);
     }
-    this.#outage ??= outage;
+    const kind = reply ? 'unavailable' : 'broken';
+    if (!this.#outages.has(kind)) this.#outages.set(kind, outage);
     await sleep(Math.min(tries * FIRST_RETRY_MS, MAX_RETRY_MS));
   }
 

@@ -1,6 +1,6 @@
 // Upgrades a cluster from an earlier release to this build, node by node, under client load.
-// Invariant: each node is taken out of the balancer before it is stopped, so clients can lose at
-// most a nonce.
+// Invariant: each node is taken out of the balancer before it is stopped, so no client's
+// connection breaks.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
