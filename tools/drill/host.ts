@@ -9,6 +9,12 @@ import { ariId, type Certificate, readChain } from './certificate.ts';
 import type { Model } from './model.ts';
 import type { Node } from './node.ts';
 
+export interface Renewal {
+  readonly certificate: Certificate;
+  /** The 503s and broken connections that the client retried. */
+  readonly outages: readonly string[];
+}
+
 export class Host {
   #certificate: Certificate | undefined;
   readonly #name: string;
@@ -24,19 +30,21 @@ export class Host {
   }
 
   /** Gets a certificate from this node, and adds its chains to the model. */
-  async renew(model: Model, node: Node): Promise<Certificate> {
+  async renew(model: Model, node: Node): Promise<Renewal> {
     const client = new AcmeClient(this.#directoryUrl, {
       key: this.#key,
       solver: this.#solver,
       transport: connectTo([node.origin]),
-      failFast: true,
+      // A revoked issuer is expected to return 503.
+      failFast: model.isHalted,
     });
     try {
       if (model.stored.has(`account ${this.#kid}`)) client.kid = this.#kid;
       else await client.register();
       this.#kid = client.kid;
       model.stored.add(`account ${this.#kid}`);
-      return await this.#order(model, client);
+      const certificate = await this.#order(model, client);
+      return { certificate, outages: [...client.session.takeOutages().values()] };
     } finally {
       client.close();
     }

@@ -3,6 +3,7 @@
 
 import { hash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
+import { TransientError } from '../rig/verdict.ts';
 import { ariId } from './certificate.ts';
 import type { Host } from './host.ts';
 import type { Model, Path } from './model.ts';
@@ -44,11 +45,19 @@ export class Judge {
     const model = this.#model;
     if (model.isHalted) await eventually(() => expectError(node, ['ca-revoked']));
     const result = await host.renew(model, node).catch((error: Error) => error);
+    if (result instanceof TransientError) throw result;
     if (result instanceof Error) {
       return expect(model.isHalted, 'every host can renew', `${node.name}: ${result.message}`);
     }
     expect(!model.isHalted, 'a revoked issuer signs nothing', node.name);
-    expect(result.parentKeyId === model.hierarchy.issuer.keyId, 'the current key signs', node.name);
+    const { certificate, outages } = result;
+    expect(
+      certificate.parentKeyId === model.hierarchy.issuer.keyId,
+      'the current key signs',
+      node.name,
+    );
+    if (outages.length > 0)
+      throw new TransientError(`a renewal was retried\n${outages.join('\n')}`);
   }
 
   async #checkNodes(checksStatus = false): Promise<void> {

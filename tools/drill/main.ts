@@ -42,12 +42,13 @@ function* seeds(first: number): Generator<Job> {
 }
 
 async function runJobs(jobs: Generator<Job>): Promise<Counts> {
-  const counts = { passed: 0, failed: 0, skipped: 0 };
+  const counts = { passed: 0, failed: 0, skipped: 0, transient: 0 };
   const work = async (): Promise<void> => {
     for (const { name, start } of jobs) {
       const startedMs = performance.now();
       const trial = await start();
       counts[trial.failure ? 'failed' : 'passed']++;
+      if (trial.failure?.isTransient) counts.transient++;
       report(name, trial, Math.round((performance.now() - startedMs) / 1000));
     }
   };

@@ -7,6 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { parse, stringify } from 'smol-toml';
 import { ServerProcess } from '../rig/server-process.ts';
+import { TransientError } from '../rig/verdict.ts';
 import { type Certificate, readCertificate } from './certificate.ts';
 import type { Administrator } from './model.ts';
 import { expect } from './violation.ts';
@@ -186,5 +187,7 @@ export class Node extends ServerProcess {
 /** A connection that is kept alive would break when the node restarts. */
 function request(url: string, headers: Record<string, string> = {}): Promise<Response> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  return fetch(url, { headers: { ...headers, connection: 'close' }, signal });
+  return fetch(url, { headers: { ...headers, connection: 'close' }, signal }).catch((error) => {
+    throw signal.aborted ? new TransientError(`no response from ${url}`) : error;
+  });
 }

@@ -3,6 +3,7 @@
 
 import fc from 'fast-check';
 import { freeStablePort } from '../rig/ports.ts';
+import { TransientError } from '../rig/verdict.ts';
 import { Judge } from './judge.ts';
 import type { Model } from './model.ts';
 import type { Setup } from './sequence.ts';
@@ -47,6 +48,7 @@ export interface Failure {
   /** The same for every run that fails in this way. */
   readonly kind: string;
   readonly message: string;
+  readonly isTransient: boolean;
   /** All commands with their output, and the end of each node's log. */
   readonly transcript: string;
 }
@@ -126,6 +128,7 @@ function describeFailure(error: Error, { transcript, nodes, directory }: Site): 
   return {
     kind: error.message.split('\n')[0]!.replace(/\d+/g, 'N'),
     message: error.message.replaceAll(directory, '..'),
+    isTransient: error instanceof TransientError && !nodes.some((node) => node.hasEndedByItself),
     transcript: [...transcript, ...logs, isViolation ? error.message : error.stack].join('\n'),
   };
 }

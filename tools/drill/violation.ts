@@ -2,6 +2,7 @@
 // Invariant: a rule has no serial numbers or paths, so that shrinking can recognize the same failure.
 
 import { holdsWithin } from '../rig/until.ts';
+import { TransientError } from '../rig/verdict.ts';
 
 /** Nodes agree within seconds. The rest is for a busy machine. */
 const PATIENCE_MS = 45_000;
@@ -13,7 +14,7 @@ export function expect(holds: boolean, rule: string, evidence = ''): asserts hol
   if (!holds) throw new Violation(`expected that ${rule}\n${evidence}`);
 }
 
-/** Repeats a check until it passes, or rejects with its last error. */
+/** Repeats a check until it passes, or rejects with its last error. A timeout replaces no other. */
 export async function eventually(check: () => Promise<unknown>): Promise<void> {
   let lastError: unknown;
   const passes = async (): Promise<boolean> => {
@@ -21,7 +22,7 @@ export async function eventually(check: () => Promise<unknown>): Promise<void> {
       await check();
       return true;
     } catch (error) {
-      lastError = error;
+      if (lastError === undefined || !(error instanceof TransientError)) lastError = error;
       return false;
     }
   };

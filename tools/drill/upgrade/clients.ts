@@ -1,10 +1,11 @@
 // ACME clients that keep ordering certificates while the drill changes the CA.
-// Invariant: a flow fails on any answer that a real client would not retry, such as a 503.
+// Invariant: a retry is a failure, except after badNonce, or after a 503 while a node restarts.
 
 import { requestFor } from '../../load/csr-pool.ts';
 import { AcmeClient, http01Solver } from '../../rig/acme-client.ts';
 import type { SessionHooks } from '../../rig/session.ts';
 import { holdsWithin } from '../../rig/until.ts';
+import { TransientError } from '../../rig/verdict.ts';
 
 /** A root that must accept new certificates, with their default or their alternate chain. */
 export interface Trust {
@@ -27,18 +28,23 @@ const POLL_MS = 100;
 
 export class Clients {
   readonly issued: Issued[] = [];
-  readonly failures: string[] = [];
+  readonly failures: Error[] = [];
+  /** Requests that were retried without counting as failures. */
+  allowedRetries = 0;
   trusts: readonly Trust[] = [];
   readonly #running: Promise<unknown>;
   #isStopped = false;
   #isPaused = false;
+  #isNodeDown = false;
   #wanted = 0;
   readonly #flows = new Set<Promise<void>>();
 
   constructor(directoryUrl: string, keyAuthorizations: Map<string, string>) {
     const hooks: SessionHooks = {
       retried: (reason, detail) => {
-        if (reason !== 'badNonce') this.failures.push(`${reason}: ${detail}`);
+        const isAllowed = reason === 'badNonce' || (reason === 'unavailable' && this.#isNodeDown);
+        if (isAllowed) this.allowedRetries++;
+        else this.failures.push(new TransientError(`a request was retried (${reason}): ${detail}`));
       },
     };
     const solver = http01Solver(keyAuthorizations);
@@ -65,11 +71,19 @@ export class Clients {
     this.#isPaused = false;
   }
 
+  /** Allows a 503 while a node restarts, and until the flows that were then in flight have ended. */
+  async continueDuring(restart: () => Promise<void>): Promise<void> {
+    this.#isNodeDown = true;
+    await restart();
+    await Promise.all(this.#flows);
+    this.#isNodeDown = false;
+  }
+
   async #run(client: AcmeClient, index: number): Promise<void> {
     for (let number = 0; !this.#isStopped; number++) {
       if (!this.#isPaused) {
         const flow = this.#order(client, `c${index}-${number}.drill.test`).catch((error: Error) => {
-          this.failures.push(error.message);
+          this.failures.push(error);
         });
         this.#flows.add(flow);
         await flow;

@@ -10,8 +10,10 @@ import { promisify } from 'node:util';
 import { ENTRY_POINT } from '../../rig/akamu-process.ts';
 import type { TestCluster } from '../../rig/cluster.ts';
 import { getText } from '../../rig/connection.ts';
+import { withContext } from '../../rig/failures.ts';
 import type { OpensslPki } from '../../rig/openssl-pki.ts';
-import { until } from '../../rig/until.ts';
+import { holdsWithin, until } from '../../rig/until.ts';
+import { TransientError } from '../../rig/verdict.ts';
 import type { Clients } from './clients.ts';
 
 const FLOWS_PER_STEP = 6;
@@ -45,8 +47,8 @@ export class Drill {
     const { issued, failures } = this.clients;
     const wanted = issued.length + FLOWS_PER_STEP;
     this.clients.hurryTo(wanted);
-    await waitFor('more flows', async () => issued.length >= wanted || failures.length > 0);
-    if (failures.length > 0) throw new Error(`${title}: ${failures.slice(0, 5).join('\n')}`);
+    await holdsWithin(TIMEOUT_MS, () => issued.length >= wanted || failures.length > 0, POLL_MS);
+    // Verify first, so that a retry or a timeout cannot hide a bad certificate.
     const fresh = issued.slice(this.#verified);
     for (const certificate of fresh) {
       for (const { name, rootPem, chain } of certificate.trusts) {
@@ -57,6 +59,8 @@ export class Drill {
       }
     }
     this.#verified += fresh.length;
+    if (failures.length > 0) throw withContext(title, failures[0]!);
+    if (issued.length < wanted) throw new TransientError(`${title}: too few flows finished`);
     this.passed++;
     process.stdout.write(`  ok  ${title}: ${fresh.length} flows\n`);
   }

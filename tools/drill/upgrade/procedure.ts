@@ -5,6 +5,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TestCluster } from '../../rig/cluster.ts';
+import { areTransient } from '../../rig/failures.ts';
 import { OpensslPki } from '../../rig/openssl-pki.ts';
 import type { Testbed } from '../../rig/testbed.ts';
 import { unpackRelease, upgradeNode } from '../../rig/upgrade.ts';
@@ -14,6 +15,7 @@ import { Drill } from './drill.ts';
 
 /** Shorter than the default of two minutes, but ample for gossip and the nodes' polling. */
 const DELAY = '--delay 10';
+const MAX_SHOWN = 20;
 
 export async function drillUpgrade(testbed: Testbed, archive: string): Promise<Counts> {
   const pki = new OpensslPki(join(testbed.directory, 'pki'));
@@ -23,7 +25,11 @@ export async function drillUpgrade(testbed: Testbed, archive: string): Promise<C
     databases: ['sqlite', 'sqlite', 'sqlite'],
     validation: testbed.validation,
     each: { program: release },
-  });
+  }).catch((error: Error) => error);
+  if (cluster instanceof Error) {
+    console.log(`FAILED ${cluster.message}`);
+    return countsOf(0, [cluster]);
+  }
   const { caDirectory, rootFile } = cluster.nodes[0]!;
   cpSync(join(caDirectory, 'root-key.pem'), pki.path('root.key'));
   const oldRoot: Trust = {
@@ -38,21 +44,32 @@ export async function drillUpgrade(testbed: Testbed, archive: string): Promise<C
   clients.trusts = [oldRoot];
   const drill = new Drill(cluster, clients, pki);
 
-  let failed = 0;
+  const errors: Error[] = [];
   try {
     await drill.step(`start from ${archive}`, async () => {});
     await upgrade(drill, release);
     await rollOver(drill, oldRoot);
   } catch (error) {
-    failed++;
-    process.stdout.write(`${cluster.logTails()}\nFAILED ${(error as Error).message}\n`);
+    errors.push(error as Error);
   }
   await clients.stop();
+  errors.push(...clients.failures);
+  for (const [index, node] of cluster.nodes.entries()) {
+    if (node.hasEndedByItself) errors.push(new Error(`node ${index} ended by itself`));
+  }
+  if (errors.length > 0) console.log(cluster.logTails());
+  for (const { message } of errors.slice(0, MAX_SHOWN)) console.log(`FAILED ${message}`);
   await cluster.close();
-  process.stdout.write(
-    `${clients.issued.length} flows completed, ${clients.failures.length} failed\n`,
+  console.log(
+    `${clients.issued.length} flows completed, ${clients.allowedRetries} allowed retries`,
   );
-  return { passed: drill.passed, failed: failed || clients.failures.length, skipped: 0 };
+  return countsOf(drill.passed, errors);
+}
+
+/** The drill stops at the first step that fails, so all errors count as one failure. */
+function countsOf(passed: number, errors: readonly Error[]): Counts {
+  const failed = errors.length > 0 ? 1 : 0;
+  return { passed, failed, skipped: 0, transient: areTransient(errors) ? 1 : 0 };
 }
 
 async function upgrade(drill: Drill, program: string): Promise<void> {
@@ -101,7 +118,9 @@ async function rollOver(drill: Drill, oldRoot: Trust): Promise<void> {
     await drill.changeChain(() => drill.run(2, 'ca switch-root'));
     clients.trusts = [newRoot, { ...oldRoot, chain: 'alternate' }];
   });
-  await drill.step('restart a node with its original files', () => upgradeNode(cluster, 1));
+  await drill.step('restart a node with its original files', () => {
+    return clients.continueDuring(() => upgradeNode(cluster, 1));
+  });
   await drill.step('revoke a certificate of each key', async () => {
     for (const { chain } of [clients.issued[0]!, secondKey])
       await drill.revoke(chain, oldRoot.rootPem);
