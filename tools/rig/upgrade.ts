@@ -3,7 +3,7 @@
 // connection breaks.
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -15,7 +15,7 @@ const DRAIN_MS = 500;
 
 /**
  * Stands in for better-sqlite3, which release fdf05c6 imports unconditionally. The version that we
- * depend on is not installed on Node.js 20 and crashes it, so this shim must shadow it.
+ * depend on crashes Node.js 20, so this shim must shadow it. Later releases choose their own driver.
  */
 const SQLITE = `import Database from 'libsql';
 const { prototype } = new Database(':memory:').prepare('SELECT 1').constructor;
@@ -28,11 +28,14 @@ export default Database;
 /** Unpacks a release below `directory` and returns its entry point. It uses our dependencies. */
 export function unpackRelease(archive: string, directory: string): string {
   const release = join(directory, 'release');
-  const sqlite = join(release, 'node_modules', 'better-sqlite3');
-  mkdirSync(sqlite, { recursive: true });
+  mkdirSync(release, { recursive: true });
   execFileSync('tar', ['-xzf', archive, '-C', release]);
-  writeFileSync(join(sqlite, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
-  writeFileSync(join(sqlite, 'index.js'), SQLITE);
+  if (!existsSync(join(release, 'dist/io/store/sql/sqlite-driver.js'))) {
+    const sqlite = join(release, 'node_modules', 'better-sqlite3');
+    mkdirSync(sqlite, { recursive: true });
+    writeFileSync(join(sqlite, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
+    writeFileSync(join(sqlite, 'index.js'), SQLITE);
+  }
   symlinkSync(DEPENDENCIES, join(directory, 'node_modules'));
   return join(release, 'dist', 'server', 'main.js');
 }

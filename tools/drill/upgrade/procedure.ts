@@ -76,11 +76,14 @@ async function upgrade(drill: Drill, program: string): Promise<void> {
   await drill.step('renew with the earlier release', () => {
     return drill.changeChain(() => drill.run(0, 'ca renew', program));
   });
-  await drill.step('refuse a new root while older nodes remain', async () => {
-    await upgradeOldNode(drill, 0);
-    const outcome = await drill.run(0, 'ca new-root --new-root-key new-root.key').catch(String);
-    if (!outcome.includes('every node must support')) throw new Error(`not refused: ${outcome}`);
-  });
+  await drill.step('upgrade the first node', () => upgradeOldNode(drill, 0));
+  const knowsNewRoots = (await drill.run(1, '--help', program)).includes('new-root');
+  if (!knowsNewRoots) {
+    await drill.step('refuse a new root while older nodes remain', async () => {
+      const outcome = await drill.run(0, 'ca new-root --new-root-key new-root.key').catch(String);
+      if (!outcome.includes('every node must support')) throw new Error(`not refused: ${outcome}`);
+    });
+  }
   await drill.step('renew while older nodes remain', () => {
     return drill.changeChain(() => drill.run(0, 'ca renew'));
   });
