@@ -170,7 +170,6 @@ export class Nemesis {
         for (const reachStage of stages) {
           await reachStage();
           await sleep(this.#prng.between(LIFE_MS.low, LIFE_MS.high));
-          if (!akamu.isRunning) throw new Error(`node ${node} exited during a crash loop`);
           await akamu.kill();
           akamu.launch();
         }
@@ -301,7 +300,6 @@ export class Nemesis {
     meanwhile: () => Promise<void> = async () => {},
   ): Promise<void> {
     const akamu = this.#cluster.nodes[node]!;
-    if (akamu.hasEndedByItself) throw new Error(`node ${node} exited before its restart`);
     await akamu.kill();
     await meanwhile();
     await sleep(downMs);

@@ -3,6 +3,7 @@
 // Invariant: a round passes only if nothing at all was found in it. An error that stops the run is
 // reported together with the violations found before it.
 
+import { unexpectedExits, withContext } from '../rig/failures.ts';
 import { Prng } from '../rig/prng.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { Examiner } from './examination.ts';
@@ -30,7 +31,9 @@ export async function run(
     for await (const round of target.rounds(workload)) {
       await gate.close();
       const startedMs = performance.now();
-      await examine(target, examiners, round);
+      await examine(target, examiners, round).catch((error: Error) => {
+        throw withContext(round.description, error);
+      });
       report.time('examination', performance.now() - startedMs);
       judge(target, round, report);
       gate.open();
@@ -43,7 +46,8 @@ export async function run(
     await workload.stop();
     await Promise.all(nodes.map((node) => node.kill()));
   }
-  judge(target, { description: 'shutdown' }, report);
+  ledger.violations.push(...unexpectedExits(nodes));
+  judge(target, { description: 'end of the run' }, report);
   const replays = examiners.reduce((sum, examiner) => sum + examiner.replays, 0);
   report.summary({ ledger, flows: workload.flows(), replays });
   await target.close();
@@ -54,7 +58,9 @@ async function examine(
   examiners: readonly Examiner[],
   { everything }: Round,
 ): Promise<void> {
-  const { gate, ledger } = target;
+  const { nodes, gate, ledger } = target;
+  if (unexpectedExits(nodes).length > 0)
+    throw new Error('the run stops, because a node has exited');
   await target.settle?.();
   ledger.isPartitioned = false;
   const touched = [...ledger.touched];
@@ -77,9 +83,6 @@ function judge(
     ledger.violations.push(
       new TransientError(`${count} requests were retried (${reason}), first at ${first}`),
     );
-  }
-  for (const [index, node] of nodes.entries()) {
-    if (node.hasEndedByItself) ledger.violations.push(new Error(`node ${index} ended by itself`));
   }
   report.excuse(ledger.excused.splice(0));
   const violations = ledger.violations.splice(0);

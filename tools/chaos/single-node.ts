@@ -71,7 +71,6 @@ export class SingleNode implements Target {
     for (let kill = 1; kill <= this.#kills; kill++) {
       await this.#untilNewCertificate();
       await sleep(this.#prng.between(LIFE_MS.low, LIFE_MS.high));
-      if (!this.#akamu.isRunning) throw new Error(`the node exited before kill ${kill}`);
       const isProcess = !this.#database.isServer || this.#prng.chance(PROCESS_KILLED_PERCENT);
       const fault = await (isProcess ? this.#killProcess() : this.#dropConnections());
       this.#report.count('faults', fault);
@@ -107,7 +106,6 @@ export class SingleNode implements Target {
     if (killsAgain) {
       akamu.launch();
       await sleep(this.#prng.between(START_MS.low, START_MS.high));
-      if (!akamu.isRunning) throw new Error('the node exited while it was starting');
       await akamu.kill();
     }
     this.#report.time('recovery', await akamu.start());

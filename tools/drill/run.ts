@@ -2,8 +2,8 @@
 // Invariant: the search and a replay run a sequence in the same way.
 
 import fc from 'fast-check';
+import { areTransient, unexpectedExits } from '../rig/failures.ts';
 import { freeStablePort } from '../rig/ports.ts';
-import { TransientError } from '../rig/verdict.ts';
 import { Judge } from './judge.ts';
 import type { Model } from './model.ts';
 import type { Setup } from './sequence.ts';
@@ -128,7 +128,7 @@ function describeFailure(error: Error, { transcript, nodes, directory }: Site): 
   return {
     kind: error.message.split('\n')[0]!.replace(/\d+/g, 'N'),
     message: error.message.replaceAll(directory, '..'),
-    isTransient: error instanceof TransientError && !nodes.some((node) => node.hasEndedByItself),
+    isTransient: areTransient([error, ...unexpectedExits(nodes)]),
     transcript: [...transcript, ...logs, isViolation ? error.message : error.stack].join('\n'),
   };
 }

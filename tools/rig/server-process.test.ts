@@ -16,6 +16,8 @@ test('a process that exits while it starts has ended by itself, which is not tra
   await withProcess('false', async (server) => {
     await assertFails(server.untilReady(), Error);
     assert.ok(server.hasEndedByItself);
+    server.launch();
+    assert.ok(server.hasEndedByItself, 'a restart must not hide the exit');
   });
 });
 

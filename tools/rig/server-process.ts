@@ -32,6 +32,7 @@ export class ServerProcess {
   readonly #launch: Launch;
   #child: ChildProcess | undefined;
   #wasKilled = false;
+  #hasEndedEarlier = false;
   #wasReady = false;
 
   constructor(launch: Launch) {
@@ -52,9 +53,10 @@ export class ServerProcess {
     return this.#child?.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** Whether its latest run has exited without a call of `kill` or `stop`. */
+  /** Whether any of its runs has exited without a call of `kill` or `stop`. */
   get hasEndedByItself(): boolean {
-    return this.#child !== undefined && !this.isRunning && !this.#wasKilled;
+    const hasExited = this.#child !== undefined && !this.isRunning;
+    return this.#hasEndedEarlier || (hasExited && !this.#wasKilled);
   }
 
   /** The output of all its runs. */
@@ -84,6 +86,7 @@ export class ServerProcess {
   launch(firstArguments: readonly string[] = []): void {
     const { name, command, args, cwd, env, logFile } = this.#launch;
     if (this.isRunning) throw new Error(`${name} is already running`);
+    this.#hasEndedEarlier = this.hasEndedByItself;
     const log = openSync(logFile, 'a');
     const child = spawn(command, [...firstArguments, ...args], {
       stdio: ['ignore', log, log],

@@ -5,7 +5,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TestCluster } from '../../rig/cluster.ts';
-import { areTransient } from '../../rig/failures.ts';
+import { areTransient, unexpectedExits } from '../../rig/failures.ts';
 import { OpensslPki } from '../../rig/openssl-pki.ts';
 import type { Testbed } from '../../rig/testbed.ts';
 import { unpackRelease, upgradeNode } from '../../rig/upgrade.ts';
@@ -53,10 +53,7 @@ export async function drillUpgrade(testbed: Testbed, archive: string): Promise<C
     errors.push(error as Error);
   }
   await clients.stop();
-  errors.push(...clients.failures);
-  for (const [index, node] of cluster.nodes.entries()) {
-    if (node.hasEndedByItself) errors.push(new Error(`node ${index} ended by itself`));
-  }
+  errors.push(...unexpectedExits(cluster.nodes), ...clients.failures);
   if (errors.length > 0) console.log(cluster.logTails());
   for (const { message } of errors.slice(0, MAX_SHOWN)) console.log(`FAILED ${message}`);
   await cluster.close();
