@@ -20,10 +20,9 @@ test('a scenario is transient only if all its failures are', () => {
   assert.is(verdictOf([undefined], 0), 'failed');
 });
 
-test("the time limit, a request's timeout and a rejected nonce are transient", () => {
-  assert.ok(failedTransiently('', true));
-  assert.ok(failedTransiently(TIMEOUT, false));
-  assert.ok(failedTransiently(BAD_NONCE, false));
+test("a request's timeout and a rejected nonce are transient", () => {
+  assert.ok(failedTransiently(TIMEOUT));
+  assert.ok(failedTransiently(BAD_NONCE));
 });
 
 test('any other output is not, even after a timeout or a retry', () => {
@@ -33,10 +32,10 @@ test('any other output is not, even after a timeout or a retry', () => {
     'certificate: time limit exceeded',
     `${TIMEOUT}\n${NOT_FOUND}`,
     `[INFO] retry due to: ${BAD_NONCE}\nx509: malformed certificate`,
+    `${BAD_NONCE}\n${'the order is still processing\n'.repeat(9)}`,
   ]) {
-    assert.not.ok(failedTransiently(output, false), output);
+    assert.not.ok(failedTransiently(output), output);
   }
-  assert.not.ok(failedTransiently(NOT_FOUND, true));
 });
 
 test('a timeout is neither an expected refusal nor an excuse for a wrong result', async () => {

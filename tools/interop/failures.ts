@@ -2,6 +2,7 @@
 // Invariant: a failure is transient only if it is recognized here or is a `TransientError`. A wait
 // for data that runs out is not transient, because the data may be lost.
 
+import { areTransient } from '../rig/failures.ts';
 import { TransientError } from '../rig/verdict.ts';
 
 export type Verdict = 'passed' | 'transient' | 'failed' | 'skipped';
@@ -27,16 +28,16 @@ const TRANSIENT_MESSAGES = [
 
 /** Any other problem is a response from the server, whatever else went wrong. */
 const OTHER_PROBLEM = /acme:error:(?!badNonce)/;
-/** lego also logs the errors that it recovers from. */
-const LOG_LINE = /\[(?:INFO|WARN)\]/;
+/** Not part of a program's final error: blank lines, Ruby's backtrace, and lego's log of retries. */
+const NOISE = /^\s*$|^\tfrom |\[(?:INFO|WARN)\]/;
+const FINAL_ERROR_LINES = 5;
 
-/** Whether a program failed only because of a timeout or a rejected nonce. */
-export function failedTransiently(output: string, hitTimeLimit: boolean): boolean {
+/** Whether a program gave up because of a timeout or a rejected nonce, and saw no other problem. */
+export function failedTransiently(output: string): boolean {
   if (OTHER_PROBLEM.test(output)) return false;
-  if (hitTimeLimit) return true;
-  return output.split('\n').some((line) => {
-    return !LOG_LINE.test(line) && TRANSIENT_MESSAGES.some((message) => line.includes(message));
-  });
+  const lines = output.split('\n').filter((line) => !NOISE.test(line));
+  const finalError = lines.slice(-FINAL_ERROR_LINES).join('\n');
+  return TRANSIENT_MESSAGES.some((message) => finalError.includes(message));
 }
 
 /** One error for several, which is transient only if all of them are. */
@@ -48,8 +49,4 @@ export function combine(errors: readonly unknown[], message: string): Error {
 export function verdictOf(errors: readonly unknown[], badNonces: number): Verdict {
   if (errors.length === 0) return badNonces === 0 ? 'passed' : 'transient';
   return areTransient(errors) ? 'transient' : 'failed';
-}
-
-function areTransient(errors: readonly unknown[]): boolean {
-  return errors.length > 0 && errors.every((error) => error instanceof TransientError);
 }

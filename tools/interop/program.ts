@@ -123,7 +123,7 @@ function run(
 function errorOf(command: string, { code, output, hitTimeLimit }: ProgramRun): Error {
   const end = hitTimeLimit ? `was killed after ${TIME_LIMIT_MS / 1000} s` : `ended with ${code}`;
   const message = `${command} ${end}, saying:\n${tail(output)}`;
-  return failedTransiently(output, hitTimeLimit) ? new TransientError(message) : new Error(message);
+  return failedTransiently(output) ? new TransientError(message) : new Error(message);
 }
 
 function describe(program: string, args: readonly string[]): string {
