@@ -114,11 +114,11 @@ export class Cluster implements Target {
     this.#report.row('flows', `${finished} in ${tookSecs.toFixed(1)} s, ${rate} certificates/s`);
     this.#report.row('requests', `${this.#cluster.balancer.counts.join(', ')} by node`);
     this.#report.row('max latency', `${this.gate.slowestMs.toFixed(0)} ms`);
-    const forbiddenRetries = ['badNonce', 'unavailable', 'broken'] as const;
-    return { description: 'no fault', everything: true, forbiddenRetries };
+    const maxRetries = { badNonce: 0, unavailable: 0, broken: 0 };
+    return { description: 'no fault', everything: true, maxRetries };
   }
 
-  /** Clients keep running. They may get badNonce or a 503, but no connection may break. */
+  /** Clients keep running. Each may get badNonce and one 503, but no connection may break. */
   async *#upgrades(): AsyncIterable<Round> {
     for (const node of this.nodes.keys()) {
       await upgradeNode(this.#cluster, node);
@@ -126,13 +126,13 @@ export class Cluster implements Target {
       yield {
         description: `upgrade of node ${node}`,
         everything: true,
-        forbiddenRetries: ['broken'],
+        maxRetries: { unavailable: this.#options.clients, broken: 0 },
       };
     }
   }
 
   async *#faults(): AsyncIterable<Round> {
-    const { seed, faults, databases, seconds, isEachOnce, graceSecs } = this.#options;
+    const { seed, clients, faults, databases, seconds, isEachOnce, graceSecs } = this.#options;
     const graceMs = graceSecs * 1000;
     const nemesis = new Nemesis({
       cluster: this.#cluster,
@@ -154,13 +154,15 @@ export class Cluster implements Target {
     try {
       while (faults.length > 0 && !isOver()) {
         watchdog.refresh();
-        const { name, details } = await nemesis.strike(
+        const { name, details, cleanStops } = await nemesis.strike(
           this.ledger,
           planned?.splice(0, 1) ?? faults,
         );
         this.#report.count('faults', name);
         await this.observer.burst();
-        yield { description: `${name} ${details}`, everything: isOver() };
+        // A clean stop can lose the response to each client's forwarded request, but no more.
+        const maxRetries = cleanStops === undefined ? {} : { unavailable: cleanStops * clients };
+        yield { description: `${name} ${details}`, everything: isOver(), maxRetries };
       }
     } finally {
       clearTimeout(watchdog);

@@ -38,12 +38,14 @@ interface Fault {
    */
   readonly partitions?: true;
   readonly needsSqlite?: true;
+  /** The fault is nothing but this many clean stops and starts. */
+  readonly cleanStops?: number;
   readonly strike: (nemesis: Nemesis) => Promise<string>;
 }
 
 const BRIEF_FAULTS: readonly Fault[] = [
-  { name: 'restart', weight: 20, strike: (it) => it.restart() },
-  { name: 'rolling restart', weight: 5, strike: (it) => it.rollingRestart() },
+  { name: 'restart', weight: 20, cleanStops: 1, strike: (it) => it.restart() },
+  { name: 'rolling restart', weight: 5, cleanStops: 3, strike: (it) => it.rollingRestart() },
   { name: 'kill', weight: 30, strike: (it) => it.kill() },
   { name: 'kill all', weight: 5, strike: (it) => it.killAll() },
   { name: 'crash loop', weight: 5, strike: (it) => it.crashLoop() },
@@ -125,14 +127,14 @@ export class Nemesis {
   async strike(
     ledger: Pick<Ledger, 'isPartitioned'>,
     names: readonly string[],
-  ): Promise<{ readonly name: string; readonly details: string }> {
+  ): Promise<Pick<Fault, 'name' | 'cleanStops'> & { readonly details: string }> {
     const faults = FAULTS.filter(({ name }) => names.includes(name));
     let at = this.#prng.between(0, faults.reduce((sum, { weight }) => sum + weight, 0) - 1);
     const fault = faults.find(({ weight }) => (at -= weight) < 0)!;
     for (const node of this.#cluster.nodes.keys()) await this.#cluster.untilServing(node);
     await this.#availability.burst();
     ledger.isPartitioned = fault.partitions ?? false;
-    return { name: fault.name, details: await fault.strike(this) };
+    return { ...fault, details: await fault.strike(this) };
   }
 
   /** SIGTERM, a pause, and a new process. The balancer learns of it only from its health checks. */

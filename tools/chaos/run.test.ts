@@ -33,7 +33,11 @@ async function verdict(
     async *rounds() {
       for (const faults of rounds) {
         for (const fault of faults) fault(target);
-        yield { description: 'a fault', everything: true, forbiddenRetries: ['broken'] };
+        yield {
+          description: 'a fault',
+          everything: true,
+          maxRetries: { broken: 0, unavailable: 1 },
+        };
       }
     },
     close: async () => {},
@@ -70,7 +74,17 @@ test('a timeout, a forbidden retry and a slow start are transient', async () => 
   assert.is(await verdict([[timeOut], [retry], [], [startSlowly]]), '3/3');
 });
 
-test('a retry that the round allows is not a failure', async () => {
+test('a run that stops on a timeout still examines the data and the databases', async () => {
+  const timeOutAgain = () => Promise.reject(new TransientError('no response'));
+  const fail = () => Promise.reject(new Error('damaged'));
+  assert.is(await verdict([[startSlowly]], { settle: timeOutAgain }), '1/0');
+  assert.is(await verdict([[startSlowly]], { checkDatabases: fail }), '1/0');
+});
+
+test('retries are a failure only beyond the limit of their round', async () => {
+  const get503: Fault = ({ gate }) => gate.retried('unavailable', '/order');
+  assert.is(await verdict([[get503], [get503]]), '0/0');
+  assert.is(await verdict([[get503, get503]]), '1/1');
   assert.is(await verdict([[({ gate }) => gate.retried('badNonce', '/order')]]), '0/0');
 });
 

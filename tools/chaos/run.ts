@@ -10,7 +10,7 @@ import { Examiner } from './examination.ts';
 import type { Options } from './options.ts';
 import type { Report } from './report.ts';
 import type { Round, Target } from './target.ts';
-import { startWorkload } from './workload.ts';
+import { startWorkload, type Workload } from './workload.ts';
 
 const FIRST_EXAMINER_STREAM = 1_000;
 
@@ -28,16 +28,11 @@ export async function run(
     return new Examiner(baseUrl, ledger, new Prng(seed, FIRST_EXAMINER_STREAM + node), origin);
   });
   try {
-    for await (const round of target.rounds(workload)) {
-      await gate.close();
-      const startedMs = performance.now();
-      await examine(target, examiners, round).catch((error: Error) => {
-        throw withContext(round.description, error);
-      });
-      report.time('examination', performance.now() - startedMs);
-      judge(target, round, report);
-      gate.open();
-    }
+    await examineRounds(target, workload, examiners, report).catch(async (error: Error) => {
+      if (!(error instanceof TransientError)) throw error;
+      ledger.violations.push(error);
+      await examineAfterTimeout(target, examiners);
+    });
     await workload.stop();
     await Promise.all(nodes.map((node) => node.stop()));
     await target.checkDatabases?.();
@@ -53,12 +48,37 @@ export async function run(
   await target.close();
 }
 
+async function examineRounds(
+  target: Target,
+  workload: Workload,
+  examiners: readonly Examiner[],
+  report: Report,
+): Promise<void> {
+  for await (const round of target.rounds(workload)) {
+    const startedMs = performance.now();
+    await examine(target, examiners, round).catch((error: Error) => {
+      throw withContext(round.description, error);
+    });
+    report.time('examination', performance.now() - startedMs);
+    judge(target, round, report);
+    target.gate.open();
+  }
+}
+
+/** A second run has other data, so this run is transient only if its own data proves to be whole. */
+async function examineAfterTimeout(target: Target, examiners: readonly Examiner[]): Promise<void> {
+  await examine(target, examiners, { everything: true }).catch((cause: Error) => {
+    throw new Error(`the data cannot be examined after a timeout: ${cause.message}`, { cause });
+  });
+}
+
 async function examine(
   target: Target,
   examiners: readonly Examiner[],
-  { everything }: Round,
+  { everything }: Pick<Round, 'everything'>,
 ): Promise<void> {
   const { nodes, gate, ledger } = target;
+  await gate.close();
   if (unexpectedExits(nodes).length > 0)
     throw new Error('the run stops, because a node has exited');
   await target.settle?.();
@@ -79,7 +99,7 @@ function judge(
   const retries = gate.takeRetries();
   for (const [reason, { count, first }] of retries) {
     report.count('retries', reason, count);
-    if (!round.forbiddenRetries?.includes(reason)) continue;
+    if (count <= (round.maxRetries?.[reason] ?? Infinity)) continue;
     ledger.violations.push(
       new TransientError(`${count} requests were retried (${reason}), first at ${first}`),
     );

@@ -27,6 +27,6 @@ export interface Round {
   readonly description: string;
   /** Examine everything, instead of the latest writes and a sample of the rest. */
   readonly everything: boolean;
-  /** No request in this round may have been retried for these reasons. */
-  readonly forbiddenRetries?: readonly RetryReason[];
+  /** How many requests may have been retried for each reason. Default: any number. */
+  readonly maxRetries?: { readonly [Reason in RetryReason]?: number };
 }

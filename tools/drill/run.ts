@@ -109,6 +109,8 @@ export async function runSequence(
     site.log('# every node can still start');
     for (const node of site.nodes) await node.restart();
     await check(model, real);
+    const [exit] = unexpectedExits(site.nodes);
+    if (exit !== undefined) throw exit;
     return { steps };
   } catch (error) {
     return { steps, failure: describeFailure(error as Error, site) };

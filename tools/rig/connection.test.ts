@@ -11,7 +11,7 @@ test('an unsolicited response breaks the connection', async () => {
   await withServer(
     (socket) => socket.write(OK + OK),
     async (connection) => {
-      assert.match(await messageOf(connection.get('/')), 'nobody asked for');
+      assert.match(await messageOf(connection.get('/')), 'must belong to a request');
     },
   );
 });

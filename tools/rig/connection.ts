@@ -102,7 +102,8 @@ export class Connection {
 
   #deliver(reply: Reply, size: number): void {
     const waiting = this.#waiting;
-    if (!waiting || size !== this.#received.length) throw new Error('an answer nobody asked for');
+    if (!waiting || size !== this.#received.length)
+      throw new Error('a response must belong to a request');
     this.#waiting = undefined;
     this.#received = '';
     if (reply.isLast) this.#drop();

@@ -21,7 +21,7 @@ test('a process that exits while it starts has ended by itself, which is not tra
   });
 });
 
-test('a slow start is transient, but no other wait is', async () => {
+test('a slow first start is transient, but no other wait is', async () => {
   await withProcess(KEEPS_RUNNING, async (server) => {
     await assertFails(server.untilReady(1), TransientError);
     await assertFails(
@@ -41,7 +41,7 @@ test('a process that was ready once and does not recover is not a slow start', a
     await assertFails(server.untilReady(1), Error);
     await server.kill();
     server.launch();
-    await assertFails(server.untilReady(1), TransientError);
+    await assertFails(server.untilReady(1), Error);
   });
 });
 

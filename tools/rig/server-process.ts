@@ -99,7 +99,6 @@ export class ServerProcess {
     child.once('error', (error) => appendFileSync(logFile, `${error.message}\n`));
     this.#child = child;
     this.#wasKilled = false;
-    this.#wasReady = false;
   }
 
   async isReady(): Promise<boolean> {
@@ -143,7 +142,7 @@ export class ServerProcess {
     if (this.#child!.exitCode !== 0) throw new Error(this.#describe('did not stop cleanly'));
   }
 
-  /** A timeout is transient only during a start. Later it means that the server did not recover. */
+  /** A timeout is transient only until the server is first ready. Later, it failed to recover. */
   async #untilResponds(url: string, goal: string, timeoutMs?: number): Promise<void> {
     const responds = async (): Promise<boolean> => (await getText(url)) !== undefined;
     await this.until(goal, responds, timeoutMs, this.#wasReady ? Error : TransientError);

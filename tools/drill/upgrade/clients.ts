@@ -35,14 +35,15 @@ export class Clients {
   readonly #running: Promise<unknown>;
   #isStopped = false;
   #isPaused = false;
-  #isNodeDown = false;
+  #allowed503s = 0;
   #wanted = 0;
   readonly #flows = new Set<Promise<void>>();
 
   constructor(directoryUrl: string, keyAuthorizations: Map<string, string>) {
     const hooks: SessionHooks = {
       retried: (reason, detail) => {
-        const isAllowed = reason === 'badNonce' || (reason === 'unavailable' && this.#isNodeDown);
+        const isAllowed =
+          reason === 'badNonce' || (reason === 'unavailable' && this.#allowed503s-- > 0);
         if (isAllowed) this.allowedRetries++;
         else this.failures.push(new TransientError(`a request was retried (${reason}): ${detail}`));
       },
@@ -71,12 +72,12 @@ export class Clients {
     this.#isPaused = false;
   }
 
-  /** Allows a 503 while a node restarts, and until the flows that were then in flight have ended. */
+  /** Allows one 503 for each client, until the restart and the flows then in flight have ended. */
   async continueDuring(restart: () => Promise<void>): Promise<void> {
-    this.#isNodeDown = true;
+    this.#allowed503s = CLIENTS;
     await restart();
     await Promise.all(this.#flows);
-    this.#isNodeDown = false;
+    this.#allowed503s = 0;
   }
 
   async #run(client: AcmeClient, index: number): Promise<void> {
