@@ -129,7 +129,7 @@ finish_next() {
   total_cpu_secs=$((total_cpu_secs + cpu))
   took="$((SECONDS - began[$process])) s ($cpu s of CPU)"
   unset "names[$process]" "lanes[$process]" "began[$process]" "rows[$process]"
-  ((code == 124)) && echo "-- stopped after $stage_limit_secs s" >>"$work/$name.log"
+  ((code == 124)) && took+=', at the limit that CI_STAGE_SECS sets'
   if [[ -n $reader ]]; then
     wait "$reader"
     reader=
@@ -137,8 +137,8 @@ finish_next() {
     echo "== output of $name:"
     cat "$work/$name.log"
   fi
-  # A stage whose input is not in the repository prints this line and nothing else.
-  if ((code == 0)) && [[ $(<"$work/$name.log") == 'cannot run in a plain clone: '* ]]; then
+  # A stage prints only this line if something that it needs from outside the repository is missing.
+  if ((code == 0)) && [[ $(<"$work/$name.log") == 'cannot run here: '* ]]; then
     skipped=$((skipped + 1)) unavailable=$((unavailable + 1))
     note "$name" "$(<"$work/$name.log")"
   elif ((code == 1)) && may_retry "$name"; then
