@@ -15,7 +15,7 @@ interface CommonOptions {
 
 export interface ClusterOptions extends CommonOptions {
   readonly test: 'cluster';
-  /** The number of client flows to complete before any fault. */
+  /** The number of flows to complete before any fault. */
   readonly flows: number;
   /** How long to keep injecting faults; 0 for none. */
   readonly seconds: number;
@@ -41,17 +41,17 @@ const CLUSTER_USAGE = `Usage: npm run cluster -- [OPTIONS]
 
 Injects faults into a cluster under load.
 
-  --flows N         client flows to complete before the first fault (default: 500)
+  --flows N         flows to complete before the first fault (default: 500)
   --clients N       concurrent clients (default: 10)
   --seconds N       how long to inject faults; 0 for none (default: 120)
-  --faults LIST     inject only these faults, such as kill,restart. "lasting" means
-                    the hung disk and the three cuts, and "brief" all others
+  --faults LIST     inject only these faults, such as kill,restart; "lasting"
+                    means the hung disk and the cuts, and "brief" all others
   --each            inject each fault once, instead of at random for --seconds
   --grace N         flows must succeed from N seconds into a lasting fault
                     (default: 30, or twice --interval plus 5 if that is longer)
   --interval N      seconds between gossip rounds (default: 1)
   --latency N       round-trip time between nodes, in milliseconds (default: 0)
-  --databases LIST  one database for each node (default: sqlite,postgres,mariadb)
+  --databases LIST  each node's database (default: sqlite,postgres,mariadb)
   --from FILE.tgz   start the nodes on this release, and upgrade them
   --seed N          repeat the faults of an earlier run`;
 
@@ -59,7 +59,8 @@ const CRASH_USAGE = `Usage: npm run crash -- [OPTIONS]
 
 Kills a single node under load.
 
-  --kills N         how often to kill the node or its database connections (default: 50)
+  --kills N         how often to kill the node or its database connections
+                    (default: 50)
   --clients N       concurrent clients (default: 6)
   --database KIND   sqlite (default), postgres or mariadb
   --seed N          repeat the kills of an earlier run`;
@@ -110,7 +111,9 @@ export function parseOptions([test, ...args]: readonly string[]): Options {
     clients,
     flows: integer('flows', 500, 1, 100_000),
     seconds: integer('seconds', 120, 0, 86_400),
-    faults: faults.flatMap((name) => FAULT_GROUPS.get(name) ?? oneOf('faults', name, FAULT_NAMES)),
+    faults: faults
+      .map((name) => oneOf('faults', name, [...FAULT_NAMES, ...FAULT_GROUPS.keys()]))
+      .flatMap((name) => FAULT_GROUPS.get(name) ?? name),
     isEachOnce: values.each ?? false,
     graceSecs: integer('grace', defaultGraceSecs(intervalSecs), 0, 600),
     intervalSecs,

@@ -15,11 +15,11 @@ export interface Options {
 
 const USAGE = `Usage: npm run interop -- [WORD] [OPTIONS]
 
-  WORD          only scenarios that have it in their title
-  --nodes 3     so many nodes, behind a balancer that chooses at random
-  --times 100   plays each scenario so often`;
+  WORD        run only the scenarios with this word in their title
+  --nodes N   number of nodes, behind a random load balancer (default: 1)
+  --times N   how many times to run each scenario (default: 1)`;
 
-/** Of this process. */
+/** Parses the arguments of this process. */
 export function readOptions(): Options {
   return readCommandLine(USAGE, optionsIn);
 }
