@@ -24,7 +24,7 @@ import { CA_FEATURE } from './features/ca/feature.ts';
 import { planCaChanges } from './features/ca/operations.ts';
 import { loneStrictNode } from './features/cluster/dead-end.ts';
 import { CLUSTER } from './features/cluster/feature.ts';
-import { planRotations } from './features/cluster/operations.ts';
+import { planConfirmations, planRotations } from './features/cluster/operations.ts';
 import type { Feature } from './features/feature.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
 import { NOTIFICATIONS } from './features/notifications/feature.ts';
@@ -95,6 +95,7 @@ export const PLANNERS: readonly Planner[] = [
   planRaces,
   planOidc,
   planImports,
+  planConfirmations,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

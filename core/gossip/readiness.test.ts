@@ -41,7 +41,7 @@ const HEALTHY: HostConditions = {
   outage: undefined,
   isStarting: false,
   isStopping: false,
-  clockError: undefined,
+  clock: undefined,
   signerError: () => undefined,
 };
 
@@ -51,7 +51,7 @@ test("the host's reasons come before the core's, except for the signer's", () =>
   assert.is(unreadyReason(host, undefined), 'no signer');
   assert.is(unreadyReason(host, 'syncing'), 'syncing');
   for (const [condition, reason] of [
-    [{ clockError: 'wrong clock' }, 'wrong clock'],
+    [{ clock: { error: 'wrong clock', action: 'stop' } }, 'wrong clock'],
     [{ isStopping: true }, 'stopping'],
     [{ isStarting: true }, 'starting'],
     [{ outage: 'no database' }, 'no database'],
@@ -63,8 +63,19 @@ test("the host's reasons come before the core's, except for the signer's", () =>
 
 test('a node that is stopping or has no signer still admits clients', () => {
   assert.ok(admitsClients({ ...HEALTHY, isStopping: true, signerError: () => 'no signer' }));
-  assert.not(admitsClients({ ...HEALTHY, clockError: 'wrong clock' }));
   assert.not(admitsClients({ ...HEALTHY, isStarting: true }));
+});
+
+test('a suspect clock stops a node, holds back its clients, or does neither', () => {
+  const outcomes = (['stop', 'hold', 'serve'] as const).map((action) => {
+    const host = { ...HEALTHY, clock: { error: 'wrong clock', action } };
+    return [unreadyReason(host, undefined), admitsClients(host)];
+  });
+  assert.equal(outcomes, [
+    ['wrong clock', false],
+    [undefined, false],
+    [undefined, true],
+  ]);
 });
 
 test.run();

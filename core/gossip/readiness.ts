@@ -8,10 +8,12 @@
 //
 // Jobs and commands in the core go by the first two. ACME requests do not wait for start-up tasks.
 // Invariant: the state changes only by the table, during a step of the node, and never by being
-// read. Silent peers hold up a node that has served before only for a bounded time.
+// read. Silent peers hold up a node that has served before only for a bounded time. A new node that
+// knows of data serves without it only if an operator says so.
 
 import { assert } from '../lib/assert.ts';
 import type { Transitions } from '../lib/transitions.ts';
+import { type ClockVerdict, clockErrorOf } from './clocks/peer-clocks.ts';
 import { DUPLICATE_REASON } from './members/duplicates.ts';
 import type { MembershipView } from './members/membership.ts';
 
@@ -109,8 +111,8 @@ export class Readiness {
 export interface InitialSync {
   /** The node had served before this start. */
   readonly wasEstablished: boolean;
-  /** It holds an unfinished download, so the cluster is not new. */
-  readonly isPartial: boolean;
+  /** It is new, and knows that its cluster is not: it was invited, or holds a part of the data. */
+  readonly knowsOfData: boolean;
   /** The peers that it has completed a sync with. */
   readonly synced: ReadonlySet<string>;
   /** Two intervals have passed since its start or, for a new node, since its first sync. */
@@ -121,33 +123,41 @@ export interface InitialSync {
 
 export type KnownPeers = Pick<
   MembershipView,
-  'peers' | 'unidentified' | 'unanswered' | 'unknownUrls' | 'isPassive' | 'isLoaded'
+  'peers' | 'unknownUrls' | 'urlOf' | 'isPassive' | 'isLoaded'
 >;
 
 /**
- * A new node's initial sync ends with its first complete sync with an established peer. This decides
- * every other case. It is not consulted during a new node's download, and its first yes is final.
+ * A new node's initial sync ends when it has copied the data of an established peer, or an operator
+ * tells it to stop waiting. This decides every other case. It is not consulted during a new node's
+ * download, and its first yes is final.
  */
 export function isInitialSyncDone(sync: InitialSync, membership: KnownPeers): boolean {
-  const { wasEstablished, isPartial, synced, hasTimedOut, sources } = sync;
-  // A passive node calls no peers, so it does not wait for them unless it is missing data.
-  const waitsForMembers = !membership.isPassive || isPartial;
+  const { wasEstablished, knowsOfData, synced, hasTimedOut, sources } = sync;
+  if (knowsOfData) return false;
   // Until they are loaded, it can look as if there were no members to wait for.
-  if (!membership.isLoaded && waitsForMembers) return false;
+  if (!membership.isLoaded && !membership.isPassive) return false;
   // The timeout is for silence, not for a backlog. Nor is a sync with another peer enough while the
   // source is up, because that peer may have been away too. A backlog after a complete sync is new
   // writes, which a busy cluster never runs out of.
   const unsynced = sources.filter(({ peer }) => !synced.has(peer));
   if (wasEstablished && unsynced.some(({ isUp }) => isUp || synced.size === 0)) return false;
   if (wasEstablished && synced.size > 0) return true;
-  if (hasTimedOut && !isPartial) return true;
-  // Once a peer has been found, a silent URL does not hold up a new cluster. A known member
-  // does, because it may have data. So does an unknown node, if a part of the data is missing.
-  const silent = synced.size > 0 || isPartial ? membership.unanswered : [];
-  const awaited = isPartial ? membership.unknownUrls : [];
-  const excused = silent.filter((url) => !awaited.includes(url));
-  if (excused.length < membership.unidentified.length) return false;
-  return !waitsForMembers || membership.peers.every((peer) => synced.has(peer));
+  return hasTimedOut || awaitedUrls(synced, membership).length === 0;
+}
+
+/**
+ * The URLs of the peers that may have data that this node lacks. A failed call proves nothing,
+ * because the peer may be restarting. A passive node calls no peers, so it waits for none.
+ */
+export function awaitedUrls(
+  synced: ReadonlySet<string>,
+  membership: KnownPeers,
+): readonly string[] {
+  if (membership.isPassive) return [];
+  const members = membership.peers.filter((peer) => !synced.has(peer));
+  return [
+    ...new Set([...membership.unknownUrls, ...members.map((peer) => membership.urlOf(peer))]),
+  ];
 }
 
 /** What only the host knows. Each text is a reason not to be ready. */
@@ -157,8 +167,8 @@ export interface HostConditions {
   /** The listeners have opened ahead of the rest of the server. */
   readonly isStarting: boolean;
   readonly isStopping: boolean;
-  /** The peers have outvoted this node's clock (clocks/peer-clocks.ts). */
-  readonly clockError: string | undefined;
+  /** Set while this node suspects its own clock. */
+  readonly clock: ClockVerdict | undefined;
   readonly signerError: () => string | undefined;
 }
 
@@ -167,7 +177,8 @@ export function unreadyReason(host: HostConditions, core: string | undefined): s
   if (host.outage !== undefined) return host.outage;
   if (host.isStarting) return 'starting';
   if (host.isStopping) return 'stopping';
-  return host.clockError ?? core ?? host.signerError();
+  if (host.clock?.action === 'stop') return host.clock.error;
+  return core ?? host.signerError();
 }
 
 /**
@@ -175,5 +186,5 @@ export function unreadyReason(host: HostConditions, core: string | undefined): s
  * the load balancer has noticed, and one without its signer still accepts revocations.
  */
 export function admitsClients(host: HostConditions): boolean {
-  return !host.isStarting && host.clockError === undefined;
+  return !host.isStarting && clockErrorOf(host.clock) === undefined;
 }

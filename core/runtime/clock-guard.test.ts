@@ -73,4 +73,48 @@ test('small jumps that keep coming do not prolong the wait', () => {
   assert.is(doubtOf(rig), undefined);
 });
 
+/** The next process of a node, which starts `laterMs` later by its wall clock. */
+function restarted({ database, metadata, now }: Rig, laterMs: number): Rig {
+  return new Rig({ database, metadata, wallMs: now.wallMs + laterMs });
+}
+
+test('a doubt survives restarts, and ends after an hour of steady running', () => {
+  let rig = new Rig();
+  rig.jumpClock(30 * DAY_MS);
+  rig.advance(59 * MINUTE_MS);
+  rig = restarted(restarted(rig, DAY_MS), 0);
+  rig.advance(59 * MINUTE_MS);
+  assert.is(doubtOf(rig), 'the clock jumped 30 days ahead');
+  rig.advance(MINUTE_MS);
+  assert.is(doubtOf(restarted(rig, 0)), undefined);
+});
+
+test('a doubt ends if the clock is set back while the node is down', () => {
+  const rig = new Rig();
+  rig.jumpClock(30 * DAY_MS);
+  assert.is(doubtOf(restarted(rig, -10 * DAY_MS)), 'the clock jumped 20 days ahead');
+  assert.is(doubtOf(restarted(rig, -30 * DAY_MS + MINUTE_MS)), undefined);
+});
+
+test('an operator ends a doubt by confirming the time that the node shows', () => {
+  const rig = new Rig();
+  rig.jumpClock(DAY_MS);
+  const confirm = (timeMs: number) => rig.administer({ kind: 'confirm-clock', timeMs })?.status;
+  assert.is(confirm(rig.now.wallMs - DAY_MS), 409);
+  assert.ok(doubtOf(rig));
+  assert.is(confirm(rig.now.wallMs), 200);
+  assert.is(doubtOf(restarted(rig, 0)), undefined);
+  assert.is(doubtOf(rig), undefined);
+  rig.jumpClock(DAY_MS);
+  assert.ok(doubtOf(rig), 'the next jump is not covered');
+});
+
+test('a doubt that peers have ended stays ended', () => {
+  const cluster = new Cluster(['a', 'b']);
+  for (const rig of cluster.rigs.values()) rig.jumpClock(DAY_MS);
+  assert.ok(doubtOf(cluster.rig('a')));
+  cluster.run(2);
+  assert.is(doubtOf(restarted(cluster.rig('a'), 0)), undefined);
+});
+
 test.run();

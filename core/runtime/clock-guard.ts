@@ -1,25 +1,55 @@
 // Decides whether a node may do something irreversible because of the time, such as revoking at a
 // deadline or pruning. docs/internals/node.md lists everything that depends on the clock.
-// Invariant: after a jump, the clock is trusted only once it is corrected, peers agree with it, or
-// it has been steady for an hour. It is never trusted while as many nodes disagree as agree.
+// Invariant: after a jump, the clock is trusted only once it is corrected, peers agree with it, an
+// operator confirms it, or it has run steadily for an hour. A restart does not end the doubt. Unless
+// it was confirmed, the clock is never trusted while as many nodes disagree as agree.
 
 import { ClockJumps, isLargeGap } from '../gossip/clocks/clock-jumps.ts';
+import type { OwnClock } from '../gossip/clocks/peer-clocks.ts';
 import { formatOffset, formatTime, pluralize } from '../lib/time.ts';
 import { type Context, slot } from './context.ts';
-import type { App, RuntimeEffect } from './contract.ts';
+import type { App, Persist, RuntimeEffect } from './contract.ts';
 import { type Refusal, refusal } from './result.ts';
 
-export const CLOCK_FIX = 'check the time on each node; if it is correct, wait up to an hour';
+/** The metadata key of a stored jump. Its value is passed back as the option `clockJump`. */
+export const CLOCK_JUMP = 'clock/jump';
 
-const jumpsOf = slot((_: Context) => new ClockJumps());
+export const CLOCK_FIX =
+  "correct the node's clock or, if it is right, run: akamu node confirm-clock";
 
-/** Call at every step. Returns the log line for a jump, if there was one. */
+const clockOf = slot(({ options }: Context) => {
+  return { jumps: new ClockJumps(options.clockJump), isConfirmed: false };
+});
+
+/** Call at every step. Logs a jump, and stores the doubt when it begins or ends. */
 export function watchClock<A extends App>(node: Context<A>): RuntimeEffect<A>[] {
-  const jumpMs = jumpsOf(node).observe(node.now);
-  if (jumpMs === undefined) return [];
-  const { wallMs } = node.now;
-  const fields = { by: jumpText(jumpMs), was: formatTime(wallMs - jumpMs) };
-  return [{ kind: 'log', level: 'warn', target: 'node', message: 'the clock jumped', fields }];
+  const clock = clockOf(node);
+  const jumpMs = clock.jumps.observe(node.now);
+  if (isLargeGap(clock.jumps.netMs)) {
+    const { agreeing, against } = countVotes(node, []);
+    if (agreeing > 0 && agreeing >= against) clock.jumps.forget();
+  }
+  const effects = storeJump(node);
+  if (jumpMs === undefined) return effects;
+  clock.isConfirmed = false;
+  const fields = { by: jumpText(jumpMs), was: formatTime(node.now.wallMs - jumpMs) };
+  const message = 'the clock jumped';
+  return [...effects, { kind: 'log', level: 'warn', target: 'node', message, fields }];
+}
+
+/** Trusts the clock, whatever the peers say, until it jumps again or the node restarts. */
+export function trustClock(node: Context): Persist[] {
+  const clock = clockOf(node);
+  clock.jumps.forget();
+  clock.isConfirmed = true;
+  return storeJump(node);
+}
+
+/** What the node knows of its clock without its peers. */
+export function ownClock(node: Context): OwnClock {
+  const { jumps, isConfirmed } = clockOf(node);
+  if (isConfirmed) return 'confirmed';
+  return isLargeGap(jumps.netMs) ? 'jumped' : 'steady';
 }
 
 /**
@@ -27,21 +57,31 @@ export function watchClock<A extends App>(node: Context<A>): RuntimeEffect<A>[] 
  * host has found far from ours. The core cannot see them all, because their syncs may be rejected.
  */
 export function clockDoubt(node: Context, skewedPeers: readonly string[] = []): string | undefined {
-  const { gossip, now } = node;
-  const skews = (gossip?.membership.peers ?? []).flatMap((peer) => {
-    return skewedPeers.includes(peer) ? Infinity : (gossip!.skewMsOf(peer, now) ?? []);
-  });
-  const against = skews.filter(isLargeGap).length;
-  const agreeing = skews.length - against;
+  const own = ownClock(node);
+  if (own === 'confirmed') return undefined;
+  const { agreeing, against } = countVotes(node, skewedPeers);
   if (against > agreeing) return `the clock disagrees with ${pluralize(against, 'other node')}`;
-  const { netMs } = jumpsOf(node);
-  return agreeing === 0 && isLargeGap(netMs) ? `the clock jumped ${jumpText(netMs)}` : undefined;
+  return own === 'jumped' ? `the clock jumped ${jumpText(clockOf(node).jumps.netMs)}` : undefined;
 }
 
 /** The response to an irreversible command while the clock cannot be trusted. */
 export function clockRefusal(node: Context, skewedPeers?: readonly string[]): Refusal | undefined {
   const doubt = clockDoubt(node, skewedPeers);
   return doubt === undefined ? undefined : refusal('conflict', doubt, CLOCK_FIX);
+}
+
+function countVotes({ gossip, now }: Context, skewedPeers: readonly string[]) {
+  const skews = (gossip?.membership.peers ?? []).flatMap((peer) => {
+    return skewedPeers.includes(peer) ? Infinity : (gossip!.skewMsOf(peer, now) ?? []);
+  });
+  const against = skews.filter(isLargeGap).length;
+  return { agreeing: skews.length - against, against };
+}
+
+function storeJump(node: Context): Persist[] {
+  const text = clockOf(node).jumps.takeChange(node.now.wallMs);
+  if (text === undefined) return [];
+  return [{ kind: 'persist', records: [], forget: [], metadata: new Map([[CLOCK_JUMP, text]]) }];
 }
 
 function jumpText(ms: number): string {

@@ -49,6 +49,7 @@ const NETWORK_INPUTS: ReadonlySet<string> = new Set<NetworkInput['kind']>([
   'handshake',
   'handshake-failed',
   'duplicate',
+  'measure-clocks',
 ]);
 /** Nothing writes this key, so a wait for it is a plain delay. */
 const pause = () => ({ wait: { key: { kind: 'pause', id: '' }, ms: LIMITS.jobPauseMs } });

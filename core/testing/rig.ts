@@ -31,6 +31,7 @@ import {
   SCHEMA,
 } from '../modules.ts';
 import { Node } from '../node.ts';
+import { CLOCK_JUMP } from '../runtime/clock-guard.ts';
 import type { Changes } from '../runtime/commit-log.ts';
 import type { ClusterOptions } from '../runtime/contract.ts';
 import { Executor } from '../runtime/executor.ts';
@@ -129,6 +130,8 @@ export interface RigOptions {
   readonly database?: Map<string, StoredRecord>;
   /** Its metadata. Without it, only the position is inferred from the records. */
   readonly metadata?: ReadonlyMap<string, string>;
+  /** The wall clock at the start. */
+  readonly wallMs?: number;
   readonly loadMs?: number;
   readonly holds?: Rig['holds'];
   readonly issuer?: Rig['issuer'];
@@ -183,6 +186,7 @@ export class Rig {
   constructor(options: RigOptions = {}) {
     this.policy = { ...POLICY, ...options.policy };
     this.database = options.database ?? new Map();
+    this.now = { ...this.now, wallMs: options.wallMs ?? this.now.wallMs };
     this.loadMs = options.loadMs ?? 0;
     this.holds = options.holds ?? this.holds;
     this.issuer = options.issuer ?? this.issuer;
@@ -192,6 +196,7 @@ export class Rig {
     this.node = new Node({
       node,
       replica: this.#replicaOf(options, node),
+      clockJump: this.metadata.get(CLOCK_JUMP),
       ...(options.gossip !== undefined && { gossip: options.gossip }),
       nonces: { issuer: nonceIssuerId(node), boot: bootOf(this.database), key: new Uint8Array(32) },
       policy: this.policy,

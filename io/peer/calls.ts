@@ -2,6 +2,7 @@
 // operators. Every call has a timeout, and a response is used only if the channel verifies it. The
 // core decides which peer to call and when.
 
+import { clockErrorOf, type LocalState } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { supersedes } from '../../core/gossip/members/duplicates.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -11,6 +12,7 @@ import type { Members } from '../../core/runtime/host/ports.ts';
 import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
 import type { Call, CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
 import type { PeerPort } from '../driver/driver.ts';
+import { hostNow } from '../host.ts';
 import type { Metrics } from '../metrics.ts';
 import type { ClientTls } from '../pki/client-tls.ts';
 import {
@@ -20,6 +22,7 @@ import {
   type FastCall,
   NODE_ID_HEADER,
   type Sent,
+  UNFIT_HEADER,
 } from './channel/channel.ts';
 import type { Content } from './channel/content.ts';
 import { readOutcome } from './channel/fast-call.ts';
@@ -78,13 +81,19 @@ export class Calls implements PeerPort {
   /** Per peer, the monotonic time window in which brief syncs may use the fast channel. */
   readonly #fastTimes = new Map<string, { readonly fromMs: number; readonly untilMs: number }>();
 
-  constructor(channel: Channel, peerLog: PeerLog, metrics: Metrics, tls?: ClientTls) {
+  constructor(
+    channel: Channel,
+    peerLog: PeerLog,
+    metrics: Metrics,
+    tls?: ClientTls,
+    local?: LocalState,
+  ) {
     this.#client = new PeerClient(tls);
     this.#fastClient = new MuxClient(new PeerClient(tls, FAST_CONNECTIONS));
     this.#channel = channel;
     this.#peerLog = peerLog;
     this.#metrics = metrics;
-    this.#skew = new ClockSkew(metrics, peerLog);
+    this.#skew = new ClockSkew(metrics, peerLog, local);
     this.#outages = new Outages(peerLog);
   }
 
@@ -104,7 +113,7 @@ export class Calls implements PeerPort {
 
   /** Why this node should not serve clients, judging by its peers' clocks. */
   get clockError(): string | undefined {
-    return this.#skew.clockError;
+    return clockErrorOf(this.#skew.verdict);
   }
 
   /** Why the expected node cannot be contacted, by URL. */
@@ -132,7 +141,7 @@ export class Calls implements PeerPort {
     const page = await this.#sealedSync(peer, url, ask, push).catch((error: Error) => {
       if (isClockRejection(error)) this.#skew.peers.checked(peer, 'outgoing', false);
       if (error instanceof ErrorResponse || error instanceof ChannelRefusal) throw error;
-      this.#skew.peers.unreachable(peer);
+      this.#skew.peers.unreachable(peer, hostNow().monoMs);
       this.#outages.failed(peer, url, error.message);
       this.#contactErrors.noteFailure(url, error.message);
       throw error;
@@ -315,7 +324,10 @@ export class Calls implements PeerPort {
       const isOtherNode = (senderOf(answer) ?? peer) !== peer;
       if (path === 'sync' && !isOtherNode) {
         this.#skew.observe(peer, url, answer.headers.date);
-        this.#skew.peers.blamed(peer, CLOCK_JUMP_HEADER.toLowerCase() in answer.headers);
+        const has = (header: string): boolean => header.toLowerCase() in answer.headers;
+        // A node that is out of service, or a proxy in front of it, sends no node ID.
+        const canServe = senderOf(answer) !== undefined && !has(UNFIT_HEADER);
+        this.#skew.peers.responded(peer, canServe, has(CLOCK_JUMP_HEADER));
       }
       if (answer.status === 200) return { sent, answer };
       // Regardless of this status, the peer may have accepted the first attempt.
@@ -376,7 +388,8 @@ export class Calls implements PeerPort {
     const client = name === 'fast' ? this.#fastClient : this.#client;
     const { path, type, maxBytes } = GOSSIP_PATHS[name];
     const { node, boot } = this.#channel;
-    const headers = { 'Content-Type': type, [NODE_ID_HEADER]: node, [BOOT_HEADER]: boot };
+    const unfit = name === 'sync' && !this.#skew.canServe && { [UNFIT_HEADER]: '1' };
+    const headers = { 'Content-Type': type, [NODE_ID_HEADER]: node, [BOOT_HEADER]: boot, ...unfit };
     return client.post({ url, path, headers, body, timeoutMs, maxBytes });
   }
 }

@@ -16,7 +16,7 @@ function observed(dates: readonly (string | undefined)[]): { secs: unknown; line
     now: () => 0,
     write: (line) => lines.push(line.trimEnd()),
   });
-  const skew = new ClockSkew(createMetrics(), new PeerLog(log), () => ({
+  const skew = new ClockSkew(createMetrics(), new PeerLog(log), undefined, () => ({
     wallMs: NOW_MS,
     monoMs: 0,
   }));
@@ -54,7 +54,7 @@ function among(minutes: readonly number[], now: () => number): ClockSkew {
     now: () => 0,
     write: () => {},
   });
-  const skew = new ClockSkew(createMetrics(), new PeerLog(log), () => ({
+  const skew = new ClockSkew(createMetrics(), new PeerLog(log), undefined, () => ({
     wallMs: now(),
     monoMs: 0,
   }));
@@ -67,18 +67,18 @@ function among(minutes: readonly number[], now: () => number): ClockSkew {
 test('a node whose clock disagrees with all others logs advice until it is corrected', () => {
   let nowMs = NOW_MS;
   const skew = among([0, 1], () => nowMs);
-  assert.is(skew.clockError, undefined);
+  assert.is(skew.verdict, undefined);
   nowMs = NOW_MS + 26 * 3_600_000;
-  assert.match(skew.clockError!, /2[56] hours ahead of 2 other nodes; correct it/);
+  assert.match(skew.verdict!.error, /2[56] hours ahead of 2 other nodes; correct it/);
   nowMs = NOW_MS - 3_600_000;
-  assert.match(skew.clockError!, /60 minutes behind 2 other nodes/);
+  assert.match(skew.verdict!.error, /60 minutes behind 2 other nodes/);
   nowMs = NOW_MS;
-  assert.is(skew.clockError, undefined);
+  assert.is(skew.verdict, undefined);
 });
 
 test('no clock is blamed if the peers disagree with each other or there is only one', () => {
   for (const others of [[], [600], [600, 0], [600, 300], [600, -600]]) {
-    assert.is(among(others, () => NOW_MS).clockError, undefined, others.join());
+    assert.is(among(others, () => NOW_MS).verdict, undefined, others.join());
   }
 });
 
@@ -89,8 +89,8 @@ test('a rebuilt node and its old identity share one vote', () => {
       { node: 'former', url: 'http://n:1' },
       { node: 'new', url },
     ]);
-    for (const node of ['former', 'new']) skew.requested(node, NOW_MS + 3_600_000, false);
-    return skew.clockError;
+    for (const node of ['former', 'new']) skew.requested(node, NOW_MS + 3_600_000, false, true);
+    return skew.verdict?.error;
   };
   assert.match(clockErrorWith('http://other:1')!, "this node's clock is wrong");
   assert.is(clockErrorWith('http://n:1'), undefined);

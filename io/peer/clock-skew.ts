@@ -3,7 +3,11 @@
 // unauthenticated and has whole seconds only, but which every release sends even when it rejects
 // our request.
 
-import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import {
+  type ClockVerdict,
+  type LocalState,
+  PeerClocks,
+} from '../../core/gossip/clocks/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { formatOffset } from '../../core/lib/time.ts';
 import { hostNow } from '../host.ts';
@@ -16,11 +20,12 @@ export class ClockSkew {
   readonly #metrics: Metrics;
   readonly #peerLog: PeerLog;
   readonly #now: () => Now;
-  readonly peers = new PeerClocks();
+  readonly peers: PeerClocks;
   /** The advertised URLs, by node ID. */
   #urls: ReadonlyMap<string, string> = new Map();
 
-  constructor(metrics: Metrics, peerLog: PeerLog, now: () => Now = hostNow) {
+  constructor(metrics: Metrics, peerLog: PeerLog, local?: LocalState, now: () => Now = hostNow) {
+    this.peers = new PeerClocks(local);
     this.#metrics = metrics;
     this.#peerLog = peerLog;
     this.#now = now;
@@ -34,8 +39,12 @@ export class ClockSkew {
     return this.peers.skewedPeers(this.#now());
   }
 
-  get clockError(): string | undefined {
-    return this.peers.clockError(this.#now());
+  get verdict(): ClockVerdict | undefined {
+    return this.peers.verdict(this.#now());
+  }
+
+  get canServe(): boolean {
+    return this.peers.canServe(this.#now());
   }
 
   keep(members: readonly { readonly node: string; readonly url: string }[]): void {
@@ -55,8 +64,9 @@ export class ClockSkew {
   }
 
   /** A peer's authentic request has just arrived. A passive node has no other measurement. */
-  requested(peer: string, issueMs: number, isAccepted: boolean): void {
+  requested(peer: string, issueMs: number, isAccepted: boolean, canServe: boolean): void {
     this.#measure(peer, issueMs);
+    this.peers.requested(peer, canServe);
     this.peers.checked(peer, 'incoming', isAccepted);
   }
 

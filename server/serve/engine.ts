@@ -12,7 +12,7 @@ import type { Primitives } from '../../core/lib/primitives.ts';
 import type { Sender } from '../../core/lib/sender.ts';
 import { type NodeOptions, SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
-import { clockDoubt } from '../../core/runtime/clock-guard.ts';
+import { clockDoubt, ownClock } from '../../core/runtime/clock-guard.ts';
 import { entropy, hostNow } from '../../io/host.ts';
 import type { LogFields } from '../../io/log.ts';
 import { Handover } from '../../io/peer/handover.ts';
@@ -146,6 +146,11 @@ export class ServerEngine implements Engine {
     return running && clockDoubt(running.node.context, running.membership?.calls.skewedPeers);
   }
 
+  /** Why the node must sign nothing, if its clock is wrong and a peer can serve instead. */
+  get clockError(): string | undefined {
+    return this.running?.membership?.calls.clockError;
+  }
+
   get repeatedFailure(): string | undefined {
     return this.#supervisor.repeatedFailure;
   }
@@ -156,7 +161,7 @@ export class ServerEngine implements Engine {
       outage: usable === undefined ? outage.summary : undefined,
       isStarting: this.#isStarting,
       isStopping: this.#isStopping,
-      clockError: this.#peerWatch.clockError,
+      clock: this.running?.membership?.calls.clocks.verdict,
       signerError: () =>
         this.#tokens.outage?.summary ?? missingKeyError(this.#options.authorities, Date.now()),
     };
@@ -176,6 +181,7 @@ export class ServerEngine implements Engine {
       answered(response ?? respondWithoutNode(this.#policy, web));
     if (driver !== undefined && admitsClients(this.#conditions))
       return driver.request(web, orFallback);
+    this.#measureClocks();
     orFallback(undefined);
     return () => {};
   };
@@ -205,6 +211,7 @@ export class ServerEngine implements Engine {
         calls: membership.calls,
         duplicateUrl: context.gossip!.membership.duplicateUrl,
         servesIncompleteData: () => context.gossip!.servesIncompleteData(context),
+        missingPeers: () => context.gossip!.missingPeers,
         rotate: (by) => new Promise((resolve) => rotation!.run(resolve, by)),
       },
       rekey,
@@ -257,8 +264,15 @@ export class ServerEngine implements Engine {
     this.#supervisor.check();
     const { running, usable } = this.#supervisor;
     this.#peerWatch.check(running?.membership?.calls, usable?.node.context.gossip);
+    this.#measureClocks();
     if (usable !== undefined) this.#ownCertificates.flush(usable.driver);
     this.#tokens.check();
+  }
+
+  #measureClocks(): void {
+    const { usable } = this.#supervisor;
+    if (usable?.membership?.calls.clocks.peers.takeMeasurement(hostNow()))
+      usable.driver.submit({ kind: 'measure-clocks' });
   }
 
   async #boot(boot: Boot): Promise<Running> {
@@ -271,6 +285,8 @@ export class ServerEngine implements Engine {
       (await joinCluster(store, cluster, secret, {
         died: (error) => running()?.driver.fail(error),
         outdated: (later) => running()?.rotation?.renew(later),
+        ownClock: () => (this.running ? ownClock(this.running.node.context) : 'steady'),
+        isReady: () => this.unreadyReason === undefined,
       }));
     if (membership !== undefined) boot.defer(() => leaveCluster(membership));
     const bootId = new Uint8Array(randomBytes(4));
@@ -321,10 +337,15 @@ export class ServerEngine implements Engine {
       ...(membership && { peers: membership.calls }),
       validate: (request) => validator.validate(request),
       permit: (questions) => validator.permit(questions),
-      issue: async (request) => logSigner.issue(request) ?? issueCertificate(authorities, request),
+      issue: async (request) => {
+        // Work in progress, and that of other nodes, does not pass through `answer`.
+        if (this.clockError !== undefined) return 'unavailable';
+        return logSigner.issue(request) ?? issueCertificate(authorities, request);
+      },
       logKey: () => logSigner.key,
       logFailed: (error) => logSigner.onError(error),
       buildCrl: async (order) => {
+        if (this.clockError !== undefined) return 'unavailable';
         const signing = buildRevocationList(store, findAuthority(authorities, order.ca)!, order);
         const crl = await this.refusedCrls.track(order.ca, signing);
         if (crl !== 'unavailable') marker.noteCrl(order.ca, crl.der);

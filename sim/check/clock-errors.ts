@@ -1,7 +1,9 @@
 // Compares the nodes' clocks with true time, for checkers of what a wrong clock may cause.
 // Its margins are wide, so that it needs no copy of the product's rules.
 
+import { CLOCK_JUMP } from '../../core/runtime/clock-guard.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
+import type { WorldView } from '../world/world.ts';
 import type { Observed } from './checker.ts';
 
 const MINUTE_MS = 60_000;
@@ -16,7 +18,7 @@ export class ClockErrors {
   areAllCorrect = true;
   /** By node: wall time minus monotonic time at its first step. */
   readonly #offsetsMs: number[] = [];
-  /** By node: the monotonic time when it was first far ahead; -Infinity if it started that way. */
+  /** By node: the monotonic time when it was first far ahead; -Infinity if it cannot know that. */
   readonly #aheadSince = new Map<number, number>();
   #isLoneJump = false;
 
@@ -25,7 +27,7 @@ export class ClockErrors {
     return this.#isLoneJump;
   }
 
-  observe({ node, now, input }: Observed<'step'>, nowUs: number): void {
+  observe({ node, now, input }: Observed<'step'>, { nowUs, nodes }: WorldView): void {
     this.trueMs = EPOCH_MS + Math.floor(nowUs / MS);
     const errorMs = now.wallMs - this.trueMs;
     const offsetMs = now.wallMs - now.monoMs;
@@ -34,7 +36,8 @@ export class ClockErrors {
     const isLong = this.trueMs - EPOCH_MS > 5 * MINUTE_MS;
     if (isLong || Math.max(Math.abs(errorMs), Math.abs(shiftMs)) > MINUTE_MS)
       this.areAllCorrect = false;
-    if (errorMs > FAR_MS && input.kind === 'boot') this.#aheadSince.set(node, -Infinity);
+    const isUnaware = input.kind === 'boot' && !nodes[node]!.disk.metadata.has(CLOCK_JUMP);
+    if (errorMs > FAR_MS && isUnaware) this.#aheadSince.set(node, -Infinity);
     if (errorMs > FAR_MS && !this.#aheadSince.has(node)) this.#aheadSince.set(node, now.monoMs);
     this.#isLoneJump =
       errorMs > 2 * FAR_MS &&

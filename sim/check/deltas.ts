@@ -21,7 +21,7 @@ export function isCompleteDelta(input: Input): boolean {
   return isJsonObject(delta) && Boolean(delta['complete']);
 }
 
-function deltaIn(input: Input): Json | undefined {
+export function deltaIn(input: Input): Json | undefined {
   if (input.kind === 'sync-response') return input.page;
   if (input.kind === 'sync-request') return input.push;
   if (!('answer' in input) || input.method !== 'redeem') return undefined;

@@ -13,6 +13,12 @@ export const SYMPTOMS = {
     'One lasting fault would keep clients of the surviving nodes from being served.',
   'a node is unready only for a reason':
     'Clients of {node} would get 503, and the load balancer would drop a healthy node.',
+  'a new node waits for every listed peer':
+    'Clients of {node} would find their accounts unknown, and revoked certificates missing from CRLs.',
+  'a new node never serves without data that it knows of':
+    'An operator would see {node} as healthy, although it lacks accounts and revocations.',
+  'a node that began without a peer signs only short-lived CRLs':
+    'Relying parties would keep a CRL from {node} that may lack revocations, for a day.',
 
   // Cost
   'a repair fetches only the records that differ':

@@ -10,6 +10,7 @@ import { downloadCost } from './download-cost.ts';
 import { durability } from './durability.ts';
 import { expiryVotes } from './expiry-votes.ts';
 import { firstContact } from './first-contact.ts';
+import { founding } from './founding.ts';
 import { hungDisk } from './hung-disk.ts';
 import { leaseEpochs } from './lease-epochs.ts';
 import { members } from './members.ts';
@@ -37,6 +38,7 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   convergence,
   members,
   firstContact,
+  founding,
   deletions,
   wrongClock,
   digests,

@@ -12,6 +12,7 @@ import { isCompleteDelta, recordsIn } from '../check/deltas.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
 import { storedBy } from '../check/writes.ts';
 import { MS } from '../lib/clock.ts';
+import { hasAheadKey } from '../world/disk.ts';
 import type { Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -110,12 +111,15 @@ function describeViolation(
   step: Observed<'step'>,
   world: WorldView,
 ): string | undefined {
+  const { disk } = world.nodes[step.node]!;
   if (at.state === 'ready') return 'was ready and now fails /readyz, although it is still a member';
-  if (showsNothingMissing(step.input)) at.missingSyncs--;
+  // That peer may be a rebuilt node, which lacks the rest of an earlier download.
+  const mayLackMore = world.options.rebuilds === 1 && hasAheadKey(disk.metadata);
+  if (showsNothingMissing(step.input) && !mayLackMore) at.missingSyncs--;
   if (at.missingSyncs > 0) return undefined;
   at.sinceMs ??= step.now.monoMs;
   const { gossipIntervalMs, selectionPage, jobPauseMs, diskUs, readUs } = world.options;
-  const pages = world.nodes[step.node]!.disk.size / selectionPage;
+  const pages = disk.size / selectionPage;
   const diskMs = ((pages + START_DISK_OPERATIONS) * at.slowdown * (diskUs + readUs)) / MS;
   const limitMs = WAIT_INTERVALS * gossipIntervalMs + START_MS + pages * jobPauseMs + diskMs;
   const waitedMs = step.now.monoMs - at.sinceMs;

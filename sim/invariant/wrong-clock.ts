@@ -1,7 +1,7 @@
 // With the option `clockCheck`, compares each node's verdict on its own clock with the true clocks.
-// Until the first fault, every request is judged. After clock jumps and restarts, requests are judged
-// once the clocks have been steady for a while. Any other fault can hide a peer's clock, so the
-// checker stops there.
+// Until the first fault, no request may be refused wrongly. Otherwise, requests are judged once the
+// clocks have been steady and all nodes ready for a while. A fault other than a jump or a restart
+// can hide a peer's clock, so the checker stops there.
 
 import type { Checker } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
@@ -15,8 +15,9 @@ const LIMIT_MS = 600_000;
 const TRANSIT_MS = 30_000;
 /** Clocks this close agree, and a gap must exceed the tolerance by this much to count. */
 const SLACK_MS = 5_000;
-/** A verdict may take this many gossip intervals. */
+/** A verdict may take this many gossip intervals, or this many checks of the host. */
 const STEADY_INTERVALS = 4;
+const CHECK_MS = 2_000;
 
 export function wrongClock(): Checker {
   /** The peers that each process has synced with. */
@@ -32,7 +33,8 @@ export function wrongClock(): Checker {
       const { clockCheck, driftPpm, gossipIntervalMs } = world.options;
       if (clockCheck === 0 || driftPpm > 0 || isHidden || world.phase !== 'safety') return;
       if (seen.kind === 'start') synced[seen.node] = new Set();
-      if (seen.kind === 'start' || seen.kind === 'fault') steadyFromUs = seen.atUs;
+      const isUnready = world.nodes.some(({ isReady }) => !isReady);
+      if (seen.kind === 'start' || seen.kind === 'fault' || isUnready) steadyFromUs = seen.atUs;
       if (seen.kind === 'fault') {
         const { decision } = seen;
         hasFault = true;
@@ -47,14 +49,17 @@ export function wrongClock(): Checker {
         isHidden = seen.effects.some(
           (one) => one.kind === 'members' && one.removed.length + one.leaving.length > 0,
         );
+        isHidden ||= input.kind === 'command' && input.command.kind === 'confirm-clock';
         if (input.kind !== 'request' || input.via !== undefined) return;
       } else if (seen.kind !== 'note' || seen.text !== WRONG_CLOCK) return;
       const { node } = seen;
       const times = world.nodes.map((each) => each.now().wallMs);
       const gaps = times.filter((_, index) => index !== node).map((ms) => ms - times[node]!);
-      const isSteady =
-        seen.atUs >= steadyFromUs + STEADY_INTERVALS * gossipIntervalMs * 1000 &&
-        world.nodes.every(({ isUp }) => isUp);
+      const steadyUs = STEADY_INTERVALS * Math.max(gossipIntervalMs, CHECK_MS) * 1000;
+      const isSteady = seen.atUs >= steadyFromUs + steadyUs;
+      // A node serves with a wrong clock unless it has lately heard that a peer can.
+      const mayHaveMissed = !isSteady || world.options.lossPpm + world.options.corruptPpm > 0;
+      if (isServed && mayHaveMissed) return;
       const outvoted = hasFault ? undefined : isOutvoted(gaps, synced[node]!.size, world);
       const cutOff = isSteady ? isCutOff(node, gaps, jumped, world) : undefined;
       if (gaps.length > 0 && (outvoted ?? cutOff) !== undefined) world.judged();
@@ -85,13 +90,14 @@ function isOutvoted(gaps: number[], synced: number, { options }: WorldView): boo
 }
 
 /**
- * False if the clock agrees with a majority. True if it is beyond the tolerance of all others, which
- * agree. Of two nodes that started with the same time, it is the one whose clock has jumped.
+ * False if the clock agrees with a majority. True if it is far from all others or beyond their
+ * tolerance, and they agree. Of two nodes that started with the same time, it is the one whose clock has jumped.
  */
 function isCutOff(node: number, gaps: number[], jumped: Set<number>, world: WorldView) {
   const { nodes, clockToleranceSecs, skewMs, older } = world.options;
   if (2 * (gaps.filter((ms) => Math.abs(ms) < SLACK_MS).length + 1) > nodes) return false;
-  if (gaps.some((ms) => Math.abs(ms) < clockToleranceSecs * 1000 + SLACK_MS)) return undefined;
+  const wrongMs = Math.min(clockToleranceSecs * 1000 + SLACK_MS, LIMIT_MS + TRANSIT_MS);
+  if (gaps.some((ms) => Math.abs(ms) < wrongMs)) return undefined;
   if (gaps.length > 1) return Math.max(...gaps) - Math.min(...gaps) < SLACK_MS || undefined;
   const hasWitness =
     jumped.size === 1 && world.nodes.some(({ index, boot }) => boot === 1 && !jumped.has(index));

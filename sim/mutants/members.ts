@@ -109,8 +109,7 @@ function servesEarly(): readonly Patch[] {
   const notified = new WeakSet<Bootstrap>();
   const alone = {
     peers: [],
-    unidentified: [],
-    unanswered: [],
+    urlOf: () => '',
     unknownUrls: [],
     isPassive: true,
     isLoaded: true,

@@ -120,6 +120,8 @@ export const OPERATIONS: {
     rotate: {},
     rekey: {},
     'rekey-progress': {},
+    'stop-waiting': {},
+    'confirm-clock': {},
     tokenless: {},
     misregister: { of: OF },
     remove: { node: { notation: REMOVABLE } },

@@ -6,8 +6,10 @@ import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { DURABILITIES, type Durability } from '../../core/gossip/contract.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { CLOCK_JUMP } from '../../core/runtime/clock-guard.ts';
 import type { Options as NodeOptions } from '../../core/runtime/contract.ts';
 import { stream } from '../lib/prng.ts';
+import { isJoiner } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
 import type { Machine } from './machine.ts';
@@ -45,11 +47,13 @@ export function runtimeOptions(
   return {
     node: machine.id,
     replica: replicaAtStart(machine, env),
+    clockJump: machine.disk.metadata.get(CLOCK_JUMP),
     ...(options.nodes > 1 && {
       gossip: {
         self,
         peers,
         ...(options.discovery === 1 && { discovery: true }),
+        ...(isJoiner(machine.index, options) && { isInvited: true }),
         intervalMs,
         fanOut,
         page,

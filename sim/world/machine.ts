@@ -3,9 +3,11 @@
 // Invariant: only the disk and the sidecar file survive a process.
 
 import type { Schema } from '../../core/crdt/schema.ts';
+import type { OwnClock } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
+import { ownClock } from '../../core/runtime/clock-guard.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
@@ -137,6 +139,10 @@ export class Machine implements NodeView, Platform {
 
   get isReady(): boolean {
     return this.node?.ready === true && !this.isStalled;
+  }
+
+  get ownClock(): OwnClock {
+    return this.node ? ownClock(this.node.context) : 'steady';
   }
 
   get isDuplicate(): boolean {

@@ -18,19 +18,21 @@ interface Sealed extends Call {
   readonly issuedMs: number;
 }
 
-/** What a response says about the caller's clock, outside the sealed message. */
-interface ClockReport {
+/** What a sync says outside the sealed message: of the receiver's clock, and of the sender. */
+export interface ClockReport {
   readonly hasJumped?: true;
+  readonly isUnfit?: true;
 }
 
 export type PeerContent =
   /** A sync request. `sealedTo` is the receiver's KEM key as the sender knows it. */
-  | (Sealed & {
-      readonly kind: 'ask';
-      readonly ask: Json;
-      readonly push: Json | null;
-      readonly sealedTo: string;
-    })
+  | (Sealed &
+      ClockReport & {
+        readonly kind: 'ask';
+        readonly ask: Json;
+        readonly push: Json | null;
+        readonly sealedTo: string;
+      })
   /** The response to an `ask`, or to a `redeem` or `poll`, which use no KEM key. */
   | (Sealed &
       ClockReport & {

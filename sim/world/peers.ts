@@ -2,7 +2,7 @@
 // calls into network messages, and models what sealing adds: KEM keys, per-process keys and clock
 // checks. Admission, timeouts and the inputs that result are the product's own code.
 
-import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import { type LocalState, PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
@@ -15,7 +15,7 @@ import type { Endpoint } from '../plan/plan.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
 import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
-import type { Content, ContentOf, PeerContent } from './message.ts';
+import type { ClockReport, Content, ContentOf, PeerContent } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
 import { asReadBy, asSentBy, isReadable, knowsCall } from './older-messages.ts';
 import { machineAt } from './peer-urls.ts';
@@ -23,7 +23,7 @@ import { hasFeature } from './release.ts';
 import type { Command, Release, SimApp } from './types.ts';
 
 /** The process that the transport belongs to. */
-export interface Owner extends LocalNode {
+export interface Owner extends LocalNode, LocalState {
   readonly index: number;
   readonly boot: number;
   readonly release: Release | undefined;
@@ -41,7 +41,7 @@ const SHORT_TIMEOUT_MS = 5000;
 const LOST = { why: 'lost', reason: 'no answer' } as const;
 
 export class Peers {
-  readonly clocks: PeerClocks = new PeerClocks();
+  readonly clocks: PeerClocks;
   readonly #env: Environment;
   readonly #owner: Owner;
   readonly #admission: Admission;
@@ -52,6 +52,7 @@ export class Peers {
   readonly #relays = new Set<string>();
 
   constructor(env: Environment, owner: Owner) {
+    this.clocks = new PeerClocks(owner);
     this.#env = env;
     this.#owner = owner;
     this.#release = owner.release;
@@ -87,7 +88,7 @@ export class Peers {
       },
       (outcome) => {
         if (typeof outcome === 'string' && call.kind === 'send-sync')
-          this.clocks.unreachable(call.peer);
+          this.clocks.unreachable(call.peer, this.#owner.now().monoMs);
         if (typeof outcome === 'string') done(LOST);
         else if (!('descriptor' in outcome)) done(outcome);
         else if (!this.#admission.conclude(call.url, ours!, outcome)) done(LOST);
@@ -133,7 +134,8 @@ export class Peers {
     switch (call.kind) {
       case 'send-sync': {
         const { ask, push } = call;
-        return { kind: 'ask', ...header, ask, push, sealedTo: this.#keyOf(call.peer) };
+        const sealedTo = this.#keyOf(call.peer);
+        return { kind: 'ask', ...header, ask, push, sealedTo, ...this.#fitness() };
       }
       case 'send-handshake':
         return { kind: 'introduce', ...header, hello: hello!, secret: this.#owner.secret.current };
@@ -174,11 +176,11 @@ export class Peers {
     if (content.kind === 'page' && content.sealedTo === null) return;
     const theirMs = content.kind === 'page' ? content.issuedMs : content.rejectedAtMs;
     if (theirMs === undefined || !this.#admission.members.has(peer)) {
-      this.clocks.unreachable(peer);
+      this.clocks.unreachable(peer, this.#owner.now().monoMs);
       return;
     }
     this.#observeClock(peer, theirMs);
-    this.clocks.blamed(peer, content.hasJumped === true);
+    this.clocks.responded(peer, content.isUnfit !== true, content.hasJumped === true);
     this.clocks.checked(peer, 'outgoing', content.kind === 'page' && this.#isFresh(theirMs));
   }
 
@@ -186,9 +188,13 @@ export class Peers {
     this.clocks.observe(peer, theirMs, this.#owner.now(), this.#admission.members.get(peer)?.url);
   }
 
-  #clockReport(peer: string): { readonly hasJumped?: true } {
+  #clockReport(peer: string): ClockReport {
     const hasJumped = hasFeature(this.#owner, 'clock-reports') && this.clocks.hasJumped(peer);
-    return hasJumped ? { hasJumped: true } : {};
+    return { ...(hasJumped && { hasJumped }), ...this.#fitness() };
+  }
+
+  #fitness(): ClockReport {
+    return this.clocks.canServe(this.#owner.now()) ? {} : { isUnfit: true };
   }
 
   #isFresh(issuedMs: number): boolean {
@@ -205,6 +211,7 @@ export class Peers {
     const isUntimely = isSync && !this.#isFresh(content.issuedMs);
     if (isSync) {
       this.#observeClock(from, content.issuedMs);
+      this.clocks.requested(from, content.isUnfit !== true);
       this.clocks.checked(from, 'incoming', !isUntimely);
     }
     if (isForOther || this.#rejects(from, 'request', content)) {

@@ -2,6 +2,11 @@
 // Invariant: once the process has ended, none of its timers or callbacks runs.
 
 import { toResponse } from '../../core/admin/response.ts';
+import {
+  type ClockVerdict,
+  clockErrorOf,
+  type OwnClock,
+} from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
@@ -34,6 +39,8 @@ export interface Platform extends Hardware {
   readonly descriptor: NodeDescriptor;
   /** Undefined for the current code. */
   readonly release: Release | undefined;
+  readonly isReady: boolean;
+  readonly ownClock: OwnClock;
   readonly isDuplicate: boolean;
   restartIfDuplicate(): void;
   keys: NodeKeys;
@@ -74,6 +81,7 @@ export class Process {
   #missed: (() => void)[] | undefined;
   #lastInput: Input | undefined;
   #isWatchingStorage = false;
+  #isWatchingClock = false;
 
   constructor(
     env: Environment,
@@ -101,6 +109,7 @@ export class Process {
         effects: effects.map(asSeen),
       });
       if (machine.isDuplicate) this.later(TURN_US, () => machine.restartIfDuplicate());
+      this.#watchClock();
       return effects;
     };
     this.#env = env;
@@ -126,6 +135,8 @@ export class Process {
       secret: machine.secret,
       keys: () => machine.keys,
       isDuplicate: () => machine.isDuplicate,
+      isReady: () => machine.isReady,
+      ownClock: () => machine.ownClock,
       now: () => machine.now(),
       // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.
       outdated: (later) => this.later(TURN_US, () => this.#services.rotation?.renew(later)),
@@ -162,6 +173,7 @@ export class Process {
   receive({ from, senderId, content }: Message): void {
     if (!('call' in content)) {
       this.#peers.receive(from, senderId!, overTheWire(content));
+      this.#watchClock();
       return;
     }
     const { call } = content;
@@ -197,7 +209,28 @@ export class Process {
   }
 
   get distrustsClock(): boolean {
-    return this.#env.options.clockCheck > 0 && !!this.#peers.clocks.clockError(this.#machine.now());
+    return clockErrorOf(this.#clockVerdict) !== undefined;
+  }
+
+  get #clockVerdict(): ClockVerdict | undefined {
+    if (this.#env.options.clockCheck === 0) return undefined;
+    return this.#peers.clocks.verdict(this.#machine.now());
+  }
+
+  /** Like the server's periodic check, but only during a doubt, and no more often than rounds. */
+  #watchClock(): void {
+    if (this.#isWatchingClock || this.#clockVerdict === undefined) return;
+    this.#isWatchingClock = true;
+    this.#startTimer(Math.max(LIMITS.storageCheckMs, this.#env.options.gossipIntervalMs), () => {
+      this.#isWatchingClock = false;
+      this.#measureClocks();
+      this.#watchClock();
+    });
+  }
+
+  #measureClocks(): void {
+    if (this.#peers.clocks.takeMeasurement(this.#machine.now()))
+      this.host.submit({ kind: 'measure-clocks' });
   }
 
   get skewedPeers(): readonly string[] {
@@ -209,6 +242,7 @@ export class Process {
     const { queue } = this.#env;
     const node = this.#machine.index;
     this.#env.observe({ kind: 'note', atUs: queue.nowUs, node, client: -1, text: WRONG_CLOCK });
+    this.#measureClocks();
     return true;
   }
 

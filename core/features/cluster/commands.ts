@@ -41,6 +41,18 @@ const REMOVED = refusal(
 
 export const DUPLICATE = refusal('conflict', DUPLICATE_REASON, 'run the command on that copy');
 
+const NOT_WAITING = refusal(
+  'conflict',
+  "this node is not waiting for its cluster's data",
+  'check its state with: akamu cluster status',
+);
+
+const STILL_PROGRESSING = refusal(
+  'conflict',
+  'this node is still starting or downloading',
+  'watch its progress with: akamu ready --wait',
+);
+
 export function clusterStatus(tx: Transaction, cluster: Gossip) {
   const { membership } = cluster;
   const { unready } = tx;
@@ -54,6 +66,9 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     incarnation: incarnationOf(state.origin),
     ready: unready === undefined,
     reason: unready ?? null,
+    awaitsData: cluster.awaitsData(tx),
+    source: cluster.source ?? null,
+    missingPeers: cluster.missingPeers,
     position: state.seq,
     vectorSize: vectorOf(state).size,
     digest: { day, sum: digestFrom(state.digest, day) },
@@ -177,6 +192,17 @@ export function removeNode(
   }
   const successor = successorOf(membership, known);
   return done({ node, status: 'removed', ...(successor !== undefined && { successor }) });
+}
+
+/** Makes a new node serve what it has, because the peers with the data are gone. */
+export function stopWaiting(tx: Transaction, cluster: Gossip, _: unknown, by: string | undefined) {
+  const { membership } = cluster;
+  if (membership.isStopped) return membership.isRemoved ? REMOVED : DUPLICATE;
+  if (!cluster.awaitsData(tx)) return NOT_WAITING;
+  if (cluster.source !== undefined || !membership.isLoaded) return STILL_PROGRESSING;
+  audit(tx, { kind: 'wait-abandoned', by });
+  tx.gossip({ kind: 'stop-waiting' });
+  return done({ missingPeers: cluster.missingPeers });
 }
 
 /** The member that has taken over a node's URL. Its host must keep the CA key. */

@@ -1,4 +1,4 @@
-// The audit events of membership and of the cluster secret.
+// The audit events of membership, the cluster secret and the clock.
 
 import { defineEvents, event, type MaybeBy } from '../../lib/event.ts';
 import { auditor } from '../audit/trail.ts';
@@ -23,6 +23,8 @@ export const clusterEvent = defineEvents({
     'gossip: node reinstated',
     'replaced node is running; it is a member again',
   ),
+  'wait-abandoned': event<MaybeBy>('warn', "gossip: stopped waiting for the cluster's data"),
+  'clock-confirmed': event<MaybeBy>('warn', 'node: clock confirmed'),
   'node-key-rotated': event<{ node: string } & MaybeBy>(
     'info',
     'gossip: this node has replaced its KEM key',

@@ -1,10 +1,12 @@
-// The cluster module: operators' commands about membership and the cluster secret, and the jobs lease.
+// The cluster module: operators' commands about membership, the cluster secret and the clock, and
+// the jobs lease.
 
 import type { Gossip } from '../../gossip/gossip.ts';
 import { defineModule } from '../../runtime/module.ts';
 import type { Refusal } from '../../runtime/result.ts';
 import type { ClusterApp, Transaction } from './app.ts';
-import { clusterStatus, registerNode, removeNode, SINGLE_NODE } from './commands.ts';
+import { confirmClock } from './clock.ts';
+import { clusterStatus, registerNode, removeNode, SINGLE_NODE, stopWaiting } from './commands.ts';
 import { audit } from './events.ts';
 import { acquireJobsLease, JOBS_LEASE } from './jobs-lease.ts';
 import { confirmSecret, rekey, rekeyMembers, rekeyProgress, SECRET_SHARE } from './rekey.ts';
@@ -16,6 +18,8 @@ export const cluster = defineModule<ClusterApp>()({
     status: inCluster((tx, gossip, _: unknown) => clusterStatus(tx, gossip)),
     register: { ...inCluster(registerNode), isAcknowledged: true },
     remove: { ...inCluster(removeNode), isAcknowledged: true },
+    'stop-waiting': inCluster(stopWaiting),
+    'confirm-clock': { run: confirmClock, runsUnready: true },
     'may-rotate': inCluster(mayRotate),
     rotated: inCluster(announceRotation),
     'rekey-members': { run: rekeyMembers },

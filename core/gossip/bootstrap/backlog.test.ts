@@ -73,7 +73,7 @@ test('after a stall the node serves and reports incomplete data, until it has ca
 test('a peer holds up a restarted node only until their first complete sync', () => {
   const { membership } = new Cluster(['a', 'b', 'c']).rig('b').node.context.gossip!;
   const sources = [{ peer: 'a', isUp: true }];
-  const sync = { wasEstablished: true, isPartial: false, hasTimedOut: true, sources };
+  const sync = { wasEstablished: true, knowsOfData: false, hasTimedOut: true, sources };
   assert.not(isInitialSyncDone({ ...sync, synced: new Set(['c']) }, membership));
   assert.ok(isInitialSyncDone({ ...sync, synced: new Set(['a', 'c']) }, membership));
 });

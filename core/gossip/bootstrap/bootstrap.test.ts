@@ -8,15 +8,11 @@ const SECOND = 1000;
 const SCHEMA = new Schema([NODE]);
 
 /** The peers found so far, and how many others remain. */
-function peerState(
-  peers: readonly string[],
-  unidentified: number,
-): Parameters<Bootstrap['advance']>[1] {
+function peerState(peers: readonly string[], unknown: number): Parameters<Bootstrap['advance']>[1] {
   return {
     peers,
-    unidentified: Array(unidentified).fill('http://x'),
-    unanswered: [],
-    unknownUrls: [],
+    unknownUrls: Array(unknown).fill('http://x'),
+    urlOf: (node) => `http://${node}`,
     isPassive: false,
     isLoaded: true,
   };
@@ -49,14 +45,17 @@ test('new nodes start serving together once all have made contact', () => {
   assert.is(bootstrap.advance(false, peerState(['b', 'c'], 0), 2), true);
 });
 
-test('a node with a part of the data waits for a silent URL, unless it knows who was there', () => {
-  const silent = { ...peerState([], 1), unanswered: ['http://x'] };
-  const unknown = { ...silent, unknownUrls: silent.unanswered };
-  const bootstrap = new Bootstrap(SCHEMA, 15 * SECOND);
-  assert.is(bootstrap.advance(false, unknown, 0, true), false);
-  bootstrap.noteSynced('b', false, 1);
-  assert.is(bootstrap.advance(false, unknown, 1e9, true), false, 'even with another new node');
-  assert.is(bootstrap.advance(false, silent, 1e9, true), true);
+test('a node that knows of data waits for an established peer or an operator', () => {
+  for (const end of ['peer', 'operator']) {
+    const bootstrap = new Bootstrap(SCHEMA, 15 * SECOND);
+    bootstrap.noteSynced('b', false, 1);
+    assert.not(bootstrap.advance(false, peerState(['b'], 1), 1e9, true), 'after the timeout');
+    assert.not(bootstrap.advance(false, peerState(['b'], 0), 1e9, true), 'with only new peers');
+    assert.not(bootstrap.advance(false, peerState([], 0), 1e9, true), 'without peers');
+    if (end === 'peer') bootstrap.noteSynced('c', true, 1e9);
+    else bootstrap.stopWaiting(1e9);
+    assert.ok(bootstrap.advance(false, peerState([], 0), 1e9, true));
+  }
 });
 
 test('a node with a new database serves once it has caught up with a serving node', () => {

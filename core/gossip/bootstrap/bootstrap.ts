@@ -2,23 +2,16 @@
 // Invariant: once it is over, it stays over.
 // Never here: which peers a node has to wait for (core/gossip/readiness.ts).
 
-import type { ReplicaState } from '../../crdt/replica.ts';
+import { hasUnfinishedTransfer, type ReplicaState } from '../../crdt/replica.ts';
 import type { Schema } from '../../crdt/schema.ts';
-import { countWritesAhead } from '../../crdt/version-vector.ts';
-import { type InitialSync, isInitialSyncDone, type KnownPeers } from '../readiness.ts';
+import { awaitedUrls, type InitialSync, isInitialSyncDone, type KnownPeers } from '../readiness.ts';
 
 /** How many intervals a node waits for a peer that may know more. */
 const TIMEOUT_INTERVALS = 2;
-/** Nodes greet each other with their own records, so a few writes beyond the vector prove nothing. */
-const GREETING_WRITES = 20;
 
 /** Whether a new node holds an unfinished download: its own, or a copy of another new node's. */
 export function hasPartialData(replica: ReplicaState): boolean {
   return !replica.isEstablished && hasUnfinishedTransfer(replica);
-}
-
-export function hasUnfinishedTransfer({ ahead, seen }: ReplicaState): boolean {
-  return countWritesAhead(ahead, seen) > GREETING_WRITES;
 }
 
 export class Bootstrap {
@@ -62,8 +55,9 @@ export class Bootstrap {
   }
 
   /** The reason to report while the node is not ready. */
-  waitsFor(isPartial: boolean): string {
+  waitsFor(isPartial: boolean, isInvited: boolean): string {
     if (isPartial) return 'waiting for a peer with the rest of the data';
+    if (isInvited && this.#synced.size > 0) return "waiting for a peer with the cluster's data";
     if (this.#synced.size > 0) return 'waiting for the first sync with the remaining peers';
     return this.#wasEstablished
       ? 'waiting for a peer after restart'
@@ -92,14 +86,20 @@ export class Bootstrap {
     return !this.#isOver && this.#synced.has(peer);
   }
 
-  /** Notes a failed handshake, which may be the last thing that a new cluster waits for. */
-  noteHandshakeFailure(monoMs: number): void {
-    if (!this.#isOver && this.#synced.size > 0) this.#nextMonoMs = monoMs;
+  /** The URLs of the peers that this process has yet to sync with. */
+  awaitedUrls(membership: KnownPeers): readonly string[] {
+    return awaitedUrls(this.#synced, membership);
+  }
+
+  /** Ends the initial sync on an operator's word. */
+  stopWaiting(monoMs: number): void {
+    this.#isOver = true;
+    this.#nextMonoMs = monoMs;
   }
 
   /** Notes that the members are loaded, which is all that a node without peers waits for. */
-  noteMembersLoaded({ peers, unidentified }: KnownPeers, monoMs: number): void {
-    if (!this.#isOver && peers.length + unidentified.length === 0) this.#nextMonoMs = monoMs;
+  noteMembersLoaded({ peers, unknownUrls }: KnownPeers, monoMs: number): void {
+    if (!this.#isOver && peers.length + unknownUrls.length === 0) this.#nextMonoMs = monoMs;
   }
 
   /** Forgets all other peers. */
@@ -112,7 +112,7 @@ export class Bootstrap {
     isEstablished: boolean,
     membership: KnownPeers,
     monoMs: number,
-    isPartial = false,
+    knowsOfData = false,
     sources: InitialSync['sources'] = [],
   ): boolean {
     this.#startMonoMs ??= monoMs;
@@ -120,7 +120,7 @@ export class Bootstrap {
     if (this.#isOver) return true;
     const sync = {
       wasEstablished: this.#wasEstablished,
-      isPartial,
+      knowsOfData,
       synced: this.#synced,
       sources,
       hasTimedOut: monoMs - this.#waitingSinceMonoMs >= this.#timeoutMs,

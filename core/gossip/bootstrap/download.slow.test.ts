@@ -157,25 +157,32 @@ test('new nodes do not serve a part of the data, however long the others are awa
   join.until(() => cluster.rig('d').node.ready);
 });
 
-test('new nodes serve what they have once the lost nodes are removed', () => {
+test('a node in mid-download serves what it has only once an operator says so', () => {
   const { cluster } = new Join();
-  cluster.split(['c', 'd']);
-  cluster.peers.set('d', [urlOf('c')]);
-  cluster.add('d', urlOf('d'));
-  cluster.run(35);
-  assert.not.ok(cluster.rig('c').node.ready);
-  for (const node of 'ab') cluster.rig('c').administer({ kind: 'remove', node });
-  cluster.run(35);
-  for (const node of 'cd') assert.is(cluster.rig(node).node.unready, undefined);
-});
-
-test('a node whose only peers are removed in mid-download serves what it has', () => {
-  const { cluster } = new Join();
+  const rig = cluster.rig('c');
+  const stopWaiting = () => rig.administer({ kind: 'stop-waiting' })?.status;
+  assert.is(stopWaiting(), 409, 'the download is still running');
   cluster.split(['c']);
   cluster.run(35);
-  for (const node of 'ab') cluster.rig('c').administer({ kind: 'remove', node });
+  for (const node of 'ab') rig.administer({ kind: 'remove', node });
   cluster.run(35);
-  assert.is(cluster.rig('c').node.unready, undefined);
+  assert.is(rig.node.unready, 'waiting for a peer with the rest of the data');
+  assert.is(stopWaiting(), 200);
+  assert.is(rig.node.unready, undefined);
+  assert.is(stopWaiting(), 409, 'it is no longer waiting');
+});
+
+test('a source that comes back with an empty database does not complete the download', () => {
+  const { cluster } = new Join();
+  for (const node of 'ab') cluster.stop(node);
+  cluster.peers.set('fresh', []);
+  cluster.add('fresh', urlOf('a'));
+  for (const node of 'ab') cluster.routes.set(urlOf(node), () => 'fresh');
+  cluster.run(70);
+  const { node } = cluster.rig('c');
+  assert.ok(cluster.rig('fresh').node.ready);
+  assert.is(node.context.gossip!.links.to('fresh').isUp(), true);
+  assert.is(node.unready, 'waiting for a peer with the rest of the data');
 });
 
 test('a node that restarts without peers in mid-download waits for the rest', () => {

@@ -55,6 +55,10 @@ export class Download {
     return this.#source !== undefined;
   }
 
+  get source(): string | undefined {
+    return this.#source?.peer;
+  }
+
   /** The progress in words; undefined while there is no source. */
   get progress(): string | undefined {
     return this.#source && describe(this.#source, this.#rounds.links.to(this.#source.peer).isUp());

@@ -20,17 +20,28 @@ function msUntilLogged(cluster: Cluster): number {
   return Number.POSITIVE_INFINITY;
 }
 
-test('a new cluster with one peer down is ready after its first round', () => {
-  const cluster = Cluster.unacquainted(['a', 'b', 'c']);
-  cluster.stop('c');
-  assert.ok(msUntilLogged(cluster) < 1000);
+test('a new cluster whose nodes are all up is ready after its first round', () => {
+  assert.ok(msUntilLogged(Cluster.unacquainted(['a', 'b', 'c'])) < 1000);
 });
 
-test('the log line waits for readiness while the call to another peer is still in flight', () => {
+test('the log line waits for a peer that starts late', () => {
   const cluster = Cluster.unacquainted(['a', 'b', 'c']);
-  cluster.drops = (from, to) => from === 'c' || to === 'c';
-  const ms = msUntilLogged(cluster);
-  assert.ok(ms >= 2000 && ms < 3000, `two intervals, not ${ms} ms`);
+  cluster.stop('c');
+  cluster.pass(1500);
+  assert.not(cluster.rig('a').node.ready);
+  cluster.restart('c', {});
+  assert.ok(msUntilLogged(cluster) < 500);
+});
+
+test('a cluster that is founded without a peer serves, but does not log the line', () => {
+  const cluster = Cluster.unacquainted(['a', 'b', 'c']);
+  cluster.stop('c');
+  cluster.run(5);
+  const rig = cluster.rig('a');
+  assert.equal([rig.node.ready, hasLogged(rig)], [true, false]);
+  cluster.restart('c', {});
+  cluster.run(2);
+  assert.ok(hasLogged(rig));
 });
 
 test('a new node is not ready while all its peers are down', () => {

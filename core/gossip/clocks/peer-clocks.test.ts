@@ -1,18 +1,20 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Direction, PeerClocks } from './peer-clocks.ts';
+import { type Direction, type OwnClock, PeerClocks } from './peer-clocks.ts';
 
 /** `secs` holds how far each clock is off. */
 class Cluster {
   readonly secs: number[];
   readonly nodes: PeerClocks[];
+  readonly unready = new Set<number>();
+  readonly ownClocks = new Map<number, OwnClock>();
   toleranceSecs = 30;
   #monoMs = 0;
 
   constructor(...secs: number[]) {
     this.secs = secs;
-    this.nodes = secs.map(() => new PeerClocks());
+    this.nodes = secs.map((_, node) => this.#start(node));
   }
 
   /** The nodes that are not ready. */
@@ -21,8 +23,28 @@ class Cluster {
   }
 
   fault(node: number): string | undefined {
-    const monoMs = this.#monoMs;
-    return this.nodes[node]!.clockError({ monoMs, wallMs: monoMs + this.secs[node]! * 1000 });
+    const verdict = this.nodes[node]!.verdict(this.now(node));
+    return verdict?.action === 'stop' ? verdict.error : undefined;
+  }
+
+  get actions() {
+    return this.nodes.map((clocks, node) => clocks.verdict(this.now(node))?.action);
+  }
+
+  now(node: number) {
+    return { monoMs: this.#monoMs, wallMs: this.#monoMs + this.secs[node]! * 1000 };
+  }
+
+  pass(ms: number): this {
+    this.#monoMs += ms;
+    return this;
+  }
+
+  #start(node: number): PeerClocks {
+    return new PeerClocks({
+      ownClock: () => this.ownClocks.get(node) ?? 'steady',
+      isReady: () => !this.unready.has(node),
+    });
   }
 
   /** Every node in `callers` syncs with every other node. */
@@ -35,9 +57,11 @@ class Cluster {
   }
 
   sync(from: number, to: number): void {
+    const [caller, called] = [this.nodes[from]!, this.nodes[to]!];
     this.#receive(to, from, 'incoming');
+    called.requested(`${from}`, caller.canServe(this.now(from)));
     this.#receive(from, to, 'outgoing');
-    this.nodes[from]!.blamed(`${to}`, this.nodes[to]!.hasJumped(`${from}`));
+    caller.responded(`${to}`, called.canServe(this.now(to)), called.hasJumped(`${from}`));
   }
 
   set(node: number, secs: number): this {
@@ -46,7 +70,7 @@ class Cluster {
   }
 
   restart(node: number): this {
-    this.nodes[node] = new PeerClocks();
+    this.nodes[node] = this.#start(node);
     return this;
   }
 
@@ -80,7 +104,7 @@ test('no node is out if no two clocks agree', () => {
 
 test('the clock of a peer that is down still votes', () => {
   const cluster = new Cluster(0, 0, 0).round().restart(0).round().set(1, 360);
-  for (const node of cluster.nodes) node.unreachable('2');
+  for (const node of cluster.nodes) node.unreachable('2', 0);
   cluster.sync(1, 0);
   assert.equal(cluster.out, [1]);
 });
@@ -120,25 +144,78 @@ test('two nodes both stay ready if nothing shows which clock is wrong', () => {
 
 test("a node that saw its peer's clock jump ignores that peer's rejections", () => {
   const cluster = new Cluster(0, 0).round().set(1, 360).round();
-  cluster.nodes[0]!.blamed('1', true);
+  cluster.nodes[0]!.responded('1', true, true);
   assert.equal(cluster.out, [1]);
 });
 
 test('a node is not cut off from a peer that is down or removed', () => {
   const cutOff = (): Cluster => new Cluster(0, 0).round().set(1, 360).round();
   const [down, removed] = [cutOff(), cutOff()];
-  down.nodes[1]!.unreachable('0');
+  down.nodes[1]!.unreachable('0', 0);
   removed.nodes[1]!.keep(new Set());
   assert.equal([down.out, removed.out], [[], []]);
 });
 
-test('while syncs work, only a minority that is over ten minutes off is out', () => {
-  const tolerant = (...secs: number[]): Cluster => {
-    return Object.assign(new Cluster(...secs), { toleranceSecs: 86_400 }).round();
-  };
+function tolerant(...secs: number[]): Cluster {
+  return Object.assign(new Cluster(...secs), { toleranceSecs: 1e6 }).round();
+}
+
+test('while syncs work, only a clock that is over ten minutes off is out', () => {
   assert.equal(tolerant(0, 0, 590).out, []);
   assert.equal(tolerant(0, 0, 0, 610, 610).out, [3, 4]);
-  assert.equal(tolerant(0, 0).set(1, 3600).round().out, []);
+  assert.equal(tolerant(0, 0).set(1, 590).round().out, []);
+  assert.equal(tolerant(0, 0).set(1, 3600).round().out, [1]);
+  assert.equal(tolerant(0, 0, 0).set(1, 3600).set(2, -3600).round().out, [1, 2]);
+});
+
+test('a node holds back its clients from the jump on, and stops once a peer has answered', () => {
+  const cluster = tolerant(0, 0).set(1, 3600);
+  assert.equal(cluster.actions, [undefined, 'hold']);
+  assert.ok(cluster.nodes[1]!.takeMeasurement(cluster.now(1)));
+  assert.not(cluster.nodes[1]!.takeMeasurement(cluster.now(1)), 'one at a time');
+  cluster.sync(1, 0);
+  assert.equal(cluster.actions, [undefined, 'stop']);
+});
+
+test('two nodes whose clocks both jump never both stop', () => {
+  const together = tolerant(0, 0).set(0, 3600).set(1, 3600);
+  assert.equal(together.actions, ['hold', 'hold']);
+  assert.equal(together.round().actions, [undefined, undefined]);
+  const apart = tolerant(0, 0);
+  apart.ownClocks.set(1, 'jumped');
+  apart.set(1, 3600).round().set(0, -3600).ownClocks.set(0, 'jumped');
+  assert.equal(apart.actions, ['serve', 'stop']);
+  apart.sync(0, 1);
+  assert.equal(apart.actions, ['serve', 'serve']);
+});
+
+test('a node with a wrong clock serves while no peer is ready and reachable', () => {
+  const cluster = tolerant(0, 0, 3600);
+  cluster.unready.add(0);
+  assert.equal(cluster.round().out, [2]);
+  cluster.unready.add(1);
+  assert.equal(cluster.round().actions, [undefined, undefined, 'serve']);
+  cluster.unready.clear();
+  cluster.round();
+  for (const peer of '01') cluster.nodes[2]!.unreachable(peer, cluster.now(2).monoMs);
+  assert.equal(cluster.pass(4000).out, [2], 'one failed call proves nothing');
+  assert.equal(cluster.pass(1000).out, []);
+});
+
+test('a node that cannot call its peer stays out while that peer keeps calling', () => {
+  const cluster = tolerant(0, 0).set(1, 3600).round([0]);
+  cluster.nodes[1]!.unreachable('0', cluster.now(1).monoMs);
+  assert.equal(cluster.pass(59_000).out, [1]);
+  assert.equal(cluster.pass(1000).out, []);
+});
+
+test('a stored jump outlasts a restart of both nodes, until an operator confirms the time', () => {
+  const cluster = tolerant(0, 3600);
+  assert.equal(cluster.out, []);
+  cluster.ownClocks.set(1, 'jumped');
+  assert.equal(cluster.round().out, [1]);
+  cluster.ownClocks.set(1, 'confirmed');
+  assert.equal(cluster.out, []);
 });
 
 test('after any jumps and restarts, some node is ready, and so is a majority that agrees', () => {

@@ -1,10 +1,10 @@
-// Tracks the clocks of peers, and decides whether this node's own clock is wrong. Such a node is not
-// ready, because it would issue certificates with the wrong validity, or answer from stale data.
+// Tracks the clocks of peers, and decides whether this node's own clock is wrong. Such a node would
+// issue certificates with the wrong validity, so it leaves its clients to a peer if one can serve.
 // A gap to a peer's clock matters if it is large, or if syncs fail because of it. Ours is then the
-// wrong clock if more nodes agree with the peer's. If syncs fail in an even split, as between two
-// nodes, it is the clock that jumped.
+// wrong clock if more nodes agree with the peer's. In a tie, as between two nodes, it is the clock
+// that jumped.
 // Invariant: a node whose clock agrees with a majority of the nodes that it has heard is never at
-// fault, and neither is one that has seen the other clock jump in an even split.
+// fault. A node stops only for a peer that is ready and has no such doubt, so two never both stop.
 
 import { LIMITS } from '../../lib/limits.ts';
 import { formatOffset, type Now } from '../../lib/time.ts';
@@ -14,9 +14,36 @@ import { isLargeGap } from './clock-jumps.ts';
 const MIN_GAP_MS = 2_000;
 /** When a smaller gap is judged, clocks agree if they are this close and within a third of it. */
 const AGREEMENT_MS = 30_000;
+/** The least time between two measurements that a suspicion causes. */
+const MEASURE_PAUSE_MS = 1_000;
 
 /** Who started a sync: this node or the peer. A limit may reject only one of the two. */
 export type Direction = 'outgoing' | 'incoming';
+
+/** What a node knows of its clock without its peers (core/runtime/clock-guard.ts). */
+export type OwnClock = 'steady' | 'jumped' | 'confirmed';
+
+/** The node that these peers belong to. */
+export interface LocalState {
+  ownClock(): OwnClock;
+  isReady(): boolean;
+}
+
+/** A node's suspicion that its own clock is wrong. */
+export interface ClockVerdict {
+  readonly error: string;
+  /**
+   * `stop`: a peer can serve instead. `hold`: one could before our clock jumped, but its clock may
+   * have jumped too, so this node refuses clients and stays ready until it has asked. `serve`: no
+   * peer can.
+   */
+  readonly action: 'stop' | 'hold' | 'serve';
+}
+
+/** Why the node must sign nothing; undefined if it may. */
+export function clockErrorOf(verdict: ClockVerdict | undefined): string | undefined {
+  return verdict?.action === 'serve' ? undefined : verdict?.error;
+}
 
 /** Wall clocks are kept as offsets from our monotonic clock, so that a jump shows as a change. */
 interface Peer {
@@ -30,6 +57,12 @@ interface Peer {
   jump: { readonly by: 'us' | 'peer'; readonly ms: number } | undefined;
   /** The peer says that it saw our clock jump. We cannot have seen that if we have restarted. */
   isBlamingUs: boolean;
+  /** It has said that it is ready, and does not suspect its own clock. */
+  canServe: boolean;
+  /** Since when a sync with it has been overdue or failing. */
+  silentSinceMonoMs: number | undefined;
+  /** When it last responded to a call of ours. */
+  responseMonoMs: number;
   /** The directions in which the last sync failed because of its timestamp. */
   readonly rejected: Set<Direction>;
 }
@@ -38,6 +71,12 @@ export class PeerClocks {
   readonly #peers = new Map<string, Peer>();
   /** Our offset at the last contact. A node that was cut off is judged by it until the next one. */
   #ownOffsetMs = 0;
+  readonly #local: LocalState;
+  #measureMonoMs = 0;
+
+  constructor(local: LocalState = { ownClock: () => 'steady', isReady: () => true }) {
+    this.#local = local;
+  }
 
   /** A message has just arrived with the peer's time. `url`: the one that it advertises. */
   observe(name: string, theirMs: number, { wallMs, monoMs }: Now, url?: string): void {
@@ -48,12 +87,24 @@ export class PeerClocks {
     this.#ownOffsetMs = offsets.ownOffsetMs;
     const peer = this.#peers.get(name);
     if (peer === undefined) {
-      const rejected = new Set<Direction>();
-      this.#peers.set(name, { ...offsets, url, jump: undefined, isBlamingUs: false, rejected });
+      this.#peers.set(name, {
+        ...offsets,
+        url,
+        jump: undefined,
+        isBlamingUs: false,
+        canServe: true,
+        silentSinceMonoMs: undefined,
+        responseMonoMs: Number.NEGATIVE_INFINITY,
+        rejected: new Set(),
+      });
       return;
     }
     if (hasNarrowed(peer, offsets.theirOffsetMs - offsets.ownOffsetMs)) peer.rejected.clear();
-    Object.assign(peer, offsets, { url, jump: jumpOf(peer, offsets) });
+    Object.assign(peer, offsets, {
+      url,
+      jump: jumpOf(peer, offsets),
+      silentSinceMonoMs: undefined,
+    });
   }
 
   /** Notes whether the timestamps of a sync passed the checks of both sides. */
@@ -65,15 +116,24 @@ export class PeerClocks {
     else rejected?.delete(direction);
   }
 
-  /** Notes whether a peer's response says that it saw our clock jump. */
-  blamed(name: string, isBlamingUs: boolean): void {
+  /** Notes what a peer's request says about it. Call it after `observe`. */
+  requested(name: string, canServe: boolean): void {
     const peer = this.#peers.get(name);
-    if (peer !== undefined) peer.isBlamingUs = isBlamingUs;
+    if (peer !== undefined) peer.canServe = canServe;
+  }
+
+  /** The same for its response, which also says whether it saw our clock jump. */
+  responded(name: string, canServe: boolean, isBlamingUs: boolean): void {
+    const peer = this.#peers.get(name);
+    if (peer) Object.assign(peer, { canServe, isBlamingUs, responseMonoMs: peer.monoMs });
   }
 
   /** A peer that does not respond is not cut off by a clock. Its clock still counts as a vote. */
-  unreachable(name: string): void {
-    this.#peers.get(name)?.rejected.clear();
+  unreachable(name: string, monoMs: number): void {
+    const peer = this.#peers.get(name);
+    if (peer === undefined) return;
+    peer.rejected.clear();
+    peer.silentSinceMonoMs ??= monoMs;
   }
 
   /** Forgets all other nodes. */
@@ -100,23 +160,48 @@ export class PeerClocks {
     return [...this.#peers].filter(([, peer]) => isSkewed(peer)).map(([name]) => name);
   }
 
-  /** Why this node must not serve clients, if its clock is wrong. */
-  clockError({ wallMs, monoMs }: Now): string | undefined {
+  /** Undefined unless this node suspects its own clock. */
+  verdict(now: Now): ClockVerdict | undefined {
+    let verdict: ClockVerdict | undefined;
     for (const peer of this.#peers.values()) {
-      const isCutOff = this.#isCutOff(peer);
-      const ownMs = isCutOff ? this.#ownOffsetMs : wallMs - monoMs;
-      const gapMs = peer.theirOffsetMs - ownMs;
-      const isLarge = isLargeGap(gapMs);
-      if (!isCutOff && !isLarge) continue;
-      const radiusMs = isLarge ? LIMITS.clockGapMs : Math.min(AGREEMENT_MS, Math.abs(gapMs) / 3);
-      const theirs = this.#countNear(peer.theirOffsetMs, radiusMs);
-      const ours = this.#countNear(ownMs, radiusMs) + 1;
-      const isEvenSplit = theirs === ours && theirs + ours === this.#peers.size + 1;
-      const isOurJump = peer.jump === undefined ? peer.isBlamingUs : peer.jump.by === 'us';
-      if (theirs > ours || (isCutOff && isEvenSplit && isOurJump))
-        return describe(gapMs, theirs, isCutOff);
+      const error = this.#errorAgainst(peer, now);
+      if (error === undefined) continue;
+      const isCurrent = !isLargeGap(now.wallMs - now.monoMs - peer.ownOffsetMs);
+      const canServe = peer.canServe && isReachable(peer, now.monoMs);
+      if (canServe && (isCurrent || this.#isCutOff(peer))) return { error, action: 'stop' };
+      if (verdict?.action !== 'hold') verdict = { error, action: canServe ? 'hold' : 'serve' };
     }
-    return undefined;
+    return verdict;
+  }
+
+  /** What to tell peers: whether this node could take over their clients. */
+  canServe(now: Now): boolean {
+    return this.verdict(now) === undefined && this.#local.isReady();
+  }
+
+  /** Whether to sync with all peers now, because the verdict depends on their latest state. */
+  takeMeasurement(now: Now): boolean {
+    if (now.monoMs < this.#measureMonoMs || this.verdict(now) === undefined) return false;
+    this.#measureMonoMs = now.monoMs + MEASURE_PAUSE_MS;
+    for (const peer of this.#peers.values()) peer.silentSinceMonoMs ??= now.monoMs;
+    return true;
+  }
+
+  #errorAgainst(peer: Peer, { wallMs, monoMs }: Now): string | undefined {
+    const isCutOff = this.#isCutOff(peer);
+    const ownMs = isCutOff ? this.#ownOffsetMs : wallMs - monoMs;
+    const gapMs = peer.theirOffsetMs - ownMs;
+    const isLarge = isLargeGap(gapMs);
+    if (!isCutOff && !isLarge) return undefined;
+    const own = this.#local.ownClock();
+    if (own === 'confirmed') return undefined;
+    const radiusMs = isLarge ? LIMITS.clockGapMs : Math.min(AGREEMENT_MS, Math.abs(gapMs) / 3);
+    const theirs = this.#countNear(peer.theirOffsetMs, radiusMs);
+    const ours = this.#countNear(ownMs, radiusMs) + 1;
+    const jump = jumpOf(peer, { theirOffsetMs: peer.theirOffsetMs, ownOffsetMs: ownMs });
+    const isOurJump = own === 'jumped' || (jump ? jump.by === 'us' : peer.isBlamingUs);
+    const isAtFault = theirs > ours || (theirs === ours && isOurJump);
+    return isAtFault ? describe(gapMs, theirs, isCutOff) : undefined;
   }
 
   #isCutOff(peer: Peer): boolean {
@@ -128,6 +213,13 @@ export class PeerClocks {
     const peers = [...this.#peers.values()];
     return peers.filter((peer) => Math.abs(peer.theirOffsetMs - offsetMs) <= radiusMs).length;
   }
+}
+
+/** One lost call proves nothing. Behind a one-way firewall, only the peer's own calls do. */
+function isReachable(peer: Peer, monoMs: number): boolean {
+  const isOneWay = peer.monoMs - peer.responseMonoMs > LIMITS.directSyncMs;
+  const silentMs = monoMs - (peer.silentSinceMonoMs ?? monoMs);
+  return silentMs < (isOneWay ? LIMITS.recentlyGoneMs : LIMITS.directSyncMs);
 }
 
 /** A clock has been corrected since the last measurement, so its rejections are out of date. */

@@ -49,6 +49,13 @@ export class Peers {
     if (stepMs >= CLOCK_STEP_MS) this.#links.retryUnreachable();
   }
 
+  /** Runs a round with every peer now, whatever its back-off. The host reads their clocks in it. */
+  measureClocks(monoMs: number, out: Effects): void {
+    this.#links.retryUnreachable();
+    for (const peer of this.#membership.peers)
+      if (this.#rounds.beginRequest(peer, monoMs)) this.sync(peer, out, 'round');
+  }
+
   /** A sync got no response, or its response was rejected. */
   noteFailure(peer: string, monoMs: number, isRejected = false): void {
     this.#rounds.noteFailure(peer, monoMs, isRejected);

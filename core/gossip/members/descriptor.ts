@@ -41,6 +41,8 @@ export const NODE = kind('node', {
     announcement: field.opaque(),
     /** See aliases.ts. */
     aliases: field.opaque(),
+    /** See missing-peers.ts. */
+    missing: field.opaque(),
   },
   isUrgent: true,
 });

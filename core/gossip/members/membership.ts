@@ -57,7 +57,6 @@ export type MembershipView = Pick<
   | 'replaced'
   | 'successorOf'
   | 'unidentified'
-  | 'unanswered'
   | 'unknownUrls'
   | 'urlOf'
   | 'urlsOf'
@@ -156,11 +155,6 @@ export class Membership {
   /** The members, except those whose URL now belongs to another node. */
   get present(): readonly NodeDescriptor[] {
     return [...this.members.values()].filter(({ node }) => this.successorOf(node) === undefined);
-  }
-
-  /** The unidentified URLs at which a handshake has failed, or whose node has stopped answering. */
-  get unanswered(): readonly string[] {
-    return this.#urls.unanswered;
   }
 
   /** The unidentified URLs that may belong to a node whose record is not here. */

@@ -66,10 +66,6 @@ export class Urls {
     return this.#where(({ state }) => state !== 'confirmed');
   }
 
-  get unanswered(): readonly string[] {
-    return this.#where(({ state }) => state === 'silent' || state === 'remembered');
-  }
-
   has(url: string): boolean {
     return this.#entries.has(url);
   }

@@ -1,6 +1,7 @@
 // What each node announces in its `node` record: the protocol version that it speaks, the version
-// whose gates have opened, the fingerprints of its shared settings, its name and release, and its
-// aliases (aliases.ts). Earlier releases store and forward these fields unread.
+// whose gates have opened, the fingerprints of its shared settings, its name and release, its
+// aliases (aliases.ts) and its missing peers (missing-peers.ts). Earlier releases store and forward
+// these fields unread.
 // Invariant: an announcement that is missing or no longer true gets corrected. A node rewrites its
 // own after an upgrade, a reload or a restore. An older node cannot, so the first peer that gets a
 // message from it does.
@@ -11,6 +12,7 @@ import { LATTICES, last, registerValue } from '../../crdt/lattice.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
 import { count, dictionary, matching } from '../../crdt/shape.ts';
 import { isJsonObject, type Json } from '../../lib/json.ts';
+import { MissingPeers } from '../bootstrap/missing-peers.ts';
 import type { Fingerprints, NodeLabel, RecordReader } from '../contract.ts';
 import type { Effects } from '../effects.ts';
 import { Aliases } from '../members/aliases.ts';
@@ -34,6 +36,7 @@ const isVersion = matching(/^[\w.+-]{1,64}$/);
 
 export class Announcements {
   readonly aliases: Aliases = new Aliases();
+  readonly missingPeers: MissingPeers;
   readonly #self: string;
   readonly #intervalMs: number;
   readonly #recorded = new Map<string, Announcement>();
@@ -47,6 +50,7 @@ export class Announcements {
 
   constructor(self: string, protocol: number, intervalMs: number) {
     this.#self = self;
+    this.missingPeers = new MissingPeers(self);
     this.#own = { ...UNANNOUNCED, protocol };
     this.#intervalMs = intervalMs;
   }
@@ -79,6 +83,7 @@ export class Announcements {
     const { id } = record;
     const stored = NODE.stored(record, 'announcement');
     const announcement = readAnnouncement(stored);
+    this.missingPeers.observe(record);
     this.#revision++;
     this.#labels.set(id, announcement.label);
     this.open(announcement.opened);
@@ -104,7 +109,7 @@ export class Announcements {
    * corrections are a round apart.
    */
   takeDue(monoMs: number): boolean {
-    if (this.aliases.takeChange()) return true;
+    if (this.aliases.takeChange() || this.missingPeers.takeChange()) return true;
     if (!this.#isStale || monoMs < this.#nextCorrectionMonoMs) return false;
     this.#isStale = false;
     this.#nextCorrectionMonoMs = monoMs + this.#intervalMs;
@@ -113,12 +118,15 @@ export class Announcements {
 
   /** Writes what this node announces, where its record differs. */
   publish(store: RecordReader, out: Effects): void {
-    const self = this.#self;
-    const aliases = this.aliases.announced;
-    this.#write(store, out, self, 'announcement', this.#own);
-    const hadAliases =
-      NODE.stored(store.stored({ kind: 'node', id: self }), 'aliases') !== undefined;
-    if (hadAliases || aliases.length > 0) this.#write(store, out, self, 'aliases', aliases);
+    this.#write(store, out, this.#self, 'announcement', this.#own);
+    this.#writeList(store, out, 'aliases', this.aliases.announced);
+    this.#writeList(store, out, 'missing', this.missingPeers.announced);
+  }
+
+  /** Writes this node's missing peers, if it has any. Returns false if there was nothing to write. */
+  publishMissingPeers(store: RecordReader, out: Effects): boolean {
+    const { announced } = this.missingPeers;
+    return announced.length > 0 && this.#writeList(store, out, 'missing', announced);
   }
 
   /**
@@ -143,6 +151,12 @@ export class Announcements {
     this.#revision++;
     this.#isStale = true;
     this.#nextCorrectionMonoMs = 0;
+  }
+
+  /** A list that has always been empty needs no field. */
+  #writeList(store: RecordReader, out: Effects, field: string, list: readonly Json[]): boolean {
+    const hasField = store.stored({ kind: 'node', id: this.#self })?.fields[field] !== undefined;
+    return (hasField || list.length > 0) && this.#write(store, out, this.#self, field, list);
   }
 
   #write(store: RecordReader, out: Effects, id: string, field: string, value: Json): boolean {

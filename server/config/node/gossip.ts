@@ -43,6 +43,15 @@ export const GOSSIP = {
       'node can then have an empty list, and a new node needs only one URL.',
     breaks: 'Every node must be reachable at the URL that it advertises.',
   },
+  existing_cluster: {
+    type: 'flag',
+    scope: 'node',
+    default: false,
+    doc:
+      'The cluster has data already, so with an empty database this node waits until it has ' +
+      'copied that from a peer. `akamu cluster join` sets it.',
+    breaks: 'If it is set on every node of a new cluster, none of them becomes ready.',
+  },
   listen_addr: {
     type: 'text',
     scope: 'node',

@@ -40,13 +40,28 @@ test('an unreachable node is called by its name, and removed by its ID', () => {
 });
 
 test('a duplicate node and incomplete data are findings', () => {
-  const codes = (duplicateUrl: string | undefined, isIncomplete: boolean) =>
-    replicaFindings('a', { duplicateUrl, servesIncompleteData: () => isIncomplete }).map(
-      ({ code }) => code,
-    );
-  assert.equal(codes('http://b', false), ['duplicate-node']);
-  assert.equal(codes(undefined, true), ['data-incomplete']);
-  assert.equal(codes(undefined, false), []);
+  const healthy = {
+    duplicateUrl: undefined,
+    servesIncompleteData: () => false,
+    missingPeers: () => [],
+  };
+  const codes = (change: object) =>
+    replicaFindings('a', { ...healthy, ...change }).map(({ code }) => code);
+  assert.equal(codes({ duplicateUrl: 'http://b' }), ['duplicate-node']);
+  assert.equal(codes({ servesIncompleteData: () => true }), ['data-incomplete']);
+  assert.equal(codes({ missingPeers: () => ['http://b'] }), ['data-incomplete']);
+  assert.equal(codes({}), []);
+});
+
+test('a node that waits for its data does not advise removing its peers', () => {
+  const waiting = { ready: false, reason: 'waiting', awaitsData: true, source: null };
+  const change = { ...waiting, ...withPeer({ reachable: false }) };
+  assert.not.match(JSON.stringify(findingsOf(change)), 'node remove');
+  const { problems } = healthOf({ ...NODE_A, ...change } as ClusterStatus);
+  assert.equal(
+    problems.map(({ command }) => command),
+    ['akamu node stop-waiting', undefined],
+  );
 });
 
 test('a duplicate or removed node does not advise removing its peers', () => {

@@ -57,7 +57,7 @@ const replica = check({
     },
     'data-incomplete': error(
       'node',
-      'The node serves without some writes of its peers. Reconnect them.',
+      'The node serves without some writes of its peers, or [began without one](cluster.md#the-first-start). Reconnect them.',
     ),
   },
   run: ({ node, self }) =>
@@ -68,11 +68,23 @@ export const CLUSTER_CHECKS: readonly Check[] = [cluster, replica];
 
 export function replicaFindings(
   name: string,
-  side: Pick<ClusterSide, 'duplicateUrl' | 'servesIncompleteData'> | undefined,
+  side: Pick<ClusterSide, 'duplicateUrl' | 'servesIncompleteData' | 'missingPeers'> | undefined,
 ): readonly Finding<'duplicate-node' | 'data-incomplete'>[] {
   if (side?.duplicateUrl !== undefined) {
     const message = `Node ${name} has stopped, because a copy of it runs at ${side.duplicateUrl}`;
     return [{ code: 'duplicate-node', message, fix: DUPLICATE_FIX }];
+  }
+  const missing = side?.missingPeers() ?? [];
+  if (missing.length > 0) {
+    return [
+      {
+        code: 'data-incomplete',
+        message: `Node ${name} began to serve without a peer, and may miss its data`,
+        details: [...missing, 'Its CRLs are valid for only 10 minutes meanwhile.'],
+        fix: 'start that peer; if it is permanently gone, delete it from [gossip] peers and reload',
+        page: '/cluster',
+      },
+    ];
   }
   if (!side?.servesIncompleteData()) return [];
   return [
@@ -103,13 +115,13 @@ export function clusterFindings(status: ClusterStatus): readonly Finding<Code>[]
   });
 }
 
-function outageAlert(status: ClusterStatus, { subject: id, text }: Problem) {
+function outageAlert(status: ClusterStatus, { subject: id, text, command }: Problem) {
   return {
     alertId: `member/${id}`,
     message: `Node ${nodeName(status, id)} is unreachable`,
     details: [text],
     // By the time a notification is read, the name may belong to a replacement.
-    command: `akamu node remove ${id}`,
+    ...(command && { command: `akamu node remove ${id}` }),
   };
 }
 

@@ -190,9 +190,31 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       ...SERVER_OPTIONS,
       {
         name: 'force',
-        doc: 'Remove the node even if it is running, or if that ends the issuance log.',
+        doc: 'Remove the node even if it is running, has data that this node waits for, or is needed by the issuance log.',
       },
     ],
     run: lazy(async () => (await import('./cli/node.ts')).removeNode),
+  },
+  {
+    words: ['node', 'stop-waiting'],
+    summary: "Make a new node serve without its cluster's data.",
+    details: [
+      'A new node waits for a peer that has the data. Use this only if all such peers and their',
+      'backups are lost. The node then serves whatever it has downloaded: other accounts are',
+      'unknown to it, and its CRLs leave out other revocations.',
+    ],
+    options: [...SERVER_OPTIONS, YES, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/overrides.ts')).stopWaiting),
+  },
+  {
+    words: ['node', 'confirm-clock'],
+    summary: "Confirm that a node's clock is right.",
+    details: [
+      'A node doubts its clock after a jump, or if its peers disagree with it. If the time is right,',
+      'this ends the doubt: the node serves again, and carries out recalls and pruning that are',
+      'due. While peers still disagree, the confirmation lasts until the node restarts.',
+    ],
+    options: [...SERVER_OPTIONS, YES, JSON_OPTION],
+    run: lazy(async () => (await import('./cli/overrides.ts')).confirmClock),
   },
 ];

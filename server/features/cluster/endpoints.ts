@@ -19,6 +19,7 @@ import {
   type FastCall,
   type FastRequest,
   NODE_ID_HEADER,
+  UNFIT_HEADER,
 } from '../../../io/peer/channel/channel.ts';
 import type { Content } from '../../../io/peer/channel/content.ts';
 import { outcomeContent } from '../../../io/peer/channel/fast-call.ts';
@@ -56,20 +57,21 @@ interface Caller {
   readonly socket: Socket;
   readonly node: string | undefined;
   readonly boot: string | undefined;
+  readonly canServe: boolean;
 }
 
 type Endpoint = (side: PeerSide, caller: Caller, body: Uint8Array) => Promise<Uint8Array>;
 
 const ENDPOINTS = {
-  sync: async ({ channel, driver, calls }, { node }, body) => {
+  sync: async ({ channel, driver, calls }, { node, canServe }, body) => {
     const request = await channel.openSync(node, body).catch((error: unknown) => {
       if (error instanceof ChannelRefusal && error.issueMs !== undefined) {
-        calls.clocks.requested(node!, error.issueMs, false);
+        calls.clocks.requested(node!, error.issueMs, false, canServe);
       }
       throw error;
     });
     const { from, issueMs, ask, push } = request;
-    calls.clocks.requested(from, issueMs, true);
+    calls.clocks.requested(from, issueMs, true, canServe);
     calls.calledBy(from);
     const page = await driver.serve({ kind: 'sync-request', from, ask, push });
     return await channel.sealAnswer(request, page);
@@ -305,20 +307,23 @@ function names(channel: Channel): readonly (readonly [string, string])[] {
   ];
 }
 
-/** Our time, which Node's own cached Date header may lag, and whether the caller's has jumped. */
+/** Our time, which Node's own cached Date header may lag, and what else a clock verdict needs. */
 function clockHeaders(
   { calls }: PeerSide,
   { node }: Caller,
 ): readonly (readonly [string, string])[] {
-  const date = ['Date', formatHttpDate(Date.now())] as const;
-  const hasJumped = node !== undefined && calls.clocks.peers.hasJumped(node);
-  return hasJumped ? [date, [CLOCK_JUMP_HEADER, '1']] : [date];
+  const headers: (readonly [string, string])[] = [['Date', formatHttpDate(Date.now())]];
+  if (node !== undefined && calls.clocks.peers.hasJumped(node))
+    headers.push([CLOCK_JUMP_HEADER, '1']);
+  if (!calls.clocks.canServe) headers.push([UNFIT_HEADER, '1']);
+  return headers;
 }
 
 function callerOf(message: IncomingMessage): Caller {
   const node = headerOf(message, NODE_ID_HEADER);
   const boot = headerOf(message, BOOT_HEADER);
-  return { socket: message.socket, node, boot };
+  const canServe = headerOf(message, UNFIT_HEADER) === undefined;
+  return { socket: message.socket, node, boot, canServe };
 }
 
 function headerOf({ headers }: IncomingMessage, name: string): string | undefined {

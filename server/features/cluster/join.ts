@@ -2,6 +2,7 @@
 // client for calling peers, and the core's gossip options. Invariant: keys are durable before any
 // peer sees them, and belong to the node permanently.
 
+import type { LocalState } from '../../../core/gossip/clocks/peer-clocks.ts';
 import type { GossipOptions } from '../../../core/gossip/gossip.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { DUPLICATE_FIX } from '../../../core/gossip/members/duplicates.ts';
@@ -42,6 +43,8 @@ export interface ClusterSide {
   /** The URL of the running copy that this node has yielded to, if any. */
   readonly duplicateUrl: string | undefined;
   readonly servesIncompleteData: () => boolean;
+  /** The URLs of the peers that the cluster was founded without. */
+  readonly missingPeers: () => readonly string[];
   /** Rotates the node's KEM key. Resolves to undefined if the node stopped first. */
   readonly rotate: (by?: string) => Promise<Result | undefined>;
 }
@@ -80,7 +83,7 @@ export async function joinCluster(
   store: Store,
   options: ClusterOptions,
   secret: NodeSecret,
-  hooks: Required<Pick<ChannelOptions, 'died' | 'outdated'>>,
+  { died, outdated, ...local }: Required<Pick<ChannelOptions, 'died' | 'outdated'>> & LocalState,
 ): Promise<ClusterConnection> {
   const { config, log, metrics } = options;
   const notices = new PeerLog(log);
@@ -99,10 +102,11 @@ export async function joinCluster(
     clusterSecret: secret.current.key('membership'),
     nowMs: Date.now,
     limits: channelLimits(config),
-    ...hooks,
+    died,
+    outdated,
   });
   channel.rekey(secret.current.keys('membership'));
-  const calls = new Calls(channel, notices, metrics, options.tls);
+  const calls = new Calls(channel, notices, metrics, options.tls, local);
   const keys = withUrl(first, options.url, Date.now());
   try {
     if (known !== undefined) await refuseCopy(calls, [known.descriptor.url, options.url]);

@@ -85,6 +85,7 @@ export function joinedConfig(shared: JoinSettings, route: JoinRoute): string {
     }),
     gossip: {
       peers,
+      existing_cluster: true,
       listen_addr: peerListener(route, self),
       ...(gossip as JsonObject | undefined),
     },

@@ -52,6 +52,7 @@ export function gossipOptions(
     self,
     peers: config.peers,
     discovery: config.discovery,
+    isInvited: config.existingCluster,
     isGenuine: (descriptor) => !('error' in readDescriptor(descriptor)),
     intervalMs: config.intervalSecs * 1000,
     fanOut: config.fanOut,

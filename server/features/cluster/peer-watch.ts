@@ -1,6 +1,7 @@
 // Periodic checks of a node's contact with its peers: its clock, its own URL and one-way links.
 // Invariant: each change is logged once, even across restarts of the core.
 
+import type { ClockVerdict } from '../../../core/gossip/clocks/peer-clocks.ts';
 import { hostNow } from '../../../io/host.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Calls } from '../../../io/peer/calls.ts';
@@ -10,7 +11,7 @@ export class PeerWatch {
   readonly #log: Log;
   readonly #oneWayLinks: OneWayLinks;
   readonly #yieldTo: (url: string) => void;
-  #clockError: string | undefined;
+  #clockAction: ClockVerdict['action'] | undefined;
 
   /** `yieldTo` stops the node in favor of its copy at that URL. */
   constructor(log: Log, yieldTo: (url: string) => void) {
@@ -19,21 +20,22 @@ export class PeerWatch {
     this.#oneWayLinks = new OneWayLinks(log);
   }
 
-  /** Set while this node's clock disagrees with its peers'. */
-  get clockError(): string | undefined {
-    return this.#clockError;
-  }
-
   check(calls: Calls | undefined, gossip: Parameters<typeof listLinks>[0] | undefined): void {
-    const error = calls?.clockError;
-    if (error !== undefined && this.#clockError === undefined) this.#log.error('node', error);
-    if (error === undefined && this.#clockError !== undefined) {
-      this.#log.info('node', 'the clock is back in sync with the other nodes');
-    }
-    this.#clockError = error;
+    this.#logClock(calls?.clocks.verdict);
     if (gossip?.membership.isStopped) return;
     void calls?.checkOwnUrl(this.#yieldTo);
     const { monoMs } = hostNow();
     if (gossip !== undefined) this.#oneWayLinks.check(listLinks(gossip, monoMs), monoMs);
+  }
+
+  #logClock(verdict: ClockVerdict | undefined): void {
+    if (verdict?.action === this.#clockAction || verdict?.action === 'hold') return;
+    this.#clockAction = verdict?.action;
+    if (verdict === undefined) this.#log.info('node', 'the clock is trusted again');
+    else if (verdict.action === 'stop') this.#log.error('node', verdict.error);
+    else {
+      const message = 'serving with a doubtful clock, because no peer can take over';
+      this.#log.error('node', message, { reason: verdict.error });
+    }
   }
 }

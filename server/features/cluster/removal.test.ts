@@ -14,12 +14,12 @@ function logWith(voters: string, required = '') {
 }
 
 /** Removes b. `logs` are the log's successive states, and `responder` is the node at b's URL. */
-async function remove(logs: readonly unknown[], isForced = false, responder?: string) {
+async function remove(logs: readonly unknown[], isForced = false, responder?: string, own = {}) {
   const unread = [...logs];
   let isRemoved = false;
   const command = async ({ kind }: { kind: string }) => {
     if (kind === 'log-status') return unread.shift();
-    if (kind === 'status') return done({ members: [{ node: 'b', url: 'http://b.test' }] });
+    if (kind === 'status') return done({ members: [{ node: 'b', url: 'http://b.test' }], ...own });
     isRemoved = true;
     return done(REMOVED);
   };
@@ -37,6 +37,14 @@ test('removing a running node needs force, unless a successor has its URL', asyn
   assert.is((await remove([NO_LOG], false, 'b')).outcome, 'that node is still running');
   assert.equal((await remove([NO_LOG], true, 'b')).outcome, REMOVED);
   assert.equal((await remove([NO_LOG], false, 'c')).outcome, REMOVED);
+});
+
+test('a new node removes a peer that may have its data only with force', async () => {
+  const outcome = async (source: string | null, isForced = false) =>
+    (await remove([NO_LOG], isForced, undefined, { awaitsData: true, source })).outcome;
+  for (const source of [null, 'b']) assert.match(String(await outcome(source)), 'is incomplete');
+  assert.equal(await outcome('c'), REMOVED);
+  assert.equal(await outcome(null, true), REMOVED);
 });
 
 test('a removal that ends the log needs force, and says so', async () => {

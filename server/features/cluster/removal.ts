@@ -1,4 +1,4 @@
-// Removes a member, unless it still runs or the issuance log cannot continue without it.
+// Removes a member, unless it still runs, or this node or the issuance log cannot do without it.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { done, refusal } from '../../../core/runtime/result.ts';
@@ -9,6 +9,12 @@ const STILL_RUNNING = refusal(
   'conflict',
   'that node is still running',
   `stop it first, or ${USE_FORCE}`,
+);
+const HOLDS_DATA = refusal(
+  'conflict',
+  "this node's download of the cluster's data is incomplete, and that node may have the rest",
+  'start it, or run the command on a node that is ready; if all are lost, first run: ' +
+    'akamu node stop-waiting',
 );
 const WOULD_END_LOG = refusal(
   'conflict',
@@ -21,7 +27,8 @@ const BATCH_WAIT_MS = 4_000;
 const POLL_MS = 200;
 
 export async function removeMember(side: OperatorSide, node: string, isForced: boolean) {
-  if (!isForced && (await isResponding(side, node))) return STILL_RUNNING;
+  const refused = isForced ? undefined : await refuseMember(side, node);
+  if (refused !== undefined) return refused;
   const log = await side.command({ kind: 'log-status' });
   if (log === undefined || (!log.ok && log.code !== 'not_enabled')) return log;
   const endsLog = log.ok && log.value.requiredVoters.includes(node);
@@ -42,12 +49,14 @@ async function awaitNewVoters({ command }: OperatorSide, removed: string): Promi
   }
 }
 
-/** Whether a member responds at its URL. Checks now, because the last sync may be old. */
-async function isResponding({ command, cluster }: OperatorSide, node: string): Promise<boolean> {
+async function refuseMember({ command, cluster }: OperatorSide, node: string) {
   const answer = cluster && (await command({ kind: 'status' }));
-  if (!answer?.ok) return false;
-  const url = answer.value.members.find((member) => member.node === node)?.url;
-  if (url === undefined) return false;
+  if (!answer?.ok) return undefined;
+  const { members, awaitsData, source } = answer.value;
+  const url = members.find((member) => member.node === node)?.url;
+  if (url === undefined) return undefined;
+  // It is called now, because the last sync may be old.
   const found = await cluster?.calls.identify(url).catch(() => undefined);
-  return found?.node === node;
+  if (found?.node === node) return STILL_RUNNING;
+  return awaitsData && (source ?? node) === node ? HOLDS_DATA : undefined;
 }

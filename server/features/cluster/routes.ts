@@ -1,5 +1,5 @@
-// Admin routes for cluster status, this node's identity, and membership. Invariant: any one node
-// reports on all of them.
+// Admin routes for cluster status, this node's identity and clock, and membership. Invariant: any one
+// node reports on all of them.
 
 import { SINGLE_NODE } from '../../../core/features/cluster/commands.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
@@ -14,8 +14,10 @@ import { BadRequest, optionalFlag, optionalText } from '../../api/shape.ts';
 import { findChanges, findRecallChanges } from './changes.ts';
 import { removeMember } from './removal.ts';
 import {
+  ABANDONED_WAIT,
   CHANGE_PAGE,
   CLUSTER_STATUS,
+  CONFIRMED_CLOCK,
   MEMBERSHIP,
   NODE_IDENTITY,
   SECRET_STATUS,
@@ -27,6 +29,8 @@ declare module '../../api/route.ts' {
     cluster: typeof CLUSTER_ROUTES;
   }
 }
+
+const LATEST_MS = Date.UTC(9999, 11, 31);
 
 export const CLUSTER_ROUTES = [
   route({
@@ -95,7 +99,7 @@ export const CLUSTER_ROUTES = [
       },
       force: optionalFlag(
         false,
-        'Remove the node even if it is still running, or the issuance log needs it.',
+        'Remove the node even if it is still running, or this node or the issuance log needs it.',
       ),
     },
     run: async ({ node: side, body: { node, force } }) => {
@@ -104,6 +108,33 @@ export const CLUSTER_ROUTES = [
       }
       return removeMember(side, node, force === true);
     },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/gossip/stop-waiting',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: "Make a new node serve without the rest of its cluster's data.",
+    returns: ABANDONED_WAIT,
+    run: ({ node }) => node.command({ kind: 'stop-waiting' }),
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/clock/confirm',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: "Confirm that this node's clock is right, although it jumped or peers disagree.",
+    returns: CONFIRMED_CLOCK,
+    body: {
+      timeMs: {
+        type: 'integer',
+        min: 0,
+        max: LATEST_MS,
+        example: 1_790_000_000_000,
+        doc: "The current time, in Unix milliseconds. It must be within 10 minutes of the node's.",
+      },
+    },
+    run: ({ node, body: { timeMs } }) => node.command({ kind: 'confirm-clock', timeMs }),
   }),
   route({
     method: 'POST',

@@ -13,6 +13,8 @@ const INCARNATION = s.text('Identifies the current run of the node. Changes on r
 const VERSION = s.addedLater(s.nullable(s.text('Akamu version, if the node has announced it.')));
 const PROTOCOL = s.integer('Protocol version that the node has announced, or 0.');
 
+const MISSING_PEERS = s.texts('URLs of the peers that this node serves without having met.');
+
 const LAG = s.object('ReplicationLag', 'Replication lag at the last contact, in events.', {
   there: s.integer('Events that the peer is missing.'),
   here: s.integer('Events that this node is missing.'),
@@ -77,6 +79,9 @@ export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen fro
   incarnation: INCARNATION,
   ready: s.flag('True if this node is ready to serve clients.'),
   reason: s.nullable(s.text('Why this node is not ready.')),
+  awaitsData: s.addedLater(s.flag("True if this node is new, and waits for its cluster's data.")),
+  source: s.addedLater(s.nullable(s.text('ID of the node that it is downloading from, if any.'))),
+  missingPeers: s.addedLater(MISSING_PEERS),
   position: s.integer('Number of events that this node has written in its current run.'),
   vectorSize: s.integer("Number of entries in this node's version vector."),
   digest: s.object('Digest', "Checksum of this node's replicated data.", {
@@ -116,6 +121,14 @@ export const MEMBERSHIP = s.object('Membership', "The node's new membership stat
   status: s.choice(['member', 'removed'], 'Membership state.'),
   successor: s.optional(s.text("ID of the member that now uses the removed node's URL, if any.")),
   endsLog: s.optional(s.flag('True if a forced removal has ended the issuance log.')),
+});
+
+export const ABANDONED_WAIT = s.object('AbandonedWait', 'A new node that has stopped waiting.', {
+  missingPeers: MISSING_PEERS,
+});
+
+export const CONFIRMED_CLOCK = s.object('ConfirmedClock', 'A clock that is now trusted.', {
+  timeMs: s.time("The node's time"),
 });
 
 const SECRET_HOLDER = s.object('SecretHolder', 'A node, and its part in the last rotation.', {

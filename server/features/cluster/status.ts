@@ -13,7 +13,7 @@ import { isSyncOverdue } from './sync-overdue.ts';
  */
 export function withReasons(
   status: ValueOf<'status'>,
-  { skewSecs, clockError, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
+  { skewSecs, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
   { gossip }: Config,
   unreadyReason: string | undefined,
 ): ClusterStatus {
@@ -27,7 +27,6 @@ export function withReasons(
   const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
   const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
-  const reason = clockError ?? unreadyReason;
-  const readiness = reason === undefined ? {} : { ready: false, reason };
+  const readiness = unreadyReason === undefined ? {} : { ready: false, reason: unreadyReason };
   return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
 }

@@ -56,7 +56,7 @@ const clock = check({
     'clock-untrusted': {
       severity: 'warning',
       scope: 'node',
-      doc: 'The [clock](cluster.md#clocks) jumped or disagrees with other nodes, so recalls and pruning wait. Check the time.',
+      doc: 'The [clock](cluster.md#clocks) jumped or disagrees with other nodes, so recalls and pruning wait. Correct or confirm it.',
     },
   },
   run: ({ engine: { clockDoubt }, self }) => {

@@ -25,15 +25,16 @@ export function acmePorts(running: Process, machine: Machine, env: Environment):
     },
     issue: (request, done) => {
       const signing = signingOutcome(env, machine, request.ca);
-      const finish = (): void =>
-        done(signing?.fails ? 'unavailable' : env.build.issue(request, index));
+      const fails = signing?.fails || running.distrustsClock;
+      const finish = (): void => done(fails ? 'unavailable' : env.build.issue(request, index));
       if (signing === undefined) finish();
       else running.later(signing.afterUs, finish);
     },
     buildCrl: (order, done) => {
       const built = env.build.buildCrl(order, machine.disk, env.options);
-      const { afterUs = 0, fails } = signingOutcome(env, machine, order.ca) ?? {};
-      running.later(CRL_US + afterUs, () => done(fails ? 'unavailable' : built));
+      const signing = signingOutcome(env, machine, order.ca);
+      const fails = signing?.fails || running.distrustsClock;
+      running.later(CRL_US + (signing?.afterUs ?? 0), () => done(fails ? 'unavailable' : built));
     },
   };
 }

@@ -1,18 +1,21 @@
-// What operators do with the cluster: they read its status, rotate node keys and remove nodes.
+// What operators do with the cluster: they read its status, rotate node keys, remove nodes, and
+// overrule a node that waits for lost data or doubts a correct clock.
 
 import { registerValue } from '../../../core/crdt/lattice.ts';
 import { NODE, readDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { readField } from '../../check/read-field.ts';
-import { SECOND } from '../../lib/clock.ts';
+import { EPOCH_MS, MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import { isByzantine } from '../../plan/members.ts';
 import type { Planner } from '../../plan/plan.ts';
+import { ESTABLISHED, hasAheadKey } from '../../world/disk.ts';
 import { areRebuildsAmbiguous } from '../../world/rebuilds.ts';
 import type { World, WorldView } from '../../world/world.ts';
 import { type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
 
 const ROTATION = stream('operator.rotation');
+const CONFIRMATION = stream('operator.confirmation');
 const RECHECK_US = 300 * SECOND;
 
 /** Plans key rotations for the safety phase. */
@@ -24,8 +27,23 @@ export const planRotations: Planner = planActs(
   },
 );
 
+/** Plans confirmations of the time, in runs with operators in which clocks jump. */
+export const planConfirmations: Planner = planActs(
+  ({ operatorsPerHour, clockJumpsPerHour }) => Math.min(operatorsPerHour, clockJumpsPerHour) / 2,
+  CONFIRMATION,
+  (draws, { nodes }, count) => {
+    const node = draws.below(nodes, CONFIRMATION, 1, count);
+    return { node, operation: 'confirm-clock', with: {} };
+  },
+);
+
 export const CLUSTER_OPERATIONS: NonNullable<OperatorActions['operations']> = {
   status: (operator, { node }) => operator.command(node, { kind: 'status' }),
+  'stop-waiting': (operator, { node }) => operator.command(node, { kind: 'stop-waiting' }),
+  'confirm-clock': (operator, { node }) => {
+    const timeMs = EPOCH_MS + Math.floor(operator.world.nowUs / MS);
+    operator.command(node, { kind: 'confirm-clock', timeMs });
+  },
   rotate: (operator, { node }) => rotate(operator, node),
   remove: (operator, { node, with: what }) => remove(operator, node, what['node'] as number),
   misregister: (operator, { node, with: what }) =>
@@ -49,8 +67,12 @@ export function removeLostNodes(operator: Operator, isStuck = false): void {
   }
   world.schedule(world.nowUs + RECHECK_US, () => {
     const hasData = world.cluster.some(({ isReady, startedEmpty }) => isReady || !startedEmpty);
-    // New nodes also wait for a silent URL, if they do not know which node was there.
     if (!hasData) world.unlistRetired();
+    for (const { index, disk } of world.cluster) {
+      const isDataLost = !hasData || hasAheadKey(disk.metadata);
+      if (isDataLost && !disk.metadata.has(ESTABLISHED))
+        operator.command(index, { kind: 'stop-waiting' });
+    }
     removeLostNodes(operator, !hasData || areRebuildsAmbiguous(world));
   });
 }

@@ -30,9 +30,9 @@ import { vector } from '../../invariant/vector.ts';
 import { watermarks } from '../../invariant/watermarks.ts';
 import { planDestruction } from '../../plan/destruction.ts';
 import { planFaults } from '../../plan/faults.ts';
-import { planMembers } from '../../plan/members.ts';
+import { isJoiner, planMembers } from '../../plan/members.ts';
 import type { Workload } from '../../run.ts';
-import { AHEAD, ESTABLISHED } from '../../world/disk.ts';
+import { ESTABLISHED, hasAheadKey } from '../../world/disk.ts';
 import type { WorldView } from '../../world/world.ts';
 import { APPLICATION } from './application.ts';
 import { KvClients, planKv } from './clients.ts';
@@ -44,14 +44,16 @@ const acknowledged: Acknowledges = ({ input, response: { status }, written }) =>
   return isWrite && status === 200 ? written.filter(({ kind }) => kind === 'kv-entry') : [];
 };
 
-/** New nodes wait for the rest of a download until its source is removed. No command here does that. */
+/** A new node that knows of lost data waits for an operator. No command here ends that wait. */
 function deadEnd(world: WorldView): DeadEnd | undefined {
-  const { cluster, nodes } = world;
-  const names = cluster.flatMap(({ disk }) => [...disk.metadata.keys()]);
-  const isPartial = !names.includes(ESTABLISHED) && names.some((name) => name.startsWith(AHEAD));
-  const hasLostMember = cluster.length < nodes.length || nodes.some((node) => node.formerIds?.size);
-  return world.excused('nothing-to-copy', isPartial && hasLostMember)
-    ? { reason: 'only new nodes are left, with a part of the data', blocks: 'everything' }
+  const { cluster, options } = world;
+  const waiting = cluster.filter(({ disk }) => !disk.metadata.has(ESTABLISHED));
+  const hasPart = waiting.some(({ disk }) => hasAheadKey(disk.metadata));
+  const isInvited = waiting.some(({ index }) => isJoiner(index, options));
+  const hasSource = options.rebuilds === 0 && waiting.length < cluster.length;
+  const isLost = world.ledger.replacements.has('emptied') || cluster.length < options.nodes;
+  return world.excused('nothing-to-copy', (hasPart || isInvited) && !hasSource && isLost)
+    ? { reason: 'a new node waits for data that is lost', blocks: 'everything' }
     : undefined;
 }
 

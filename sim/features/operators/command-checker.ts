@@ -39,7 +39,7 @@ export function commandChecker<K extends Command['kind']>(
 ): Checker {
   const clocks = new ClockErrors();
   const hooks = perWrite((node, world) => ({
-    step: (step) => clocks.observe(step, world.nowUs),
+    step: (step) => clocks.observe(step, world),
     write: ({ records }) => void (see && records.forEach(see)),
     reply: ({ input, response, before, after }, { now: { wallMs } }) => {
       if (input.kind !== 'command' || !kinds.includes(input.command.kind as K)) return undefined;

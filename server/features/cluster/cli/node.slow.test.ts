@@ -34,6 +34,23 @@ test('a node that was never started has no identity, and the fix is named', asyn
   assert.match(err, 'akamu node identity: the server is not running');
 });
 
+test('an invited node whose peer is lost serves once it is told to stop waiting', async () => {
+  const lost = `http://127.0.0.1:${await freeStablePort()}`;
+  const gossip = { peers: [lost], existingCluster: true };
+  const member = await Member.start({ directory, name: 'a', gossip });
+  const at = { name: 'a', port: member.port };
+  await member.logged(/no KEM key for peer/);
+  assert.match((await akamu(at, 'cluster', 'status')).out, 'akamu node stop-waiting');
+  assert.match((await akamu(at, 'node', 'stop-waiting')).err, 'the node is still waiting');
+  assert.is((await akamu(at, 'node', 'stop-waiting', '--yes')).code, 0);
+  await member.ready();
+  const { code, out } = await akamu(at, 'status');
+  assert.is(code, 1);
+  assert.match(out, 'began to serve without a peer');
+  assert.match((await akamu(at, 'node', 'stop-waiting')).err, 'is not waiting');
+  await member.close();
+});
+
 test('the node reports its own readiness, with the reason if it is not ready', async () => {
   const member = await Member.start({ directory, name: 'a' });
   const at = { name: 'a', port: member.port };

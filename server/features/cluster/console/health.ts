@@ -61,6 +61,11 @@ export const DRIFT_FIX =
 
 const REMOVED_FIX = 'stop this node; to rejoin, start it with an empty database';
 
+const NO_SOURCE = {
+  fix: "start a node that has the cluster's data. If all of them are permanently gone, run:",
+  command: 'akamu node stop-waiting',
+};
+
 const MAX_SKEW_SECS = 5;
 
 export function healthOf(status: ClusterStatus): Health {
@@ -114,11 +119,12 @@ function ownState(status: ClusterStatus): NodeState {
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
   const fix = isolationFix(status);
+  const next = fix ? { fix } : status.awaitsData && !status.source ? NO_SOURCE : {};
   return {
     ...self,
     text: 'not ready',
     tone: 'bad',
-    problem: { code: 'not-ready', subject: node, text, ...(fix && { fix }) },
+    problem: { code: 'not-ready', subject: node, text, ...next },
   };
 }
 
@@ -185,8 +191,12 @@ function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStat
     code: 'node-unreachable',
     subject: node,
     text: `${withUrl(name, url)} ${state}${because(status, url)}`,
-    fix: 'start it, or check the network. If it is permanently gone, run:',
-    command: `akamu node remove ${shellWord(name)}`,
+    ...(status.awaitsData
+      ? { fix: 'start it, or check the network; this node may need its data' }
+      : {
+          fix: 'start it, or check the network. If it is permanently gone, run:',
+          command: `akamu node remove ${shellWord(name)}`,
+        }),
   };
 }
 

@@ -1,22 +1,27 @@
-// Two server processes, one of which runs with its wall clock six minutes ahead.
+// Two server processes, one of which runs with its wall clock ahead.
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
-/** Sets the process's clock six minutes ahead, until SIGUSR2 corrects it. */
+/** Sets the process's clock ahead by the number in a file, which SIGUSR2 makes it read again. */
 const AHEAD = `const now = Date.now;
-let aheadMs = 360000;
+const read = () => Number(require('node:fs').readFileSync('ahead-ms', 'utf8'));
+let aheadMs = read();
 Date.now = () => now() + aheadMs;
-process.on('SIGUSR2', () => (aheadMs = 0));`;
+process.on('SIGUSR2', () => (aheadMs = read()));`;
+const SIX_MINUTES_MS = 360_000;
+const TWO_DAYS_MS = 172_800_000;
+const COMMAND = ['-r', './ahead.cjs', PROGRAM];
 
 class Server {
   readonly directory: string;
@@ -42,10 +47,10 @@ peers = ["http://127.0.0.1:${peerPort}"]
 `;
   }
 
-  start(clock: 'right' | 'ahead', setting = ''): void {
+  start(aheadMs: number, setting = ''): void {
     writeFileSync(join(this.directory, 'akamu.toml'), `${this.#config}${setting}\n`);
-    const args = [...(clock === 'ahead' ? ['-r', './ahead.cjs'] : []), PROGRAM, 'serve'];
-    this.#child = spawn(process.execPath, args, { cwd: this.directory });
+    writeFileSync(join(this.directory, 'ahead-ms'), String(aheadMs));
+    this.#child = spawn(process.execPath, [...COMMAND, 'serve'], { cwd: this.directory });
     this.#child.stderr!.on('data', (chunk: Buffer) => (this.#log += chunk));
   }
 
@@ -53,7 +58,14 @@ peers = ["http://127.0.0.1:${peerPort}"]
     return this.#log;
   }
 
-  correctClock(): void {
+  /** Runs a command on this node's host, with its clock. */
+  async run(...args: string[]): Promise<string> {
+    const options = { cwd: this.directory };
+    return (await promisify(execFile)(process.execPath, [...COMMAND, ...args], options)).stderr;
+  }
+
+  setClock(aheadMs: number): void {
+    writeFileSync(join(this.directory, 'ahead-ms'), String(aheadMs));
     this.#child!.kill('SIGUSR2');
   }
 
@@ -75,43 +87,73 @@ peers = ["http://127.0.0.1:${peerPort}"]
   }
 }
 
-test('a node six minutes ahead syncs by default, and is not ready if a limit cuts it off', async () => {
+/** Starts the first server, and gives the second its CA. */
+async function withServers(run: (right: Server, skewed: Server) => Promise<void>): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'akamu-skew-'));
   const [first, second] = (await freeStablePorts(2)) as [number, number];
   const right = new Server(join(directory, 'right'), first, second);
   const skewed = new Server(join(directory, 'skewed'), second, first);
   try {
-    right.start('right');
+    right.start(0);
     await right.shows('/healthz', /./);
     for (const file of ['key.pem', 'cert.pem', 'root.pem']) {
       cpSync(join(right.directory, 'data/ca', file), join(skewed.directory, 'data/ca', file));
     }
-    skewed.start('ahead');
+    await run(right, skewed);
+  } finally {
+    await Promise.all([right.kill(), skewed.kill()]);
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+test('a node six minutes ahead syncs by default, and is not ready if a limit cuts it off', async () => {
+  await withServers(async (right, skewed) => {
+    skewed.start(SIX_MINUTES_MS);
     for (const server of [right, skewed]) {
       await server.shows('/readyz', /^ready/);
       await server.shows('/metrics', /akamu_gossip_exchanges_total\{.*"told"\} [1-9]/);
       assert.not.match(await server.get('/metrics'), 'reason="freshness"');
     }
     await right.shows('/metrics', /akamu_gossip_peer_clock_skew_seconds\{.*\} 3[56]\d\n/);
-    skewed.correctClock();
+    skewed.setClock(0);
     await right.shows('/metrics', /akamu_gossip_peer_clock_skew_seconds\{.*\} 0\n/);
 
     // Only the node that kept running can know whose clock has jumped.
     await skewed.kill();
-    skewed.start('ahead', 'gossip_envelope_max_age_secs = 300');
+    skewed.start(SIX_MINUTES_MS, 'gossip_envelope_max_age_secs = 300');
     await skewed.shows('/readyz', /^not ready: this node's clock is wrong: 6 minutes ahead of/);
     await right.shows('/metrics', /akamu_gossip_last_sync_age_seconds ([3-9]|\d\d)/);
     assert.is(await right.get('/readyz'), 'ready\n');
     assert.match(right.log, /verify_and_open response failed.*check the clocks/);
 
-    skewed.correctClock();
+    skewed.setClock(0);
     await skewed.shows('/readyz', /^ready/);
     await right.shows('/metrics', /akamu_gossip_last_sync_age_seconds [01][.\n]/);
     assert.not.match(right.log, 'clock is wrong');
-  } finally {
-    await Promise.all([right.kill(), skewed.kill()]);
-    rmSync(directory, { recursive: true, force: true });
-  }
+  });
+});
+
+test('a node whose clock jumped stops while its peer serves, until it is confirmed', async () => {
+  await withServers(async (right, skewed) => {
+    const wrong = /^not ready: this node's clock is wrong: 2 days ahead of another node/;
+    skewed.start(0);
+    for (const server of [right, skewed]) await server.shows('/readyz', /^ready/);
+    skewed.setClock(TWO_DAYS_MS);
+    await skewed.shows('/readyz', wrong);
+    assert.is(await right.get('/readyz'), 'ready\n');
+
+    await right.kill();
+    await skewed.shows('/readyz', /^ready/);
+    // After both have restarted, only the database knows of the jump.
+    await skewed.kill();
+    skewed.start(TWO_DAYS_MS);
+    right.start(0);
+    await right.shows('/readyz', /^ready/);
+    await skewed.shows('/readyz', wrong);
+
+    assert.match(await skewed.run('node', 'confirm-clock', '--yes'), 'trusts its clock');
+    assert.is(await skewed.get('/readyz'), 'ready\n');
+  });
 });
 
 test.run();

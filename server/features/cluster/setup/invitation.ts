@@ -29,6 +29,7 @@ const OF_THIS_NODE = [
   ['server', 'cluster_secret_file'],
   ['gossip', 'node_name'],
   ['gossip', 'peers'],
+  ['gossip', 'existing_cluster'],
   ['gossip', 'advertise_url'],
   ['admin', 'bootstrap_operator_cert_file'],
   ['admin', 'bootstrap_operator_key_file'],

@@ -70,6 +70,7 @@ export function newConfig(
   setAt(table, ['gossip', 'listen_addr'], isShared ? undefined : listenText(host.address, port));
   setAt(table, ['gossip', 'advertise_url'], isShared ? url : undefined);
   setAt(table, ['gossip', 'discovery'], true);
+  setAt(table, ['gossip', 'existing_cluster'], true);
   setAt(table, ['gossip', 'peers'], peers);
   const text = HEADER + stringify(table);
   return { text, config: parsed(schema, text) };

@@ -1,0 +1,70 @@
+// The peers that a new node began to serve without, although they may hold the cluster's data. It
+// announces their URLs in its `node` record, so they survive a restart, and reach the nodes that
+// copy their data from it.
+// Invariant: a URL stays until this node has synced with the peer there, or no longer waits for it.
+
+import { registerValue, UNKNOWN_BOUNDS } from '../../crdt/lattice.ts';
+import type { StoredRecord } from '../../crdt/record.ts';
+import { isNodeUrl, NODE } from '../members/descriptor.ts';
+
+/** Characters in the announced list. The rest of the field's limit is for its register. */
+const MAX_LENGTH = UNKNOWN_BOUNDS.size - 500;
+
+export class MissingPeers {
+  readonly #self: string;
+  /** Undefined until this node's own record has been read. */
+  #own: readonly string[] | undefined;
+  /** By the other node that has announced them. */
+  readonly #reported = new Map<string, readonly string[]>();
+  #isChanged = false;
+
+  constructor(self: string) {
+    this.#self = self;
+  }
+
+  get announced(): readonly string[] {
+    return this.#own ?? [];
+  }
+
+  get isEmpty(): boolean {
+    return this.announced.length === 0 && this.#reported.size === 0;
+  }
+
+  /** Whether this node or another has announced this URL. */
+  has(url: string): boolean {
+    return [this.announced, ...this.#reported.values()].some((urls) => urls.includes(url));
+  }
+
+  /** Applies the current version of a `node` record. */
+  observe(record: StoredRecord): void {
+    const urls = readMissingPeers(record);
+    if (record.id === this.#self) this.#own ??= urls;
+    else if (urls.length > 0) this.#reported.set(record.id, urls);
+    else this.#reported.delete(record.id);
+  }
+
+  /** Replaces this node's URLs, with as many as fit into a record. */
+  set(urls: readonly string[]): void {
+    let length = 0;
+    const fitting = urls.filter((url) => {
+      length += JSON.stringify([url]).length;
+      return length <= MAX_LENGTH;
+    });
+    this.#isChanged ||= fitting.join() !== this.announced.join();
+    this.#own = fitting;
+  }
+
+  /** Returns true once after this node's URLs have changed. */
+  takeChange(): boolean {
+    const was = this.#isChanged;
+    this.#isChanged = false;
+    return was;
+  }
+}
+
+/** Earlier releases forward any value, so a malformed one is ignored and not rejected. */
+function readMissingPeers(record: StoredRecord): readonly string[] {
+  if (NODE.stored(record, 'status') === 'removed') return [];
+  const value = registerValue(NODE.stored(record, 'missing'));
+  return Array.isArray(value) ? value.filter(isNodeUrl) : [];
+}

@@ -1,0 +1,42 @@
+// `akamu node stop-waiting` and `akamu node confirm-clock`: an operator overrules a node's caution.
+// Invariant: each says what follows, and asks before it changes anything.
+
+import { formatTime } from '../../../../core/lib/time.ts';
+import { callRoute } from '../../../cli/admin-client.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
+import { confirm, findServer, report } from '../../../cli/server-command.ts';
+
+const STOP_WAITING =
+  'This node will serve without the data that it is missing. Revoked certificates may then be ' +
+  'reported as good. Stop waiting? Type yes to confirm: ';
+
+export async function stopWaiting(values: OptionValues, context: Context): Promise<ExitCode> {
+  const server = await findServer(values, context);
+  const { awaitsData, source } = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
+  // Otherwise the server refuses, and says why.
+  const mayStop = awaitsData === true && source === null;
+  if (mayStop && !(await confirm(values, context, STOP_WAITING, 'the node is still waiting')))
+    return EXIT.failure;
+  const result = await callRoute(server, 'POST /admin/gossip/stop-waiting', {}, 'missingPeers');
+  report(values, context, result, ({ missingPeers }) => {
+    const next =
+      missingPeers.length > 0 ? '\nnext: drop the lost nodes; see: akamu cluster status' : '';
+    return `this node now serves, although its data may be incomplete${next}`;
+  });
+  return EXIT.ok;
+}
+
+export async function confirmClock(values: OptionValues, context: Context): Promise<ExitCode> {
+  const server = await findServer(values, context);
+  const question =
+    `Is it ${formatTime(Date.now())} (UTC) now? Recalls and pruning that are due by then will ` +
+    'be carried out, and cannot be undone. Type yes to confirm: ';
+  if (!(await confirm(values, context, question, 'the clock was not confirmed')))
+    return EXIT.failure;
+  const body = { timeMs: Date.now() };
+  const result = await callRoute(server, 'POST /admin/clock/confirm', body, 'timeMs');
+  report(values, context, result, ({ timeMs }) => {
+    return `the node trusts its clock, which shows ${formatTime(timeMs)}`;
+  });
+  return EXIT.ok;
+}
