@@ -31,8 +31,18 @@ export interface Boot {
   readonly signal: AbortSignal;
   /** Reports why the boot has to wait for minutes. */
   readonly announceWait: (summary: string, reason: string) => Promise<void>;
+  /** Call this last, just before creating the driver. */
+  readonly beforeRun: () => Promise<void>;
   /** Registers a cleanup, which runs before the database closes, even if the boot fails. */
   readonly defer: (cleanup: () => Promise<void>) => void;
+}
+
+/** The server's part in the first boot. */
+export interface StartHooks {
+  /** The node has started too often, and has to wait for minutes. */
+  readonly beforeWait?: () => Promise<void>;
+  /** The node has its identity. Once this resolves, it calls its peers and may report ready. */
+  readonly beforeRun?: () => Promise<void>;
 }
 
 export interface SupervisorOptions<R extends Run> {
@@ -105,8 +115,8 @@ export class Supervisor<R extends Run> {
   }
 
   /** Boots for the first time. Rejects without retrying: an operator is watching. */
-  start(beforeWait?: () => Promise<void>): Promise<void> {
-    return this.#boot({ mustExist: false }, beforeWait);
+  start(hooks: StartHooks): Promise<void> {
+    return this.#boot({ mustExist: false }, hooks);
   }
 
   /** Must be called every `storageCheckMs`. */
@@ -130,10 +140,7 @@ export class Supervisor<R extends Run> {
     await current?.release();
   }
 
-  async #boot(
-    how: { readonly mustExist: boolean },
-    beforeWait?: () => Promise<void>,
-  ): Promise<void> {
+  async #boot(how: { readonly mustExist: boolean }, hooks: StartHooks = {}): Promise<void> {
     const { open, boot, log } = this.#options;
     const { signal } = this.#closed;
     const store = await open(how);
@@ -153,8 +160,9 @@ export class Supervisor<R extends Run> {
         },
         announceWait: async (summary, reason) => {
           this.#outage = { summary, reason };
-          await beforeWait?.();
+          await hooks.beforeWait?.();
         },
+        beforeRun: async () => hooks.beforeRun?.(),
         defer: (cleanup) => cleanups.push(cleanup),
       });
       if (signal.aborted) await release();

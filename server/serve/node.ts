@@ -43,7 +43,11 @@ import { Syslog } from '../features/audit/syslog.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from '../features/ca/authorities.ts';
 import type { CertificateAuthority, OpenedCa } from '../features/ca/authority/ca.ts';
 import { rootMetadata } from '../features/ca/held-roots.ts';
-import { rememberInstalled } from '../features/ca/installed-certificates.ts';
+import {
+  type Renewal,
+  rememberInstalled,
+  shareInstalled,
+} from '../features/ca/installed-certificates.ts';
 import { issuingFrom, serialFingerprints } from '../features/ca/issuers.ts';
 import { localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.ts';
 import { markerFile } from '../features/ca/marker.ts';
@@ -66,6 +70,7 @@ import type { ListenerTls } from '../http/tls.ts';
 import { ALL_METRICS } from '../metrics.ts';
 import { LiveConfig, type ReloadCheck, type Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
+import type { StartHooks } from '../node/supervisor.ts';
 import { ServerEngine } from './engine.ts';
 import { CHECKS } from './health.ts';
 import { watchCore } from './metrics.ts';
@@ -118,6 +123,8 @@ export class ServerNode {
   readonly #outbound: OutboundTls;
   readonly #attestation: Attestation | undefined;
   #policy: Policy;
+  /** Found at startup, and not replicated yet. */
+  #renewals: Renewal[] = [];
 
   static async open(options: NodeOptions): Promise<ServerNode> {
     const { config, store, log } = options;
@@ -200,24 +207,30 @@ export class ServerNode {
 
   readonly tlsFor: OutboundTls['to'] = (destination) => this.#outbound.to(destination);
 
-  /** See `ServerEngine.start`. */
-  async start(beforeWait?: () => Promise<void>): Promise<void> {
+  /** Boots the core, once everything else that it needs to serve is in place. */
+  async start(hooks: StartHooks = {}): Promise<void> {
     await this.#outbound.loadRevocations();
-    await this.engine.start(beforeWait);
-    await rememberAuthorities(this.store, this.authorities);
-    this.marker.noteRetirements(this.authorities);
-    await this.secret.remember(this.store, this.log);
-    await rememberInstalled(this.store, this.authorities, this.engine.operator(), this.log);
-    const copies = localCopies(this.config.ca, this.authorities, this.secret.current);
-    await this.store.commit({ records: [], forget: [], meta: rootMetadata(this.authorities) });
-    await saveCopies(this.store, copies, this.log);
-    await this.shareCopies();
+    await this.engine.start({ ...hooks, beforeRun: () => this.#prepare().then(hooks.beforeRun) });
   }
 
-  /** Replicates what the cluster needs to know of this node's CA files. */
+  /** Runs late, so that a start that is refused leaves the database as it was. */
+  async #prepare(): Promise<void> {
+    const { store, authorities, log } = this;
+    await rememberAuthorities(store, authorities);
+    this.marker.noteRetirements(authorities);
+    await this.secret.remember(store, log);
+    this.#renewals = await rememberInstalled(store, authorities);
+    const copies = localCopies(this.config.ca, authorities, this.secret.current);
+    await store.commit({ records: [], forget: [], meta: rootMetadata(authorities) });
+    await saveCopies(store, copies, log);
+    await this.issuanceLog.begin(this.engine.logSigner, store, () => this.configure());
+  }
+
+  /** Replicates what the cluster needs to know of this node's CA files. Call it after `start`. */
   async shareCopies(): Promise<void> {
     const view = this.engine.operator();
     if (view === 'stopped') return;
+    await shareInstalled(this.#renewals.splice(0), view, this.log);
     await shareCopies(
       this.authorities,
       view,

@@ -51,12 +51,7 @@ async function run(server: Server, signals: Signals): Promise<void> {
   const tasks = new BackgroundTasks(node);
   const stopWatchingShortage = watchConnectionLimits(Object.values(listeners.servers), node.log);
   try {
-    await server.start(() => {
-      signals.onHangUp = () => void node.reload();
-      node.serviceManager.ready();
-    });
-    await tasks.start();
-    await listenUntilStopped(server, signals);
+    await serveUntilStopped(server, tasks, signals);
   } finally {
     // Also after a failed start: anything left open would keep the process alive.
     signals.onHangUp = () => {};
@@ -66,17 +61,24 @@ async function run(server: Server, signals: Signals): Promise<void> {
   }
 }
 
-async function listenUntilStopped(server: Server, signals: Signals): Promise<void> {
+async function serveUntilStopped(
+  server: Server,
+  tasks: BackgroundTasks,
+  signals: Signals,
+): Promise<void> {
   const { node, listeners } = server;
   const { config, engine, serviceManager } = node;
   const { report } = node.audit;
-  const addresses = await server.listen();
-  // Install the handlers first: a signal may follow the announcement immediately.
-  signals.onHangUp = () => void node.reload();
+  const notifyStarted = (): void => {
+    signals.onHangUp = () => void node.reload();
+    serviceManager.ready();
+  };
+  const addresses = await server.start(notifyStarted);
+  // The node may serve from now on, so install the handlers before anything else is awaited.
   const stopped = new Promise<string>((resolve) => {
     signals.onStop = resolve;
   });
-  serviceManager.ready();
+  notifyStarted();
   report(nodeEvent({ ...addresses, kind: 'node-started' }));
   process.stderr.write(greeting(config, thisMachine(), node.issuer().rootPem));
   void node.health.refreshUrgent();
@@ -88,6 +90,8 @@ async function listenUntilStopped(server: Server, signals: Signals): Promise<voi
     issue: operatorIssuer(() => node.issuer(), engine.record),
     print: process.stderr.isTTY ? (text) => void process.stderr.write(text) : undefined,
   });
+  await tasks.start();
+  await node.shareCopies();
   const signal = await stopped;
   report(nodeEvent({ kind: 'node-stopping', signal }));
   serviceManager.stopping();

@@ -1,5 +1,6 @@
-// A node with its database and listeners, started and stopped in order. Invariant: nothing listens
-// before the node can answer, unless its start has to wait, and the database closes last.
+// A node with its database and listeners, started and stopped in order.
+// Invariant: the core boots last, right after the listeners have opened. So a node that calls a peer
+// or reports ready accepts connections, and can answer them. The database closes last.
 // Never here: signals and other state of the process (serve.ts), because tests run several servers
 // in one process.
 
@@ -35,22 +36,17 @@ export class Server {
     this.#cancelWarning = cancelWarning;
   }
 
-  /** Boots the node. If that has to wait for minutes, opens the listeners and calls `onWait`. */
-  async start(onWait?: () => void): Promise<void> {
-    const { node } = this;
-    await node.start(async () => {
+  /**
+   * Opens the listeners, boots the node and returns the addresses in use. If the boot has to wait
+   * for minutes, it calls `onWait` with the listeners open.
+   */
+  async start(onWait?: () => void): ReturnType<NodeListeners['open']> {
+    const listen = async (): Promise<void> => {
       this.#cancelWarning();
-      // Otherwise a liveness probe or a start timeout would kill the process while it waits.
       await this.listeners.open();
-      onWait?.();
-    });
-    this.#cancelWarning();
-    await node.issuanceLog.begin(node.engine.logSigner, node.store, () => node.configure());
-  }
-
-  /** Begins to serve requests, and returns the addresses in use. */
-  listen(): ReturnType<NodeListeners['open']> {
-    this.node.engine.announceStart();
+    };
+    // Without listeners, a liveness probe or a start timeout would kill the process while it waits.
+    await this.node.start({ beforeWait: () => listen().then(onWait), beforeRun: listen });
     return this.listeners.open();
   }
 

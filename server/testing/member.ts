@@ -106,7 +106,7 @@ export class Member {
     });
     try {
       await server.start();
-      await server.listen();
+      await server.node.shareCopies();
     } catch (error) {
       await server.close();
       throw error;

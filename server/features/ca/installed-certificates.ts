@@ -7,7 +7,7 @@ import type { CaFile } from '../../../core/features/ca/files.ts';
 import type { Log } from '../../../io/log.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Store } from '../../../io/store/store.ts';
-import type { OperatorView } from '../../node/engine.ts';
+import type { OperatorSide } from '../../node/engine.ts';
 import { readableCertificates } from './authority/chain-record.ts';
 import { keyHash } from './authority/derive.ts';
 import type { Authorities } from './issuers.ts';
@@ -17,14 +17,19 @@ export function installedCertificates(id: string, files: readonly CaFile[]): rea
   return files.filter(({ ca, key }) => ca === sharedName(id) && key === undefined);
 }
 
-/** Replicates a key's certificates once it has had several. Call before `localCopies` are saved. */
+/** One of several certificates that a CA's key has had. */
+export interface Renewal {
+  readonly id: string;
+  readonly pem: string;
+}
+
+/** Returns the certificates to replicate. Call it before `localCopies` are saved. */
 export async function rememberInstalled(
   store: Store,
   authorities: Authorities,
-  node: OperatorView,
-  log: Log,
-): Promise<void> {
+): Promise<Renewal[]> {
   const metadata = await store.meta();
+  const found: Renewal[] = [];
   for (const { id, history } of authorities.values()) {
     if (history === undefined) continue;
     const prefix = `ca-cert/${id}/`;
@@ -36,15 +41,23 @@ export async function rememberInstalled(
     const all = [...new Set([...stored, ...(isKnown ? [] : [last]), current])];
     const meta = new Map(all.map((pem) => [prefix + hash('sha256', pem, 'base64url'), pem]));
     if (all.length > stored.length) await store.commit({ records: [], forget: [], meta });
-    if (node === 'stopped') continue;
-    for (const pem of renewals(all)) {
-      const result = await node.command({ kind: 'add-ca-file', ca: sharedName(id), pem });
-      if (result?.ok) continue;
-      log.warn('ca', 'cannot replicate an intermediate certificate', {
-        ca: id,
-        reason: result?.error,
-      });
-    }
+    found.push(...renewals(all).map((pem) => ({ id, pem })));
+  }
+  return found;
+}
+
+export async function shareInstalled(
+  certificates: readonly Renewal[],
+  { command }: Pick<OperatorSide, 'command'>,
+  log: Log,
+): Promise<void> {
+  for (const { id, pem } of certificates) {
+    const result = await command({ kind: 'add-ca-file', ca: sharedName(id), pem });
+    if (result?.ok) continue;
+    log.warn('ca', 'cannot replicate an intermediate certificate', {
+      ca: id,
+      reason: result?.error,
+    });
   }
 }
 

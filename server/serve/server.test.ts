@@ -1,0 +1,70 @@
+// The order in which a server starts: what peers and operators find when it first speaks.
+
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createLog } from '../../io/log.ts';
+import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
+import { freeStablePort } from '../../tools/rig/ports.ts';
+import { until } from '../../tools/rig/until.ts';
+import { configOf } from '../testing/member.ts';
+import { withMembers } from '../testing/members.ts';
+import { Server } from './server.ts';
+
+test('a peer that calls back at once reaches the gossip endpoints', async () => {
+  const port = await freeStablePort();
+  const peer = createServer((_, reply) => reply.destroy());
+  const callBack = once(peer, 'connection').then(() =>
+    fetch(`http://127.0.0.1:${port}${GOSSIP_PATHS.identity.path}`, { method: 'POST' }),
+  );
+  await once(peer.listen(0, '127.0.0.1'), 'listening');
+  const peers = [`http://127.0.0.1:${(peer.address() as AddressInfo).port}`];
+  await withMembers(async (start) => {
+    await start('a', { port, gossip: { peers } });
+    assert.match(await (await callBack).text(), 'the body must be');
+  }).finally(() => peer.close());
+});
+
+test('a node that logs that it is ready has all its listeners open, and is ready', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-server-'));
+  const shared = configOf(
+    directory,
+    `[gossip]\nlisten_addr = "127.0.0.1:${await freeStablePort()}"`,
+  );
+  const config = {
+    ...shared,
+    listenAddr: '127.0.0.1:0',
+    caListenAddr: '127.0.0.1:0',
+    admin: { ...shared.admin, listenAddr: '127.0.0.1:0' },
+    database: { ...shared.database, url: `sqlite://${join(directory, 'a.db')}` },
+  };
+  let found: readonly unknown[] | undefined;
+  const write = (line: string): void => {
+    if (!line.includes('node is ready to serve requests')) return;
+    const listening = Object.values(server.listeners.servers).map((each) => each.listening);
+    found = [listening, server.node.engine.unreadyReason];
+  };
+  const server = await Server.open({
+    config,
+    readConfig: () => ({ ok: true, config, ignored: [], file: undefined, text: '' }),
+    log: createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write }),
+  });
+  try {
+    await server.start();
+    await until(
+      () => found !== undefined,
+      () => 'the node must log that it is ready',
+    );
+    assert.equal(found, [[true, true, true, true], undefined]);
+  } finally {
+    await server.close();
+    rmSync(directory, { recursive: true });
+  }
+});
+
+test.run();
