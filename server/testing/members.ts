@@ -4,9 +4,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { reachesAllPeers } from '../../tools/rig/cluster-status.ts';
 import { until } from '../../tools/rig/until.ts';
-import { AcmeClient } from './acme-client.ts';
+import type { AcmeClient } from './acme-client.ts';
 import { Member, type MemberOptions } from './member.ts';
 
 export type Start = (name: string, options?: Partial<MemberOptions>) => Promise<Member>;
@@ -37,25 +36,8 @@ export async function withMembers(
   }
 }
 
-/** Waits until the members are ready and can call each other. */
-export async function untilConnected(members: readonly Member[]): Promise<void> {
+export async function untilReady(members: readonly Member[]): Promise<void> {
   for (const member of members) await member.ready();
-  for (const member of members) {
-    const connect = async (): Promise<boolean> => {
-      if (await isConnected(member, members.length)) return true;
-      // A node without configured peers starts no rounds, but it syncs before it adds an account.
-      await new AcmeClient().register(member);
-      return false;
-    };
-    await until(connect, () => member.lines.join('\n'));
-  }
-}
-
-async function isConnected({ engine }: Member, clusterSize: number): Promise<boolean> {
-  const view = engine.gossip();
-  if (typeof view === 'string') return false;
-  const status = await view.driver.command({ kind: 'status' });
-  return status?.ok === true && reachesAllPeers(status.value, clusterSize);
 }
 
 /** Whether a node can serve a certificate. */

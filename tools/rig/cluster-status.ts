@@ -7,7 +7,6 @@ import { until } from './until.ts';
 export interface Status {
   readonly digest: { readonly day: number; readonly sum: string };
   readonly members: readonly {
-    readonly reachable: boolean | null;
     readonly lagEvents: { readonly here: number; readonly there: number } | null;
   }[];
 }
@@ -21,17 +20,6 @@ const POLL_MS = 50;
 export async function statusOf({ adminUrl }: Node): Promise<Status | undefined> {
   const text = await getText(`${adminUrl}/admin/gossip/status`);
   return text === undefined ? undefined : (JSON.parse(text) as Status);
-}
-
-/**
- * Whether a node can call all the others. It is ready after a sync with just one of them, and
- * returns badNonce for the nonces of those that it cannot call yet.
- */
-export function reachesAllPeers(
-  { members }: Pick<Status, 'members'>,
-  clusterSize: number,
-): boolean {
-  return members.filter(({ reachable }) => reachable).length === clusterSize - 1;
 }
 
 /** Returns the milliseconds until all nodes know each other and have the same digest. */

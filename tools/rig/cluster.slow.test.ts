@@ -3,19 +3,41 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from './cluster.ts';
-import { statusOf } from './cluster-status.ts';
+import { connectTo, Session } from './session.ts';
+import { SigningKey } from './signing-key.ts';
 import { openTestbed } from './testbed.ts';
 
-test('all nodes can call each other once the cluster has started, even over slow links', async () => {
+/** Registers an account at one node with a nonce from another, and counts the badNonce errors. */
+async function badNonces(baseUrl: string, nonceOrigin: string, origin: string): Promise<number> {
+  const [issuer, receiver] = [connectTo([nonceOrigin]), connectTo([origin])];
+  const session = new Session(`${baseUrl}/acme/directory`, {
+    transport: {
+      get: (path) => issuer.get(path),
+      post: (path, body) => receiver.post(path, body),
+      close: () => {},
+    },
+  });
+  try {
+    const { newAccount } = await session.directory();
+    await session.post({ key: new SigningKey() }, newAccount, { termsOfServiceAgreed: true });
+    return session.tally.badNonces;
+  } finally {
+    issuer.close();
+    receiver.close();
+  }
+}
+
+test("nodes accept each other's nonces as soon as all are ready, even over slow links", async () => {
   const testbed = await openTestbed();
   let cluster: TestCluster | undefined;
   try {
     const databases = ['sqlite', 'sqlite', 'sqlite'] as const;
     cluster = await TestCluster.start({ ...testbed, databases, roundTripMs: 600 });
-    for (const status of await Promise.all(cluster.nodes.map(statusOf))) {
-      const reachable = status?.members.map((member) => member.reachable);
-      assert.equal(reachable, [true, true]);
-    }
+    const { baseUrl, origins } = cluster;
+    const counts = origins.flatMap((from) =>
+      origins.filter((to) => to !== from).map((to) => badNonces(baseUrl, from, to)),
+    );
+    assert.equal(await Promise.all(counts), [0, 0, 0, 0, 0, 0]);
   } finally {
     await cluster?.close();
     testbed.close();

@@ -5,7 +5,6 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AkamuOptions, AkamuProcess, type Validation } from './akamu-process.ts';
 import { type Balancer, startBalancer } from './balancer.ts';
-import { reachesAllPeers, statusOf } from './cluster-status.ts';
 import { getText } from './connection.ts';
 import { createDatabase, type DatabaseKind, type NodeDatabase } from './databases.ts';
 import { Link } from './link.ts';
@@ -53,7 +52,7 @@ export class TestCluster {
     this.#databases = databases;
   }
 
-  /** Starts all nodes and waits until they are ready and can call each other. */
+  /** Starts all nodes and waits until they are ready. */
   static async start(options: ClusterOptions): Promise<TestCluster> {
     const cluster = await TestCluster.#create(options);
     const { nodes } = cluster;
@@ -66,7 +65,7 @@ export class TestCluster {
         node.copyCa(nodes[0]!.caDirectory);
         node.launch();
       }
-      await Promise.all(nodes.map((node) => cluster.#untilConnected(node)));
+      await Promise.all(nodes.map((node) => node.untilReady()));
     } catch (error) {
       // A node that is still starting may not stop cleanly, and that error would replace this one.
       await Promise.all(nodes.map((node) => node.kill()));
@@ -152,14 +151,6 @@ export class TestCluster {
     for (const link of this.#links.values()) link.close();
     for (const database of this.#databases) await database.dispose();
     for (const stop of stops) if (stop.status === 'rejected') throw stop.reason;
-  }
-
-  async #untilConnected(node: AkamuProcess): Promise<void> {
-    await node.untilReady();
-    await node.until('reach all its peers', async () => {
-      const status = await statusOf(node);
-      return status !== undefined && reachesAllPeers(status, this.nodes.length);
-    });
   }
 
   async #openLinks(roundTripMs: number | undefined): Promise<void> {

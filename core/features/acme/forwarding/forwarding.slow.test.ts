@@ -332,6 +332,30 @@ test('a node that has just started declines a request, and the client is notifie
   assert.is(client.post(target, undefined, { nonce: reply.header('replay-nonce')! }).status, 200);
 });
 
+/** Restarts `a` after its peers have noticed the outage, and runs only until it is ready. */
+function restartUntilReady(cluster: Cluster): void {
+  const { database, metadata } = cluster.rig('a');
+  cluster.stop('a');
+  cluster.run(3);
+  cluster.restart('a', { database, metadata });
+  for (let hops = 0; hops < 20 && !cluster.rig('a').node.ready; hops++) cluster.hop(10);
+}
+
+test("a restarted node's nonces are accepted as soon as it is ready", () => {
+  const { cluster, client, target } = createFixture();
+  restartUntilReady(cluster);
+  const nonce = nonceOf(client, cluster.rig('a'));
+  assert.is(client.post(target, undefined, { nonce }).status, 200);
+});
+
+test('a request waits only briefly for a peer that calls but does not respond', () => {
+  const { cluster, client, target } = createFixture();
+  cluster.drops = (_, to) => to === 'a' && cluster.rigs.has('a');
+  restartUntilReady(cluster);
+  const nonce = nonceOf(client, cluster.rig('a'));
+  assert.is(problemOf(client.post(target, undefined, { nonce })), 'badNonce');
+});
+
 test('nonces of an older node are redeemed with it until it is upgraded', () => {
   const { cluster, client, target } = createFixture();
   cluster.older.add('a');

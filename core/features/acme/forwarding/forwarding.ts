@@ -10,6 +10,7 @@
 //   instead of 404 for anything it lacks (acme/routes.ts). After the creator is back, a node keeps
 //   serving the object while it has changes that the creator may not have seen. If a forwarded
 //   request reaches a node that lacks such an object: badNonce, and the retry is served here.
+// - It may just have started: the request first waits briefly for a sync with it.
 // - It is a legacy peer: it is only asked to redeem the nonce (redeem.ts).
 //
 // Invariant: a request is forwarded at most twice, to the creator only after its nonce is spent,
@@ -18,6 +19,7 @@
 import type { RecordKey } from '../../../crdt/record.ts';
 import { covers, EMPTY_VECTOR } from '../../../crdt/version-vector.ts';
 import type { Gossip } from '../../../gossip/gossip.ts';
+import type { LinkView } from '../../../gossip/links/link.ts';
 import { nonceIssuerId } from '../../../gossip/members/descriptor.ts';
 import { supports } from '../../../gossip/versions/gates.ts';
 import { toHex } from '../../../lib/bytes.ts';
@@ -26,6 +28,7 @@ import type { Json } from '../../../lib/json.ts';
 import type { Relayed, WebRequest } from '../../../lib/web.ts';
 import type { Context as RuntimeContext } from '../../../runtime/context.ts';
 import { slot } from '../../../runtime/context.ts';
+import { syncKey } from '../../../runtime/node.ts';
 import type { CallEnded } from '../../../runtime/peer-call.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
 import { parseAccountId } from '../accounts/account-url.ts';
@@ -52,6 +55,8 @@ interface Progress {
   ended?: Ended;
   /** Its nonce was spent by another node, or here before it was forwarded. */
   isNonceSpent?: boolean;
+  /** It has waited for a sync with its nonce's issuer, which it does only once. */
+  hasAwaitedIssuer?: boolean;
 }
 
 export const progressOf = slot((_: Memory): Progress => ({}));
@@ -115,6 +120,7 @@ export function receiveForwarded(tx: Transaction, ended: CallEnded<RelayCall, Re
 
 function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewhere | undefined {
   const progress = progressOf(tx.memory);
+  if (progress.hasAwaitedIssuer) tx.memory.waited = false;
   const nonces = noncesOf(tx.node);
   const { web, via } = input;
   const jws = outerOf(tx, web);
@@ -139,9 +145,21 @@ function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewher
     throw problem('badNonce', 'this nonce was forwarded to a node that did not issue it');
   }
   const issuer = cluster.membership.withIssuer(nonce.issuer);
-  if (issuer === undefined || cluster.links.to(issuer).isLegacy()) return undefined;
-  if (!cluster.links.to(issuer).canForward()) throw problem('badNonce', NO_ANSWER);
+  if (issuer === undefined) return undefined;
+  const link = cluster.links.to(issuer);
+  if (link.isLegacy()) return undefined;
+  if (isConnecting(link) && !progress.hasAwaitedIssuer) {
+    progress.hasAwaitedIssuer = true;
+    delete progress.forwarding;
+    return { kind: 'wait', key: syncKey(issuer), ms: ACME_LIMITS.connectingMs };
+  }
+  if (!link.canForward()) throw problem('badNonce', NO_ANSWER);
   return send(tx, cluster, input, issuer, false);
+}
+
+/** A peer that has just started is ready after one sync, which may be before its first with us. */
+function isConnecting(link: LinkView): boolean {
+  return link.isUp() ? link.seen === undefined : link.mayBeUp();
 }
 
 /** The outer JWS; undefined if the request cannot be forwarded. */

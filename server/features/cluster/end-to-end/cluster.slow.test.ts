@@ -10,7 +10,7 @@ import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { receives, serves, untilConnected, withMembers } from '../../../testing/members.ts';
+import { receives, serves, untilReady, withMembers } from '../../../testing/members.ts';
 import { startTap } from '../../../testing/tap.ts';
 
 test('a peer that is down is skipped, and found once it is up', async () => {
@@ -134,7 +134,7 @@ test('every step of an order can go to a different node without a badNonce', asy
     const b = await start('b', { gossip: { peers: [a.url] } });
     const c = await start('c', { gossip: { peers: [a.url, b.url] } });
     const members = [a, b, c];
-    await untilConnected(members);
+    await untilReady(members);
     const clients = await Promise.all(
       members.map(async (member) => {
         const client = new AcmeClient();

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { untilConnected, withMembers } from '../../../testing/members.ts';
+import { untilReady, withMembers } from '../../../testing/members.ts';
 import { descriptorOf, exchange, rotate } from '../../../testing/rotation.ts';
 
 /** Messages a node has refused, by reason. */
@@ -20,7 +20,7 @@ test('a peer that has only a retired key reconnects, if both nodes know each oth
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
     const c = await start('c', { gossip: { peers: [a.url] } });
-    await untilConnected([a, b, c]);
+    await untilReady([a, b, c]);
     await exchange(b, c, 'before');
     const ports = [b.port, c.port];
     await b.close();
@@ -46,7 +46,7 @@ test('the cluster keeps working while one node rotates, and clients see no error
     const c = await start('c', { gossip: { peers: [a.url, b.url] } });
     a.reload({ gossip: { peers: [b.url, c.url] } });
     const members = [a, b, c];
-    await untilConnected(members);
+    await untilReady(members);
     const before = members.map(refusals);
     let isOver = false;
     const clients = await Promise.all(
