@@ -12,6 +12,7 @@ export type Rows = readonly (readonly Cell[])[];
 /** A read-only connection. `?` in the SQL is a positional placeholder. */
 export interface Connection {
   query(sql: string, values: readonly Cell[]): Promise<Rows>;
+  /** Aborts the query in flight. */
   close(): Promise<void>;
 }
 
@@ -55,14 +56,16 @@ export class ReaderOnDemand implements Reader {
     return answer;
   }
 
+  /** Rejects the queries that have not finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#idle);
-    await this.#last;
     await this.#drop();
+    await this.#last;
   }
 
   async #request(sql: string, values: readonly Cell[]): Promise<Rows> {
+    if (this.#isClosed) throw new StoreError('closed');
     this.#connection ??= this.#open();
     try {
       return await (await this.#connection).query(sql, values);

@@ -11,6 +11,7 @@ import { UNFINISHED } from '../../io/store/copy.ts';
 import { type DatabaseServer, labelOf } from '../../io/store/database-url.ts';
 import { MemoryStore } from '../../io/store/memory.ts';
 import { type Reader, ReaderOnDemand } from '../../io/store/reader.ts';
+import { withDeadline } from '../../io/store/sql/deadline.ts';
 import { mariadbConnector, openMariadb } from '../../io/store/sql/mariadb.ts';
 import { openPostgres, postgresConnector } from '../../io/store/sql/postgres.ts';
 import { ServerUnavailable, type Session, SILENCE_SECS } from '../../io/store/sql/session.ts';
@@ -134,8 +135,7 @@ export function openReader(config: DatabaseConfig): Reader {
       throw new StoreError('failed', 'an in-memory database cannot be searched; use a file');
     }
     if (target.kind === 'sqlite') return readSqlite(target.path);
-    const session = await openSession(target);
-    return { query: (sql, values) => session.query(sql, values), close: () => session.end() };
+    return withDeadline(() => openSession(target));
   });
 }
 

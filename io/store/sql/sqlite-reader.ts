@@ -1,53 +1,59 @@
-// Reads a SQLite file that a node is writing to. Queries run in their own thread, so a slow one
-// blocks neither the node nor its commits.
-// Invariant: the thread finishes its query before it exits, even after a timeout. Terminating it
-// while libsql builds a row would abort the process.
+// Reads a SQLite file that a node is writing to. Queries run in a child process, so a slow one
+// blocks neither the node nor its commits. A thread would not do: no driver can interrupt a query,
+// so it would keep its core, and the process could not exit before it.
 
-import { Worker } from 'node:worker_threads';
+import { fork } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import type { Connection, Rows } from '../reader.ts';
 import { StoreError } from '../store.ts';
-import type { Answer, Question } from './sqlite-reader-worker.ts';
+import { type AbortableConnection, withDeadline } from './deadline.ts';
+import type { Answer, Question } from './sqlite-reader-process.ts';
 
-/** The same as the statement timeout on database servers. */
-const ANSWER_MS = 30_000;
 // The path of the compiled module, which is next to this one.
-const WORKER = new URL('./sqlite-reader-worker.js', import.meta.url);
+const PROGRAM = fileURLToPath(new URL('./sqlite-reader-process.js', import.meta.url));
 
 /** Runs one query at a time. Rejects with a `StoreError`, also if the file cannot be opened. */
-export function readSqlite(file: string, answerMs: number = ANSWER_MS): Connection {
-  const worker = new Worker(WORKER, { workerData: file, name: 'sqlite-reader' });
-  const exited = new Promise((resolve) => worker.once('exit', resolve));
-  let settle: ((answer: Answer) => void) | undefined;
-  let failure: string | undefined;
-  const fail = (reason: string): void => {
-    failure ??= reason;
-    settle?.({ error: failure });
-  };
-  worker.on('message', (answer: Answer) => settle?.(answer));
-  worker.on('error', (error: Error) => fail(error.message));
-  worker.on('exit', () => fail('its worker thread exited'));
-  // The thread only reads, so nothing is lost if the process exits first.
-  worker.unref();
-  const query = (question: Question): Promise<Answer> =>
-    new Promise((resolve) => {
-      settle = resolve;
-      if (failure === undefined) worker.postMessage(question);
-      else resolve({ error: failure });
-    });
+export function readSqlite(file: string, answerMs?: number): Connection {
+  return withDeadline(async () => startProcess(file), answerMs);
+}
+
+function startProcess(file: string): AbortableConnection {
+  const child = fork(PROGRAM, [file], {
+    execArgv: [],
+    // It needs no TLS, and Node.js takes longer to read these than to start.
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
+    serialization: 'advanced',
+    stdio: 'ignore',
+  });
+  let settle = (_: Answer): void => {};
+  const ended = new Promise<string>((resolve) => {
+    child.on('error', ({ message }) => resolve(`cannot run the search process: ${message}`));
+    child.on('exit', (code, signal) => resolve(`the search process exited (${signal ?? code})`));
+  });
+  let failure: Answer | undefined;
+  void ended.then((error) => {
+    failure = { error };
+    settle(failure);
+  });
+  child.on('message', (answer: Answer) => settle(answer));
+  // It only reads, so nothing is lost if this process exits first.
+  child.unref();
+  child.channel?.unref();
   return {
     query: async (sql, values): Promise<Rows> => {
-      const timer = setTimeout(() => {
-        fail(`timed out after ${answerMs / 1000} s; narrow the query`);
-      }, answerMs);
-      const answer = await query({ sql, values });
-      clearTimeout(timer);
+      const answer = await new Promise<Answer>((resolve) => {
+        settle = resolve;
+        if (failure !== undefined) resolve(failure);
+        else if (child.connected) child.send({ sql, values } satisfies Question);
+      });
       if ('rows' in answer) return answer.rows;
       throw new StoreError('failed', answer.error);
     },
-    close: async () => {
-      worker.ref();
-      worker.postMessage('close');
-      await exited;
+    end: async () => {
+      child.ref();
+      if (child.connected) child.disconnect();
+      await ended;
     },
+    destroy: () => void child.kill('SIGKILL'),
   };
 }
