@@ -73,7 +73,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     summary: 'Print a load balancer configuration for the cluster.',
     details: [
       'The configuration lists all nodes that the running server knows, with health checks. Print',
-      'it again after you add or remove a node.',
+      'it again after you add or remove a node. It contains only names that resolve on this host.',
     ],
     argument: {
       name: 'PROGRAM',

@@ -89,6 +89,9 @@ export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen fro
     sum: s.text('The checksum.'),
   }),
   members: s.list(PEER, 'The other nodes.'),
+  aliases: s.addedLater(
+    s.map(s.texts('URLs that it does not advertise.'), 'Where other nodes reach each node, by ID.'),
+  ),
   strangers: s.texts('Configured peer URLs that match no member and have not responded.'),
   removed: s.texts('IDs of removed nodes.'),
   replaced: s.addedLater(

@@ -5,9 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { errorMessage } from '../../../../core/lib/errors.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { put } from '../../../cli/testing/node-directory.ts';
-import { resolveNodes } from '../setup/node-addresses.ts';
+import { type ResolvedHost, resolveCluster, resolveListed } from '../setup/node-addresses.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-balancer-'));
 const CLUSTER = `listen_addr = "[::]:8443"
@@ -21,7 +22,7 @@ test.after(() => rmSync(directory, { recursive: true }));
 function balancer(
   program: string,
   config: string,
-  nodes = `${program === 'nginx' ? '10.0.0.2' : 'b.test'}, [fd00::1]`,
+  nodes = '10.0.0.2, [fd00::1]',
 ): Promise<CommandRun> {
   const file = join(directory, 'akamu.toml');
   put({ [file]: config });
@@ -43,7 +44,7 @@ test('the ports in URLs map to the ports of the nodes, with health checks', asyn
       'bind :80\n',
       'httpchk GET /readyz',
       'node2 [fd00::1]:8443 check check-ssl',
-      'node1 b.test:8080 check',
+      'node1 10.0.0.2:8080 check',
     ],
     [
       'nginx',
@@ -57,7 +58,7 @@ test('the ports in URLs map to the ports of the nodes, with health checks', asyn
       'caddy',
       'https://:443 {',
       'http://:80 {',
-      'b.test:8443 [fd00::1]:8443',
+      '10.0.0.2:8443 [fd00::1]:8443',
       'health_uri /readyz',
       'tls_server_name ca.test',
     ],
@@ -97,7 +98,10 @@ test('for nodes without TLS, the balancer terminates it', async () => {
 
 test('health checks avoid a listener that requires client certificates', async () => {
   const required = '[tls.client_auth]\nrequired = true\n';
-  assert.match((await balancer('haproxy', CLUSTER + required)).out, 'b.test:8443 check port 8080');
+  assert.match(
+    (await balancer('haproxy', CLUSTER + required)).out,
+    '10.0.0.2:8443 check port 8080',
+  );
   assert.match(
     (await balancer('haproxy', `listen_addr = "[::]:1"\n${required}`)).err,
     'set ca_listen_addr',
@@ -139,15 +143,47 @@ test('every port in a certificate is served', async () => {
   assert.match(out, /bind :80\n.*\n {2}bind :2560\n/);
 });
 
-test('names that do not resolve are left out with a warning, unless none does', async () => {
+const ADDRESSES = new Map([
+  ['a', '10.0.0.1'],
+  ['a.test', '10.0.0.1'],
+  ['b.test', '10.0.0.2'],
+]);
+
+async function lookup(name: string): Promise<{ address: string }> {
+  const address = ADDRESSES.get(name);
+  if (address === undefined) throw new Error('ENOTFOUND');
+  return { address };
+}
+
+function hostsOrError(resolved: Promise<readonly ResolvedHost[]>): Promise<string> {
+  return resolved.then((all) => all.map(({ host }) => host).join(' '), errorMessage);
+}
+
+test('listed names that do not resolve are left out with a warning, and one must remain', async () => {
   const warnings: string[] = [];
-  const lookup = async (name: string) =>
-    name === 'a' ? { address: '10.0.0.1' } : Promise.reject(new Error(name));
-  const resolve = (...nodes: string[]) =>
-    resolveNodes(nodes, (text) => warnings.push(text), lookup);
-  assert.equal(await resolve('a', 'gone', 'fd00::1'), ['10.0.0.1', 'fd00::1']);
-  assert.equal(await resolve('gone'), ['gone']);
-  assert.match(warnings.join(), /gone, and it was left out.*gone, and nginx will not start/);
+  const resolve = (...hosts: string[]) =>
+    resolveListed(hosts, (text) => warnings.push(text), lookup);
+  assert.equal(await resolve('a', 'gone', 'fd00::1'), [
+    { host: 'a', address: '10.0.0.1' },
+    { host: 'fd00::1', address: 'fd00::1' },
+  ]);
+  assert.match(warnings.join(), 'gone, so it was left out');
+  assert.match(await hostsOrError(resolve('gone')), /cannot resolve gone; .*--nodes/);
+});
+
+test('a node whose name does not resolve is listed as its peers reach it, or is an error', async () => {
+  const url = (host: string) => `http://${host}:8082`;
+  const hosts = ([own, ...ofOwn]: string[], [peer, ...ofPeer]: string[]) => {
+    const members = [{ node: 'B', url: url(peer!) }];
+    const aliases = { A: ofOwn.map(url), B: ofPeer.map(url) };
+    return hostsOrError(resolveCluster({ node: 'A', url: url(own!), members, aliases }, lookup));
+  };
+  assert.is(await hosts(['gone', 'a.test'], ['b', 'gone.test', 'b.test']), 'a.test b.test');
+  assert.is(await hosts(['a', '[fd00::1]'], ['b.test', '10.0.0.2']), 'fd00::1 b.test');
+  assert.is(await hosts(['a.test', '10.0.0.1'], ['b.test']), 'a.test b.test');
+  assert.is(await hosts(['a'], ['b.test']), 'a b.test');
+  assert.is(await hosts(['gone', '127.0.0.11'], ['127.0.0.12']), '127.0.0.11 127.0.0.12');
+  assert.match(await hosts(['a'], ['b', '127.0.0.1']), /cannot resolve b,.*\n.*advertise_url/);
 });
 
 test.run();

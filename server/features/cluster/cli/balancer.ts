@@ -2,12 +2,12 @@
 // Never here: the configurations themselves (server/features/cluster/setup/balancer.ts).
 
 import { OperatorError } from '../../../../io/operator-error.ts';
-import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { findServer, warn } from '../../../cli/server-command.ts';
+import type { Config } from '../../../config/config.ts';
 import { caddy, haproxy, layoutOf, nginx } from '../setup/balancer.ts';
-import { resolveNodes } from '../setup/node-addresses.ts';
-import { nodeUrls } from './node-urls.ts';
+import { type ResolvedHost, resolveCluster, resolveListed } from '../setup/node-addresses.ts';
 
 const PROGRAMS = new Map(Object.entries({ haproxy, nginx, caddy }));
 
@@ -17,29 +17,42 @@ export async function printBalancer(values: OptionValues, context: Context): Pro
     throw new UsageError('unknown program; use haproxy, nginx or caddy');
   }
   const config = await findServer(values, context);
-  const listed = textOption(values, 'nodes')?.split(',');
-  const hosts = (listed ?? (await knownHosts(config))).map((host) => {
-    return host.trim().replace(/^\[(.*)\]$/, '$1');
-  });
-  const layout = layoutOf(config, [...new Set(hosts)].sort());
-  const nodes =
-    render === nginx
-      ? await resolveNodes(layout.nodes, (text) => warn(context, text))
-      : layout.nodes;
+  const listed = textOption(values, 'nodes');
+  const resolved = await (listed === undefined
+    ? knownHosts(config)
+    : listedHosts(listed, config, context));
+  const layout = layoutOf(config, resolved.map(({ host }) => host).sort());
+  // nginx does not start if a name stops resolving, so it gets addresses.
+  const nodes = render === nginx ? resolved.map(({ address }) => address).sort() : layout.nodes;
   context.print(render({ ...layout, nodes }));
 }
 
-async function knownHosts(config: AdminServer): Promise<readonly string[]> {
+function listedHosts(
+  list: string,
+  config: Config,
+  context: Context,
+): Promise<readonly ResolvedHost[]> {
+  const hosts = list.split(',').map((host) => host.trim().replace(/^\[(.*)\]$/, '$1'));
+  // Rejects invalid names before they are looked up.
+  const { nodes } = layoutOf(config, [...new Set(hosts)]);
+  return resolveListed(nodes, (text) => warn(context, text));
+}
+
+async function knownHosts(config: AdminServer): Promise<readonly ResolvedHost[]> {
   const fix = 'list the nodes with --nodes';
   if (config.gossip === undefined) {
     throw new OperatorError(
       `this node is in single-node mode; run akamu cluster invite, or ${fix}`,
     );
   }
-  const urls = await nodeUrls(config).catch((error) => {
-    throw error instanceof AdminFailure ? new OperatorError(`${error.message}\nor ${fix}`) : error;
-  });
-  const hosts = urls.map((url) => new URL(url).hostname);
-  if (new Set(hosts).size === hosts.length) return hosts;
+  const status = await callRoute(config, 'GET /admin/gossip/status', {}, 'members').catch(
+    (error) => {
+      throw error instanceof AdminFailure
+        ? new OperatorError(`${error.message}\nor ${fix}`)
+        : error;
+    },
+  );
+  const hosts = await resolveCluster(status);
+  if (new Set(hosts.map(({ host }) => host)).size === hosts.length) return hosts;
   throw new OperatorError(`several nodes share a host, so their ACME ports are unknown; ${fix}`);
 }

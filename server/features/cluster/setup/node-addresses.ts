@@ -1,29 +1,80 @@
-// Resolves the names of nodes in advance for nginx, which does not start if one of them fails.
+// Chooses the hosts for a load balancer's configuration.
+// Invariant: every name that it returns resolves on this machine.
 
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost, ownAddresses } from '../../../../io/own-addresses.ts';
+import { printable } from '../../../../io/printable.ts';
+import { hostOf } from '../../../config/peer-address.ts';
 
 type Lookup = (name: string) => Promise<{ readonly address: string }>;
 
-/** Leaves out the names that do not resolve. If none does, the balancer may know them: all stay. */
-export async function resolveNodes(
-  nodes: readonly string[],
-  warn: (message: string) => void,
+export interface ResolvedHost {
+  readonly host: string;
+  readonly address: string;
+}
+
+/** The part of a cluster status that says where the nodes are. */
+export interface KnownUrls {
+  readonly node: string;
+  readonly url: string;
+  readonly members: readonly { readonly node: string; readonly url: string }[];
+  /** Absent if the server runs an earlier release. */
+  readonly aliases?: { readonly [node: string]: readonly string[] } | undefined;
+}
+
+const FIX = 'list the IP addresses of the nodes with --nodes';
+
+/** A host for each node of the cluster. Throws an OperatorError if a node has none that resolves. */
+export function resolveCluster(
+  { node: self, url: ownUrl, members, aliases = {} }: KnownUrls,
   resolve: Lookup = lookup,
-): Promise<readonly string[]> {
-  const addresses = await Promise.all(
-    nodes.map(async (node) => {
-      if (isIP(node) || isLoopbackHost(node)) return node;
-      const address = (await resolve(node).catch(() => undefined))?.address;
-      // Debian maps the host's own name to 127.0.1.1.
-      return address && isLoopbackHost(address) ? ownAddresses()[0]?.address : address;
+): Promise<readonly ResolvedHost[]> {
+  const all = [{ node: self, url: ownUrl }, ...members];
+  // A node that was rebuilt is listed twice until its former ID is replaced.
+  const nodes = all.filter(({ url }, at) => all.findIndex((each) => each.url === url) === at);
+  // Unless the nodes share this machine, an alias on loopback is a tunnel on another node's host.
+  const isLocal = nodes.some(({ url }) => isLoopbackHost(hostOf(url)));
+  const isUsable = (alias: string): boolean => isLocal || !isLoopbackHost(alias);
+  return Promise.all(
+    nodes.map(async ({ node, url }) => {
+      const host = hostOf(url);
+      const others = (aliases[node] ?? []).map(hostOf).filter(isUsable);
+      // A machine's own short name often resolves only on that machine.
+      const isDoubtful = node === self && !/[.:]/.test(host);
+      for (const each of new Set(isDoubtful ? [...others, host] : [host, ...others])) {
+        const resolved = await resolveHost(each, resolve);
+        if (resolved !== undefined) return resolved;
+      }
+      throw new OperatorError(
+        `cannot resolve ${printable(host)}, and that node has no other known address\n` +
+          `set its [gossip] advertise_url, or ${FIX}`,
+      );
     }),
   );
-  const found = addresses.filter((address) => address !== undefined);
-  const effect = found.length === 0 ? 'nginx will not start unless it can' : 'it was left out';
-  for (const node of nodes.filter((_, at) => addresses[at] === undefined)) {
-    warn(`cannot resolve ${node}, and ${effect}; list IP addresses with --nodes`);
-  }
-  return found.length === 0 ? nodes : found;
+}
+
+/** Leaves out the names that do not resolve. Throws an OperatorError if that leaves none. */
+export async function resolveListed(
+  hosts: readonly string[],
+  warn: (message: string) => void,
+  resolve: Lookup = lookup,
+): Promise<readonly ResolvedHost[]> {
+  const results = await Promise.all(hosts.map((host) => resolveHost(host, resolve)));
+  const found = results.filter((each) => each !== undefined);
+  if (found.length === 0) throw new OperatorError(`cannot resolve ${hosts.join(', ')}; ${FIX}`);
+  for (const host of hosts.filter((_, at) => results[at] === undefined))
+    warn(`cannot resolve ${host}, so it was left out; ${FIX}`);
+  return found;
+}
+
+async function resolveHost(host: string, resolve: Lookup): Promise<ResolvedHost | undefined> {
+  if (isIP(host)) return { host, address: host };
+  const found = (await resolve(host).catch(() => undefined))?.address;
+  if (found === undefined) return undefined;
+  if (isLoopbackHost(host)) return { host, address: host };
+  // Debian maps the host's own name to 127.0.1.1.
+  const address = isLoopbackHost(found) ? ownAddresses()[0]?.address : found;
+  return address === undefined ? undefined : { host, address };
 }
