@@ -39,7 +39,6 @@ test('a single node is ready after its last start-up task, and no sooner', () =>
 
 const HEALTHY: HostConditions = {
   outage: undefined,
-  isStarting: false,
   isStopping: false,
   clock: undefined,
   signerError: () => undefined,
@@ -53,7 +52,6 @@ test("the host's reasons come before the core's, except for the signer's", () =>
   for (const [condition, reason] of [
     [{ clock: { error: 'wrong clock', action: 'stop' } }, 'wrong clock'],
     [{ isStopping: true }, 'stopping'],
-    [{ isStarting: true }, 'starting'],
     [{ outage: 'no database' }, 'no database'],
   ] as const) {
     host = { ...host, ...condition };
@@ -63,7 +61,6 @@ test("the host's reasons come before the core's, except for the signer's", () =>
 
 test('a node that is stopping or has no signer still admits clients', () => {
   assert.ok(admitsClients({ ...HEALTHY, isStopping: true, signerError: () => 'no signer' }));
-  assert.not(admitsClients({ ...HEALTHY, isStarting: true }));
 });
 
 test('a suspect clock stops a node, holds back its clients, or does neither', () => {

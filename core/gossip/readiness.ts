@@ -164,8 +164,6 @@ export function awaitedUrls(
 export interface HostConditions {
   /** The core is not running, or its storage hangs. */
   readonly outage: string | undefined;
-  /** The listeners have opened ahead of the rest of the server. */
-  readonly isStarting: boolean;
   readonly isStopping: boolean;
   /** Set while this node suspects its own clock. */
   readonly clock: ClockVerdict | undefined;
@@ -175,7 +173,6 @@ export interface HostConditions {
 /** The most important reason why a node is not ready, given the core's; undefined if it is ready. */
 export function unreadyReason(host: HostConditions, core: string | undefined): string | undefined {
   if (host.outage !== undefined) return host.outage;
-  if (host.isStarting) return 'starting';
   if (host.isStopping) return 'stopping';
   if (host.clock?.action === 'stop') return host.clock.error;
   return core ?? host.signerError();
@@ -186,5 +183,5 @@ export function unreadyReason(host: HostConditions, core: string | undefined): s
  * the load balancer has noticed, and one without its signer still accepts revocations.
  */
 export function admitsClients(host: HostConditions): boolean {
-  return !host.isStarting && clockErrorOf(host.clock) === undefined;
+  return clockErrorOf(host.clock) === undefined;
 }

@@ -49,7 +49,13 @@ import { buildRevocationList } from '../features/revocation/crl-source.ts';
 import { RefusedCrls } from '../features/revocation/refused-crls.ts';
 import type { Engine, OperatorView, RequestHandler } from '../node/engine.ts';
 import { loadIdentity, type NodeIdentity } from '../node/identity.ts';
-import { type Boot, type Run, Supervisor, type SupervisorOptions } from '../node/supervisor.ts';
+import {
+  type Boot,
+  type Run,
+  type StartHooks,
+  Supervisor,
+  type SupervisorOptions,
+} from '../node/supervisor.ts';
 import { recordedNode, type Steppable } from '../recorder.ts';
 
 export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' | 'log'> {
@@ -88,8 +94,6 @@ export class ServerEngine implements Engine {
   #policy: Policy;
   /** The peer URLs, once they have been reconfigured. */
   #peers: readonly string[] | undefined;
-  /** The listeners have opened ahead of the rest of the server, and must not serve yet. */
-  #isStarting = false;
   #isStopping = false;
   #checks: NodeJS.Timeout | undefined;
 
@@ -105,12 +109,8 @@ export class ServerEngine implements Engine {
     );
   }
 
-  /** Calls `beforeWait` if the node has started too often, and has to wait for minutes. */
-  async start(beforeWait?: () => Promise<void>): Promise<void> {
-    await this.#supervisor.start(async () => {
-      this.#isStarting = beforeWait !== undefined;
-      await beforeWait?.();
-    });
+  async start(hooks: StartHooks): Promise<void> {
+    await this.#supervisor.start(hooks);
     this.#checks = setInterval(() => this.#check(), LIMITS.storageCheckMs).unref();
   }
 
@@ -159,7 +159,6 @@ export class ServerEngine implements Engine {
     const { usable, outage } = this.#supervisor;
     return {
       outage: usable === undefined ? outage.summary : undefined,
-      isStarting: this.#isStarting,
       isStopping: this.#isStopping,
       clock: this.running?.membership?.calls.clocks.verdict,
       signerError: () =>
@@ -231,11 +230,6 @@ export class ServerEngine implements Engine {
     this.running?.driver.submit({ kind: 'configure', policy: current, peers });
   }
 
-  /** Lets the node serve after a start that had to wait. */
-  announceStart(): void {
-    this.#isStarting = false;
-  }
-
   /** Reports the node as not ready, although it still serves. */
   announceStop(): void {
     this.#isStopping = true;
@@ -294,6 +288,7 @@ export class ServerEngine implements Engine {
     await marker.compare(store);
     // As late as possible: an attempt that fails before this takes no origin, and is free.
     if (budget !== undefined) await saveStartBudget(store, budget);
+    await boot.beforeRun();
     const { node, stepper } = this.#createNode(bootId, identity, membership?.gossip);
     const driver = new Driver(stepper, this.#ports(boot, membership));
     void marker.catchUp(store);

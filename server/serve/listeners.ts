@@ -4,6 +4,7 @@
 import type { IncomingMessage, Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import { hostname } from 'node:os';
+import { statusLifetimeMs } from '../../core/features/acme/certificates/crl.ts';
 import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import { caById } from '../../core/features/ca/policy.ts';
 import { drain, endKeepAlive } from '../../io/http/listen.ts';
@@ -149,7 +150,8 @@ function publicRoutes(node: ServerNode): Routes {
   const observe = observeRequests(node.metrics, log);
   const ocsp = new OcspResponses({
     authorities,
-    validityMs: (id) => (caById(node.policy, id) ?? node.policy.cas[0]).crlNextUpdateMs,
+    validityMs: (id) =>
+      statusLifetimeMs(engine.running?.node.context, caById(node.policy, id) ?? node.policy.cas[0]),
     rootKeyFile: (id) => config.ca.find((ca) => ca.id === id)?.rootKeyFile,
     keyAccess: (id) => config.ca.find((ca) => ca.id === id),
     answer: engine.answer,

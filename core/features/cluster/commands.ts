@@ -75,6 +75,12 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     members: [...membership.present]
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map((descriptor) => memberStatus(tx, cluster, state, descriptor)),
+    aliases: Object.fromEntries(
+      [membership.self, ...membership.present].map(({ node }) => [
+        node,
+        membership.aliasesOf(node),
+      ]),
+    ),
     /** Configured URLs that belong to no member and have had no handshake since startup. */
     strangers: membership.unidentified.filter((url) => !isOfMember(membership, url)),
     removed: [...membership.removed].sort(),

@@ -55,6 +55,12 @@ test('a node reaches members that it does not list at the URLs that others use, 
   assert.equal(called(cluster, 'c'), [fullUrl('a'), fullUrl('b')]);
 });
 
+test('a node learns the URL at which its peers reach it', () => {
+  const cluster = new NamedHosts('a', 'b');
+  cluster.run(2);
+  assert.equal(cluster.status('a').aliases, { a: [fullUrl('a')], b: [] });
+});
+
 test('a member is also looked for while its syncs succeed in reverse', () => {
   const cluster = new NamedHosts('a', 'b');
   cluster.install('c', ['a']);

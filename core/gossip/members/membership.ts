@@ -60,6 +60,7 @@ export type MembershipView = Pick<
   | 'unknownUrls'
   | 'urlOf'
   | 'urlsOf'
+  | 'aliasesOf'
   | 'withIssuer'
   | 'canAdmit'
   | 'isGenuine'
@@ -193,6 +194,11 @@ export class Membership {
   urlsOf(node: string): readonly string[] {
     const descriptor = this.members.get(node);
     return descriptor === undefined ? [] : this.#likelyUrls(descriptor);
+  }
+
+  /** Where other members have found a node, which may be this one. */
+  aliasesOf(node: string): readonly string[] {
+    return [...new Set(this.announcements.aliases.reported(node))];
   }
 
   #likelyUrls({ node, url: advertised }: NodeDescriptor): readonly string[] {

@@ -18,13 +18,16 @@ test.after.each(() => rmSync(directory, { recursive: true }));
 
 /** Runs a command on the configuration of a member. */
 async function akamu(
-  member: { name: string; port: number },
+  member: { name: string; port: number; host?: Member },
   ...args: string[]
 ): Promise<CommandRun> {
   const file = join(directory, `${member.name}.toml`);
   const database = `[database]\nurl = "sqlite://${join(directory, `${member.name}.db`)}"\n`;
   writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n[gossip]\n${database}`);
-  return runCommand([...args, '--config', file]);
+  return runCommand([...args, '--config', file], {
+    hostProof: async (_, { method, target, body }) =>
+      member.host?.asHost(method, target, body).Authorization,
+  });
 }
 
 test('a node that was never started has no identity, and the fix is named', async () => {
@@ -38,7 +41,7 @@ test('an invited node whose peer is lost serves once it is told to stop waiting'
   const lost = `http://127.0.0.1:${await freeStablePort()}`;
   const gossip = { peers: [lost], existingCluster: true };
   const member = await Member.start({ directory, name: 'a', gossip });
-  const at = { name: 'a', port: member.port };
+  const at = { name: 'a', port: member.port, host: member };
   await member.logged(/no KEM key for peer/);
   assert.match((await akamu(at, 'cluster', 'status')).out, 'akamu node stop-waiting');
   assert.match((await akamu(at, 'node', 'stop-waiting')).err, 'the node is still waiting');
