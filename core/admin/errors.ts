@@ -49,6 +49,8 @@ export const COMMAND_ERRORS: CommandErrors = {
     'the change is saved on this node, but no peer has confirmed it',
     'it replicates when a peer is back; check the nodes with: akamu cluster status',
   ),
+  isAbsence: ({ code }) => code === 'not_found',
+  unconfirmed: (refused) => ({ ...refused, code: 'peers_unreachable' }),
 };
 
 export function notReady(reason: string): Refusal {

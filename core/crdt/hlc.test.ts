@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../lib/limits.ts';
 import {
   follow,
   HLC_ZERO,
@@ -12,6 +13,7 @@ import {
   timestampNode,
 } from './hlc.ts';
 
+const LEAD_MS = LIMITS.timestampLeadMs;
 const moment = fc.record({
   ms: fc.oneof(fc.nat(3), fc.integer({ min: 0, max: MAX_TIMESTAMP_MS })),
   counter: fc.oneof(fc.nat(3), fc.nat(0xffff)),
@@ -61,9 +63,9 @@ test('stamps sort by code unit as (ms, counter, node)', () => {
   );
 });
 
-test('every stamp of a node is greater than the one before, whatever its wall clock does', () => {
+test('every stamp of a node is greater than the one before, if its wall clock goes back a little', () => {
   fc.assert(
-    fc.property(fc.array(fc.oneof(fc.nat(5), fc.constant(0xffff_ffff))), (walls) => {
+    fc.property(fc.array(fc.oneof(fc.nat(5), fc.nat(LEAD_MS))), (walls) => {
       let clock = { ms: 2, counter: 0xfffe };
       let previous = '';
       for (const wall of walls) {
@@ -76,25 +78,39 @@ test('every stamp of a node is greater than the one before, whatever its wall cl
   );
 });
 
+test('a stamp has the time of the wall clock, whatever that has shown before', () => {
+  fc.assert(
+    fc.property(moment, fc.nat(2 ** 40), (clock, wallMs) => {
+      const leadMs = timestampMs(nextTimestamp(clock, wallMs, 'n')[0]) - wallMs;
+      assert.ok(leadMs >= 0 && leadMs <= LEAD_MS + 1);
+    }),
+  );
+});
+
+test('a clock that was far ahead follows its peers again', () => {
+  const records = [{ fields: { made: { at: stampOf({ ms: 1030, counter: 7, node: 'x' }) } } }];
+  assert.equal(follow({ ms: 2 ** 40, counter: 0 }, records, 1000), { ms: 1030, counter: 7 });
+});
+
 test('a full counter carries into the milliseconds', () => {
   const [stamp, clock] = nextTimestamp({ ms: 9, counter: 0xffff }, 3, 'n');
   assert.is(stamp, '00000000000a-0000-n');
   assert.equal(clock, { ms: 10, counter: 0 });
 });
 
-test('the clock advances to a stamp within the tolerance, and the next stamp is later', () => {
+test('the clock advances to a stamp that is a little ahead, and the next stamp is later', () => {
   const seen = stampOf({ ms: 1030, counter: 7, node: 'x' });
-  const clock = observe(HLC_ZERO, seen, 1000, 30);
+  const clock = observe(HLC_ZERO, seen, 1000);
   assert.equal(clock, { ms: 1030, counter: 7 });
   assert.ok(nextTimestamp(clock, 1000, 'n')[0] > seen);
 });
 
-test('the clock ignores a stamp beyond the tolerance, and never goes backwards', () => {
-  const ahead = stampOf({ ms: 1031, counter: 0, node: 'x' });
-  assert.is(observe(HLC_ZERO, ahead, 1000, 30), HLC_ZERO);
+test('the clock ignores a stamp that is far ahead, or older', () => {
+  const ahead = stampOf({ ms: 1001 + LEAD_MS, counter: 0, node: 'x' });
+  assert.is(observe(HLC_ZERO, ahead, 1000), HLC_ZERO);
   const clock = { ms: 1000, counter: 5 };
-  assert.is(observe(clock, stampOf({ ms: 1000, counter: 4, node: 'x' }), 1000, 30), clock);
-  assert.is(observe(clock, stampOf({ ms: 999, counter: 9, node: 'x' }), 1000, 30), clock);
+  assert.is(observe(clock, stampOf({ ms: 1000, counter: 4, node: 'x' }), 1000), clock);
+  assert.is(observe(clock, stampOf({ ms: 999, counter: 9, node: 'x' }), 1000), clock);
 });
 
 test('following records is equivalent to observing each of their stamps', () => {
@@ -104,14 +120,14 @@ test('following records is equivalent to observing each of their stamps', () => 
       const records = all.map((list) => ({
         fields: Object.fromEntries(list.map(([at, name], i) => [`f${i}`, { [name]: stampOf(at) }])),
       }));
-      const clock = { ms: start.ms, counter: start.counter };
+      const clock = { ms: start.ms % LEAD_MS, counter: start.counter };
       const stamps = all.flat().filter(([, name]) => name !== 'other');
-      const expected = stamps.reduce((c, [at]) => observe(c, stampOf(at), wallMs, 3), clock);
-      assert.equal(follow(clock, records, wallMs, 3), expected);
+      const expected = stamps.reduce((c, [at]) => observe(c, stampOf(at), wallMs), clock);
+      assert.equal(follow(clock, records, wallMs), expected);
     }),
   );
   const junk = [{ fields: { a: null, b: 'valid', c: { at: 'zzz' }, d: { at: 5 }, e: ['x'] } }];
-  assert.equal(follow(HLC_ZERO, junk, 1, 1), HLC_ZERO);
+  assert.equal(follow(HLC_ZERO, junk, 1), HLC_ZERO);
 });
 
 test.run();

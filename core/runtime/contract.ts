@@ -15,8 +15,6 @@ import type { Result } from './result.ts';
 export interface ClusterOptions extends GossipOptions {
   /** The TTL of a lease. */
   readonly ownershipTtlMs?: number;
-  /** The HLC does not follow timestamps that are further ahead of the wall clock than this. */
-  readonly clockToleranceMs?: number;
 }
 
 export interface Options {

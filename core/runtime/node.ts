@@ -11,6 +11,7 @@ import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Sender } from '../lib/sender.ts';
 import type { Now } from '../lib/time.ts';
+import { confirmAbsence } from './absence.ts';
 import { watchClock } from './clock-guard.ts';
 import type { Context } from './context.ts';
 import type { Answer, App, RuntimeEffect, RuntimeInput } from './contract.ts';
@@ -231,10 +232,12 @@ export class Node<A extends App, Command extends Named> {
       tx.memory.sender = sender;
       const isRefused = tx.unready !== undefined && !command.runsUnready;
       if (command.isAcknowledged) tx.acknowledgeReads();
-      const result = isRefused
-        ? this.#registry.errors.notReady(tx.unready!)
+      const { errors } = this.#registry;
+      const outcome = isRefused
+        ? errors.notReady(tx.unready!)
         : command.run(tx, input as never, by);
-      if ('key' in result) return { wait: result };
+      if ('key' in outcome) return { wait: outcome };
+      const result = confirmAbsence(tx, outcome, errors);
       if (!result.ok) tx.acknowledged = undefined;
       return { answer: { kind: 'result', request, result } };
     };

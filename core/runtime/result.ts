@@ -23,6 +23,10 @@ export interface CommandErrors {
   invalidWrite(kind: string, field: string): Refusal;
   /** No peer has stored its write, and the durability is `strict`. */
   readonly notReplicated: Refusal;
+  /** Whether this error says that a record does not exist. */
+  isAbsence(refused: Refusal): boolean;
+  /** Turns such an error into a temporary one, because a member could not confirm it. */
+  unconfirmed(refused: Refusal): Refusal;
 }
 
 export function done<T extends object>(value: T): { readonly ok: true; readonly value: T } {
@@ -36,4 +40,15 @@ export function refusal(
   details: JsonObject = {},
 ): Refusal {
   return { ok: false, code, error, fix, details };
+}
+
+/** Adds to an error that the nodes at these URLs, if there are any, might have prevented it. */
+export function withUnreachable(refused: Refusal, urls: readonly string[]): Refusal {
+  if (urls.length === 0) return refused;
+  const error = `${refused.error}, but ${unreachableText(urls)}`;
+  return { ...refused, error, fix: `retry when all nodes are up, or ${refused.fix}` };
+}
+
+export function unreachableText(urls: readonly string[]): string {
+  return `${urls.join(', ')} ${urls.length === 1 ? 'is' : 'are'} unreachable and may have newer data`;
 }

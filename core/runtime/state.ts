@@ -157,7 +157,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
       recent?.remove(key);
       leases?.step(this.now.monoMs, { kind: 'removed', key });
     }
-    if (isMerge) this.#follow(put);
+    if (isMerge) this.#clock = follow(this.#clock, put, this.now.wallMs);
     const local = drafts.map((draft) => ({ ...draft, dot: NO_EVENT }));
     for (const record of local) cache[local.length > LIMITS.fewRecords ? 'pass' : 'write'](record);
     const own = local.length > 0 && { local, sidecar: tx.sidecar };
@@ -179,12 +179,6 @@ export class State<A extends App> implements Context<A>, Backing<A> {
   #isLeased(record: StoredRecord): boolean {
     const { work, schema } = this.#registry;
     return work.has(record.kind) ? schema.stateOf(record) === ACTIVE : record.kind === LEASE.name;
-  }
-
-  /** Makes the next local write later than everything that was merged. */
-  #follow(records: readonly StoredRecord[]): void {
-    const { clockToleranceMs = LIMITS.clockToleranceMs } = this.options.gossip ?? {};
-    this.#clock = follow(this.#clock, records, this.now.wallMs, clockToleranceMs);
   }
 
   #validate(record: StoredRecord, ours: StoredRecord | undefined): string | undefined {

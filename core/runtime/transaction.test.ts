@@ -65,6 +65,18 @@ test('a write to an uncached record misses, because its other fields are unknown
   assert.is(tx.drafts.size, 0);
 });
 
+test('a write keeps a first-writer-wins value, unless it has the timestamp of an earlier write', () => {
+  const key = { kind: 'order', id: 'a' };
+  const csr = { at: 'the future', value: 1 };
+  const cache = new Cache(8);
+  cache.fill(key, record('a', { csr, entry: csr, error: { ...csr, version: 1 } }));
+  const tx = transaction(cache);
+  const at = tx.timestamp();
+  const changed = { entry: { at: 'earlier', value: 2 }, error: { at, version: 2, value: 2 } };
+  tx.putUntyped(key, { csr: { at, value: 2 }, ...changed });
+  assert.equal(tx.get('order', 'a')!.fields, { csr, ...changed });
+});
+
 test('a selection that has not been loaded misses and reports itself', () => {
   assert.equal(missed(() => transaction().select(SELECTION)).selections, [SELECTION]);
 });

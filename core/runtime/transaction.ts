@@ -28,7 +28,7 @@ import {
 import { assert } from '../lib/assert.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { toId } from '../lib/id.ts';
-import type { Json, JsonObject } from '../lib/json.ts';
+import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { LogLevel } from '../lib/log.ts';
 import type { Sender } from '../lib/sender.ts';
@@ -76,6 +76,7 @@ export interface Memory {
   readonly entropy: Uint8Array | undefined;
   /** The wall clock at the first attempt, Unix ms. Selections use it so that they do not change. */
   readonly startedMs: number;
+  readonly startedMonoMs: number;
   /** Who sent the request or the command, if that is recorded. */
   sender: Sender | undefined;
   isFirstAttempt: boolean;
@@ -92,13 +93,14 @@ export interface Memory {
 const NO_ROWS: Map<string, readonly StoredRecord[]> = new Map();
 const NO_DRAFTS: ReadonlyMap<string, Draft> = new Map();
 
-export function freshMemory({ wallMs }: Now, entropy?: Uint8Array): Memory {
+export function freshMemory({ wallMs, monoMs }: Now, entropy?: Uint8Array): Memory {
   return {
     selections: NO_ROWS,
     snapshot: undefined,
     rereads: 0,
     entropy,
     startedMs: wallMs,
+    startedMonoMs: monoMs,
     sender: undefined,
     isFirstAttempt: true,
     waited: false,
@@ -151,6 +153,8 @@ export class Transaction<A extends App = App> implements RecordReader {
   /** Created by the first write, because most handlers only read. */
   #drafts: Map<string, Draft> | undefined;
   #drawn = 0;
+  /** The timestamps that this transaction has taken. */
+  #timestamps: Set<Json | undefined> | undefined;
 
   constructor(backing: Backing<A>, memory: Memory) {
     const { node } = backing;
@@ -261,11 +265,16 @@ export class Transaction<A extends App = App> implements RecordReader {
    * Makes sure that this node has what the reachable members have, before it acts on the absence of
    * a record. Returns whether the barrier reached `coverage`. The first call throws NeedsBarrier.
    */
-  syncBarrier(before: string, coverage: Coverage = 'reachable'): boolean {
+  syncBarrier(before: string, coverage: Coverage): boolean {
     if (this.isSingleNode) return true;
-    const { barrier } = this.memory;
-    if (barrier === undefined) throw new NeedsBarrier(before);
+    this.trySync(before);
+    const barrier = this.memory.barrier!;
     return barrier !== 'partial' && COVERAGES.indexOf(barrier) >= COVERAGES.indexOf(coverage);
+  }
+
+  /** The same for a handler that continues even if some members have not responded. */
+  trySync(before: string): void {
+    if (!this.isSingleNode && this.memory.barrier === undefined) throw new NeedsBarrier(before);
   }
 
   /** Runs the handler again after another barrier. */
@@ -321,7 +330,19 @@ export class Transaction<A extends App = App> implements RecordReader {
 
   /** `put` for the runtime, which knows kinds only by name. */
   putUntyped(key: RecordKey, fields: Fields): void {
-    this.write(key, { ...this.get(key.kind, key.id)?.fields, ...fields });
+    const before = this.get(key.kind, key.id)?.fields;
+    const after = { ...before, ...fields };
+    for (const name in fields) {
+      // The first writer wins, even if its clock was ahead and so its timestamp is the later one.
+      if (before?.[name] !== undefined && this.#isNewFirst(fields[name]))
+        after[name] = before[name];
+    }
+    this.write(key, after);
+  }
+
+  /** Whether this is a `first` register with a new timestamp, rather than that of an earlier write. */
+  #isNewFirst(value: Json | undefined): boolean {
+    return isJsonObject(value) && !('version' in value) && !!this.#timestamps?.has(value['at']);
   }
 
   /** Sets all fields of a record. Handlers use it only for local records, which have no schema. */
@@ -358,7 +379,10 @@ export class Transaction<A extends App = App> implements RecordReader {
   }
 
   timestamp(): Timestamp {
-    return this.#backing.nextTimestamp();
+    const timestamp = this.#backing.nextTimestamp();
+    this.#timestamps ??= new Set();
+    this.#timestamps.add(timestamp);
+    return timestamp;
   }
 
   /** A new 128-bit id, 22 characters of base64url: the same one each time this input is run. */

@@ -12,6 +12,10 @@ export function rendered(answer: Answer): WebResponse {
 }
 
 export function withCookie(answer: Answer, cookie: string): WebResponse {
+  return withHeader(answer, 'Set-Cookie', cookie);
+}
+
+export function withHeader(answer: Answer, name: string, value: string): WebResponse {
   const response = rendered(answer);
-  return { ...response, headers: [...response.headers, ['Set-Cookie', cookie]] };
+  return { ...response, headers: [...response.headers, [name, value]] };
 }

@@ -10,7 +10,7 @@ import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts
 import { Intake } from '../../io/peer/intake.ts';
 import { describeCaller, describeSender } from '../http/client-address.ts';
 import type { Engine } from '../node/engine.ts';
-import { type Answer, withCookie } from './answer.ts';
+import { type Answer, withCookie, withHeader } from './answer.ts';
 import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
 import type { Refusals } from './refusals.ts';
@@ -28,6 +28,8 @@ import {
 } from './route.ts';
 import { createRouter, type Found, type Router } from './router.ts';
 import { BadRequest, readBody, readQuery } from './shape.ts';
+import { qualified, syncFor } from './sync.ts';
+import { UNREACHABLE_HEADER } from './unreachable.ts';
 
 const MAX_BYTES = 64 * 1024;
 const FORGED = refusal(
@@ -44,12 +46,18 @@ export const HTTPS_REQUIRED: Refusal = refusal(
 const NOTHING = new Uint8Array();
 
 export type Answers =
-  { readonly refused: Refusal } | (Authenticated & { readonly results: readonly Result[] });
+  | { readonly refused: Refusal }
+  | (Authenticated & {
+      readonly results: readonly Result[];
+      readonly unreachable: readonly string[];
+    });
 
 /** A request with its route and its authenticated caller. */
 interface Call extends Found {
   readonly caller: Caller;
   readonly message: IncomingMessage;
+  /** Collects the URLs of the nodes whose records the answer may be missing. */
+  readonly unreachable: Set<string>;
 }
 
 /** Thrown when a handler uses the node while it is stopped. */
@@ -103,11 +111,14 @@ export class OperatorRoutes {
       if (identified === undefined) return this.#notReady();
       if ('refused' in identified) return identified.refused;
       const { caller, cookie } = identified;
-      const call = { ...found, caller, message };
+      const unreachable = new Set<string>();
+      const call = { ...found, caller, message, unreachable };
       const denied = await this.#authorize(call);
       if (denied !== undefined) return denied;
       if (queryString(message) === DRY_RUN) return ALLOWED;
-      const response = await this.#run(call, bytes, queryString(message));
+      let response = await this.#run(call, bytes, queryString(message));
+      if (unreachable.size > 0)
+        response = withHeader(response, UNREACHABLE_HEADER, [...unreachable].join(' '));
       if (message.method !== 'GET') await this.#server.audit.settled();
       return cookie === undefined ? response : withCookie(response, cookie);
     });
@@ -132,16 +143,18 @@ export class OperatorRoutes {
     if (identified === undefined) return { refused: this.#notReady() };
     if ('refused' in identified) return identified;
     const { caller } = identified;
+    const unreachable = new Set<string>();
     const answer = async (target: string): Promise<Result> => {
       const [path = '', ...search] = target.split('?');
       const found = this.#router(path).find(({ route }) => route.method === 'GET')!;
-      const call = { ...found, caller, message };
+      const call = { ...found, caller, message, unreachable };
       const result =
         (await this.#authorize(call)) ?? (await this.#run(call, NOTHING, search.join('?')));
       assert('ok' in result, 'a route that a console page reads must return a result, not a file');
       return result;
     };
-    return { ...identified, results: await Promise.all(targetsFor(caller).map(answer)) };
+    const results = await Promise.all(targetsFor(caller).map(answer));
+    return { ...identified, results, unreachable: [...unreachable] };
   }
 
   /** The response when the node cannot run a request. It may have recovered since. */
@@ -164,10 +177,16 @@ export class OperatorRoutes {
 
   async #run(call: Call, bytes: Uint8Array, search: string): Promise<Answer> {
     try {
-      return (await call.route.run(this.#parse(call, bytes, search))) ?? this.#notReady();
+      const request = this.#parse(call, bytes, search);
+      const unreachable = await syncFor(call.route, request.query, this.#view());
+      for (const url of unreachable) call.unreachable.add(url);
+      const answer = await call.route.run(request).catch((error: unknown) => {
+        if (error instanceof OutOfScope) return this.#deny(call, error.answer);
+        throw error;
+      });
+      return qualified(answer ?? this.#notReady(), unreachable);
     } catch (error) {
       if (error instanceof Stopped) return this.#notReady();
-      if (error instanceof OutOfScope) return this.#deny(call, error.answer);
       if (!(error instanceof BadRequest)) throw error;
       return refusal('invalid_request', error.message, error.fix);
     }

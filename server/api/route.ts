@@ -102,6 +102,11 @@ export interface Route {
    * proxy everyone seems to be on this host.
    */
   readonly tokenless?: 'never' | 'also while joining';
+  /**
+   * Whether the node syncs with its peers before the handler runs, and reports those that it cannot
+   * reach (sync.ts). By default it does for GET. A command of the core syncs by itself.
+   */
+  readonly syncsFirst?: boolean;
   /** What it does, in one sentence. */
   readonly description: string;
   /** The body of a 200 response. */

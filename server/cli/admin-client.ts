@@ -9,6 +9,7 @@ import { OperatorError } from '../../io/operator-error.ts';
 import { printableData } from '../../io/printable.ts';
 import { DRY_RUN } from '../api/dry-run.ts';
 import type { Api, Method } from '../api/route.ts';
+import { UNREACHABLE_HEADER } from '../api/unreachable.ts';
 import type { Config } from '../config/config.ts';
 import type { Context, SignedRequest } from './command.ts';
 import type { Remote } from './remote.ts';
@@ -46,7 +47,11 @@ export class AdminFailure extends OperatorError {
 }
 
 /** A server's configuration, optionally with a remote URL and credentials. */
-export type AdminServer = Config & { readonly remote?: Remote } & Pick<Context, 'hostProof'>;
+export interface AdminServer extends Config, Pick<Context, 'hostProof'> {
+  readonly remote?: Remote;
+  /** Is given the URLs of the nodes whose records a successful response may be missing. */
+  readonly onUnreachable?: (urls: readonly string[]) => void;
+}
 
 /**
  * Calls a route, sending `input` as its path parameters and its query or body. Rejects with an
@@ -91,9 +96,14 @@ export async function requestAdmin(
 ): Promise<unknown> {
   const sent = body === undefined ? '' : JSON.stringify(body);
   const headers = await credentials(server, { method, target: path, body: sent });
-  const { status, text } = await callAdmin(server, method, path, sent, headers);
+  const response = await callAdmin(server, method, path, sent, headers);
+  const { status, text } = response;
   const json = parseJson(text);
-  if (status >= 200 && status < 300 && json !== undefined) return json;
+  if (status >= 200 && status < 300 && json !== undefined) {
+    const urls = response.headers[UNREACHABLE_HEADER.toLowerCase()];
+    if (typeof urls === 'string') server.onUnreachable?.(printableData(urls.split(' ')));
+    return json;
+  }
   const reason = reasonIn(json) ?? (status === 404 ? UNKNOWN : `unexpected HTTP status ${status}`);
   throw new AdminFailure(`${nameOf(server)}: ${reason}`, { answer: json, status });
 }

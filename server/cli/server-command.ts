@@ -3,6 +3,7 @@
 // Invariant: a response is printed as plain text, whatever control characters it contains.
 // Never here: individual commands, or HTTP (admin-client.ts).
 
+import { unreachableText } from '../../core/runtime/result.ts';
 import { plainJson, printableData, wrap } from '../../io/printable.ts';
 import { renderErrors } from '../config/error.ts';
 import { type LoadedConfig, loadConfig } from '../config/load.ts';
@@ -15,11 +16,18 @@ import { readRemoteOptions } from './remote.ts';
 /** The server that a command calls, from the config file, the options and the environment. */
 export async function findServer(
   values: OptionValues,
-  { env, hostProof, schema }: Context,
+  context: Context,
   secrets: WantedSecrets = 'none',
 ): Promise<AdminServer> {
+  const { env, hostProof, schema } = context;
   const { config } = requireConfig(await schema(), textOption(values, 'config'), secrets);
-  return { ...config, remote: readRemoteOptions(values, env), hostProof };
+  let hasWarned = false;
+  const onUnreachable = (urls: readonly string[]): void => {
+    const fix = 'run this command again when all nodes are up';
+    if (!hasWarned) warn(context, `${unreachableText(urls)}, which this leaves out; ${fix}`);
+    hasWarned = true;
+  };
+  return { ...config, remote: readRemoteOptions(values, env), hostProof, onUnreachable };
 }
 
 /** Like `loadConfig`, but errors in the file fail the command. */

@@ -109,7 +109,7 @@ async function render(
   if (first?.ok === false && data !== null) return refusal(first, message);
   const viewer: Viewer = { ...site, caller: answers.caller, path, query, nowMs: Date.now() };
   const content = page.render(data, viewer, ...others);
-  const shown = document(200, frame(site.pages, viewer, page.title, content));
+  const shown = document(200, frame(site.pages, viewer, page.title, content, answers.unreachable));
   return answers.cookie === undefined ? shown : withCookie(shown, answers.cookie);
 }
 

@@ -1,6 +1,7 @@
 // The shell around every console page: navigation, search, and who is logged in.
 // Invariant: it links only to pages that the viewer may open.
 
+import { unreachableText } from '../../core/runtime/result.ts';
 import { roleName } from './format.ts';
 import { may, renderDocument, type Viewer } from './frame.ts';
 import { type Html, html } from './html.ts';
@@ -13,6 +14,7 @@ export function frame(
   viewer: Viewer,
   title: string,
   content: Html,
+  unreachable: readonly string[] = [],
 ): Html {
   const { caller } = viewer;
   // An operator who is limited to some CAs must not learn about the others.
@@ -26,6 +28,7 @@ ${pages.map(searchBox)}
 <div class="who"><span>${caller.name}${caller.tokenless ? undefined : html`<span class="role"> · ${roleName(caller.role)}</span>`}</span>
 <button class="plain" type="button" data-call="DELETE /admin/session" data-go="${UI}/login">Log out</button></div>
 <main id="main">
+${unreachable.length === 0 ? undefined : html`<p class="notice"><b>This page may be incomplete:</b> ${unreachableText(unreachable)}.</p>`}
 ${content}
 </main>
 </div>`,

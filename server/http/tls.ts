@@ -49,6 +49,8 @@ export class ListenerTls {
   #identity: TlsIdentity;
   #server: TlsServer | undefined;
   #timer: NodeJS.Timeout | undefined;
+  /** The wall-clock time at which the source was last asked. */
+  #refreshedMs = Date.now();
 
   /** Throws if there is no initial certificate. `trust`: options for client authentication. */
   constructor(
@@ -81,6 +83,10 @@ export class ListenerTls {
   keep(server: TlsServer): void {
     this.#server = server;
     this.#timer = setInterval(() => void this.look(), CHECK_MS).unref();
+    // After the clock was set, the certificate may be invalid, and clients cannot wait for the timer.
+    server.prependListener('connection', () => {
+      if (Math.abs(Date.now() - this.#refreshedMs) > 2 * CHECK_MS) this.refresh();
+    });
   }
 
   close(): void {
@@ -97,6 +103,7 @@ export class ListenerTls {
 
   /** Switches to a new certificate if there is one. */
   refresh(nowMs: number = Date.now(), isWithdrawn: boolean = false): void {
+    this.#refreshedMs = nowMs;
     const isTrustNew = this.#reloadTrust();
     try {
       const next = this.#source(nowMs, isWithdrawn);

@@ -33,6 +33,8 @@ export const SYMPTOMS = {
     'A client that switches to {node} would get badNonce, or miss its own last write.',
   'a record is reported missing only after fresh answers from all reachable members':
     '{node} could tell a client that {record} does not exist, while a peer has it.',
+  'a command finds a record missing only after fresh answers from all members':
+    '{node} could drop an email reply or a revocation, while a peer has {record}.',
   'an acknowledged write is on two disks':
     'Losing {node} would lose a write that a client was told had succeeded.',
   'no node shows an earlier status than another has acknowledged':
@@ -64,6 +66,10 @@ export const SYMPTOMS = {
     '{node} would accept old data again, so clients could see deleted records return.',
   'the hybrid logical clock never goes back':
     "A client's update of {record} could lose to an older one.",
+  'a new timestamp has the time of the wall clock':
+    'A search by date would miss {record}, although the clock of {node} is right.',
+  'a write never replaces a first-writer-wins value':
+    'Clients of {node} would see a part of {record} change that was final.',
   'only deleted records are removed':
     'An operator would find {record} missing on {node} without having deleted it.',
   'a deleted record never comes back':

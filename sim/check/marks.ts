@@ -124,7 +124,7 @@ export const MARKS = {
   'an account needed an external account key': 'registration is restricted',
   'an operator was authenticated': 'the token may come from another node',
   'an operator was refused': 'the node has learned that the operator is disabled',
-  'an operator command returned 404': 'the record may be on an unreachable node',
+  'an operator command returned 404': 'no member has the record',
   'an account was deactivated': 'it must be refused from then on, everywhere',
   'an authorization was deactivated': 'orders that rely on it become invalid',
   'an authorization was reused': 'an order without a new challenge',

@@ -1,25 +1,30 @@
-// Checks the hybrid logical clock: each new timestamp that a process writes is later than all that
-// it has written or merged before.
-// Detects: a clock that follows the wall clock back, or ignores peers. Misses: a timestamp that is
-// issued twice, which looks like a copy; restarts; merged timestamps beyond the tolerance.
+// Checks the hybrid logical clock. Each new timestamp that a process writes has the time of its wall
+// clock, and is later than all that it has written or merged before, unless those are far ahead.
+// Detects: a clock that stays ahead, follows a small step back, or ignores peers; a first-writer-wins
+// value that loses to a later write. Misses: a timestamp that is issued twice, which looks like a copy.
 
 import { timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { recordFinding, recordText } from '../check/explanation.ts';
+import type { Invariant } from '../check/invariants.ts';
 import { perWrite } from '../check/writes.ts';
 
-const INVARIANT = 'the hybrid logical clock never goes back';
+/** Dates are shown to the minute. */
+const MAX_ERROR_MS = 60_000;
 
 export function timestamps(): Checker {
   /** Every timestamp that was written. Later writes may copy one. */
   const issued = new Set<string>();
   const hooks = perWrite((node, world) => {
     const { id } = world.nodes[node]!;
-    const toleranceMs = world.options.clockToleranceSecs * 1000;
     let latest = '';
     return {
-      write: ({ records, isMerge }, _, { now }) => {
+      step: ({ now }) => {
+        if (isFarAhead(latest, now.wallMs)) latest = '';
+      },
+      write: ({ records, isMerge }, held, { now }) => {
         const before = latest;
         let finding: Finding | undefined;
         for (const record of records) {
@@ -27,16 +32,17 @@ export function timestamps(): Checker {
             const stamp = stampIn(record.fields[field]!);
             if (stamp === undefined) continue;
             if (isMerge) {
-              if (stamp > latest && timestampMs(stamp) <= now.wallMs + toleranceMs) latest = stamp;
+              if (stamp > latest && !isFarAhead(stamp, now.wallMs)) latest = stamp;
               continue;
             }
             if (issued.has(stamp) || timestampNode(stamp) !== id) continue;
             issued.add(stamp);
             world.judged();
             if (stamp > latest) latest = stamp;
-            if (timeOf(stamp) > timeOf(before)) continue;
-            const what = `stamps ${field} of ${recordText(record)} with ${stamp}, after it has seen ${before}`;
-            finding ??= recordFinding(world, INVARIANT, node, record, what);
+            const wrong = judge(stamp, before, held(record)?.fields[field], now.wallMs);
+            if (wrong === undefined) continue;
+            const what = `stamps ${field} of ${recordText(record)} with ${stamp}, ${wrong[1]}`;
+            finding ??= recordFinding(world, wrong[0], node, record, what);
           }
         }
         return finding;
@@ -44,6 +50,26 @@ export function timestamps(): Checker {
     };
   });
   return { name: 'timestamps', assumesHonestPeers: true, ...hooks };
+}
+
+/** What is wrong with a new timestamp, if anything. `replaced` is the field's previous content. */
+function judge(
+  stamp: string,
+  latest: string,
+  replaced: Json | undefined,
+  wallMs: number,
+): readonly [Invariant, string] | undefined {
+  const leadMs = timestampMs(stamp) - wallMs;
+  if (leadMs > MAX_ERROR_MS)
+    return ['a new timestamp has the time of the wall clock', `which is ${leadMs} ms ahead`];
+  if (isJsonObject(replaced) && 'at' in replaced && !('version' in replaced))
+    return ['a write never replaces a first-writer-wins value', `in place of ${replaced['at']}`];
+  if (timeOf(stamp) > timeOf(latest)) return undefined;
+  return ['the hybrid logical clock never goes back', `after it has seen ${latest}`];
+}
+
+function isFarAhead(stamp: string, wallMs: number): boolean {
+  return timestampMs(stamp) > wallMs + LIMITS.timestampLeadMs;
 }
 
 function stampIn(value: Json): string | undefined {

@@ -123,7 +123,7 @@ export const COMMITS: readonly Mutant[] = [
     workload: 'kv',
     catchers: ['timestamps'],
     seeds: 2,
-    options: { skewMs: 60_000 },
+    options: { skewMs: 2_000 },
     build: UNCHANGED,
     patches: [
       patch(State, 'nextTimestamp', () => {

@@ -2,7 +2,7 @@
 
 import type { JsonObject } from '../../core/lib/json.ts';
 import { INTERFERENCES } from '../features/acme/client/interruptions.ts';
-import { abandon, type Cast, flow, isolate, operate, type Races } from './script.ts';
+import { abandon, type Cast, flow, isolate, operate, order, type Races } from './script.ts';
 
 const OPERATOR_CHANGES = ['change-operator', 'disable-operator', 'delete-operator', 'end-sessions'];
 
@@ -20,6 +20,12 @@ export const CONFLICTS: Races = {
       operate(0, cast.peer, cast.draw.pick(['revoke', 'recall']), target),
     ];
   },
+
+  // Each reply goes to a random node.
+  'email replies reach the side that does not have their orders': (cast) => [
+    isolate(0, cast, 14),
+    ...[3, 4, 5].map((secs) => order(secs, cast, { mails: true })),
+  ],
 
   'both sides change one operator': (cast) => {
     const { draw, node, pick } = cast;

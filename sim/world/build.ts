@@ -39,9 +39,8 @@ export function runtimeOptions(
   const { gossipIntervalMs: intervalMs, fanOut } = options;
   const self = machine.descriptor;
   const ownershipTtlMs = options.ownershipTtlSecs * 1000;
-  const clockToleranceMs = options.clockToleranceSecs * 1000;
   const tombstoneTtlMs = options.tombstoneTtlSecs * 1000;
-  const times = { ownershipTtlMs, clockToleranceMs, tombstoneTtlMs };
+  const times = { ownershipTtlMs, tombstoneTtlMs };
   const older = machine.release && { protocol: machine.release.protocol };
   const durability = durabilityOf(machine, options);
   return {

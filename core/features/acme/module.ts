@@ -83,7 +83,7 @@ export const acme = defineModule<AcmeApp>()({
     'preview-manually': { run: previewManually },
     'note-notices': { run: noteNotices },
     'own-certificate': { run: recordOwnCertificate },
-    'mail-reply': { run: takeMailReply },
+    'mail-reply': { run: takeMailReply, isAcknowledged: true },
   },
   jobs: {
     'index-authorizations': {

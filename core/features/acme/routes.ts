@@ -4,6 +4,7 @@
 
 import { assert } from '../../lib/assert.ts';
 import type { WebRequest, WebResponse } from '../../lib/web.ts';
+import { unreachablePeers } from '../../runtime/absence.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
 import { throttleOf } from '../../runtime/throttle.ts';
@@ -251,7 +252,13 @@ function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
     if (!(error instanceof Problem)) throw error;
     const isSure = match === undefined || isKnown(tx, error);
     if (!isSure) return frame(tx, web, match?.route, UNSURE, BUSY);
-    return frame(tx, web, match?.route, problemAnswer(error), error.type);
+    return frame(
+      tx,
+      web,
+      match?.route,
+      problemAnswer(match ? qualified(tx, error) : error),
+      error.type,
+    );
   }
 }
 
@@ -261,6 +268,13 @@ function isKnown(tx: Transaction, error: Problem): boolean {
   if (circle === 'nobody') return true;
   const isForCreator = error.status === 404 || error.extras.isForCreator === true;
   return tx.syncBarrier('a refusal', circle) && !(isServedAsFallback(tx) && isForCreator);
+}
+
+/** Says so if an error is sent without a node that might have prevented it. */
+function qualified(tx: Transaction, error: Problem): Problem {
+  if (coverageOf(error) === 'nobody' || unreachablePeers(tx).length === 0) return error;
+  const detail = `${error.message} (a cluster node is unreachable and may have newer data)`;
+  return problem(error.type, detail, error.extras);
 }
 
 function runRoute(

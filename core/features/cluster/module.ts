@@ -2,8 +2,9 @@
 // the jobs lease.
 
 import type { Gossip } from '../../gossip/gossip.ts';
+import { unreachablePeers } from '../../runtime/absence.ts';
 import { defineModule } from '../../runtime/module.ts';
-import type { Refusal } from '../../runtime/result.ts';
+import { done, type Refusal } from '../../runtime/result.ts';
 import type { ClusterApp, Transaction } from './app.ts';
 import { confirmClock } from './clock.ts';
 import { clusterStatus, registerNode, removeNode, SINGLE_NODE, stopWaiting } from './commands.ts';
@@ -26,6 +27,7 @@ export const cluster = defineModule<ClusterApp>()({
     rekey: { run: rekey, isAcknowledged: true },
     'confirm-secret': { run: confirmSecret, runsUnready: true },
     'rekey-progress': { run: rekeyProgress, runsUnready: true },
+    sync: { run: syncWithPeers, runsUnready: true },
     'take-duty': { run: acquireJobsLease, runsUnready: true },
   },
   // An expired lease needs no action: the next node to poll takes it over.
@@ -41,6 +43,12 @@ export const cluster = defineModule<ClusterApp>()({
   },
   membershipChanged: audit,
 });
+
+/** Fetches what the peers have, for a search that reads the database directly. */
+function syncWithPeers(tx: Transaction) {
+  tx.trySync('a search');
+  return done({ unreachable: unreachablePeers(tx) });
+}
 
 /** These commands also run on a node that is not ready, because they are how it gets ready. */
 function inCluster<I, R>(

@@ -48,7 +48,7 @@ export function logIn(tx: Transaction, login: Login) {
   // An earlier release could delete the operator, who would return after tombstone GC.
   if (!featureGate(tx.node, 'single-sign-on').enabled) return NOT_SUPPORTED_YET;
   // Another node may have just disabled this person, or ended their sessions.
-  tx.syncBarrier('a key is bound');
+  tx.trySync('a key is bound');
   const id = toId(tx.primitives.sha256(JSON.stringify([login.issuer, login.subject])).slice(0, 16));
   const operator = tx.get('operator', id);
   if (operator !== undefined && !isActive(operator)) {

@@ -6,7 +6,8 @@
 import { notReady } from '../../admin/errors.ts';
 import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
-import { done, refusal } from '../../runtime/result.ts';
+import { unreachablePeers } from '../../runtime/absence.ts';
+import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
 import {
@@ -23,11 +24,6 @@ export const MARK_LENGTH = 16;
 /** No hash has a colon. */
 const SSO_MARK = 'sso:';
 
-const INVALID_CREDENTIALS = refusal(
-  'invalid_credentials',
-  'invalid or revoked credentials',
-  'log in again with a valid token',
-);
 const EXPIRED = refusal(
   'token_expired',
   'the operator token has expired',
@@ -49,13 +45,20 @@ export function identify(
   if (operator === undefined || !isProven(tx, operator, proof)) {
     // Sync first, so that a token or a login that is new on another node works here too.
     const mayBeNew = proof.kind === 'token' || (proof.kind === 'session' && isSsoSession(proof));
-    if (mayBeNew && !isGone(operator) && !isHereOnly) tx.syncBarrier('a refusal');
-    return INVALID_CREDENTIALS;
+    if (mayBeNew && !isGone(operator) && !isHereOnly) tx.trySync('a refusal');
+    return invalidCredentials(tx);
   }
-  if (isGone(operator)) return INVALID_CREDENTIALS;
+  if (isGone(operator)) return invalidCredentials(tx);
   const { expiresMs = Infinity } = expiringToken(operator) ?? {};
   if (proof.kind !== 'certificate' && tx.now.wallMs >= expiresMs) return EXPIRED;
   return admit(tx, operator);
+}
+
+/** The caller is a stranger, so this names no node. */
+function invalidCredentials(tx: Transaction): Refusal {
+  const hint = '; a node is unreachable, so a token that was just created there does not work yet';
+  const fix = `log in again with a valid token${unreachablePeers(tx).length > 0 ? hint : ''}`;
+  return refusal('invalid_credentials', 'invalid or revoked credentials', fix);
 }
 
 /** The rights of an authenticated operator, and what a new session needs. */

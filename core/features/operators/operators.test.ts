@@ -78,8 +78,10 @@ test("a session ends with its token, with all of the operator's sessions, or wit
   const next = withToken(rig, 'id-of-jane', 'jane').body['sinceMs'] as unknown as number;
   assert.ok(next > sinceMs, String(next));
   assert.is(session({ sinceMs: next }), 200, 'one that begins at once, by a clock that is behind');
+  administer(rig, { kind: 'end-sessions', operator: 'jane', sinceMs: 0 });
+  assert.is(session({ sinceMs: next }), 401, 'a logout from elsewhere must end that one too');
   administer(rig, { kind: 'change-operator', operator: 'jane', credential: hashOf('new') });
-  assert.is(session({ sinceMs: sinceMs + 1 }), 401);
+  assert.is(session({ sinceMs: next + 1 }), 401);
 });
 
 test('a certificate authenticates like a token until it is removed', () => {

@@ -22,7 +22,6 @@ import {
   ssoIssuer,
   storedToken,
 } from './operator.ts';
-import { peersUnreachable } from './refusals.ts';
 import { allowedCas, rightsFields, roleOf } from './rights.ts';
 import { hadOperator } from './tokenless.ts';
 
@@ -66,11 +65,7 @@ export function changeOperator(tx: Transaction, command: Change, by: string = LO
     (each) => command.operator === each.id || command.operator === operatorName(each),
   );
   if (found.length === 1) return change(tx, found[0]!, command, by);
-  if (found.length === 0) {
-    return tx.syncBarrier('a refusal')
-      ? NOT_FOUND
-      : peersUnreachable('operator not found on this node');
-  }
+  if (found.length === 0) return NOT_FOUND;
   const fix = `use one of their IDs instead: ${found.map(({ id }) => id).join(', ')}`;
   return refusal('conflict', 'several operators have this name', fix);
 }
@@ -89,7 +84,7 @@ export function createOperator(
     return refusal('invalid_request', 'invalid operator name', fix);
   }
   // Both sides of a partition may still assign the same name. Commands then require the id.
-  tx.syncBarrier('a key is bound');
+  tx.trySync('a key is bound');
   const all = loadOperators(tx);
   if (isFirst && (all.length > 0 || hadOperator(tx))) {
     return refusal(
@@ -142,7 +137,7 @@ function removesLastAdministrator(tx: Transaction, operator: Draft, command: Cha
   const isLost = isDeleted || command.kind === 'disable-operator' || role !== 'administrator';
   if (!isLost || (!isDeleted && !isAdministrator(operator))) return false;
   // Another node may have just removed the other administrators.
-  tx.syncBarrier('a key is bound');
+  tx.trySync('a key is bound');
   const others = loadOperators(tx).filter(({ id }) => id !== operator.id);
   return others.length === 0 || (isAdministrator(operator) && !others.some(isAdministrator));
 }
@@ -186,8 +181,9 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
     );
   }
   if (command.kind === 'end-sessions') {
-    // End the requesting session too, even if this clock is behind.
-    tx.put(OPERATOR, id, { ended: Math.max(tx.now.wallMs, command.sinceMs) });
+    // Even if this clock is behind, end the requesting session and those since the last logout.
+    const lastMs = OPERATOR.read(operator, 'ended') ?? 0;
+    tx.put(OPERATOR, id, { ended: Math.max(tx.now.wallMs, command.sinceMs, lastMs + 1) });
     audit(tx, { kind: 'logged-out', operator: about.operator, id });
     return done(about);
   }

@@ -129,7 +129,7 @@ function mayDelete(tx: Transaction, beforeMs: number): boolean {
 function majorityClocks(tx: Transaction): { atLeastMs: number; atMostMs: number } | undefined {
   const { gossip } = tx.node;
   const sinceMonoMs = (barrierOf(tx.memory).monoMs ??= tx.now.monoMs);
-  tx.syncBarrier('pruning');
+  tx.trySync('pruning');
   const peers = gossip?.membership.peers ?? [];
   const theirs = peers.flatMap((peer) => gossip!.clockOf(peer, sinceMonoMs) ?? []);
   const clocks = [tx.now.wallMs, ...theirs].sort((a, b) => a - b);

@@ -60,7 +60,7 @@ export function importItems(tx: Transaction, { items, dryRun }: ImportCommand, b
     return refusal('too_large', 'too many items', `import at most ${IMPORT_PAGE} at a time`);
   }
   // A peer may have one of these serial numbers.
-  tx.syncBarrier('an import');
+  tx.trySync('an import');
   if (!featureGate(tx.node, 'certificate-import').enabled) {
     const fix = 'see which nodes to upgrade or start with: akamu cluster status';
     return refusal('conflict', 'some nodes may not support imports', fix);

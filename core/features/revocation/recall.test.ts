@@ -3,12 +3,14 @@ import * as assert from 'uvu/assert';
 import { registerValue } from '../../crdt/lattice.ts';
 import { fromHex, toBase64Url } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
+import { DAY_MS } from '../../lib/time.ts';
 import { Client, serialIn } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted } from '../../testing/expect.ts';
 import { POLICY, Rig } from '../../testing/rig.ts';
 import type { RecallCommand } from './recall.ts';
 import { RECALL_PAGE } from './recall.ts';
+import { candidateOf } from './replacement.ts';
 
 const URL = 'https://intranet.example.com/incident';
 const recall = (serials: readonly string[], changes: object = {}): RecallCommand => {
@@ -133,6 +135,17 @@ test('a recall revokes certificates only while it is active', () => {
   const logged = rig.logs.filter(({ message }) => message === 'certificate revoked');
   const how = logged.map(({ fields }) => fields?.['via']);
   assert.equal(how, ['recall'], 'by which the audit log tells it from what an operator does');
+});
+
+test('a recall starts now, even if the last one of its name was ended in the future', () => {
+  const rig = new Rig();
+  const serial = issued(Client.registered(rig), 'a.example.com');
+  const { wallMs } = rig.now;
+  rig.jumpClock(DAY_MS);
+  administer(rig, { kind: 'end-recall', recall: 'r1', serials: [], isWhole: true });
+  rig.jumpClock(-DAY_MS);
+  administer(rig, recall([serial]));
+  assert.is(candidateOf(rig.record('certificate', serial), wallMs).recalledMs, wallMs);
 });
 
 test.run();

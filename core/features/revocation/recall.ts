@@ -8,13 +8,14 @@ import { sameJson } from '../../crdt/canonical.ts';
 import { timestampMs } from '../../crdt/hlc.ts';
 import { last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { isRevocationReason } from '../../lib/revocation-reason.ts';
 import { CLOCK_FIX, clockDoubt } from '../../runtime/clock-guard.ts';
 import type { Refusal } from '../../runtime/result.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../acme/app.ts';
 import { CERTIFICATE, NOTICE } from '../acme/records/kinds.ts';
-import { endKey, findEnd, isEnded, recallOf } from '../acme/records/recall.ts';
+import { endKey, findEnd, isEnded, recallOf, recallStartMs } from '../acme/records/recall.ts';
 import { issuedCertificate } from '../acme/records/records.ts';
 import { audit } from './events.ts';
 import { isValid } from './replacement.ts';
@@ -146,9 +147,11 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   const isMore = before?.id === recall && !isEnded(before, end);
   const endedMs = (end && NOTICE.read(end, 'over')) ?? 0;
   const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, endedMs + 1);
+  const startedMs = isMore ? recallStartMs(before) : tx.now.wallMs;
   const next = {
     id: recall,
     atMs,
+    ...(atMs > startedMs + LIMITS.timestampLeadMs && { startedMs }),
     reason,
     ...(explanationUrl !== undefined && { explanationUrl }),
     ...(revokeMs !== undefined && { revokeMs }),

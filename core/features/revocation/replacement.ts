@@ -6,7 +6,7 @@
 import { storedStatus } from '../../crdt/fields.ts';
 import type { Draft, StoredRecord } from '../../crdt/record.ts';
 import { CERTIFICATE } from '../acme/records/kinds.ts';
-import { recallOf } from '../acme/records/recall.ts';
+import { recallOf, recallStartMs } from '../acme/records/recall.ts';
 import { certificateSpec, issuedMsOf } from '../acme/records/records.ts';
 import { IMPORTED } from '../ca/imported.ts';
 
@@ -23,12 +23,13 @@ export interface Candidate {
 
 export function candidateOf(record: StoredRecord, nowMs: number): Candidate {
   const { account, identifiers, notAfterMs } = certificateSpec(record);
+  const recall = recallOf(record);
   return {
     id: record.id,
     fleet: [account, ...identifiers.map(({ value }) => value).sort()].join(' '),
     issuedMs: issuedMsOf(record),
     notAfterMs,
-    recalledMs: recallOf(record)?.atMs,
+    recalledMs: recall && recallStartMs(recall),
     isValid: isValid(record, nowMs),
     hasNamedSuccessor: hasNamedSuccessor(record),
   };

@@ -8,7 +8,7 @@ import { isRevocationReason } from '../../lib/revocation-reason.ts';
 import { isWithin } from '../../lib/role.ts';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { done, refusal } from '../../runtime/result.ts';
-import { LOCAL, unknown } from '../acme/accounts/commands.ts';
+import { LOCAL } from '../acme/accounts/commands.ts';
 import type { Transaction } from '../acme/app.ts';
 import { revoke } from '../acme/certificates/certificate.ts';
 import { revocationReason } from '../acme/certificates/compromise.ts';
@@ -44,7 +44,7 @@ export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string
   const certificate = issuedCertificate(tx, serial);
   if (!certificate || !isWithin(cas, certificateSpec(certificate).ca)) {
     const fix = "pass the certificate's file, or check the serial number with: akamu cert list";
-    return unknown(tx, 'certificate not found', fix);
+    return refusal('not_found', 'certificate not found', fix);
   }
   const stands = (activeRecall(tx, certificate) ?? null) as Json;
   const isWanted = recall === undefined || sameJson(stands, recall);

@@ -9,6 +9,7 @@ import { EMPTY_PAGE, headId, pageId } from '../../../core/features/audit/page.ts
 import { revocationEvent } from '../../../core/features/revocation/events.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { until } from '../../../tools/rig/until.ts';
+import { type Position, parseCursor } from '../../api/find.ts';
 import { openReader, openStore } from '../../node/store.ts';
 import { Member } from '../../testing/member.ts';
 import { onEachDatabase } from '../acme/queries/testing/databases.ts';
@@ -113,6 +114,27 @@ test('search covers the logs of all past and present nodes, and matches anywhere
 test.run();
 
 onEachDatabase('audit chains', {
+  'lines from a clock that was ahead hide no others, and are listed once': async (database) => {
+    const times = [1, 2, 3, 900, 901, 902, 903, 904, 905, 4, 5, 6, 7, 8, 9, 10];
+    const pages = Array.from({ length: times.length / 2 }, (_, page) => {
+      const lines = times.slice(2 * page, 2 * page + 2).map((ms) => {
+        return JSON.stringify({ at: new Date(ms).toISOString(), event: 'operator: created' });
+      });
+      const value = { ...EMPTY_PAGE, page, first: 2 * page + 1, lines };
+      const id = 2 * page + 2 < times.length ? pageId('a', page) : headId('a');
+      const dot = { origin: 'n.1', seq: page + 1 };
+      return { kind: 'audit', id, dot, fields: { page: { at: 'stamp', value } } };
+    });
+    await database.write(...pages);
+    const listed: number[] = [];
+    let after: Position | undefined;
+    do {
+      const { items, next } = await findAudit(database.reader, { words: [], limit: 1, after });
+      listed.push(...items.map(({ event }) => Date.parse(event.at)));
+      after = parseCursor(next ?? '');
+    } while (after !== undefined && listed.length <= times.length);
+    assert.equal(listed, times.toReversed());
+  },
   'each chain without its last page is found, whatever its name': async ({ reader, write }) => {
     const chains = ['A', '_', 'a', 'a-clients', 'a0'];
     const ids = [headId('a'), ...chains.flatMap((chain) => [pageId(chain, 0), pageId(chain, 9)])];

@@ -6,7 +6,6 @@ import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
 import {
   type AuditPage,
   clientChainName,
-  EMPTY_PAGE,
   findPage,
   headId,
   isFork,
@@ -72,6 +71,8 @@ interface Trail {
   left: number;
   /** The next line, once parsed. */
   next?: Line | undefined;
+  /** The time of the line that was examined last. */
+  untilMs: number;
   readonly ahead: AuditPage[];
   /** The pages from `oldest` up to but excluding `unread` have not been read. */
   readonly oldest: number;
@@ -91,6 +92,7 @@ export async function findAudit(reader: Reader, search: AuditSearch): Promise<Pa
       node: head.node,
       page,
       left: page.lines.length,
+      untilMs: Infinity,
       ahead: [],
       oldest,
       unread: page.page,
@@ -110,6 +112,7 @@ export async function findAudit(reader: Reader, search: AuditSearch): Promise<Pa
     } = newest;
     trail.left--;
     trail.next = undefined;
+    trail.untilMs = atMs;
     if (position !== undefined && !isBeyond(position, atMs, id)) continue;
     last = formatCursor({ atMs, id });
     const event: AuditLine['event'] = JSON.parse(text);
@@ -175,7 +178,7 @@ export async function beganAfter(reader: Reader, ms: number): Promise<boolean> {
   for (const { node, page } of heads) {
     const [first] = page.page === 0 ? [page] : await loadPages(reader, node, 0, 1);
     if (typeof first !== 'object') return false;
-    if (first.lines.some((line) => Date.parse(JSON.parse(line).at) <= ms)) return false;
+    if (first.lines.some((line) => timeOf(line) <= ms)) return false;
   }
   return heads.length > 0;
 }
@@ -246,7 +249,10 @@ async function oldestPage(reader: Reader, { node, page: { page: end } }: Head): 
   return low;
 }
 
-/** The last page that starts at or before `atMs`. Binary search, as lines are in time order. */
+/**
+ * The first page that starts after `atMs`, or else the open one. Binary search, as lines are in time
+ * order, except those from a clock that was ahead. They are later than the chain's last line.
+ */
 async function pageOfMoment(
   reader: Reader,
   head: Head,
@@ -254,21 +260,18 @@ async function pageOfMoment(
   atMs: number,
 ): Promise<AuditPage> {
   const { node, page: end } = head;
-  const isEarly = ({ lines: [text = '{}'] }: AuditPage): boolean => {
-    return Date.parse((JSON.parse(text) as { readonly at: string }).at) <= atMs;
-  };
-  if (isEarly(end)) return end;
-  let found = EMPTY_PAGE;
+  const lastMs = timeOf(end.lines.at(-1));
+  const isLate = ({ lines: [text] }: AuditPage) => atMs < timeOf(text) && timeOf(text) <= lastMs;
+  let found = end;
   let low = oldest;
   let high = end.page - 1;
   while (low <= high) {
     const middle = Math.floor((low + high) / 2);
     const [page] = await loadPages(reader, node, middle, middle + 1);
-    if (typeof page === 'object' && !isEarly(page)) high = middle - 1;
-    else {
-      found = typeof page === 'object' ? page : { ...EMPTY_PAGE, page: middle };
-      low = middle + 1;
-    }
+    if (typeof page === 'object' && isLate(page)) {
+      found = page;
+      high = middle - 1;
+    } else low = middle + 1;
   }
   return found;
 }
@@ -305,9 +308,13 @@ async function loadPages(
   return numbers.map((number) => findPage(node, number, (id) => records.get(id)));
 }
 
-function lineAt({ node, page, left }: Trail): Line {
+/** A line from a clock that was ahead sorts as if it had the time of the line after it. */
+function lineAt({ node, page, left, untilMs }: Trail): Line {
   const text = page.lines[left - 1]!;
-  const { at } = JSON.parse(text) as { readonly at: string };
   const number = String(page.first + left - 1).padStart(12, '0');
-  return { atMs: Date.parse(at), id: `${node}/${number}`, text };
+  return { atMs: Math.min(timeOf(text), untilMs), id: `${node}/${number}`, text };
+}
+
+function timeOf(line = '{}'): number {
+  return Date.parse((JSON.parse(line) as { readonly at: string }).at);
 }

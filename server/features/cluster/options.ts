@@ -61,7 +61,6 @@ export function gossipOptions(
     bulkPage: BULK_PAGE,
     ownershipTtlMs: config.ownershipTtlSecs * 1000,
     tombstoneTtlMs: config.tombstoneTtlSecs * 1000,
-    clockToleranceMs: config.clockSkewToleranceSecs * 1000,
     digestKey: digestKey(secret),
   };
 }

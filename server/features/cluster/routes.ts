@@ -36,6 +36,7 @@ export const CLUSTER_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/gossip/status',
+    syncsFirst: false,
     minRole: 'auditor',
     tokenless: 'also while joining',
     description: 'Get the cluster status as seen from this node.',
@@ -50,6 +51,7 @@ export const CLUSTER_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/gossip/identity',
+    syncsFirst: false,
     minRole: 'auditor',
     tokenless: 'also while joining',
     description: "Get this node's ID, URL and public keys.",
@@ -149,6 +151,7 @@ export const CLUSTER_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/gossip/secret',
+    syncsFirst: false,
     minRole: 'auditor',
     description: 'Get the generation of the cluster secret, and which nodes have confirmed it.',
     returns: SECRET_STATUS,

@@ -53,6 +53,7 @@ export const CONFIG_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/config',
+    syncsFirst: false,
     minRole: 'ca_operations',
     description: 'Get the active configuration, without secrets.',
     returns: CONFIG,

@@ -152,7 +152,8 @@ export class Authentication implements Authenticator {
         operatorEvent({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined }),
       );
     });
-    return this.#cookieFor(message, { operator: id, mark, sinceMs, usedMs: Date.now() });
+    const loginMs = Date.now();
+    return this.#cookieFor(message, { operator: id, mark, sinceMs, loginMs, usedMs: loginMs });
   }
 
   reportFailure(message: IncomingMessage, reason: string, operator?: string): void {

@@ -29,6 +29,7 @@ export const SESSION_ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/admin/session',
+    syncsFirst: false,
     minRole: 'auditor',
     isByCa: true,
     description: "Get the caller's name, role and CA restriction.",

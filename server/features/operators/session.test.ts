@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { openSession, sealSession, stateOf } from './session.ts';
 
 const KEY = new Uint8Array(32).fill(7);
-const SESSION = { operator: 'jane', mark: 'm', sinceMs: 1_000, usedMs: 1_000 };
+const SESSION = { operator: 'jane', mark: 'm', sinceMs: 1_000, loginMs: 1_000, usedMs: 1_000 };
 const MINUTE = 60_000;
 const TIMES = { lockMs: 15 * MINUTE, ttlMs: 60 * MINUTE };
 
@@ -44,6 +44,11 @@ test('an idle session locks and then expires, and an active one expires after a 
 test('a session from a clock that was far ahead is over', () => {
   assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - 10 * MINUTE), 'good');
   assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - 61 * MINUTE), 'over');
+});
+
+test('a session ends after a day, even if the last logout is dated in the future', () => {
+  const usedMs = SESSION.loginMs + 24 * 60 * MINUTE;
+  assert.is(stateOf({ ...SESSION, sinceMs: 2 ** 40, usedMs }, TIMES, usedMs), 'over');
 });
 
 test.run();

@@ -11,7 +11,9 @@ export interface Session {
   readonly operator: string;
   /** Identifies the token that the operator logged in with, or their role from single sign-on. */
   readonly mark: string;
+  /** Later than the operator's last logout, and so in the future if a clock was ahead then. */
   readonly sinceMs: number;
+  readonly loginMs: number;
   readonly usedMs: number;
 }
 
@@ -28,8 +30,8 @@ const RENEWAL = 0.1;
 const MAX_LENGTH = 512;
 
 export function sealSession(key: Uint8Array, session: Session): string {
-  const { operator, mark, sinceMs, usedMs } = session;
-  const text = [operator, mark, sinceMs, usedMs].join('.');
+  const { operator, mark, sinceMs, usedMs, loginMs } = session;
+  const text = [operator, mark, sinceMs, usedMs, loginMs].join('.');
   return `${text}.${macOf(key, text)}`;
 }
 
@@ -40,8 +42,9 @@ export function openSession(key: Uint8Array, sealed: string): Session | undefine
   const text = sealed.slice(0, end);
   const [mac, own] = [sealed.slice(end + 1), macOf(key, text)].map((each) => Buffer.from(each));
   if (mac!.length !== own!.length || !timingSafeEqual(mac!, own!)) return undefined;
-  const [operator = '', mark = '', since, used] = text.split('.');
-  return { operator, mark, sinceMs: Number(since), usedMs: Number(used) };
+  // Earlier releases leave out the time of the login.
+  const [operator = '', mark = '', since, used, login = since] = text.split('.');
+  return { operator, mark, sinceMs: Number(since), usedMs: Number(used), loginMs: Number(login) };
 }
 
 export function proofOf({ operator, mark, sinceMs }: Session): OperatorProof {
@@ -50,14 +53,14 @@ export function proofOf({ operator, mark, sinceMs }: Session): OperatorProof {
 
 /** `aged`: valid, but due to be reissued. `locked`: needs the token again. `over`: expired. */
 export function stateOf(
-  { sinceMs, usedMs }: Session,
+  { loginMs, usedMs }: Session,
   { lockMs, ttlMs }: SessionTimes,
   nowMs: number,
 ): 'good' | 'aged' | 'locked' | 'over' {
   const idleMs = nowMs - usedMs;
   // A cookie from a clock that was ahead would not time out until that time comes.
   if (idleMs < -CLOCK_GRACE_MS) return 'over';
-  if (idleMs >= ttlMs || nowMs - sinceMs >= LONGEST_MS) return 'over';
+  if (idleMs >= ttlMs || nowMs - loginMs >= LONGEST_MS) return 'over';
   if (idleMs >= lockMs) return 'locked';
   return idleMs >= lockMs * RENEWAL ? 'aged' : 'good';
 }

@@ -20,6 +20,7 @@ export const OVERVIEW_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/findings',
+    syncsFirst: false,
     minRole: 'auditor',
     isByCa: true,
     description: 'List what is wrong, with the next step for each finding.',
@@ -32,6 +33,7 @@ export const OVERVIEW_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/stats',
+    syncsFirst: false,
     minRole: 'auditor',
     description: 'Get counts of upcoming expiries, issued certificates and failures.',
     returns: STATISTICS,

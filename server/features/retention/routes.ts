@@ -22,6 +22,7 @@ export const RETENTION_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/retention',
+    syncsFirst: false,
     minRole: 'auditor',
     description: 'Get the retention, how far pruning has come, and why it is waiting.',
     returns: RETENTION,

@@ -8,6 +8,7 @@ import {
   isEnded,
   type Recall,
   recallOf,
+  recallStartMs,
   replacedMsOf,
 } from '../../../core/features/acme/records/recall.ts';
 import { TERMS, termOf } from '../../../core/features/acme/records/search-terms.ts';
@@ -71,7 +72,8 @@ export async function findRecalls(
     const end = (await loadRecords(reader, kind, [id])).get(id);
     const isEnding = recall.isOver !== true && isEnded(recall, end);
     const state = isEnding && ({ isOver: true, isEnding } as const);
-    items.push({ ...recall, ...state, total, replaced, revoked, waiting });
+    const { startedMs: _, ...shown } = { startedMs: 0, ...recall, atMs: recallStartMs(recall) };
+    items.push({ ...shown, ...state, total, replaced, revoked, waiting });
   }
   return { items: items.sort((a, b) => b.atMs - a.atMs) };
 }
@@ -196,7 +198,7 @@ export async function replacedAmong(
     let serials = cache.get(name);
     // Many clients do not say which certificate a new one replaces (RFC 9773 §5).
     if (serials === undefined && !group.every(hasNamedSuccessor)) {
-      const history = await historyOf(reader, name, recallOf(group[0]!)!.atMs, nowMs);
+      const history = await historyOf(reader, name, recallStartMs(recallOf(group[0]!)!), nowMs);
       serials = new Set(findReplaced(history));
       if (history.length > CACHED_FROM) cache.set(name, serials);
     }

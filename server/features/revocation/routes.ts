@@ -74,6 +74,7 @@ export const RECALL_ROUTES = [
   route({
     method: 'POST',
     path: '/admin/recalls/{recall}/end',
+    syncsFirst: true,
     minRole: 'ca_operations',
     description: 'End a recall. Certificates that have not been revoked yet stay valid.',
     returns: ENDED_RECALL,

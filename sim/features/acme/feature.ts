@@ -1,6 +1,7 @@
 // The ACME server in the simulator.
 
 import type { Feature } from '../feature.ts';
+import { absence } from './invariant/absence.ts';
 import { answers } from './invariant/answers.ts';
 import { availability } from './invariant/availability.ts';
 import { control } from './invariant/control.ts';
@@ -41,6 +42,7 @@ export const ACME: Feature = {
     answers,
     control,
     history,
+    absence,
     rules,
     reportedKeys,
     signerOutages,

@@ -82,9 +82,17 @@ export class SimulatedMail {
         this.#inFlight--;
         const isTaken = answer?.kind === 'response' && answer.response.status === 200;
         if (isTaken) world.mark('an email reply was accepted', index);
-        else this.#later(AGAIN_US, () => this.#handOver(at + 1, reply));
+        else if (this.#isWanted(reply.token))
+          this.#later(AGAIN_US, () => this.#handOver(at + 1, reply));
       },
     );
+  }
+
+  /** A real mail server gives up after days. This one does when no node will ever have the order. */
+  #isWanted(token: string): boolean {
+    const { phase, cluster } = this.#world;
+    const id = authorizationIn(token);
+    return phase === 'safety' || cluster.some(({ disk }) => disk.get('authorization', id));
   }
 
   #later(afterUs: number, act: () => void): void {

@@ -252,8 +252,8 @@ test('an object that no member knows is rejected once all members have been quer
   denied(
     administer(a, { kind: 'revoke', serial: 'ab' }),
     404,
-    /certificate not found/,
-    /another node/,
+    /^certificate not found$/,
+    /akamu cert list/,
   );
   const marks = a.effects.filter((effect) => effect.kind === 'mark').map(({ name }) => name);
   assert.ok(marks.includes('a sync barrier ran before a refusal'));
@@ -266,7 +266,7 @@ test('no rejection is final while a member is not responding', () => {
   // Nothing is delivered while it waits.
   rig.settle = () => rig.advance(LIMITS.barrierMs);
   const reply = administer(rig, { kind: 'revoke', serial: 'ab' });
-  denied(reply, 503, /certificate not found.* some nodes are unreachable/, /retry/);
+  denied(reply, 503, /certificate not found, but \S+ is unreachable/, /retry/);
   assert.is(reply.body['code'], 'peers_unreachable');
 });
 

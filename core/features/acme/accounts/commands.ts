@@ -1,10 +1,8 @@
 // Operators' commands about accounts and EAB keys. The shell has already authorized the caller.
-// Invariant: repeating a command changes nothing and returns the current state, and an object is
-// reported as missing only after a sync barrier.
+// Invariant: repeating a command changes nothing and returns the current state.
 
 import { featureGate } from '../../../gossip/versions/gates.ts';
 import { fromBase64Url } from '../../../lib/bytes.ts';
-import type { Refusal } from '../../../runtime/result.ts';
 import { done, refusal } from '../../../runtime/result.ts';
 import { peersUnreachable } from '../../operators/refusals.ts';
 import type { Transaction } from '../app.ts';
@@ -57,7 +55,7 @@ export function createEabKey(tx: Transaction, key: NewEabKey, by: string = LOCAL
   const wanted = readEabPolicy(tx, key);
   if (!wanted.ok) return wanted;
   // If the key ID is in use on another node, one of the two secrets would stop working.
-  if (!tx.syncBarrier('a key is bound')) {
+  if (!tx.syncBarrier('a key is bound', 'reachable')) {
     return peersUnreachable('the key ID may be in use on another node');
   }
   if (!createKey(tx, { kid, content, isShared }, wanted.value, by)) {
@@ -111,7 +109,7 @@ export function deactivateAccount(
   }
   const account = tx.get('account', id);
   if (account === undefined) {
-    return unknown(tx, 'account not found', 'check the ID with: akamu account list');
+    return refusal('not_found', 'account not found', 'check the ID with: akamu account list');
   }
   const isNew = accountStatus(tx, account) === 'valid';
   if (isNew) deactivate(tx, account, { by });
@@ -133,15 +131,8 @@ export function revokeEabKey(
   }
   const withdrawal = revokeKey(tx, kid, by);
   if (withdrawal === undefined) {
-    return unknown(tx, 'EAB key not found', 'check the key ID with: akamu eab list');
+    return refusal('not_found', 'EAB key not found', 'check the key ID with: akamu eab list');
   }
   const { usedBy, isNew } = withdrawal;
   return done({ kid, status: 'revoked', usedBy, changed: isNew });
-}
-
-/** Reports an object as missing, but only after a sync barrier. */
-export function unknown(tx: Transaction, error: string, fix: string): Refusal {
-  if (!tx.syncBarrier('a refusal')) return peersUnreachable(`${error} on this node`);
-  const elsewhere = tx.isSingleNode ? '' : ', or try another node in case this one is partitioned';
-  return refusal('not_found', error, fix + elsewhere);
 }

@@ -25,7 +25,7 @@ export function grantingKey(tx: Transaction, account: Draft, name: Identifier): 
   // An older node would finalize the order even after the key has been revoked.
   if (!featureGate(tx.node, 'eab-policy').enabled) return undefined;
   const key = eabRecordOf(tx, account);
-  if (key === undefined) tx.syncBarrier('a refusal');
+  if (key === undefined) tx.trySync('a refusal');
   return isGrantInForce(binding.kid, account, key) ? binding.kid : undefined;
 }
 

@@ -29,7 +29,7 @@ export function accountOfKey(
   thumbprint: string,
 ): { readonly account: Draft | undefined; readonly former: Draft | undefined } {
   const { account, made, changed } = knownHolder(tx, thumbprint);
-  if (account === undefined) tx.syncBarrier('a key is bound');
+  if (account === undefined) tx.trySync('a key is bound');
   return { account, former: account === undefined ? (made ?? changed) : undefined };
 }
 

@@ -8,6 +8,7 @@ import type { Draft } from '../../../crdt/record.ts';
 import { toBase64Url } from '../../../lib/bytes.ts';
 import { type IdentifierReading, unsupported } from '../../../lib/names/identifier.ts';
 import { domainOf, isSameAddress } from '../../../lib/names/mail-address.ts';
+import { unreachablePeers } from '../../../runtime/absence.ts';
 import { claimed } from '../../../runtime/leases.ts';
 import { done } from '../../../runtime/result.ts';
 import { peersUnreachable } from '../../operators/refusals.ts';
@@ -106,7 +107,7 @@ export interface MailReplyCommand {
 export function takeMailReply(tx: Transaction, reply: MailReplyCommand, by: string | undefined) {
   const authorization = findAuthorizationByToken(tx, reply.token);
   if (authorization === undefined) {
-    if (!tx.syncBarrier('a refusal')) {
+    if (TOKEN.test(reply.token) && mayBeElsewhere(tx)) {
       return peersUnreachable('this node has no challenge for this email');
     }
     const detail = 'the subject does not match any recent challenge email from this CA';
@@ -128,8 +129,15 @@ export function takeMailReply(tx: Transaction, reply: MailReplyCommand, by: stri
     return refuse(tx, authorization, 'pending', 'unauthorized', rejection);
   }
   const account = tx.get('account', spec.account);
+  if (account === undefined && mayBeElsewhere(tx)) {
+    return peersUnreachable('this node does not have the account that this email is for');
+  }
   const wanted = account && tx.primitives.sha256(keyAuthorization(authorization, account));
   if (wanted === undefined || reply.response !== toBase64Url(wanted)) {
+    // A wrong response is final, but the account may have just changed its key on another node.
+    if (!tx.syncBarrier('a refusal', 'all but long-unreachable')) {
+      return peersUnreachable('the response does not match the account key that this node has');
+    }
     const detail = 'the response in the email does not match the account key; create a new order';
     audit(tx, { kind: 'mail-reply-rejected', ...details, detail, by });
     return refuse(tx, authorization, 'invalid', 'incorrectResponse', detail);
@@ -138,6 +146,12 @@ export function takeMailReply(tx: Transaction, reply: MailReplyCommand, by: stri
   tx.put(AUTHORIZATION, authorization.id, { [TYPE]: 'valid', status: 'valid', validated });
   audit(tx, { kind: 'mail-reply-accepted', ...details, by });
   return judged(true, `${spec.identifier.value} is validated`);
+}
+
+/** A reply is sent only once, so the mail server has to keep it until every node has been asked. */
+function mayBeElsewhere(tx: Transaction): boolean {
+  tx.trySync('a refusal');
+  return unreachablePeers(tx).length > 0;
 }
 
 /** The authorization whose challenge email had this token. */

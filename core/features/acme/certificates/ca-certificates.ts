@@ -18,7 +18,12 @@ export type CaCall = Pick<Call, 'policy' | 'ids'>;
 export function requestedCa({ policy, ids }: CaCall): CaPolicy {
   const ca = ids[0] === undefined ? defaultCa(policy) : caById(policy, ids[0]);
   if (ca !== undefined) return ca;
-  throw problem('malformed', 'CA not found', { status: 404, syncWith: 'nobody' });
+  // CAs come from the config file, but their later keys (`CA.TAG`) are replicated.
+  const mayBeNewKey = caById(policy, ids[0]!.split('.', 1)[0]!) !== undefined;
+  throw problem('malformed', 'CA not found', {
+    status: 404,
+    syncWith: mayBeNewKey ? 'all but long-unreachable' : 'nobody',
+  });
 }
 
 /**

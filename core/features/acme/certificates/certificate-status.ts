@@ -1,6 +1,6 @@
 // The revocation status of a single certificate, as public JSON. OCSP responses sign the same
 // information (RFC 6960 §2.2).
-// Invariant: a certificate is reported as unknown only after syncing with peers that may have it.
+// Invariant: a certificate is reported as unknown only after syncing with every member.
 
 import { registerMember } from '../../../crdt/fields.ts';
 import type { Draft } from '../../../crdt/record.ts';
@@ -42,7 +42,7 @@ export function certificateStatus(call: Call): Outcome {
     return answer(200, { headers, body });
   }
   if (spec === undefined)
-    throw problem('malformed', 'this certificate is unknown', { status: 404 });
+    throw problem('malformed', 'this certificate is unknown', { status: 404, syncWith: 'all' });
   const body = { status: 'good', since: formatTime(spec.notBeforeMs), expires };
   return answer(200, { headers, body });
 }

@@ -56,7 +56,7 @@ export function replacedCertificate(
 ): Draft | undefined {
   const certificate = findByRenewalId(tx, policy, id);
   if (certificate === undefined && RENEWAL_ID.test(id)) {
-    tx.syncBarrier('a refusal');
+    tx.trySync('a refusal');
     return undefined;
   }
   if (certificate !== undefined && isImported(certificate)) return undefined;

@@ -86,5 +86,6 @@ function isFresh(authorization: Draft | undefined, ca: string, nowMs: number): b
   if (authorization === undefined) return false;
   const atMs = Number(registerMember(authorization, 'validated', 'atMs') ?? 0);
   const isSameCa = registerMember(authorization, 'validated', 'ca') === ca;
-  return isSameCa && nowMs < atMs + ACME_LIMITS.caaFreshMs;
+  // A check that is dated far ahead is of unknown age.
+  return isSameCa && Math.abs(nowMs - atMs) < ACME_LIMITS.caaFreshMs;
 }

@@ -2,6 +2,7 @@
 
 import type { Value } from '../../../crdt/kind.ts';
 import type { Draft, RecordKey, StoredRecord } from '../../../crdt/record.ts';
+import { time } from '../../../crdt/shape.ts';
 import type { Transaction } from '../app.ts';
 import { CERTIFICATE, NOTICE } from './kinds.ts';
 
@@ -19,6 +20,15 @@ export function recallOf(certificate: Pick<StoredRecord, 'fields'>): Recall | un
  */
 export function endKey(recall: string): RecordKey & { readonly kind: 'notice' } {
   return { kind: 'notice', id: `recall/${recall}` };
+}
+
+/**
+ * When a recall started, Unix ms. Its `atMs` must follow the end of the last recall of that name,
+ * and so is in the future if a clock was ahead then. `startedMs` is stored only in that case.
+ */
+export function recallStartMs(recall: Recall): number {
+  const { startedMs } = recall as { readonly startedMs?: unknown };
+  return time(startedMs) ? startedMs : recall.atMs;
 }
 
 /** Whether a recall started before one with its name was ended. `end` is the `endKey` record. */

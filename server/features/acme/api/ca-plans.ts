@@ -27,6 +27,7 @@ export const CA_PLAN_ROUTES = [
   route({
     method: 'POST',
     path: '/admin/ca-plans',
+    syncsFirst: true,
     minRole: 'administrator',
     description: 'Preview what revoking or withdrawing parts of a CA would do. Changes nothing.',
     returns: CA_IMPACT,

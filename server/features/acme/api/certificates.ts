@@ -18,6 +18,7 @@ import {
 } from './schemas/certificates.ts';
 
 const UNKNOWN = 'certificate not found';
+const MISSING = ['not_found', 'peers_unreachable'];
 const SERIAL = /^[0-9a-f]{1,40}$/;
 
 declare module '../../../api/route.ts' {
@@ -103,7 +104,7 @@ export const CERTIFICATE_ROUTES = [
     },
     run: async ({ caller: { cas }, node, server, body }) => {
       const answer = await node.command({ kind: 'revoke', ...body, ...(cas && { cas }) });
-      if (cas !== undefined && answer?.ok === false && answer.code === 'not_found') {
+      if (cas !== undefined && answer?.ok === false && MISSING.includes(answer.code)) {
         const lookup = showCertificate(server.reader, body.serial, Date.now(), cas);
         within(cas, await lookup.catch(() => undefined), answer);
       }

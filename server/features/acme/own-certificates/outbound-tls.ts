@@ -72,7 +72,7 @@ export class OutboundTls {
   #revoked: TlsIdentity | undefined;
   /** Kept in memory, because a handshake cannot wait for the database. */
   #revokedSerials: ReadonlyMap<string, readonly string[]> = new Map();
-  #retryAtMs = 0;
+  #failedMs = 0;
 
   /** Throws an OperatorError if the configured certificate files are unusable. */
   constructor(options: OutboundOptions) {
@@ -119,7 +119,7 @@ export class OutboundTls {
   /** Makes new connections reread the system trust store, the node's CAs and their revocations. */
   reload(): void {
     this.#contexts.clear();
-    this.#retryAtMs = 0;
+    this.#failedMs = 0;
     void this.loadRevocations();
   }
 
@@ -146,7 +146,7 @@ export class OutboundTls {
   /** The node's own certificate is issued on first use, so a node that needs none has none. */
   #currentIdentity(): TlsIdentity | undefined {
     const nowMs = Date.now();
-    if (nowMs < this.#retryAtMs) return this.#identity;
+    if (Math.abs(nowMs - this.#failedMs) < CHECK_MS) return this.#identity;
     try {
       const next = this.#source(nowMs, this.#revoked === this.#identity);
       if (next === undefined) this.#checkRevocation();
@@ -155,7 +155,7 @@ export class OutboundTls {
         this.#identity = next;
       }
     } catch (error) {
-      this.#retryAtMs = nowMs + CHECK_MS;
+      this.#failedMs = nowMs;
       const reason = describeError(error);
       this.#options.log.error('tls', 'cannot renew the client certificate', { reason });
     }

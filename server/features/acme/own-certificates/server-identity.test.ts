@@ -237,4 +237,15 @@ test('the admin listener closes a silent connection as quickly as the other list
   tls.close();
 });
 
+test('the first client after a correction of the clock gets a new certificate', async () => {
+  const { tls } = kept(configOf(''));
+  tls.refresh(NOW_MS + 365 * DAY_MS);
+  await withServer(tls, async (port) => {
+    const serial = await shown(port);
+    const { serialNumber, validFrom } = new X509Certificate(tls.certificate);
+    assert.is(serial, serialNumber);
+    assert.ok(Date.parse(validFrom) < Date.now());
+  });
+});
+
 test.run();

@@ -14,4 +14,13 @@ test('each count is cached for its own time, even if its result is falsy', async
   assert.equal(results, ['0 0', '0 0', '1 0', '2 1']);
 });
 
+test('a count from a clock that was ahead is not used after its correction', async () => {
+  let nowMs = 2 ** 40;
+  const cache = new StatisticsService({} as Reader, () => nowMs);
+  const count = async (_: Reader, atMs: number) => atMs;
+  await cache.get(count);
+  nowMs = 1_000;
+  assert.is(await cache.get(count), 1_000);
+});
+
 test.run();

@@ -43,6 +43,8 @@ type Count<T> = (reader: Reader, nowMs: number) => Promise<T>;
 interface CacheEntry<T> {
   latest?: T;
   counting?: Promise<T> | undefined;
+  /** When `latest` was counted, and until when it is used. */
+  doneMs: number;
   dueMs: number;
 }
 
@@ -67,9 +69,11 @@ export class StatisticsService {
 
   /** On a large database, returns the cached figures while new ones are being computed. */
   async get<T>(count: Count<T>, minAgeMs: number = MIN_AGE_MS): Promise<T> {
-    const entry = (this.#cache.get(count) ?? { dueMs: 0 }) as CacheEntry<T>;
+    const entry = (this.#cache.get(count) ?? { doneMs: 0, dueMs: 0 }) as CacheEntry<T>;
     this.#cache.set(count, entry);
-    if (this.#nowMs() >= entry.dueMs) entry.counting ??= this.#refresh(entry, count, minAgeMs);
+    const nowMs = this.#nowMs();
+    if (nowMs >= entry.dueMs || nowMs < entry.doneMs)
+      entry.counting ??= this.#refresh(entry, count, minAgeMs);
     const { latest, counting } = entry;
     if (latest === undefined || counting === undefined) return latest ?? (await counting!);
     const timeout = sleep(TIMEOUT_MS, latest, { ref: false });
@@ -84,8 +88,8 @@ export class StatisticsService {
     const beganMs = this.#nowMs();
     try {
       entry.latest = await count(this.#reader, beganMs);
-      const doneMs = this.#nowMs();
-      entry.dueMs = doneMs + Math.max(minAgeMs, SHARE * (doneMs - beganMs));
+      entry.doneMs = this.#nowMs();
+      entry.dueMs = entry.doneMs + Math.max(minAgeMs, SHARE * (entry.doneMs - beganMs));
       return entry.latest;
     } finally {
       entry.counting = undefined;

@@ -19,6 +19,7 @@ export const AUTHORITY_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/ca',
+    syncsFirst: false,
     minRole: 'auditor',
     isByCa: true,
     description: 'List the CAs, the default CA first.',
@@ -28,6 +29,7 @@ export const AUTHORITY_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/ca/{ca}',
+    syncsFirst: false,
     minRole: 'auditor',
     isByCa: true,
     description:

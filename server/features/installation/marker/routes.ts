@@ -29,6 +29,7 @@ export const DATA_LOSS_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/data-loss',
+    syncsFirst: false,
     minRole: 'administrator',
     description: "List the revocations, operators and CA keys that this node's database has lost.",
     returns: DATA_LOSS,

@@ -146,6 +146,8 @@ function findReason(
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
   open.isPeerOut ||= waitedMs >= barrierMs;
+  // An email reply also waits for a listed peer that is not a member.
+  open.isPeerOut ||= route === 'mail-reply' && at.syncs.links.length < world.nodes.length - 1;
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
   if (NEW_WORK.has(route) && isQueueFull(at, waitedMs, world)) return 'overloaded';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;

@@ -149,7 +149,7 @@ export const CLUSTER: readonly Mutant[] = [
     patches: [
       patch(Transaction, 'syncBarrier', (real) => {
         return function (this: Transaction, before) {
-          return real.call(this, before);
+          return real.call(this, before, 'reachable');
         };
       }),
     ],
@@ -267,7 +267,7 @@ function answersForCreator(): () => void {
     return function (this: Transaction, before, circle) {
       if (signedOf(this.memory).request === undefined) return real.call(this, before, circle);
       progressOf(this.memory).forwarding &&= { isInstead: false };
-      return real.call(this, before);
+      return real.call(this, before, 'reachable');
     };
   })();
 }

@@ -73,7 +73,10 @@ function wrongReplacement(call: Advance, versions: ReadonlySet<StoredRecord>): W
   for (const fleet of new Set(noted.map(fleetOf))) {
     const old = new Set(noted.filter((one) => fleetOf(one) === fleet).map(({ id }) => id));
     const all = [...versions].filter((one) => fleetOf(one) === fleet);
-    const sinceMs = Math.min(...all.map((one) => recallOf(one)?.atMs ?? Infinity));
+    const recalls: { atMs: number; startedMs?: number }[] = all.flatMap(
+      (one) => recallOf(one) ?? [],
+    );
+    const sinceMs = Math.min(...recalls.map(({ atMs, startedMs = atMs }) => startedMs));
     const later = all.filter((one) => !old.has(one.id) && issuedMsOf(one) >= sinceMs);
     const { size } = new Set(later.map(({ id }) => id));
     if (size >= old.size) continue;
