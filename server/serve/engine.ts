@@ -146,10 +146,8 @@ export class ServerEngine implements Engine {
     return running && clockDoubt(running.node.context, running.membership?.calls.skewedPeers);
   }
 
-  /** Why the node must sign nothing, if its clock is wrong and a peer can serve instead. */
-  get clockError(): string | undefined {
-    return this.running?.membership?.calls.clockError;
-  }
+  /** Whether the node must sign nothing: its clock is wrong, and a peer can serve instead. */
+  readonly isClockWrong = (): boolean => this.running?.membership?.calls.clockError !== undefined;
 
   get repeatedFailure(): string | undefined {
     return this.#supervisor.repeatedFailure;
@@ -334,13 +332,13 @@ export class ServerEngine implements Engine {
       permit: (questions) => validator.permit(questions),
       issue: async (request) => {
         // Work in progress, and that of other nodes, does not pass through `answer`.
-        if (this.clockError !== undefined) return 'unavailable';
+        if (this.isClockWrong()) return 'unavailable';
         return logSigner.issue(request) ?? issueCertificate(authorities, request);
       },
       logKey: () => logSigner.key,
       logFailed: (error) => logSigner.onError(error),
       buildCrl: async (order) => {
-        if (this.clockError !== undefined) return 'unavailable';
+        if (this.isClockWrong()) return 'unavailable';
         const signing = buildRevocationList(store, findAuthority(authorities, order.ca)!, order);
         const crl = await this.refusedCrls.track(order.ca, signing);
         if (crl !== 'unavailable') marker.noteCrl(order.ca, crl.der);

@@ -187,7 +187,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
 
 function acmeTls(node: ServerNode): ListenerTls {
   const { config, engine, log } = node;
-  const source = identitySource(config, () => node.issuer(), engine.record);
+  const source = identitySource(config, () => node.issuer(), engine.record, engine.isClockWrong);
   const trust = clientTrust(config, () => node.authorities.values());
   const isDue = (serial: string) => isWithdrawn(engine.operator(), serial);
   return new ListenerTls(config, source, log, trust, isDue);
@@ -201,6 +201,7 @@ function adminTls(node: ServerNode, names: readonly string[]): AdminTls {
     hosts: [...names, ...thisMachine().addresses, '127.0.0.1', '::1'],
     issuing: () => node.issuer(),
     issued: engine.record,
+    isClockWrong: engine.isClockWrong,
     isWithdrawn: (serial) => isWithdrawn(engine.operator(), serial),
   });
 }

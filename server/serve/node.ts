@@ -163,6 +163,7 @@ export class ServerNode {
       log,
       issuing: () => this.issuer(),
       issued: (own) => this.engine.record(own),
+      isClockWrong: () => this.engine.isClockWrong(),
       isRevoked: (serial) => isWithdrawn(this.engine.operator(), serial),
       revokedSerials: () => {
         const view = this.engine.operator();

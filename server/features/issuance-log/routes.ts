@@ -65,6 +65,7 @@ export const LOG_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/log',
+    syncsFirst: false,
     minRole: 'auditor',
     description: 'Get the status of the issuance log, and optionally look up certificates in it.',
     returns: LOG_STATUS,
@@ -81,6 +82,7 @@ export const LOG_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/log/certificates',
+    syncsFirst: false,
     minRole: 'auditor',
     description:
       "List this node's certificates by serial number, with the hashes of their log entries.",
@@ -101,6 +103,7 @@ export const LOG_ROUTES = [
   route({
     method: 'GET',
     path: '/admin/log/entries/{tile}',
+    syncsFirst: false,
     minRole: 'auditor',
     description: 'Get the entries and certificates in one tile (256 entries) of the issuance log.',
     returns: LOG_TILE,

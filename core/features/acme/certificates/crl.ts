@@ -105,7 +105,7 @@ function freshCrl(
   if (isGood && list.der !== undefined) return { number: list.number, der: list.der };
   if (tx.memory.waited ? hasOutage(tx.node, ca.id) : isBackingOff(tx.node, ca.id)) {
     const last = lists.lastSigned(ca.id);
-    if (last?.der === undefined || last.nextUpdateMs <= wallMs) {
+    if (last?.der === undefined || wallMs < last.thisUpdateMs || last.nextUpdateMs <= wallMs) {
       throw problem('serverInternal', 'the CRL cannot be signed right now', { status: 503 });
     }
     tx.mark('the last CRL was served without a signer');

@@ -266,7 +266,7 @@ function conclude(
   if (why === 'yours') {
     progress.isNonceSpent = true;
     // A new order may depend on the client's latest writes, which are on the nonce's issuer.
-    if (parseTaggedTarget(web.target) === undefined) tx.syncBarrier('a handed-back order');
+    if (parseTaggedTarget(web.target) === undefined) tx.trySync('a handed-back order');
     else tx.mark('a request was handed back to the creator of its object');
     return undefined;
   }

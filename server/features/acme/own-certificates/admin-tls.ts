@@ -23,6 +23,7 @@ export interface AdminTlsOptions {
   readonly issuing: () => CertificateAuthority;
   readonly issued: (own: OwnCertificate) => void;
   readonly isWithdrawn?: Withdrawn;
+  readonly isClockWrong?: () => boolean;
   readonly log: Log;
 }
 
@@ -57,7 +58,7 @@ export class AdminTls {
   }
 
   #open(): TlsServer {
-    const { config, hosts, issuing, issued, isWithdrawn, log } = this.#options;
+    const { config, hosts, issuing, issued, isWithdrawn, isClockWrong, log } = this.#options;
     const urls = hosts.map(urlOf).filter((url) => isCertifiable(url, issuing()));
     const [baseUrl = config.baseUrl, ...formerBaseUrls] = [...new Set(urls)];
     const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
@@ -72,7 +73,7 @@ export class AdminTls {
         ca: chainPem + rootPem + (alternate?.rootPem ?? ''),
       };
     };
-    const source = identitySource(own, issuing, issued);
+    const source = identitySource(own, issuing, issued, isClockWrong);
     this.#tls = new ListenerTls(own, source, log, clients, isWithdrawn);
     // By default, a client that connects and sends nothing stays for two minutes.
     const handshakeTimeout = HTTP_LIMITS.handshakeMs;

@@ -54,6 +54,7 @@ export interface OutboundOptions {
   readonly issuing: () => CertificateAuthority;
   readonly issued: (own: OwnCertificate) => void;
   readonly isRevoked: Withdrawn;
+  readonly isClockWrong?: () => boolean;
   /** The serial numbers of all revoked certificates that have not expired, with their issuers. */
   readonly revokedSerials: () => Promise<ReadonlyMap<string, readonly string[]>>;
   readonly log: Log;
@@ -76,7 +77,7 @@ export class OutboundTls {
 
   /** Throws an OperatorError if the configured certificate files are unusable. */
   constructor(options: OutboundOptions) {
-    const { config, issuing, issued } = options;
+    const { config, issuing, issued, isClockWrong } = options;
     const { certFile, keyFile } = config.outbound;
     this.#options = options;
     if (certFile !== undefined && keyFile !== undefined) {
@@ -84,7 +85,7 @@ export class OutboundTls {
       this.#identity = this.#source(Date.now());
     } else {
       const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
-      this.#source = identitySource({ ...config, tls }, issuing, issued);
+      this.#source = identitySource({ ...config, tls }, issuing, issued, isClockWrong);
     }
     this.#timer = setInterval(() => {
       void this.loadRevocations();

@@ -248,4 +248,13 @@ test('the first client after a correction of the clock gets a new certificate', 
   });
 });
 
+test('a node whose clock is wrong keeps its certificate', () => {
+  let isClockWrong = true;
+  const source = identitySource(configOf(''), () => authority, undefined, () => isClockWrong);
+  assert.ok(source(NOW_MS), 'it needs one to start');
+  assert.is(source(NOW_MS + 25 * DAY_MS), undefined);
+  isClockWrong = false;
+  assert.ok(source(NOW_MS + 25 * DAY_MS));
+});
+
 test.run();

@@ -7,16 +7,20 @@ import { fromFiles, type IdentitySource, requireUsable } from '../../../http/tls
 import type { CertificateAuthority } from '../../ca/authority/ca.ts';
 import { issueToServer, type OwnCertificate, placeholderIdentity } from './own-certificate.ts';
 
-/** The configured identity source. `issuing` returns the default CA or its latest successor. */
+/**
+ * The configured identity source. `issuing` returns the default CA or its latest successor. While
+ * `isClockWrong`, the certificate in use stays, because a new one would have the wrong dates.
+ */
 export function identitySource(
   { tls, baseUrl, formerBaseUrls, ca }: Config,
   issuing: () => CertificateAuthority,
   issued: (own: OwnCertificate) => void = () => {},
+  isClockWrong: () => boolean = () => false,
 ): IdentitySource {
   const { certFile, keyFile } = tls;
   if (certFile !== undefined && keyFile !== undefined) return fromFiles(certFile, keyFile);
   const { validityDays } = ca.find(({ isDefault }) => isDefault)!;
-  return fromCa([baseUrl, ...formerBaseUrls], issuing, validityDays, issued);
+  return fromCa([baseUrl, ...formerBaseUrls], issuing, validityDays, issued, isClockWrong);
 }
 
 /**
@@ -28,6 +32,7 @@ function fromCa(
   issuing: () => CertificateAuthority,
   validityDays: number,
   issued: (own: OwnCertificate) => void,
+  isClockWrong: () => boolean,
 ): IdentitySource {
   let beginsMs = 0;
   let renewAtMs = 0;
@@ -36,6 +41,7 @@ function fromCa(
     const authority = issuing();
     const isCurrent = chainPem === authority.chainPem && beginsMs <= nowMs && nowMs < renewAtMs;
     if (isCurrent && !isWithdrawn) return undefined;
+    if (chainPem !== undefined && isClockWrong()) return undefined;
     if (authority.revocation !== undefined || authority.expiresMs <= nowMs) {
       const isStarting = chainPem === undefined;
       chainPem ??= authority.chainPem;
