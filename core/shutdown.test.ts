@@ -112,8 +112,13 @@ test('a node that has released the slot does not write while stopping, but does 
   assert.is(a.administer({ kind: 'leave' })?.status, 200);
   cluster.heal();
   issue(a, 'late.test');
+  cluster.drops = (from, _, message) => {
+    assert.not.ok(from === 'a' && JSON.stringify(message).includes('"promise"'));
+    return message.kind === 'call';
+  };
   cluster.run(1);
   assert.is(loggedOn(a).length, 1);
+  cluster.drops = () => false;
   for (const [name, { database, metadata }] of [
     ['a', a],
     ['b', b],

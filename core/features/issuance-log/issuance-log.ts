@@ -25,6 +25,12 @@ export interface DurableVotes {
   readonly left?: number;
 }
 
+/** What a peer last reported about its replica. */
+interface PeerReplica {
+  readonly size: number;
+  readonly hasLostVotes: boolean;
+}
+
 export class IssuanceLog {
   policy: LogPolicy;
   readonly backlog: Backlog = new Backlog(LOG_LIMITS.logBacklog, true);
@@ -60,9 +66,9 @@ export class IssuanceLog {
   inquiry: Learner | undefined;
   /** The largest log size that a peer has reported. */
   maxPeerSize = 0;
-  /** Members that are known to have a replica of this log. */
-  readonly replicas: Set<string> = new Set();
-  /** Members whose last response was that they have no log, or a different one. */
+  /** Members that have reported a replica since the members or the voters last changed. */
+  readonly replicas: Map<string, PeerReplica> = new Map();
+  /** Members whose last response was that they have no log, a different one, or none yet. */
   readonly absent: Set<string> = new Set();
   /** Members whose log has a different name or key. */
   readonly others: Set<string> = new Set();
@@ -96,12 +102,32 @@ export class IssuanceLog {
     this.#nextMonoMs = 0;
   }
 
-  /** A change of members starts a catch-up round, which also finds out who has a replica. */
+  /** A change of members starts a roll call. */
   notePeers(peers: readonly string[], monoMs: number): void {
     const ids = peers.toSorted().join(' ');
     if (ids === this.#peers) return;
     this.#peers = ids;
     this.#peersChangedMonoMs = monoMs;
+    // The round in flight may be waiting for a node that has left.
+    this.inquiry = undefined;
+    this.beginRollCall(monoMs);
+  }
+
+  /**
+   * Repeats catch-up rounds until every peer has responded. That shows which of them can vote, and
+   * tells them the size of this log.
+   */
+  beginRollCall(monoMs: number): void {
+    this.replicas.clear();
+    this.catchUpBy(monoMs);
+  }
+
+  hasResponded(peer: string): boolean {
+    return this.replicas.has(peer) || this.absent.has(peer) || this.forkedPeers.has(peer);
+  }
+
+  /** Makes the next catch-up round due no later than this. */
+  catchUpBy(monoMs: number): void {
     this.catchUpMonoMs = Math.min(this.catchUpMonoMs, monoMs);
   }
 
@@ -123,7 +149,7 @@ export class IssuanceLog {
   /** Backs off after a fruitless catch-up round, because the peer with the longer log may be gone. */
   concludeInquiry(isLonger: boolean, monoMs: number): void {
     this.inquiry = undefined;
-    if (!isLonger) {
+    if (!isLonger && this.maxPeerSize > this.size) {
       this.maxPeerSize = this.size;
       this.#patientMonoMs = monoMs + LOG_LIMITS.logRetryMs;
     }
@@ -187,7 +213,7 @@ export class IssuanceLog {
     this.awaited.set(name, index);
     if (index === undefined) {
       this.enqueueOrder(name, monoMs);
-      this.catchUpMonoMs = Math.min(this.catchUpMonoMs, monoMs + LOG_LIMITS.logPauseMs);
+      this.catchUpBy(monoMs + LOG_LIMITS.logPauseMs);
     }
     this.schedule(monoMs);
   }

@@ -26,7 +26,7 @@ import {
   isUnrecoverable,
   soleVoterSince,
 } from './vote-file.ts';
-import { isLeftAlone, isWriteUrgent, peersOf } from './voters.ts';
+import { awaitsResponses, callablePeers, isLeftAlone, isWriteUrgent, peersOf } from './voters.ts';
 import { firstVotes, hasAllVotes, markVotesLost } from './votes.ts';
 
 /**
@@ -37,17 +37,22 @@ import { firstVotes, hasAllVotes, markVotesLost } from './votes.ts';
 export function runJob(tx: Transaction, logReplica: LogReplica, isReady: boolean): boolean {
   const { log, cluster, node } = logReplica;
   const { monoMs } = tx.now;
-  log.notePeers(peersOf(logReplica), monoMs);
+  const retryMonoMs = monoMs + LOG_LIMITS.logRetryMs;
+  const peers = peersOf(logReplica);
+  log.notePeers(peers, monoMs);
+  if (awaitsResponses(logReplica)) log.catchUpBy(retryMonoMs);
   if (log.durable !== undefined && isWriteUrgent(logReplica)) log.skipInterval(monoMs);
   if (log.durable === undefined) begin(tx, logReplica);
   else if (log.mayHaveLostVotes) forget(tx, log, node);
   else if (isLeftAlone(logReplica)) advance(tx, log, { kind: 'left' });
   else if (log.isUnsigned && monoMs >= log.signMonoMs) sign(tx, log);
   else if (cluster !== undefined && log.inquiry === undefined && monoMs >= log.catchUpMonoMs) {
-    pollForChosenBatch(tx, cluster, log);
+    pollForChosenBatch(tx, cluster, log, callablePeers(logReplica));
   } else if (isReady && monoMs >= log.writeMonoMs && log.hasPendingWork) write(tx, logReplica);
   else {
-    log.planNext(cluster !== undefined, isReady ? monoMs : monoMs + LOG_LIMITS.logRetryMs);
+    log.planNext(cluster !== undefined, isReady ? monoMs : retryMonoMs);
+    // No event reports that a peer has become reachable.
+    if (!peers.every((peer) => log.hasResponded(peer))) log.schedule(retryMonoMs);
     return false;
   }
   return true;

@@ -29,6 +29,7 @@ export const issuanceLog = defineModule<LogApp>()({
       },
       run: advance,
     },
+    'log-ready': { on: ['ready'], run: callPeers },
     'log-walk': {
       isScan: true,
       pauses: (tx) => !tx.memory.waited || logOf(tx.node)?.log.backlog.isFull === true,
@@ -88,6 +89,13 @@ function advance(
   if (runJob(tx, replica, tx.unready === undefined)) return page;
   if (replica.log.takeLeftOutOrders(tx.now.monoMs)) return { ...page, job: 'resume-order' };
   return beginScan(replica.log, page);
+}
+
+/** A node that has become ready calls its peers, so that they can make it a voter. */
+function callPeers({ node, now }: Transaction<LogApp>): undefined {
+  const log = logOf(node)?.log;
+  log?.catchUpBy(now.monoMs);
+  log?.schedule(now.monoMs);
 }
 
 function committed(node: Context, { records, metadata, isMerge }: Commit): void {

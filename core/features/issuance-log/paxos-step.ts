@@ -2,6 +2,7 @@
 // Invariant: votes, and any batch that they choose, are written in one transaction before they are
 // revealed. A step that misses the cache has no effect.
 
+import { sameJson } from '../../crdt/canonical.ts';
 import type { RecordKey } from '../../crdt/record.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Transaction } from './app.ts';
@@ -46,6 +47,10 @@ export function advance(
     log.noteAppended(effect.place, effect.batch.entries.map(readLogged), tx.now.monoMs);
     saveBacklog(tx, log);
     tx.notify(growthKey(log));
+    if (input.kind === 'learned' || sameJson(effect.batch.voters, slot.votes.voters)) continue;
+    // The change protects the log only once the new voters know of it.
+    log.beginRollCall(tx.now.monoMs);
+    tx.mark('the log changed its voters');
   }
   return effects;
 }

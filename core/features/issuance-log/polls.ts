@@ -47,16 +47,17 @@ export function pollVoters(
 }
 
 /**
- * Asks all reachable members which batch was chosen at this node's index. Runs periodically, and at
+ * Asks the reachable members which batch was chosen at this node's index. Runs periodically, and at
  * once when a peer reports a longer log.
  */
-export function pollForChosenBatch(tx: Transaction, cluster: Gossip, log: IssuanceLog): void {
+export function pollForChosenBatch(
+  tx: Transaction,
+  cluster: Gossip,
+  log: IssuanceLog,
+  peers: readonly string[],
+): void {
   const { votes, head } = log.durable!;
   const { place, accepted } = votes;
-  const { membership } = cluster;
-  const peers = membership.peers.filter((peer) => {
-    return cluster.links.to(peer).canCall() && !cluster.links.to(peer).isLegacy();
-  });
   const have = accepted && digestOf(tx, accepted.batch);
   for (const to of peers) {
     sendPoll(tx, cluster, to, { log: log.policy.id, place, head, kind: 'learn', have });
@@ -85,8 +86,15 @@ export function answerPoll(
     return reply(NO_ANSWER);
   }
   const { size } = log;
+  log.notePeerSize(request.place, tx.now.monoMs);
+  if (isReady && log.absent.delete(from)) {
+    log.catchUpBy(tx.now.monoMs + LOG_LIMITS.logPauseMs);
+    log.schedule(log.catchUpMonoMs);
+  }
+  // A node that reports a replica is made a voter, and could not vote until it is ready.
+  const isJoining = !isReady && !log.durable.votes.voters.includes(log.slot!.node);
+  if (isJoining && request.kind === 'learn' && request.place >= size) return reply(NO_ANSWER);
   if (request.place > size) {
-    log.notePeerSize(request.place, tx.now.monoMs);
     return tx.memory.waited || request.kind === 'learn' ? reply({ ...NO_ANSWER, size }) : 'wait';
   }
   if (request.place === size && request.head !== log.durable.head)
@@ -143,10 +151,12 @@ export function takeAnswer(
   if (answer?.size === null) log.absent.add(from);
   else log.absent.delete(from);
   if (answer === undefined || answer.size === null || answer.isFork) {
+    log.replicas.delete(from);
     learn(tx, log, request, from);
     return;
   }
-  log.replicas.add(from);
+  const hasLostVotes = answer.votes !== null && !hasAllVotes(answer.votes);
+  log.replicas.set(from, { size: answer.size, hasLostVotes });
   log.notePeerSize(answer.size, tx.now.monoMs);
   if (request.kind === 'vote') {
     const { votes } = answer;

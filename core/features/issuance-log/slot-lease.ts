@@ -18,7 +18,7 @@ import type { Transaction } from './app.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { type LogReplica, logOf } from './replica.ts';
 import { parseOrderName } from './rows.ts';
-import { haveVotersChanged, remainingVoters } from './voters.ts';
+import { callablePeers, haveVotersChanged, peersOf } from './voters.ts';
 import { hasAllVotes } from './votes.ts';
 
 export function slotKey({ policy }: IssuanceLog): RecordKey {
@@ -44,13 +44,22 @@ export function holdsSlot(tx: Transaction, log: IssuanceLog): boolean {
   return isAwaited && mayTakeOver(leaseState(tx, lease));
 }
 
-/** The first remaining voter writes for a holder that was removed, until its lease expires. */
+/**
+ * Whether this node writes without waiting for the lease to expire, as one node does if the voters
+ * must change or the holder has left the cluster. That is the last holder if it can vote, and
+ * otherwise the first voter that can.
+ */
 export function standsInForHolder(tx: Transaction, replica: LogReplica): boolean {
-  const { kind, id } = slotKey(replica.log);
+  const { log, node } = replica;
+  const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
   const holder = lease && leaseOf(lease)?.node;
-  if (holder === undefined || !replica.cluster?.membership.removed.has(holder)) return false;
-  return remainingVoters(replica)[0] === replica.node;
+  if (holder === undefined) return false;
+  const isMember = holder === node || peersOf(replica).includes(holder);
+  if (isMember && !haveVotersChanged(replica)) return false;
+  const running = [node, ...callablePeers(replica).filter((peer) => !log.absent.has(peer))];
+  const writers = log.slot!.votes.voters.filter((voter) => running.includes(voter));
+  return (writers.includes(holder) ? holder : writers[0]) === node;
 }
 
 /** The first writer claims the slot, and renews it for as long as the log grows. */

@@ -6,6 +6,7 @@ import type { Wait } from '../../runtime/module.ts';
 import type { Result } from '../../runtime/result.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Context, Transaction } from './app.ts';
+import { type FaultTolerance, faultTolerance } from './fault-tolerance.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
@@ -40,6 +41,7 @@ export interface LogStatus {
   readonly requiredVoters: readonly string[];
   /** Why the log is stalled; null if it is not. */
   readonly stopped: string | null;
+  readonly tolerance: FaultTolerance;
 }
 
 const LOST = 'its database or its log-votes file is out of date';
@@ -61,6 +63,7 @@ export function logStatus(tx: Transaction): Result<LogStatus> | Wait {
     stopped: reasonToStop(voters),
     voters,
     requiredVoters: requiredVoters(logReplica),
+    tolerance: faultTolerance(logReplica),
   });
 }
 
@@ -102,8 +105,7 @@ function voterOf(
     }
   } else if (membership === undefined) reason = LOST;
   else if (membership.removed.has(node)) reason = 'it was removed from the cluster';
-  else if (membership.replaced.has(node))
-    reason = `it was replaced; if it is permanently gone, run: akamu node remove ${node}`;
+  else if (membership.replaced.has(node)) reason = 'it was replaced by a new node';
   else if (!isKnown) reason = 'it has not been contacted yet';
   else if (log.forkedPeers.has(node)) reason = 'it has conflicting log entries';
   else if (links?.to(node).canCall() !== true) reason = 'it is unreachable';

@@ -6,20 +6,43 @@ import type { LogReplica } from './replica.ts';
 import { isUnrecoverable } from './vote-file.ts';
 import { hasAllVotes } from './votes.ts';
 
-/** The other members that have not been removed. */
+/** The other members, except those whose URL now belongs to a rebuilt node. */
 export function peersOf({ cluster }: LogReplica): readonly string[] {
-  if (cluster === undefined) return [];
-  const { members, removed } = cluster.membership;
-  return [...members.keys()].filter((member) => !removed.has(member));
+  return cluster?.membership.peers ?? [];
 }
 
-/** This node, and the members that are already voters or are known to have a log replica. */
-export function nextVoters(replica: LogReplica): readonly string[] {
-  const { replicas, slot } = replica.log;
-  const peers = peersOf(replica).filter((peer) => {
-    return replicas.has(peer) || slot!.votes.voters.includes(peer);
+/** The peers that the log's requests can reach. One at this node's URL is its former self. */
+export function callablePeers(replica: LogReplica): readonly string[] {
+  return peersOf(replica).filter((peer) => {
+    const { links, membership } = replica.cluster!;
+    const link = links.to(peer);
+    return link.canCall() && !link.isLegacy() && membership.urlOf(peer) !== membership.self.url;
   });
-  return [replica.node, ...peers].sort();
+}
+
+/** The reachable peers that have reported a replica since the members or voters last changed. */
+export function liveReplicas(replica: LogReplica): readonly string[] {
+  return callablePeers(replica).filter((peer) => replica.log.replicas.has(peer));
+}
+
+/** Whether a reachable peer has yet to report if it has a replica. */
+export function awaitsResponses(replica: LogReplica): boolean {
+  return callablePeers(replica).some((peer) => !replica.log.hasResponded(peer));
+}
+
+/**
+ * This node, the voters that are still members, and the live replicas. If a new voter makes their
+ * number even, it takes the place of a silent one. That never costs a majority, since any majority
+ * of 2n voters includes one of the 2n - 1 others. But if the silent voter is lost, three voters can
+ * lose one more node, and four cannot.
+ */
+export function nextVoters(replica: LogReplica): readonly string[] {
+  const { voters } = replica.log.slot!.votes;
+  const live = liveReplicas(replica);
+  const silent = peersOf(replica).filter((peer) => voters.includes(peer) && !live.includes(peer));
+  const isEven = (1 + live.length + silent.length) % 2 === 0;
+  const makesRoom = isEven && live.some((peer) => !voters.includes(peer));
+  return [replica.node, ...live, ...silent.slice(makesRoom ? 1 : 0)].sort();
 }
 
 export function haveVotersChanged(replica: LogReplica): boolean {
@@ -36,11 +59,6 @@ export function isWriteUrgent(replica: LogReplica): boolean {
   return hasAllVotes(votes) ? haveVotersChanged(replica) : !isUnrecoverable(log.durable!);
 }
 
-/** The voters that have not been removed from the cluster. */
-export function remainingVoters({ log, cluster }: LogReplica): readonly string[] {
-  return log.slot!.votes.voters.filter((voter) => !cluster?.membership.removed.has(voter));
-}
-
 /**
  * Whether there are two voters and the other one was removed from the cluster. A replacement is not
  * enough: no majority backs this step, so if each voter replaced the other, the log would fork.
@@ -52,10 +70,11 @@ export function isLeftAlone({ log, node, cluster }: LogReplica): boolean {
   return isOne && cluster?.membership.removed.has(other!) === true;
 }
 
-/** The voters whose removal would end the log permanently. */
-export function requiredVoters(replica: LogReplica): readonly string[] {
-  const { length } = replica.log.slot!.votes.voters;
-  const needed = length === 2 ? 1 : Math.floor(length / 2) + 1;
-  const remaining = remainingVoters(replica);
-  return remaining.length === needed ? remaining : [];
+/** The voters whose removal would end the log, unless a replaced node gets its disk back. */
+export function requiredVoters({ log, cluster }: LogReplica): readonly string[] {
+  const { voters } = log.slot!.votes;
+  const needed = voters.length === 2 ? 1 : Math.floor(voters.length / 2) + 1;
+  const remaining = voters.filter((voter) => !cluster?.membership.removed.has(voter));
+  const present = remaining.filter((voter) => !cluster?.membership.replaced.has(voter));
+  return [present, remaining].find(({ length }) => length === needed) ?? [];
 }
