@@ -27,7 +27,7 @@ export function builtInCommands(commands: () => readonly Command[]): readonly Co
       options: [
         {
           name: 'wait',
-          doc: 'Wait for up to a minute, or for as long as the node downloads data, and show the progress.',
+          doc: 'Wait for up to a minute, or for as long as the node downloads data, and show the progress. Also wait for the issuance log to change its voters.',
         },
         SERVER_CONFIG,
       ],

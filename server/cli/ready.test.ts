@@ -49,6 +49,12 @@ test('it waits through a restart', async () => {
   assert.equal(run, { code: 0, out: 'ready\n', err: '' });
 });
 
+test('it asks for the maintenance check, and prints a warning without failing', async () => {
+  const warning: RequestListener = ({ url }, reply) => reply.end(`ready\nfrom ${url}\n`);
+  const run = await withServer([warning], wait);
+  assert.equal(run, { code: 0, out: 'ready\n', err: 'warning: from /readyz?for=maintenance\n' });
+});
+
 test('a download extends the deadline, whatever the text of the response', async () => {
   const poll = async (listenAddr: string) =>
     (await pollReadiness({ admin: { listenAddr } } as AdminServer, () => {}, 0)).state;

@@ -1,12 +1,14 @@
 // `akamu ready`: whether the running server can serve clients now, for health checks and people.
+// With `--wait`, also whether it has taken up its share of the cluster's fault tolerance.
 // Invariant: exit code 0 only when the server itself reports that it is ready.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printable } from '../../io/printable.ts';
+import { MAINTENANCE_HEALTH } from '../http/health.ts';
 import { AdminFailure, type AdminServer, callAdmin } from './admin-client.ts';
 import type { Context, OptionValues } from './command.ts';
 import { withStatusLine } from './progress.ts';
-import { findServer } from './server-command.ts';
+import { findServer, warn } from './server-command.ts';
 
 const POLL_MS = 500;
 /** How long `--wait` waits for a server that is not downloading. */
@@ -23,9 +25,11 @@ export async function showReadiness(values: OptionValues, context: Context): Pro
   const server = await findServer(values, context);
   const { state, text } = await (values.has('wait')
     ? withStatusLine(context, (draw) => pollReadiness(server, draw))
-    : fetchReadiness(server));
+    : fetchReadiness(server, '/readyz'));
   if (state !== 'ready') throw new AdminFailure(text);
-  context.print(`${text}\n`);
+  const [verdict, ...warnings] = text.split('\n');
+  context.print(`${verdict}\n`);
+  for (const warning of warnings) warn(context, warning.trim());
 }
 
 export async function pollReadiness(
@@ -34,7 +38,7 @@ export async function pollReadiness(
   timeoutMs: number = TIMEOUT_MS,
 ): Promise<Readiness> {
   for (let sinceMs = performance.now(); ; await sleep(POLL_MS)) {
-    const readiness = await fetchReadiness(server);
+    const readiness = await fetchReadiness(server, MAINTENANCE_HEALTH);
     if (readiness.state === 'downloading') sinceMs = performance.now();
     else if (readiness.state === 'ready' || performance.now() - sinceMs >= timeoutMs)
       return readiness;
@@ -43,9 +47,9 @@ export async function pollReadiness(
 }
 
 /** Rejects on an error that waiting cannot fix. */
-async function fetchReadiness(server: AdminServer): Promise<Readiness> {
+async function fetchReadiness(server: AdminServer, path: string): Promise<Readiness> {
   try {
-    const { status, headers, text: body } = await callAdmin(server, 'GET', '/readyz');
+    const { status, headers, text: body } = await callAdmin(server, 'GET', path);
     const text = body
       .trim()
       .split('\n')

@@ -12,7 +12,11 @@ export interface Page {
   readonly headers?: WebResponse['headers'];
 }
 
+/** For `akamu ready --wait`. A query, so that a node without this check reports its readiness. */
+export const MAINTENANCE_HEALTH = '/readyz?for=maintenance';
+
 const TEXT = 'text/plain; charset=utf-8';
+export const READY_PAGE: Page = { status: 200, type: TEXT, body: 'ready\n' };
 export const NOT_FOUND: WebResponse = response({ status: 404, type: TEXT, body: 'not found\n' });
 export const USE_GET: WebResponse = response({
   status: 405,
@@ -41,19 +45,19 @@ export function healthPages(
       '/readyz',
       () => {
         const { unreadyReason } = engine;
-        if (unreadyReason === undefined) return { status: 200, type: TEXT, body: 'ready\n' };
+        if (unreadyReason === undefined) return READY_PAGE;
         const more = reason();
-        const body = `not ready: ${unreadyReason}${more === undefined ? '' : `\n${more}`}\n`;
-        return {
-          status: 503,
-          type: TEXT,
-          body,
-          // `akamu ready --wait` has no deadline during a download.
-          headers: [['Akamu-Downloading', `${engine.isDownloading}`]],
-        };
+        const text = more === undefined ? unreadyReason : `${unreadyReason}\n${more}`;
+        return notReadyPage(text, engine.isDownloading);
       },
     ],
   ]);
+}
+
+/** `akamu ready --wait` has no deadline during a download. */
+export function notReadyPage(reason: string, isDownloading: boolean): Page {
+  const headers = [['Akamu-Downloading', `${isDownloading}`]] as const;
+  return { status: 503, type: TEXT, body: `not ready: ${reason}\n`, headers };
 }
 
 export function renderPage(

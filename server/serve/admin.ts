@@ -19,12 +19,20 @@ import type { Console } from '../console/console.ts';
 import { otherIssuers, presentedChain, revokedChainError } from '../features/ca/distrust.ts';
 import { Endpoints, type PeerView } from '../features/cluster/endpoints.ts';
 import { acceptMux, MuxMessage } from '../features/cluster/mux-server.ts';
+import { logHealthPage } from '../features/issuance-log/health.ts';
 import {
   Authentication,
   type AuthenticationOptions,
 } from '../features/operators/authentication.ts';
 import { describeCaller } from '../http/client-address.ts';
-import { healthPages, type Page, pathOf, renderPage, withHealth } from '../http/health.ts';
+import {
+  healthPages,
+  MAINTENANCE_HEALTH,
+  type Page,
+  pathOf,
+  renderPage,
+  withHealth,
+} from '../http/health.ts';
 import { createServer, send } from '../http/server.ts';
 import type { Engine } from '../node/engine.ts';
 import { ROUTES, SINGLE_SIGN_ON } from '../routes.ts';
@@ -151,6 +159,12 @@ export function adminServer(
     }
     const path = pathOf(message.url);
     if (admin.serve(path, message, reply)) return;
+    if (message.url === MAINTENANCE_HEALTH) {
+      void logHealthPage(engine).then((page) => {
+        send(message, reply, renderPage(message.method, page ? () => page : pages.get(path)));
+      });
+      return;
+    }
     const isAdminPath = path === '/admin' || path.startsWith('/admin/');
     send(message, reply, isAdminPath ? UNKNOWN_ROUTE : renderPage(message.method, pages.get(path)));
   });

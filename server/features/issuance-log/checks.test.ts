@@ -16,6 +16,17 @@ test('a stalled log names the nodes that cannot vote', async () => {
   assert.equal(await codesOf(LOG_CHECKS, { node: nodeWith(null) }), []);
 });
 
+test('a removal is suggested only where it resumes the log', async () => {
+  const fixFor = async (...voting: readonly boolean[]) => {
+    const voters = voting.map((votes, at) => ({ node: `N${at}`, votes }));
+    const node = { ...nodeResponding({ stopped: 'no majority', voters, names: {} }), log: {} };
+    return (await runChecks(LOG_CHECKS, { node }))[0]!.fix;
+  };
+  assert.match(await fixFor(true, false), 'akamu node remove N1');
+  assert.match(await fixFor(false, false), 'Start a new log');
+  assert.match(await fixFor(true, false, false), 'Start a new log');
+});
+
 test('a node reports that it cannot write its vote file', async () => {
   const [found] = await runChecks(LOG_CHECKS, { node: { logError: 'EROFS' } });
   assert.equal(

@@ -2,6 +2,7 @@
 
 import { truncateList } from '../../../io/printable.ts';
 import { type Check, check } from '../../health/check.ts';
+import { stallFix } from './stall-fix.ts';
 
 /** The first part of each alert's ID, and its name in Alertmanager. */
 export const LOG_ALERT = { id: 'log', name: 'AkamuIssuanceLogStopped' } as const;
@@ -28,8 +29,6 @@ const stalled = check({
     const reasons = voters
       .filter(({ votes }) => !votes)
       .map(({ node: id, url, reason }) => `${names[id] ?? url ?? id}: ${reason}`);
-    const isSingle = voters.length === 1;
-    const fix = isSingle ? 'restore the missing data' : 'bring these nodes back';
     return [
       {
         code: 'log-stalled',
@@ -40,7 +39,7 @@ const stalled = check({
           ...(cluster?.ok ? truncateList(reasons, MAX_VOTERS) : []),
           'Other certificates are still issued; orders with the mtc profile are on hold.',
         ],
-        fix: `${fix}. If you cannot, see “After a restore” in docs/extras/issuance-log.md`,
+        fix: stallFix(voters),
         page: '/log',
       },
     ];

@@ -132,7 +132,7 @@ export const LOG_ROUTES = [
 
 async function showLog(
   log: LogReader,
-  { requiredVoters: _, ...standing }: ValueOf<'log-status'>,
+  { requiredVoters: _, tolerance: __, ...standing }: ValueOf<'log-status'>,
   { certificates, cosigners }: ServerSide,
   find: string | undefined,
 ): Promise<LogStatus> {

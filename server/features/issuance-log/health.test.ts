@@ -1,0 +1,36 @@
+// What `akamu ready --wait` is told about the issuance log.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Engine } from '../../node/engine.ts';
+import { nodeResponding } from '../../testing/checks.ts';
+import { logHealthPage } from './health.ts';
+
+const pageOf = (node: object) => logHealthPage({ operator: () => node } as Engine);
+const withLog = (status: object) => ({ ...nodeResponding(status), log: {} });
+
+test('a change of voters fails the check, and a long catch-up counts as a download', async () => {
+  const tolerance = { state: 'settling', awaited: 'its entries', isDownloading: true };
+  const page = await pageOf(withLog({ tolerance }));
+  assert.equal([page?.status, page?.headers], [503, [['Akamu-Downloading', 'true']]]);
+  assert.match(page!.body, 'the issuance log is waiting for its entries');
+});
+
+test('a stalled or paused log passes with a warning', async () => {
+  const voters = [
+    { node: 'A', votes: true },
+    { node: 'B', votes: false },
+  ];
+  const stalled = await pageOf(withLog({ tolerance: { state: 'degraded' }, stopped: 'x', voters }));
+  const paused = await pageOf({ logError: 'EROFS' });
+  assert.equal([stalled?.status, paused?.status], [200, 200]);
+  assert.match(stalled!.body, /^ready\n.* is stalled; .* akamu node remove B\n$/);
+  assert.match(paused!.body, /^ready\n.* is paused on this node: EROFS\n$/);
+});
+
+test('a healthy or disabled log adds nothing to /readyz', async () => {
+  assert.is(await pageOf(withLog({ tolerance: { state: 'full' } })), undefined);
+  assert.is(await pageOf({}), undefined);
+});
+
+test.run();
