@@ -6,6 +6,7 @@ import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { WebRequest } from '../../core/lib/web.ts';
+import type { Context } from '../../core/runtime/context.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
@@ -14,7 +15,7 @@ import type { Allowance } from './allowances.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
 import type { LedgerView } from './ledger-view.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
-import type { Command, Cryptography, Policy, Release } from './types.ts';
+import type { Command, Cryptography, Policy, Release, SimApp } from './types.ts';
 
 /** A read-only view of one machine. */
 export interface NodeView {
@@ -30,6 +31,8 @@ export interface NodeView {
   readonly isPaused: boolean;
   /** What `/readyz` would report. */
   readonly isReady?: boolean;
+  /** The running core, for checkers of what it would report. */
+  readonly node?: { readonly context: Context<SimApp> } | undefined;
   /** How many of its tasks wait for the disk, a peer or a record. */
   readonly parked?: number;
   /** It finds its own clock wrong, and so rejects clients. */

@@ -5,12 +5,13 @@ import { logCompleteness } from './invariant/completeness.ts';
 import { logConsistency } from './invariant/consistency.ts';
 import { logContent } from './invariant/content.ts';
 import { logMajority } from './invariant/majority.ts';
+import { logVoters } from './invariant/voters.ts';
 import { logVotes } from './invariant/votes.ts';
 import { MUTANTS } from './mutants.ts';
 import { TRACER } from './tracer.ts';
 
 export const ISSUANCE_LOG: Feature = {
-  checkers: [logContent, logMajority, logConsistency, logCompleteness, logVotes],
+  checkers: [logContent, logMajority, logConsistency, logCompleteness, logVotes, logVoters],
   mutants: MUTANTS,
   tracer: TRACER,
 };
