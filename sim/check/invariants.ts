@@ -184,6 +184,8 @@ export const SYMPTOMS = {
     'An auditor could see the issuance log fork.',
   'a proposal repeats the latest vote that a majority of promises reports':
     'An auditor could see the issuance log fork.',
+  'the log is reported fault tolerant only if it is':
+    'An operator who takes down the next node after `akamu ready --wait` could end the log.',
   'one batch is chosen for each index': 'An auditor could see the issuance log fork.',
 
   // Operators and retention

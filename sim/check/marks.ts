@@ -27,6 +27,7 @@ export const MARKS = {
   'an order was handed to the log replicas': 'only a log replica can finish it',
   'an order got its inclusion proof': 'the certificate waits for its inclusion proof',
   'a log replica caught up': 'a replica catches up on batches that it missed',
+  'the log changed its voters': 'the old voters choose the new ones, who must learn of it',
   'the write slot of the log was released': 'the next writer need not wait for the lease to expire',
   'the write slot of the log was taken over': 'the previous writer may still be appending',
   'too many log voters lost their votes': 'the log must stall and not fork',

@@ -214,7 +214,7 @@ test('two voters that replace each other in a partition do not fork the log', ()
   for (const node of ['a', 'b']) assert.equal(entriesOf(cluster.rig(node)), before, node);
   // Only an operator can vouch that the other voter is gone.
   const { voters } = read(cluster.rig('a').administer({ kind: 'log-status' })!).body;
-  assert.match(voters[1].reason, 'akamu node remove b');
+  assert.match(voters[1].reason, 'it was replaced');
   cluster.rig('a').administer({ kind: 'remove', node: 'b' });
   cluster.run(200);
   assert.ok(entriesOf(cluster.rig('a')).length > before.length);

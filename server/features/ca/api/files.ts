@@ -1,6 +1,7 @@
 // Admin routes for the certificates and root CRLs added to a CA after it was created. Invariant:
 // private keys are only sent encrypted. Never here: signing with the root key (server/cli).
 
+import { notReady } from '../../../../core/admin/errors.ts';
 import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { route, type ServerSide } from '../../../api/route.ts';
@@ -65,6 +66,9 @@ export const CA_ROUTES = [
     run: async ({ node, server, params: { ca }, body }) => {
       const { authorities, caWatch } = server;
       if (!authorities.has(ca)) return unknownCa(ca, server);
+      // The command that signed the file usually runs on this host.
+      const clockError = node.cluster?.calls.clockError;
+      if (clockError !== undefined) return notReady(clockError);
       if (body.key !== undefined && server.config().server.forbidKeyReplication) {
         const fix = 'add the key to next_key_files on every node instead';
         return refusal('conflict', 'forbid_key_replication is set, so no key is accepted', fix);
