@@ -250,7 +250,12 @@ test('the first client after a correction of the clock gets a new certificate', 
 
 test('a node whose clock is wrong keeps its certificate', () => {
   let isClockWrong = true;
-  const source = identitySource(configOf(''), () => authority, undefined, () => isClockWrong);
+  const source = identitySource(
+    configOf(''),
+    () => authority,
+    undefined,
+    () => isClockWrong,
+  );
   assert.ok(source(NOW_MS), 'it needs one to start');
   assert.is(source(NOW_MS + 25 * DAY_MS), undefined);
   isClockWrong = false;
