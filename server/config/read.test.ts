@@ -218,6 +218,7 @@ test('the cluster page: [gossip] has its defaults', () => {
     advertiseUrl: undefined,
     nodeName: undefined,
     serveMetrics: false,
+    existingCluster: false,
   });
   assert.is(configOf('[gossip]\ntombstone_ttl_secs = 9000\n').gossip?.clockSkewToleranceSecs, 9000);
 });

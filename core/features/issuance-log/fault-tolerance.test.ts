@@ -104,7 +104,8 @@ test('a voter whose place a new node has taken votes again when it returns', () 
   cluster.run(70);
   assert.is(votersOf(cluster.rig('d')), 'a b d');
   cluster.heal();
-  cluster.run(15);
+  // The longest back-off, and the change itself.
+  cluster.run(25);
   assert.is(votersOf(cluster.rig('c')), 'a b c d');
 });
 

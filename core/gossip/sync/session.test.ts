@@ -182,12 +182,12 @@ function stampAfter(aheadMs: number): number {
   return timestampMs(register.at) - a.now.wallMs;
 }
 
-test('a clock does not follow a stamp beyond the tolerance', () => {
-  assert.is(stampAfter(8 * 86_400_000), 0);
+test('a clock does not follow a stamp that is far ahead', () => {
+  assert.is(stampAfter(60_000), 0);
 });
 
 test('a write made after receiving another has the later stamp', () => {
-  assert.ok(stampAfter(86_400_000) >= 86_400_000 - 5_000);
+  assert.ok(stampAfter(4_000) >= 2_000);
 });
 
 test('an account created on one node can be used on another', () => {

@@ -87,7 +87,15 @@ test('a node with nothing but defaults has little to transfer', () => {
   const settings = text.split('\n').filter((line) => / = /.test(line));
   assert.equal(
     settings.map((line) => line.split(' ', 1)[0]),
-    [...['listen_addr', 'base_url', 'peers', 'listen_addr', 'key_file', 'cert_file']],
+    [
+      'listen_addr',
+      'base_url',
+      'peers',
+      'existing_cluster',
+      'listen_addr',
+      'key_file',
+      'cert_file',
+    ],
   );
 });
 
