@@ -20,9 +20,13 @@ export function timestamps(): Checker {
   const hooks = perWrite((node, world) => {
     const { id } = world.nodes[node]!;
     let latest = '';
+    let highestWallMs = 0;
     return {
-      step: ({ now }) => {
-        if (isFarAhead(latest, now.wallMs)) latest = '';
+      step: ({ now: { wallMs } }) => {
+        // An earlier step may have taken a timestamp without writing it.
+        const wasSetBack = highestWallMs > wallMs + LIMITS.timestampLeadMs;
+        if (wasSetBack || isFarAhead(latest, wallMs)) latest = '';
+        highestWallMs = wasSetBack ? wallMs : Math.max(highestWallMs, wallMs);
       },
       write: ({ records, isMerge }, held, { now }) => {
         const before = latest;
