@@ -16,6 +16,7 @@ import type {
 import type { Simulation } from './simulation.ts';
 import { Disk, type DiskImage, damaged, poisoned } from './world/disk.ts';
 import type { Machine } from './world/machine.ts';
+import { changesOf, keysOn } from './world/node-keys.ts';
 import type { DiskExchange } from './world/observation.ts';
 import { Rebuilds } from './world/rebuilds.ts';
 
@@ -188,7 +189,12 @@ export class Faults {
       }
       case 'clone': {
         const source = this.#world.nodes[decision.source]!;
-        this.#exchange(machine, Disk.of(source.disk.image()), 'cloned', nowUs, decision.downUs);
+        const disk = Disk.of(source.disk.image());
+        // It has another URL than its source, and so starts with a later descriptor.
+        const keys = keysOn(disk.metadata);
+        const madeMs = Math.max(machine.now().wallMs, keys.madeMs + 1000);
+        disk.apply(changesOf({ ...keys, madeMs }));
+        this.#exchange(machine, disk, 'cloned', nowUs, decision.downUs);
         if (machine.id === machine.ownId) this.#ownSidecars.set(machine, machine.sidecar);
         // The node keys are in the database, so the clone runs under the source's id.
         machine.id = source.id;

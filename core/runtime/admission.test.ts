@@ -3,12 +3,14 @@ import * as assert from 'uvu/assert';
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
 import { Admission } from './admission.ts';
 
+const PROCESS = { process: 'boot', monoMs: () => 0 };
+
 function node(id: string, madeMs = 0): NodeDescriptor {
   return { node: id, url: `http://${id}`, kem: '', certificate: '', madeMs };
 }
 
 test('members are admitted, and a leaving member may only respond', () => {
-  const admission = new Admission({ descriptor: () => node('a'), outdated() {} });
+  const admission = new Admission({ ...PROCESS, descriptor: () => node('a'), outdated() {} });
   assert.is(admission.rejection('b', 'request'), 'not a member');
   const ids = ['a', 'b', 'gone', 'leaving'];
   admission.setMembers(
@@ -23,8 +25,12 @@ test('members are admitted, and a leaving member may only respond', () => {
 
 test('a restored node is rejected and learns of its later key, even at a new URL', () => {
   const learned: NodeDescriptor[] = [];
-  const a = new Admission({ descriptor: () => node('a'), outdated() {} });
-  const b = new Admission({ descriptor: () => node('b', 1), outdated: (it) => learned.push(it) });
+  const a = new Admission({ ...PROCESS, descriptor: () => node('a'), outdated() {} });
+  const b = new Admission({
+    ...PROCESS,
+    descriptor: () => node('b', 1),
+    outdated: (it) => learned.push(it),
+  });
   a.setMembers([node('b', 2)], [], []);
   for (const expected of [[], [node('b', 2)]]) {
     const hello = a.hello('http://moved');

@@ -1,25 +1,48 @@
 // Decides which peers a node accepts messages and handshakes from. The transport authenticates the
 // sender first. In a handshake each side also shows the latest descriptor that it has of the other,
-// so a node that was restored from a backup learns that it once had a later key.
+// so a node that was restored from a backup learns that it once had a later key. A node that suspects
+// a copy of itself is also told which processes have been seen under its ID.
 // Invariants: no message is accepted before the members are set, and a handshake never replaces a
 // descriptor with an older one.
 
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
+import { type InquiryRole, supersedes } from '../gossip/members/duplicates.ts';
+import { type Sighting, Sightings } from '../gossip/members/sightings.ts';
 
 /** One side of a handshake. */
 export interface Hello {
   readonly descriptor: NodeDescriptor;
   /** The sender's descriptor of the receiver; null if it has none or would only repeat it. */
   readonly known: NodeDescriptor | null;
+  /** Earlier releases neither send nor read it. */
+  readonly presence?: Presence | undefined;
 }
 
+/** What tells two copies of a node apart (core/gossip/members/duplicates.ts). */
+export type Presence = {
+  /** The sender's boot ID. */
+  readonly process: string;
+  /** Set in a request for sightings. */
+  readonly inquiry?: InquiryRole;
+  readonly sightings?: readonly Sighting[];
+};
+
 export interface LocalNode {
+  readonly process: string;
   descriptor(): NodeDescriptor;
-  /** A peer knows a later descriptor of this node than the node itself has. */
+  monoMs(): number;
+  /** A peer or a copy has a later descriptor of this node than the node itself has. */
   outdated(later: NodeDescriptor): void;
 }
 
+/** Whether the receiver of a handshake must not take its sender for a member that it can sync with. */
+export function isIgnored(request: Hello, response: Hello): boolean {
+  return response.known !== null || request.presence?.inquiry === 'yielded';
+}
+
 export class Admission {
+  /** The transport adds the senders of syncs, and the calls that fail. */
+  readonly sightings: Sightings;
   readonly #local: LocalNode;
   #members: ReadonlyMap<string, NodeDescriptor> = new Map();
   #removed: ReadonlySet<string> = new Set();
@@ -29,6 +52,7 @@ export class Admission {
 
   constructor(local: LocalNode) {
     this.#local = local;
+    this.sightings = new Sightings(() => local.monoMs());
   }
 
   /** The other members, by node ID. */
@@ -47,6 +71,7 @@ export class Admission {
     this.#leaving = new Set(leaving);
     const others = members.filter(({ node }) => node !== self && !this.#removed.has(node));
     this.#members = new Map(others.map((member) => [member.node, member]));
+    this.sightings.keep(this.#members);
   }
 
   /** Why a message is rejected, if it is. A leaving member may respond, but not send requests. */
@@ -65,22 +90,37 @@ export class Admission {
   }
 
   /** Begins a handshake with the node at `url`. */
-  hello(url: string): Hello {
+  hello(url: string, inquiry?: InquiryRole): Hello {
     const found = this.#members.get(this.#outdatedAt.get(url) ?? '');
     const known = found ?? [...this.#members.values()].find((member) => member.url === url);
-    return { descriptor: this.#local.descriptor(), known: known ?? null };
+    const presence = { process: this.#local.process, ...(inquiry && { inquiry }) };
+    return { descriptor: this.#local.descriptor(), known: known ?? null, presence };
   }
 
   /** Answers a handshake. If the answer has `known`, the caller's descriptor is outdated. */
   answer(theirs: Hello): Hello {
     this.#checkOwnKey(theirs);
-    return { descriptor: this.#local.descriptor(), known: this.#laterThan(theirs.descriptor) };
+    const { node } = theirs.descriptor;
+    const { process, inquiry } = theirs.presence ?? {};
+    if (process !== undefined) this.sightings.noteRequest(node, process, inquiry === 'yielded');
+    const sightings = inquiry && { sightings: this.sightings.of(node) };
+    return {
+      descriptor: this.#local.descriptor(),
+      known: this.#laterThan(theirs.descriptor),
+      presence: { process: this.#local.process, ...sightings },
+    };
   }
 
   /** Ends the handshake that began with `ours`. False if the peer's descriptor is outdated. */
   conclude(url: string, ours: Hello, theirs: Hello): boolean {
     const { node, madeMs } = theirs.descriptor;
-    this.#checkOwnKey(theirs);
+    if (theirs.presence) this.sightings.noteResponse(node, theirs.presence.process, url);
+    // A copy that has yielded must not renew its key.
+    if (ours.presence?.inquiry !== 'yielded') {
+      this.#checkOwnKey(theirs);
+      if (supersedes(theirs.descriptor, this.#local.descriptor()))
+        this.#local.outdated(theirs.descriptor);
+    }
     this.#outdatedAt.delete(url);
     // A node that called itself may have rotated its key in the meantime.
     const isSelf = node === ours.descriptor.node && madeMs >= ours.descriptor.madeMs;
@@ -95,7 +135,7 @@ export class Admission {
     return known !== undefined && known.madeMs > madeMs ? known : null;
   }
 
-  /** A clone of this node is ignored: its keys say nothing about ours. */
+  /** Only a peer's word counts here: a copy's request may come from a process that has ended. */
   #checkOwnKey({ descriptor, known }: Hello): void {
     const own = this.#local.descriptor();
     if (descriptor.node === own.node || known?.node !== own.node) return;

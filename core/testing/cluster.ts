@@ -192,8 +192,7 @@ export class Cluster {
     const called = this.rig(to);
     if (message.kind === 'send-handshake') {
       called.submit({ kind: 'handshake', url: null, descriptor: this.#descriptorOf(from) });
-      const { url } = message;
-      this.rig(from).submit({ kind: 'handshake', url, descriptor: this.#descriptorOf(to) });
+      this.rig(from).submit(inputOf(message, { answer: this.#descriptorOf(to) }));
       return;
     }
     if (message.kind === 'call' && message.method === 'relay') {

@@ -4,10 +4,10 @@
 
 import { clockErrorOf, type LocalState } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
-import { supersedes } from '../../core/gossip/members/duplicates.ts';
+import { type InquiryRole, supersedes } from '../../core/gossip/members/duplicates.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
-import type { SyncCall } from '../../core/runtime/host/peer-calls.ts';
+import type { Introduction, SyncCall } from '../../core/runtime/host/peer-calls.ts';
 import type { Members } from '../../core/runtime/host/ports.ts';
 import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
 import type { Call, CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
@@ -121,6 +121,9 @@ export class Calls implements PeerPort {
     return this.#contactErrors.reasons;
   }
 
+  /** Whether a member runs twice, or has yielded to a copy of itself. */
+  readonly hasCopy = (node: string): boolean => this.#channel.sightings.hasCopy(node);
+
   readonly sync = async ({ peer, url, ask, push, isBrief }: SyncCall): Promise<Json> => {
     // A repeated poll would be held, while a client waits.
     if (!isReversePoll(ask)) this.#syncRequests.set(peer, ask);
@@ -139,6 +142,7 @@ export class Calls implements PeerPort {
       }
     }
     const page = await this.#sealedSync(peer, url, ask, push).catch((error: Error) => {
+      this.#channel.sightings.noteFailure(url);
       if (isClockRejection(error)) this.#skew.peers.checked(peer, 'outgoing', false);
       if (error instanceof ErrorResponse || error instanceof ChannelRefusal) throw error;
       this.#skew.peers.unreachable(peer, hostNow().monoMs);
@@ -173,24 +177,29 @@ export class Calls implements PeerPort {
     }
   };
 
-  readonly handshake = async (url: string): Promise<NodeDescriptor> => {
+  readonly handshake = async (url: string, inquiry?: InquiryRole): Promise<Introduction> => {
     try {
-      const descriptor = await this.identify(url);
+      const descriptor = await this.identify(url, inquiry);
       this.#contactErrors.clear(url);
       return descriptor;
     } catch (error) {
       this.#contactErrors.noteFailure(url, (error as Error).message);
-      // The core yields to it.
-      if (error instanceof DuplicateNodeError && supersedes(error.copy, this.#channel.descriptor))
-        return error.copy;
+      // The core would take any other copy for this process.
+      const isCopy =
+        error instanceof DuplicateNodeError &&
+        (inquiry === 'yielded' || supersedes(error.copy, this.#channel.descriptor));
+      if (isCopy) return error.copy;
       throw error;
     }
   };
 
   /** Like `handshake`, but a failure is not recorded as a contact error. */
-  readonly identify = async (url: string): Promise<NodeDescriptor> => {
-    const introduction = this.#channel.introduce(url);
-    const answer = await this.#post('identity', url, introduction.body);
+  readonly identify = async (url: string, inquiry?: InquiryRole): Promise<Introduction> => {
+    const introduction = this.#channel.introduce(url, inquiry);
+    const answer = await this.#post('identity', url, introduction.body).catch((error: unknown) => {
+      this.#channel.sightings.noteFailure(url);
+      throw error;
+    });
     const isForeign = answer.status === REFUSALS.identity.status && senderOf(answer) !== undefined;
     if (isForeign) throw new Error(OTHER_CA);
     if (answer.status !== 200) throw new Error(describeResponse(answer));
@@ -204,16 +213,16 @@ export class Calls implements PeerPort {
   };
 
   /**
-   * Warns if another node responds at our URL, and yields if a copy of this node does. No response
+   * Warns if another node responds at our URL, and reports a copy of this node there. No response
    * is fine: peers may still reach it.
    */
-  async checkOwnUrl(yieldTo: (url: string) => void): Promise<void> {
+  async checkOwnUrl(foundCopy: (url: string) => void): Promise<void> {
     if (performance.now() < this.#ownUrlDueMs) return;
     this.#ownUrlDueMs = performance.now() + OWN_URL_EVERY_MS;
     const { url, node } = this.#channel.descriptor;
     const found = await this.identify(url).catch((error: unknown) => {
       const copy = error instanceof DuplicateNodeError ? error.copy : undefined;
-      if (copy?.url === url && copy.madeMs >= this.#channel.descriptor.madeMs) yieldTo(url);
+      if (copy?.url === url && copy.madeMs >= this.#channel.descriptor.madeMs) foundCopy(url);
       return undefined;
     });
     const isTaken = found !== undefined && found.node !== node;
@@ -306,7 +315,7 @@ export class Calls implements PeerPort {
     const seal = (): Promise<Sent> => this.#channel.sealSync(peer, request, push);
     const { sent, answer } = await this.#exchange('sync', peer, url, seal, timeoutMs);
     return await this.#opened(url, () => {
-      return this.#channel.openAnswer(sent, senderOf(answer), answer.body);
+      return this.#channel.openAnswer(sent, senderOf(answer), answer.body, url);
     });
   }
 

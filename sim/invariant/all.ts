@@ -3,6 +3,7 @@
 import type { CheckerFactory } from '../check/checker.ts';
 import { announcements } from './announcements.ts';
 import { convergence } from './convergence.ts';
+import { copies } from './copies.ts';
 import { deletions } from './deletions.ts';
 import { digests } from './digests.ts';
 import { dots } from './dots.ts';
@@ -55,6 +56,7 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   hungDisk,
   reverseSyncs,
   readiness,
+  copies,
   repairCost,
   downloadCost,
 ];

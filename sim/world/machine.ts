@@ -257,11 +257,14 @@ export class Machine implements NodeView, Platform {
     });
   }
 
-  /** The operator follows the advice in the log, and restarts the node once its copy is gone. */
+  /** The operator restarts a node whose copy is gone, if its peers may be unable to confirm that. */
   restartIfDuplicate(): void {
     const env = this.#env;
-    const ids = Array.from({ length: env.options.nodes }, (_, index) => env.idOf(index));
-    if (this.isDuplicate && ids.filter((id) => id === this.id).length === 1) this.crash();
+    const { nodes, older, joins, rebuilds, secretsPerHour, permanentFault } = env.options;
+    const all = Array.from({ length: nodes }, (_, index) => index);
+    if (!this.isDuplicate || all.filter((index) => env.idOf(index) === this.id).length > 1) return;
+    const mayLackPeers = older + joins + rebuilds + secretsPerHour + permanentFault > 0;
+    if (mayLackPeers || all.some((index) => env.isRetired(index))) this.crash();
   }
 
   receive(message: Message): void {

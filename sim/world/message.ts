@@ -39,6 +39,8 @@ export type PeerContent =
         readonly kind: 'page';
         readonly page: Json;
         readonly sealedTo: string | null;
+        /** The sender's boot ID. */
+        readonly process?: string;
       })
   /** Asks the issuer of a nonce to spend it. */
   | (Sealed & { readonly kind: 'redeem'; readonly nonce: string; readonly ask: Json })

@@ -54,6 +54,9 @@ function mapParts(
     return 'records' in json ? change(json, delta) : json;
   };
   switch (content.kind) {
+    case 'introduce':
+    case 'introduction':
+      return { ...content, hello: { ...content.hello, presence: undefined } };
     case 'ask':
       if (isReversePoll(content.ask) && hasFeature({ release }, 'reverse-syncs'))
         return { ...content, push: response(content.push) };

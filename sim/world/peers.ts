@@ -4,7 +4,7 @@
 
 import { type LocalState, PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
-import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
+import { Admission, type Hello, isIgnored, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
 import { isFresh } from '../../core/runtime/host/freshness.ts';
 import type { Host } from '../../core/runtime/host/host.ts';
@@ -36,9 +36,17 @@ export interface Owner extends LocalNode, LocalState {
   now(): Now;
 }
 
+/** `process`: the one that has responded. */
+type Outcome = (CallOutcome & { readonly process?: string | undefined }) | Hello;
+
 /** Relays and polls time out sooner than other calls. */
 const SHORT_TIMEOUT_MS = 5000;
 const LOST = { why: 'lost', reason: 'no answer' } as const;
+
+/** The boot ID of a process. */
+export function processOf(machine: Endpoint, boot: number): string {
+  return `${machine}.${boot}`;
+}
 
 export class Peers {
   readonly clocks: PeerClocks;
@@ -47,7 +55,7 @@ export class Peers {
   readonly #admission: Admission;
   readonly #release: Release | undefined;
   /** Outgoing calls. A handshake ends with the peer's hello. */
-  readonly #calls: Exchanges<CallOutcome | Hello>;
+  readonly #calls: Exchanges<Outcome>;
   /** Forwarded requests that were accepted. Duplicates are dropped, as by the replay guard. */
   readonly #relays = new Set<string>();
 
@@ -65,7 +73,12 @@ export class Peers {
     this.clocks.keep(new Set(members.map(({ node }) => node)));
   }
 
-  call(call: PeerCall<SimApp>, done: (outcome: CallOutcome) => void): void {
+  call(call: PeerCall<SimApp>, ended: (outcome: CallOutcome) => void): void {
+    const { sightings } = this.#admission;
+    const done = (outcome: CallOutcome): void => {
+      if (call.kind !== 'call' && !('answer' in outcome)) sightings.noteFailure(call.url);
+      ended(outcome);
+    };
     const method = call.kind === 'call' ? call.method : call.kind;
     if (!knowsCall(this.#release, method)) {
       // Nothing is sent. The core falls back to what this release did without the call.
@@ -78,7 +91,8 @@ export class Peers {
       this.#owner.startTimer(0, () => done({ ...LOST, why: 'not taken' }));
       return;
     }
-    const ours = call.kind === 'send-handshake' ? this.#admission.hello(call.url) : undefined;
+    const ours =
+      call.kind === 'send-handshake' ? this.#admission.hello(call.url, call.inquiry) : undefined;
     // A rebuilt node or a clone cannot open what is sealed to its old identity, so that call times out.
     const isSealedToOther = 'peer' in call && call.peer !== this.#env.idOf(to);
     this.#calls.open(
@@ -90,9 +104,12 @@ export class Peers {
         if (typeof outcome === 'string' && call.kind === 'send-sync')
           this.clocks.unreachable(call.peer, this.#owner.now().monoMs);
         if (typeof outcome === 'string') done(LOST);
-        else if (!('descriptor' in outcome)) done(outcome);
-        else if (!this.#admission.conclude(call.url, ours!, outcome)) done(LOST);
-        else done({ answer: outcome.descriptor });
+        else if ('descriptor' in outcome) ended(this.#conclude(call.url, ours!, outcome));
+        else {
+          if (call.kind === 'send-sync' && outcome.process !== undefined)
+            sightings.noteResponse(call.peer, outcome.process, call.url);
+          done(outcome);
+        }
       },
     );
   }
@@ -122,6 +139,11 @@ export class Peers {
 
   stop(): void {
     this.#calls.stop();
+  }
+
+  #conclude(url: string, ours: Hello, theirs: Hello): CallOutcome {
+    if (!this.#admission.conclude(url, ours, theirs)) return LOST;
+    return { answer: { ...theirs.descriptor, sightings: theirs.presence?.sightings } };
   }
 
   #contentOf(
@@ -159,12 +181,12 @@ export class Peers {
   #outcomeOf(
     from: string,
     content: ContentOf<'page' | 'relayed' | 'introduction' | 'misunderstood' | 'unreachable'>,
-  ): CallOutcome | Hello {
+  ): Outcome {
     if (content.kind === 'introduction') return content.hello;
     if (content.kind === 'unreachable') return { ...LOST, why: 'not taken' };
     if (content.kind === 'misunderstood') return { ...LOST, why: 'not understood' };
     if (this.#rejects(from, 'response', content)) return LOST;
-    if (content.kind === 'page') return { answer: content.page };
+    if (content.kind === 'page') return { answer: content.page, process: content.process };
     if (content.answer === 'not understood') return { ...LOST, why: content.answer };
     const { handedBack, status, headers, body } = content.answer;
     return handedBack ? { ...LOST, why: handedBack } : { answer: { status, headers, body } };
@@ -223,6 +245,7 @@ export class Peers {
     } else if (!knowsCall(this.#release, content.kind)) {
       this.#send(to, { kind: 'misunderstood', exchange, boot });
     } else {
+      if (isSync) this.#admission.sightings.noteRequest(from, processOf(to, boot));
       host.serve(requestOf(from, content), (outcome) => {
         // A process that is killed sends nothing.
         if (outcome === 'stopped') return;
@@ -235,6 +258,7 @@ export class Peers {
             ...header,
             ...this.#clockReport(from),
             page: outcome.answer,
+            process: this.#owner.process,
           });
         }
       });
@@ -279,7 +303,8 @@ export class Peers {
     }
     const hello = this.#admission.answer(theirs);
     this.#send(to, { kind: 'introduction', exchange, boot, hello });
-    if (hello.known === null) this.#owner.host.submit({ kind: 'handshake', url: null, descriptor });
+    if (!isIgnored(theirs, hello))
+      this.#owner.host.submit({ kind: 'handshake', url: null, descriptor });
   }
 
   /** Checks a message as the channel does, and records the reason for a rejection. */

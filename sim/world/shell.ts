@@ -24,7 +24,7 @@ import { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import { type Message, overTheWire } from './message.ts';
 import type { NodeKeys } from './node-keys.ts';
-import { Peers } from './peers.ts';
+import { Peers, processOf } from './peers.ts';
 import { type Hardware, Storage } from './storage.ts';
 import type { Command, Effect, Input, Release, SimApp } from './types.ts';
 
@@ -127,6 +127,8 @@ export class Process {
     this.#peers = new Peers(env, {
       index,
       boot,
+      process: processOf(index, boot),
+      monoMs: () => machine.now().monoMs,
       release: machine.release,
       host: this.host,
       connections: this.#connections,

@@ -4,6 +4,7 @@
 // is announced, so the next start finishes a rotation that was interrupted.
 
 import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
+import { DUPLICATE_REASON } from '../../gossip/members/duplicates.ts';
 import type { Answered } from '../../runtime/host/host.ts';
 import type { CommandOf } from '../../runtime/module.ts';
 import type { Result } from '../../runtime/result.ts';
@@ -21,15 +22,11 @@ export interface RotationPorts<Keys> {
   store(keys: Keys, done: () => void): void;
   use(keys: Keys, done: () => void): void;
   report(outcome: RenewalOutcome, details?: { readonly reason: string }): void;
-  /** Stops the node, because a copy of it is running at `url`. */
-  yieldTo(url: string): void;
 }
 
 /** The result of replacing an outdated key. */
 export type RenewalOutcome = 'renewed' | 'failed';
 
-/** A restored backup needs one renewal. Two copies of a database would renew in turn forever. */
-const MAX_RENEWALS = 2;
 /** The resolution of a key's creation time, which is stored in a certificate. */
 const SECOND_MS = 1000;
 
@@ -37,7 +34,6 @@ export class Rotation<Keys> {
   readonly #ports: RotationPorts<Keys>;
   /** Set while a rotation is in progress. */
   #answered: Answered<Result> | undefined;
-  #renewals = 0;
 
   constructor(ports: RotationPorts<Keys>) {
     this.#ports = ports;
@@ -52,11 +48,9 @@ export class Rotation<Keys> {
 
   /** A peer knows a later descriptor of this node, so our database was restored or copied. */
   renew(later: NodeDescriptor): void {
-    if (this.#answered !== undefined) return;
-    if (this.#renewals < MAX_RENEWALS)
-      this.#begin((result) => result && this.#renewed(result), later);
     // The report may predate the last renewal.
-    else if (later.madeMs > this.#ports.descriptor().madeMs) this.#ports.yieldTo(later.url);
+    if (this.#answered !== undefined || later.madeMs < this.#ports.descriptor().madeMs) return;
+    this.#begin((result) => result && this.#renewed(result), later);
   }
 
   /** The node has stopped. Ends the rotation in progress without a response. */
@@ -93,11 +87,9 @@ export class Rotation<Keys> {
   }
 
   #renewed(result: Result): void {
-    if (!result.ok) this.#ports.report('failed', { reason: result.error });
-    else {
-      this.#renewals++;
-      this.#ports.report('renewed');
-    }
+    if (result.ok) this.#ports.report('renewed');
+    else if (result.error !== DUPLICATE_REASON)
+      this.#ports.report('failed', { reason: result.error });
   }
 
   readonly #end: Answered<Result> = (result) => {

@@ -9,7 +9,6 @@
 import { covers } from '../../crdt/version-vector.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
 import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
-import { supersedes } from '../../gossip/members/duplicates.ts';
 import type { Wait } from '../../runtime/module.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from './app.ts';
@@ -18,7 +17,7 @@ import { DUPLICATE } from './commands.ts';
 /** The maximum number of members named in an error. */
 const MAX_NAMED = 5;
 /** Nothing writes this key, so this is a plain delay. */
-const DUPLICATE_CHECK: Wait = { key: { kind: 'pause', id: '' }, ms: 3_000 };
+const DUPLICATE_CHECK: Wait = { key: { kind: 'pause', id: '' }, ms: 500 };
 
 /**
  * Whether this node may rotate now; it need not be ready. A node whose database predates its last
@@ -35,15 +34,13 @@ export function mayRotate(
     const fix = 'to rejoin, start it with an empty database, which also gives it new keys';
     return refusal('conflict', 'this node was removed from the cluster', fix);
   }
-  if (membership.isStopped) return DUPLICATE;
+  if (membership.isOffline) return DUPLICATE;
   if (!membership.isLoaded) {
     return refusal('unavailable', 'this node is starting', 'retry in a moment');
   }
-  // If the node has moved and still runs there, a new key would take its peers away from it.
-  if (later && supersedes(later, membership.self) && !tx.memory.waited) {
-    tx.gossip({ kind: 'outdated', descriptor: later });
-    return DUPLICATE_CHECK;
-  }
+  if (later && !tx.memory.waited) tx.gossip({ kind: 'outdated', descriptor: later });
+  // If a copy of this node is running, a new key would take its peers away from it.
+  if (later && !membership.duplicates.mayRenew) return DUPLICATE_CHECK;
   const missing = later ? [] : uninformed(tx, cluster);
   if (missing.length === 0) return done({ node: membership.self.node });
   return refusal(

@@ -56,6 +56,12 @@ export class Peers {
       if (this.#rounds.beginRequest(peer, monoMs)) this.sync(peer, out, 'round');
   }
 
+  /** Decides about a copy of this node. Syncs that began while it had yielded were never sent. */
+  checkCopies(monoMs: number, out: Effects): void {
+    if (!this.#membership.checkCopies(monoMs, this.#links, out)) return;
+    for (const peer of this.#membership.peers) this.noteFailure(peer, monoMs);
+  }
+
   /** A sync got no response, or its response was rejected. */
   noteFailure(peer: string, monoMs: number, isRejected = false): void {
     this.#rounds.noteFailure(peer, monoMs, isRejected);
@@ -83,6 +89,7 @@ export class Peers {
     if (endsSync) {
       this.#membership.noteCallEnded(peer);
       this.#rounds.noteResponse(peer, monoMs);
+      if (result.gain?.isComplete) this.#membership.noteCompleteSync();
     }
     // A response to a request from before the barrier does not count for it.
     const isStale = endsSync && !this.barrier.noteResponse(peer, followUp === 'rest');

@@ -6,7 +6,7 @@
 import { last } from '../../crdt/lattice.ts';
 import { keyOf } from '../../crdt/record.ts';
 import { LIMITS } from '../../lib/limits.ts';
-import type { RecordReader } from '../contract.ts';
+import type { Handshake, RecordReader } from '../contract.ts';
 import type { Effects } from '../effects.ts';
 import {
   descriptorFromRecord,
@@ -24,7 +24,7 @@ const THIS_NODE = 'this peer is the node itself; remove it from [gossip] peers';
 const OWN_ENTRY = 'skipping this node in [gossip] peers';
 const COPIED =
   'another node has the same node ID, probably from a copied database; ' +
-  'that one will stop serving, and its log says what to do';
+  'one of the two will stop serving, and its log says what to do';
 
 /** Reads one page of `node` records after a start. After the last one, writes our own. */
 export function loadMembers(
@@ -69,10 +69,12 @@ export function receiveHandshake(
   store: RecordReader,
   out: Effects,
   membership: Membership,
-  url: string | null,
-  json: unknown,
+  handshake: Handshake,
 ): void {
-  const descriptor = readDescriptor(json);
+  const { url, sightings } = handshake;
+  const descriptor = readDescriptor(handshake.descriptor);
+  if (descriptor !== undefined) noteCopies(membership, handshake, store.now.monoMs);
+  if (membership.isOffline) return;
   const rejection = membershipError(store, membership, descriptor);
   if (descriptor === undefined || rejection !== undefined) {
     const fields = { peer: url, node: descriptor?.node ?? null };
@@ -87,12 +89,6 @@ export function receiveHandshake(
   }
   const { node } = descriptor;
   const peer = url ?? descriptor.url;
-  if (supersedes(descriptor, membership.self)) {
-    // A request may be a late one from a process that has ended.
-    if (url === null) membership.suspectDuplicate(descriptor);
-    else membership.yieldTo(descriptor.url);
-    return;
-  }
   if (node === membership.self.node) {
     const isHere = descriptor.url === membership.self.url;
     // Nodes that share one config file all list themselves.
@@ -108,10 +104,29 @@ export function receiveHandshake(
   if (register(store, out, descriptor)) {
     out.push({ kind: 'event', event: { kind: 'peer-introduced', peer, node } });
   } else {
-    if (url !== null) out.log('info', 'peer introduced itself', { peer, node });
+    if (url !== null && !sightings) out.log('info', 'peer introduced itself', { peer, node });
     reinstate(store, out, node);
   }
   out.afterCommit({ kind: 'identified', url, descriptor });
+}
+
+/** Passes on what a handshake shows about other copies of this node. */
+function noteCopies(
+  { duplicates, self }: Membership,
+  { url, descriptor, sightings }: Handshake,
+  monoMs: number,
+): void {
+  const isOwnId = descriptor.node === self.node;
+  // A request may be a late one from a process that has ended.
+  if (url === null) {
+    if (supersedes(descriptor, self)) duplicates.suspect(descriptor.url);
+    return;
+  }
+  duplicates.noteEnded(url);
+  if (sightings && !isOwnId) duplicates.noteReport(descriptor.node, sightings, monoMs);
+  // A node that has yielded answers no handshakes, so it cannot have reached itself.
+  if (supersedes(descriptor, self) || (isOwnId && duplicates.hasYielded))
+    duplicates.noteCopy(descriptor.url, false, monoMs);
 }
 
 /** Stores a descriptor, unless it or a newer one is stored already. Returns whether it did. */

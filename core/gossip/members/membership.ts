@@ -9,6 +9,8 @@ import { assert } from '../../lib/assert.ts';
 import { toHex } from '../../lib/bytes.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { GossipEffect } from '../contract.ts';
+import type { Effects } from '../effects.ts';
+import type { Links } from '../links/links.ts';
 import type { Rounds } from '../links/rounds.ts';
 import { Announcements } from '../versions/announcements.ts';
 import { PROTOCOL } from '../versions/protocol.ts';
@@ -21,7 +23,7 @@ import {
   sameKeys,
 } from './descriptor.ts';
 import { discoverUrls } from './discovery.ts';
-import { DUPLICATE_FIX, DUPLICATE_REASON, supersedes } from './duplicates.ts';
+import { DUPLICATE_FIX, DUPLICATE_REASON, Duplicates } from './duplicates.ts';
 import { type MemberIn, MemberTable } from './member-table.ts';
 import { RebuildDetector } from './rebuild-detector.ts';
 import { RemovalNotices } from './removal-notices.ts';
@@ -48,6 +50,7 @@ export type MembershipView = Pick<
   | 'isRemoved'
   | 'duplicateUrl'
   | 'isStopped'
+  | 'isOffline'
   | 'isLoaded'
   | 'isPassive'
   | 'members'
@@ -64,13 +67,17 @@ export type MembershipView = Pick<
   | 'withIssuer'
   | 'canAdmit'
   | 'isGenuine'
-> & { readonly announcements: Pick<Announcements, 'own' | 'of' | 'labelOf' | 'has' | 'revision'> };
+> & {
+  readonly announcements: Pick<Announcements, 'own' | 'of' | 'labelOf' | 'has' | 'revision'>;
+  readonly duplicates: Pick<Duplicates, 'hasYielded' | 'mayRenew' | 'isInDoubt'>;
+};
 
 export class Membership {
   #self: NodeDescriptor;
   /** Schedules handshakes with configured URLs. */
   readonly handshakes: Rounds;
   readonly announcements: Announcements;
+  readonly duplicates: Duplicates = new Duplicates();
   readonly #table = new MemberTable();
   readonly removalNotices: RemovalNotices = new RemovalNotices(this.#table);
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
@@ -84,8 +91,6 @@ export class Membership {
   /** The members whose other URLs are being tried, in the order in which our calls to them failed. */
   readonly #probed = new Set<string>();
   readonly #rebuilds = new RebuildDetector(this.#table);
-  /** Where a copy of this node may be running. It gets handshakes until one is answered. */
-  #suspectedUrl: string | undefined;
   #duplicateUrl: string | undefined;
   #rejections = new Map<string, string>();
   #changes: GossipEffect[] = [];
@@ -119,14 +124,26 @@ export class Membership {
     return this.removed.has(this.#self.node);
   }
 
-  /** The URL of the running copy that this node has yielded to, if any. */
+  /** The URL of the copy that this node has yielded to, until it has resumed and caught up. */
   get duplicateUrl(): string | undefined {
     return this.#duplicateUrl;
   }
 
-  /** This process will never again serve clients or talk to peers. */
+  /** This process serves no clients, and takes no part in the cluster's decisions. */
   get isStopped(): boolean {
     return this.isRemoved || this.#duplicateUrl !== undefined;
+  }
+
+  /** It does not even sync. */
+  get isOffline(): boolean {
+    return this.isRemoved || this.duplicates.hasYielded;
+  }
+
+  /** When a handshake or a decision about a copy is due. */
+  get nextMonoMs(): number {
+    const { handshakes, duplicates } = this;
+    if (!this.#isLoaded || this.isRemoved) return handshakes.nextMonoMs;
+    return Math.min(handshakes.nextMonoMs, duplicates.nextMonoMs);
   }
 
   /** All `node` records have been read from the database. */
@@ -229,27 +246,43 @@ export class Membership {
   }
 
   /** Switches to a descriptor with new keys. */
-  renew(self: NodeDescriptor): void {
+  renew(self: NodeDescriptor, monoMs: number): void {
     assert(self.node === this.#self.node, "a renewed descriptor must keep the node's id");
     this.#self = self;
-    this.#suspect(undefined);
+    this.duplicates.noteNewKey(monoMs);
   }
 
-  /** Looks for a running copy of this node, if it would have to yield to that (duplicates.ts). */
-  suspectDuplicate(other: NodeDescriptor): void {
-    if (!supersedes(other, this.#self) || other.url === this.#suspectedUrl) return;
-    this.#suspect(other.url);
-    // In case the copy is out of reach: handshakes with peers show that our key is outdated.
-    for (const node of this.members.keys()) this.#urls.recheck(node);
-    this.handshakes.links.retryUnreachable();
-  }
-
-  /** Stops this node in favor of its copy at `url`. */
-  yieldTo(url: string): void {
-    if (this.isStopped) return;
-    this.#duplicateUrl = url;
+  /** Yields to a copy of this node, or resumes (duplicates.ts). Returns true if it has resumed. */
+  checkCopies(monoMs: number, links: Links, out: Effects): boolean {
+    const { duplicates } = this;
+    if (!this.#isLoaded || this.isRemoved || monoMs < duplicates.nextMonoMs) return false;
+    const { hasYielded, url = '' } = duplicates;
+    const peers = new Map(this.peers.map((node) => [node, this.urlOf(node)]));
+    const isCalled = this.peers.some((node) => links.to(node).history.isIncomingReversed === false);
+    const { rotationMs } = links;
+    const due = duplicates.tick({ monoMs, peers, listed: this.#urls.all, rotationMs, isCalled });
+    for (const each of due) out.push({ kind: 'send-handshake', ...each });
+    if (duplicates.hasYielded === hasYielded) return false;
     this.#isChanged = true;
-    this.#urls.stop();
+    this.#urls.setStopped(!hasYielded);
+    if (!hasYielded) this.#yieldTo(url);
+    // A passive node calls no peers, so it does not wait for them.
+    else if (peers.size === 0 || this.isPassive) this.noteCompleteSync();
+    return hasYielded;
+  }
+
+  /** A node that has resumed serves only once it has the writes that it missed. */
+  noteCompleteSync(): void {
+    if (this.#duplicateUrl === undefined || this.isOffline) return;
+    this.#changes.push({ kind: 'mark', name: 'a duplicate node resumed' });
+    this.#log('info', 'the other copy of this node has stopped, so this one is serving again', {
+      url: this.#duplicateUrl,
+    });
+    this.#duplicateUrl = undefined;
+  }
+
+  #yieldTo(url: string): void {
+    this.#duplicateUrl = url;
     this.#changes.push({ kind: 'mark', name: 'a duplicate node stopped' });
     this.#log('error', `${DUPLICATE_REASON}, so this one has stopped serving`, {
       url,
@@ -266,7 +299,7 @@ export class Membership {
     if (id === this.self.node) {
       const isForeign = descriptor !== undefined && !sameKeys(descriptor, this.self);
       if (isForeign && this.#isLoaded) this.#isMisrepresented = true;
-      if (descriptor !== undefined) this.suspectDuplicate(descriptor);
+      if (descriptor && descriptor.url !== this.self.url) this.duplicates.suspect(descriptor.url);
       if (!this.#isLoaded) aliases.restore(NODE.stored(record, 'aliases'));
     }
     if (NODE.read(record, 'status') === 'removed') this.#observeRemoved(id, descriptor);
@@ -288,7 +321,6 @@ export class Membership {
     const { node } = descriptor;
     this.noteContact(node, monoMs, url ?? undefined);
     this.#urls.noteHandshake(url ?? descriptor.url, node, url === null);
-    if (url === this.#suspectedUrl) this.#suspect(undefined);
   }
 
   /** Notes a message from a node. `url`: the message answered our own call there. */
@@ -315,6 +347,7 @@ export class Membership {
 
   /** Notes that a handshake at a configured URL failed or was rejected. */
   noteHandshakeFailure(url: string, reason: string, monoMs: number): void {
+    this.duplicates.noteEnded(url);
     const failures = this.#urls.noteHandshakeFailure(url, monoMs);
     // A peer that answered here before is already known to be unreachable.
     if (failures === undefined) return;
@@ -378,10 +411,10 @@ export class Membership {
     if (!this.#isLoaded) return [];
     const changes = this.#changes;
     if (this.#isChanged) {
-      const notified = this.isStopped ? [] : [...this.#table.inState('leaving').values()];
+      const notified = this.isOffline ? [] : [...this.#table.inState('leaving').values()];
       const former = [...this.replaced.values()].slice(-LIMITS.members);
       const others = [...notified, ...former].map(({ descriptor }) => descriptor);
-      const members = this.isStopped ? [] : [...this.members.values(), ...others];
+      const members = this.isOffline ? [] : [...this.members.values(), ...others];
       const leaving = notified.map(({ descriptor }) => descriptor.node);
       const refused = [...this.removed].filter((node) => this.#table.get(node).state === 'removed');
       const removed = refused.slice(0, LIMITS.removedMembers);
@@ -400,7 +433,7 @@ export class Membership {
     this.#drop(id);
     if (descriptor !== undefined && this.#isLoaded) this.notifyRemoved(descriptor, url);
     if (id !== this.self.node) return;
-    this.#urls.stop();
+    this.#urls.setStopped(true);
     this.#log('error', 'this node was removed from the cluster and has stopped serving', {
       node: id,
     });
@@ -429,8 +462,8 @@ export class Membership {
       this.#log('info', 'peer rotated its KEM key', { peer: id });
     }
     this.#table.step(id, { kind: 'admit', descriptor });
-    // The new member may be at an unidentified URL, whatever its descriptor says.
-    if (known === undefined) this.handshakes.links.retryUnreachable();
+    // It may be at an unidentified URL, whatever its descriptor says.
+    this.handshakes.links.retryUnreachable();
     // IDs with the same prefix are forged, so the nonces stay with the node that came first.
     const issuer = toHex(nonceIssuerId(id));
     if (!this.#issuers.has(issuer)) this.#issuers.set(issuer, id);
@@ -472,12 +505,6 @@ export class Membership {
     return expected.map(({ node }) => node).filter((node) => node !== found.node);
   }
 
-  #suspect(url: string | undefined): void {
-    if (url === this.#suspectedUrl) return;
-    this.#suspectedUrl = url;
-    this.#probe();
-  }
-
   /** A listed member is expected only at its configured URL, and our old identity nowhere. */
   #probe(): void {
     const urls = [...this.#probed].flatMap((node) => {
@@ -485,7 +512,6 @@ export class Membership {
       const isFormerSelf = this.members.get(node)!.url === this.#self.url;
       return isFormerSelf || this.#urls.has(current!) ? [] : others;
     });
-    if (this.#suspectedUrl !== undefined) urls.push(this.#suspectedUrl);
     this.#urls.probe(urls);
   }
 

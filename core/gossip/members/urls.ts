@@ -1,6 +1,6 @@
 // The URL state machine: which node is at each configured or discovered URL.
 // Invariant: an entry changes only by the table. A handshake is scheduled for exactly the URLs that
-// are unconfirmed or probed, until `stop`.
+// are unconfirmed or probed, unless it is stopped.
 
 import { assert } from '../../lib/assert.ts';
 import type { Transitions } from '../../lib/transitions.ts';
@@ -62,6 +62,10 @@ export class Urls {
     return this.#entries.size;
   }
 
+  get all(): readonly string[] {
+    return [...this.#entries.keys()];
+  }
+
   get unidentified(): readonly string[] {
     return this.#where(({ state }) => state !== 'confirmed');
   }
@@ -116,9 +120,9 @@ export class Urls {
     this.#scheduleHandshakes();
   }
 
-  /** Ends all handshakes, permanently. */
-  stop(): void {
-    this.#isStopped = true;
+  /** Ends or resumes all handshakes. */
+  setStopped(isStopped: boolean): void {
+    this.#isStopped = isStopped;
     this.#scheduleHandshakes();
   }
 

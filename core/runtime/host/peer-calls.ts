@@ -1,7 +1,7 @@
 // Calls to peers, and the input that each outcome becomes.
 // Invariant: a call ends in exactly one input, with the response or the reason why there is none.
 
-import type { NetworkEffect, NetworkInput } from '../../gossip/contract.ts';
+import type { Handshake, NetworkEffect, NetworkInput } from '../../gossip/contract.ts';
 import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
 import type { Json } from '../../lib/json.ts';
 import type { App } from '../contract.ts';
@@ -15,6 +15,9 @@ import {
 
 export type SyncCall = Extract<NetworkEffect, { kind: 'send-sync' }>;
 export type SyncRequest = Omit<Extract<NetworkInput, { kind: 'sync-request' }>, 'exchange'>;
+
+/** The response to a handshake. */
+export type Introduction = NodeDescriptor & Pick<Handshake, 'sightings'>;
 
 export type PeerCall<A extends App = App> =
   Extract<NetworkEffect, { url: string }> | Extract<A['effect'], Call>;
@@ -30,7 +33,8 @@ export function inputOf(call: PeerCall | Call, outcome: CallOutcome): NetworkInp
       ? { kind: 'sync-response', from: peer, page: outcome.answer as Json, requestMonoMs }
       : { kind: 'unreachable', peer, reason: outcome.reason };
   }
-  return 'answer' in outcome
-    ? { kind: 'handshake', url: call.url, descriptor: outcome.answer as NodeDescriptor }
-    : { kind: 'handshake-failed', url: call.url, reason: outcome.reason };
+  const { url, inquiry } = call;
+  if (!('answer' in outcome)) return { kind: 'handshake-failed', url, reason: outcome.reason };
+  const { sightings = [], ...descriptor } = outcome.answer as Introduction;
+  return { kind: 'handshake', url, descriptor, ...(inquiry && { sightings }) };
 }

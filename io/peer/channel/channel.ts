@@ -4,9 +4,12 @@
 // ChannelRefusal.
 
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
+import type { InquiryRole } from '../../../core/gossip/members/duplicates.ts';
+import type { Sightings } from '../../../core/gossip/members/sightings.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { FreshnessLimits } from '../../../core/runtime/host/freshness.ts';
+import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
 import type { RefusalName } from './refusal.ts';
@@ -134,7 +137,7 @@ export interface Channel {
   openSync(header: string | undefined, body: Uint8Array): Promise<OpenedSync>;
   sealAnswer(request: OpenedSync, page: Json): Promise<Uint8Array>;
   /** Returns the peer's delta. `header` is the response's NODE_ID_HEADER. */
-  openAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Json>;
+  openAnswer(sent: Sent, header: string | undefined, body: Uint8Array, url?: string): Promise<Json>;
   /**
    * Records the BOOT_HEADER of a 409 (`boot`) or 428 (`no-fast-key`) response. Returns true if the
    * boot id is new, in which case the request is worth resealing and retrying once.
@@ -150,12 +153,15 @@ export interface Channel {
   sealFastAnswer(request: FastRequest, answer: Content): Promise<Uint8Array>;
   openFastAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Content>;
 
+  /** The processes that have been seen under each member's ID. */
+  readonly sightings: Pick<Sightings, 'noteFailure' | 'hasCopy'>;
+
   /** Starts a handshake: builds the body for POST …/admin/gossip/identity at `url`. */
-  introduce(url: string): Handshake;
+  introduce(url: string, inquiry?: InquiryRole): Handshake;
   /** Verifies a handshake request and builds the response. */
   answerHandshake(body: Uint8Array): AnsweredHandshake;
   /** Verifies a handshake response and returns the responder's descriptor. */
-  concludeHandshake(introduction: Handshake, body: Uint8Array): NodeDescriptor;
+  concludeHandshake(introduction: Handshake, body: Uint8Array): Introduction;
   /** For a concluded handshake: true only if this channel did not answer it itself. */
   wasAnsweredElsewhere(introduction: Handshake): boolean;
 
@@ -177,7 +183,7 @@ export interface Channel {
 export interface AnsweredHandshake {
   /** The caller's descriptor. */
   readonly descriptor: NodeDescriptor;
-  /** Ignore `descriptor`: we know a newer one, which the response shows to the caller. */
+  /** Ignore `descriptor`: its sender has yielded to a copy, or the response shows a newer one. */
   readonly isOutdated: boolean;
   /** The response body. */
   readonly body: Uint8Array;

@@ -36,6 +36,20 @@ test('a node without the CA key gets no introduction, and its own is rejected', 
   refused('identity', () => alice.concludeHandshake(question, body));
 });
 
+test('an inquiry is answered with sightings, and an earlier release can ignore both', () => {
+  const inquiry = alice.introduce('', 'yielded');
+  const { body, isOutdated } = bob.answerHandshake(inquiry.body);
+  assert.ok(isOutdated);
+  const [own] = alice.concludeHandshake(inquiry, body).sightings!;
+  assert.equal([own!.process, own!.hasYielded], [alice.boot, true]);
+  const {
+    presence: _,
+    presenceMac: __,
+    ...older
+  } = JSON.parse(Buffer.from(inquiry.body).toString());
+  assert.not(bob.answerHandshake(toUtf8(JSON.stringify(older))).isOutdated);
+});
+
 test('a modified or truncated introduction is rejected', () => {
   const { body } = alice.introduce('');
   for (let i = 0; i < body.length; i += 7) {

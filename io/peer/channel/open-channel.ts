@@ -4,10 +4,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { type NodeDescriptor, sameDescriptor } from '../../../core/gossip/members/descriptor.ts';
+import type { InquiryRole } from '../../../core/gossip/members/duplicates.ts';
+import type { Sightings } from '../../../core/gossip/members/sightings.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Now } from '../../../core/lib/time.ts';
-import { Admission, type Hello } from '../../../core/runtime/admission.ts';
+import { Admission, type Hello, isIgnored } from '../../../core/runtime/admission.ts';
+import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { NODE_ID } from '../identity/node-id.ts';
@@ -94,16 +97,18 @@ class ThreadedChannel implements Channel {
 
   constructor(options: ChannelOptions) {
     const { keys, clusterSecret, boot, nowMs, monoMs, limits, died, outdated } = options;
-    this.#admission = new Admission({
-      descriptor: () => this.#descriptor,
-      outdated: (later) => outdated?.(later),
-    });
     this.#descriptor = keys.descriptor;
     this.node = keys.descriptor.node;
     this.boot = boot ?? toBase64Url(randomBytes(BOOT_BYTES));
     if (!BOOT.test(this.boot)) throw new RangeError('a boot id must be 16 bytes in base64url');
     this.#nowMs = nowMs;
     this.#monoMs = monoMs ?? (() => performance.now());
+    this.#admission = new Admission({
+      process: this.boot,
+      descriptor: () => this.#descriptor,
+      monoMs: this.#monoMs,
+      outdated: (later) => outdated?.(later),
+    });
     this.#limits = limits;
     this.#identityKeys = [clusterKey(clusterSecret, 'identity')];
     this.#fast = new FastChannel(this.node, this.boot, limits);
@@ -115,6 +120,10 @@ class ThreadedChannel implements Channel {
 
   get descriptor(): NodeDescriptor {
     return this.#descriptor;
+  }
+
+  get sightings(): Sightings {
+    return this.#admission.sightings;
   }
 
   members(
@@ -157,6 +166,7 @@ class ThreadedChannel implements Channel {
       const hash = bodyHash(body);
       const { content, boot, issueMs } = await this.#open('ask', from, '', body);
       const { ask, push } = requireMembers(content, ['ask', 'push']);
+      this.sightings.noteRequest(from, boot);
       const request = { from, issueMs, ask: ask!, push: push! };
       this.#requestBindings.set(request, { hash, boot });
       return request;
@@ -173,12 +183,18 @@ class ThreadedChannel implements Channel {
     });
   }
 
-  openAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Json> {
+  openAnswer(
+    sent: Sent,
+    header: string | undefined,
+    body: Uint8Array,
+    url?: string,
+  ): Promise<Json> {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'response');
       if (from !== sent.peer || !this.#sentRequests.has(sent)) refuse('unbound', `from ${from}`);
-      const { content } = await this.#open('answer', from, bodyHash(sent.body), body);
+      const { content, boot } = await this.#open('answer', from, bodyHash(sent.body), body);
       if (!this.#sentRequests.delete(sent)) refuse('unbound', 'it was already answered');
+      if (url !== undefined) this.sightings.noteResponse(from, boot, url);
       return requireMembers(content, ['page'])['page']!;
     });
   }
@@ -240,8 +256,8 @@ class ThreadedChannel implements Channel {
     });
   }
 
-  introduce(url: string): Handshake {
-    const own = this.#admission.hello(url);
+  introduce(url: string, inquiry?: InquiryRole): Handshake {
+    const own = this.#admission.hello(url, inquiry);
     const introduction = { body: requestHandshake(this.#identityKeys[0]!, own) };
     this.#introductions.set(introduction, [url, own]);
     const sent = this.#sentHandshakes.add(bodyHash(introduction.body));
@@ -263,17 +279,19 @@ class ThreadedChannel implements Channel {
         this.#sentHandshakes.clear();
       const own = this.#admission.answer(theirs);
       const answer = answerHandshake(theirs.key, own, body);
-      return { descriptor: theirs.descriptor, isOutdated: own.known !== null, body: answer };
+      return { descriptor: theirs.descriptor, isOutdated: isIgnored(theirs, own), body: answer };
     });
   }
 
-  concludeHandshake(introduction: Handshake, body: Uint8Array): NodeDescriptor {
+  concludeHandshake(introduction: Handshake, body: Uint8Array): Introduction {
     return this.#countedNow(() => {
       const [url, own] =
         this.#introductions.get(introduction) ?? refuse('unbound', 'it was already answered');
       const hello = concludeHandshake(this.#identityKeys[0]!, introduction.body, body);
       this.#introductions.delete(introduction);
-      if (this.#admission.conclude(url, own, hello)) return hello.descriptor;
+      const sightings = hello.presence?.sightings;
+      if (this.#admission.conclude(url, own, hello))
+        return { ...hello.descriptor, ...(sightings && { sightings }) };
       return refuse('identity', `node ${hello.descriptor.node} has sent a newer descriptor`);
     });
   }

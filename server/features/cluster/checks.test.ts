@@ -39,6 +39,13 @@ test('an unreachable node is called by its name, and removed by its ID', () => {
   );
 });
 
+test('peers do not advise removing a node that has yielded to a copy', () => {
+  const reasons = { [PEER_B.url]: `the peer returned HTTP 503: not ready: ${DUPLICATE_REASON}` };
+  const { fix, command } = findingsOf({ ...withPeer({ reachable: false }), reasons })[0]!;
+  assert.match(fix, 'run only one copy');
+  assert.is(command, undefined);
+});
+
 test('a duplicate node and incomplete data are findings', () => {
   const healthy = {
     duplicateUrl: undefined,

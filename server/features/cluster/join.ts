@@ -39,7 +39,10 @@ declare module '../../node/engine.ts' {
 
 export interface ClusterSide {
   readonly descriptor: NodeDescriptor;
-  readonly calls: Pick<Calls, 'skewSecs' | 'skewedPeers' | 'clockError' | 'reasons' | 'identify'>;
+  readonly calls: Pick<
+    Calls,
+    'skewSecs' | 'skewedPeers' | 'clockError' | 'reasons' | 'identify' | 'hasCopy'
+  >;
   /** The URL of the running copy that this node has yielded to, if any. */
   readonly duplicateUrl: string | undefined;
   readonly servesIncompleteData: () => boolean;

@@ -57,8 +57,6 @@ class Host {
     return done({ announced: true });
   }) as Driver['command'];
 
-  readonly submit: Driver['submit'] = ({ kind }) => void this.did.push(kind);
-
   readonly fail = (error: unknown): void => {
     this.failure = error;
   };
@@ -139,16 +137,11 @@ test('a key whose descriptor cannot be built is rejected with an error', async (
   assert.match(host.logged.join(), /^warn the database predates .* could not be generated$/);
 });
 
-test('an outdated node rotates twice, and then yields to the copy that keeps overtaking it', async () => {
+test('an outdated node rotates once for each later key', async () => {
   const host = new Host();
-  for (const n of [1, 2, 2]) {
-    await host.renew(NOW + n * 86_400_000);
-  }
+  for (const n of [1, 2, 2]) await host.renew(NOW + n * 86_400_000);
   assert.is(host.did.filter((what) => what === 'commit').length, 2);
   assert.is(host.logged.filter((line) => /^warn .*generated a new key$/.test(line)).length, 2);
-  assert.is(host.did.at(-1), 'rotated', 'a repeated report proves nothing');
-  await host.renew(NOW + 3 * 86_400_000);
-  assert.is(host.did.at(-1), 'duplicate');
 });
 
 test('the next rotation begins with the keys of the last one', async () => {

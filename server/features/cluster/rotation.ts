@@ -24,7 +24,7 @@ const MESSAGES = {
 } as const;
 
 export function createRotation(
-  driver: Pick<Driver, 'command' | 'submit' | 'fail'>,
+  driver: Pick<Driver, 'command' | 'fail'>,
   { keys: current, keep, channel, wallMs, notices }: RotationOptions,
 ): KeyRotation {
   // After an error the stored key is unknown, so the node restarts from the database.
@@ -43,7 +43,6 @@ export function createRotation(
       channel.renew(keys).then(done).catch(fail);
     },
     report: (outcome, details) => notices.log('warn', MESSAGES[outcome], undefined, details),
-    yieldTo: (url) => driver.submit({ kind: 'duplicate', url }),
   });
   return rotation;
 }

@@ -1,5 +1,6 @@
 // The cluster's status as this node sees it, for its route and its check.
 
+import { DUPLICATE_REASON } from '../../../core/gossip/members/duplicates.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { OWN_URL } from '../../../io/peer/contact-errors.ts';
 import type { Config } from '../../config/config.ts';
@@ -13,7 +14,7 @@ import { isSyncOverdue } from './sync-overdue.ts';
  */
 export function withReasons(
   status: ValueOf<'status'>,
-  { skewSecs, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
+  { skewSecs, reasons, hasCopy }: NonNullable<OperatorSide['cluster']>['calls'],
   { gossip }: Config,
   unreadyReason: string | undefined,
 ): ClusterStatus {
@@ -27,6 +28,7 @@ export function withReasons(
   const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
   const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
+  const copied = away.filter(({ node }) => hasCopy(node)).map(({ url }) => [url, DUPLICATE_REASON]);
   const readiness = unreadyReason === undefined ? {} : { ready: false, reason: unreadyReason };
-  return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
+  return { ...status, ...readiness, members, reasons: Object.fromEntries([...known, ...copied]) };
 }

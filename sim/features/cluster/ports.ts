@@ -26,7 +26,6 @@ export function rotationPorts(
       machine.keys = keys;
       done();
     },
-    yieldTo: (url) => running.host.submit({ kind: 'duplicate', url }),
     report: (outcome) => {
       if (outcome === 'renewed') env.mark('a restored node got a new KEM key', machine.index);
     },

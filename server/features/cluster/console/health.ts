@@ -66,6 +66,8 @@ const NO_SOURCE = {
   command: 'akamu node stop-waiting',
 };
 
+const COPY_FIX = 'run only one copy of it, and restart that one unless it serves within a minute';
+
 const MAX_SKEW_SECS = 5;
 
 export function healthOf(status: ClusterStatus): Health {
@@ -187,16 +189,20 @@ function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStat
     lastExchangeMs === null
       ? 'is unreachable'
       : `has been unreachable for ${formatDuration(lastExchangeMs)}`;
+  const problem = { code: 'node-unreachable', subject: node } as const;
+  // Removing it would also stop the copy that is to stay.
+  if (because(status, url).includes(DUPLICATE_REASON)) {
+    const text = `${withUrl(name, url)} ${state}: a copy of it is or was running`;
+    return { ...problem, text, fix: COPY_FIX };
+  }
+  const text = `${withUrl(name, url)} ${state}${because(status, url)}`;
+  if (status.awaitsData)
+    return { ...problem, text, fix: 'start it, or check the network; this node may need its data' };
   return {
-    code: 'node-unreachable',
-    subject: node,
-    text: `${withUrl(name, url)} ${state}${because(status, url)}`,
-    ...(status.awaitsData
-      ? { fix: 'start it, or check the network; this node may need its data' }
-      : {
-          fix: 'start it, or check the network. If it is permanently gone, run:',
-          command: `akamu node remove ${shellWord(name)}`,
-        }),
+    ...problem,
+    text,
+    fix: 'start it, or check the network. If it is permanently gone, run:',
+    command: `akamu node remove ${shellWord(name)}`,
   };
 }
 
