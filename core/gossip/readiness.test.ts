@@ -15,14 +15,14 @@ test('readiness follows every transition, and every state but ready has a reason
     const readiness = new Readiness([], true);
     for (const kind of events) {
       if (kind === 'started') readiness.finishTask(LOAD_MEMBERS);
-      else readiness.step({ kind, progress: kind });
+      readiness.step({ kind, progress: kind });
     }
     const { state, reason } = readiness;
     assert.is(reason === undefined, state === 'ready');
     assert.is(reason === 'download', state === 'downloading');
-    const stop = events.find((kind) => kind === 'remove' || kind === 'yield');
-    assert.is(state === 'removed', stop === 'remove');
-    assert.is(state === 'duplicate', stop === 'yield');
+    assert.is(state === 'removed', events.includes('remove'));
+    const last = events.findLast((kind) => kind === 'yield' || kind === 'resume');
+    assert.is(state === 'duplicate', last === 'yield' && state !== 'removed');
     return state;
   });
 });

@@ -35,7 +35,7 @@ export type ReadinessEvent =
   /** The initial sync has no source to download from, has one, or is done. */
   | { readonly kind: 'wait' | 'download'; readonly progress: string }
   | { readonly kind: 'synced' }
-  | { readonly kind: 'remove' | 'yield' };
+  | { readonly kind: 'remove' | 'yield' | 'resume' };
 
 const STOP = { remove: 'removed', yield: 'duplicate' } as const;
 
@@ -46,7 +46,7 @@ export const READINESS_TRANSITIONS: Transitions<ReadinessState, ReadinessEvent['
   downloading: { ...STOP, wait: 'syncing', download: 'downloading', synced: 'ready' },
   ready:       { ...STOP },
   removed:     {},
-  duplicate:   {},
+  duplicate:   { remove: 'removed', resume: 'starting' },
 };
 
 /** The start-up task that every cluster node has. */
@@ -89,11 +89,18 @@ export class Readiness {
     if (this.#pendingTasks.delete(name)) this.#checkTasks();
   }
 
+  /** Starts over, if the node had yielded to a copy. */
+  resume(): void {
+    if (this.#state !== 'duplicate') return;
+    this.step({ kind: 'resume' });
+    this.#checkTasks();
+  }
+
   step(event: ReadinessEvent): void {
     const next = READINESS_TRANSITIONS[this.#state][event.kind];
     if (next === undefined) return;
     assert(
-      event.kind in STOP || this.#pendingTasks.size === 0,
+      event.kind in STOP || next === 'starting' || this.#pendingTasks.size === 0,
       'startup tasks must finish before the readiness state advances',
     );
     this.#state = next;

@@ -100,7 +100,7 @@ export class Node<A extends App, Command extends Named> {
 
   /** Whether it has yielded to a copy of itself. The host must then answer no handshakes. */
   get isDuplicate(): boolean {
-    return this.#state.readiness.state === 'duplicate';
+    return this.#state.gossip?.membership.duplicates.hasYielded === true;
   }
 
   get ready(): boolean {
@@ -123,6 +123,8 @@ export class Node<A extends App, Command extends Named> {
       this.#gossip({ kind: 'flush' });
       for (const key of throttleOf(this.#state).admitQueued())
         this.#runnable.push(...this.#waiting.leave(key));
+      // A node that resumes repeats the jobs that follow a start.
+      if (this.isDuplicate) this.#wasReady = false;
       if (!this.#wasReady && this.#state.unready === undefined) {
         this.#wasReady = true;
         this.#trigger('ready');

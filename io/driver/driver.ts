@@ -2,7 +2,7 @@
 // callback ports of core/runtime/host, and offers promises to the server.
 // Ordering and durability rules belong in core/runtime, which the simulator runs too.
 
-import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
+import type { InquiryRole } from '../../core/gossip/members/duplicates.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { LogEffect } from '../../core/lib/log.ts';
@@ -12,7 +12,12 @@ import type { App, RuntimeEffect, RuntimeInput } from '../../core/runtime/contra
 import { EXCHANGE_ERRORS, type ExchangeErrorReason } from '../../core/runtime/exchanges.ts';
 import type { StateMachine } from '../../core/runtime/executor.ts';
 import { Host } from '../../core/runtime/host/host.ts';
-import type { PeerCall, PeerRequest, SyncCall } from '../../core/runtime/host/peer-calls.ts';
+import type {
+  Introduction,
+  PeerCall,
+  PeerRequest,
+  SyncCall,
+} from '../../core/runtime/host/peer-calls.ts';
 import type { HostPorts, Members } from '../../core/runtime/host/ports.ts';
 import type { Call, CallOutcome } from '../../core/runtime/peer-call.ts';
 import type { Result } from '../../core/runtime/result.ts';
@@ -24,7 +29,7 @@ type Input<A extends App, Command> = RuntimeInput<A, Command> | A['input'];
 /** The transport to peers. Every call settles within a timeout; an Error says why it failed. */
 export interface PeerPort {
   readonly sync: (call: SyncCall) => Promise<Json>;
-  readonly handshake: (url: string) => Promise<NodeDescriptor>;
+  readonly handshake: (url: string, inquiry?: InquiryRole) => Promise<Introduction>;
   readonly call: (call: Call) => Promise<CallOutcome>;
   /** From now on, accept messages from exactly these nodes. */
   readonly members: (effect: Members) => void;
@@ -205,7 +210,7 @@ async function outcomeOf(call: PeerCall | Call, peers: PeerPort): Promise<CallOu
     case 'send-sync':
       return { answer: await peers.sync(call) };
     case 'send-handshake':
-      return { answer: await peers.handshake(call.url) };
+      return { answer: await peers.handshake(call.url, call.inquiry) };
     case 'call':
       return await peers.call(call);
   }

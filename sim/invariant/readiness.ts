@@ -1,7 +1,7 @@
 // Checks that a node is unready only for a reason that can be seen from outside: it was removed, it
 // is new and no established peer has sent it everything, it has just started or is catching up, or
 // another machine has run under its ID. So a node cannot excuse its own 503s by failing /readyz.
-// Also checks that it is not ready in the middle of catching up, and that one of two copies stops.
+// Also checks that it is not ready in the middle of catching up.
 // Misses: stalled storage (hung-disk.ts), clock verdicts (wrong-clock.ts), and the start of a cluster
 // whose nodes are all new, which only the run's deadline bounds.
 
@@ -15,10 +15,10 @@ import { MS } from '../lib/clock.ts';
 import { hasAheadKey } from '../world/disk.ts';
 import type { Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
+import { yields } from './copies.ts';
 
 const INVARIANT = 'a node is unready only for a reason';
 const CATCHES_UP = 'a restarted node catches up before it serves';
-const ONE_STOPS = 'exactly one of two copies of a node stops';
 /** A backlog holds up a restarted node for this long after its last sign. */
 const STALL_MS = 30_000;
 /** A restarted node waits for its peers for this many gossip intervals. */
@@ -46,9 +46,6 @@ interface Process {
   source?: string;
   /** It requested a further delta before its wait for silent peers ran out. */
   isCatchingUp?: boolean;
-  /** The copies that have answered its handshakes, in order. */
-  readonly copies: Process[];
-  hasYielded?: boolean;
 }
 
 export function readiness(): Checker {
@@ -59,13 +56,7 @@ export function readiness(): Checker {
       if (id !== (nodes[node]!.ownId ?? id)) copiedIds.add(id);
       const { startedEmpty, slowdown = 1 } = nodes[node]!;
       const missingSyncs = startedEmpty && nodes.length > 1 ? SYNCS_OF_NEW_NODE : 0;
-      processes[node] = {
-        state: 'starting',
-        missingSyncs,
-        sinceMs: undefined,
-        slowdown,
-        copies: [],
-      };
+      processes[node] = { state: 'starting', missingSyncs, sinceMs: undefined, slowdown };
     },
     fault: ({ decision }) => {
       const affected = 'node' in decision ? processes[decision.node] : undefined;
@@ -80,10 +71,10 @@ export function readiness(): Checker {
       for (const each of Object.values(processes)) each.sinceMs = undefined;
     },
     step: (seen, world) => {
-      const isCopied = copiedIds.has(world.nodes[seen.node]!.id);
-      return (
-        (isCopied && judgeCopy(processes, seen, world)) || judge(processes[seen.node]!, seen, world)
-      );
+      const at = processes[seen.node]!;
+      // copies.ts judges it from then on.
+      if (copiedIds.has(world.nodes[seen.node]!.id) && yields(seen)) at.state = 'no longer judged';
+      return judge(at, seen, world);
     },
   });
   return { name: 'readiness', assumesHonestPeers: true, ...hooks };
@@ -177,37 +168,6 @@ function judgeCatchUp(
   // The source may no longer be a member.
   if (world.cluster.length < world.nodes.length || world.options.rebuilds === 1) return undefined;
   return nodeFinding(world, CATCHES_UP, node, 'is ready while a peer is still sending its backlog');
-}
-
-/** Judges a node under whose ID another machine has run. */
-function judgeCopy(
-  processes: readonly Process[],
-  step: Observed<'step'>,
-  world: WorldView,
-): Finding | undefined {
-  const { node, input } = step;
-  const at = processes[node]!;
-  const { id, isReady, isStalled } = world.nodes[node]!;
-  if (input.kind === 'duplicate') at.state = 'no longer judged';
-  if (at.state === 'no longer judged') return undefined;
-  if (input.kind === 'handshake' && input.url !== null && input.descriptor.node === id) {
-    const other = world.nodes.find(({ index }) => input.descriptor.url === `http://n${index}`)!;
-    const copy = processes[other.index]!;
-    const haveMet =
-      at.copies.includes(copy) && copy.copies.filter((each) => each === at).length > 1;
-    if (haveMet && isReady && other.isReady)
-      return nodeFinding(world, ONE_STOPS, node, `keeps serving, and so does n${other.index}`);
-    if (copy !== at) at.copies.push(copy);
-  }
-  const copy = at.copies.at(-1);
-  if (copy === undefined || isReady || isStalled) return undefined;
-  // It may have stopped before it was ever ready, so its start has no deadline.
-  at.sinceMs = undefined;
-  if (at.state === 'starting') return undefined;
-  at.hasYielded = !wasRemoved(step, world);
-  at.state = 'no longer judged';
-  if (!at.hasYielded || !copy.hasYielded || copy.copies.at(-1) !== at) return undefined;
-  return nodeFinding(world, ONE_STOPS, node, 'has stopped, and so has its copy');
 }
 
 function wasRemoved(step: Observed<'step'>, { nodes, ledger }: WorldView): boolean {

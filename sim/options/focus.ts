@@ -111,7 +111,20 @@ const EMPTY_DISKS: Focus = {
 /** Without the issuance log: a voter that runs twice can fork it, like any Paxos acceptor. */
 const CLONES: Focus = {
   name: 'cloned disks',
-  swarm: { ...CLUSTER, ...LIGHT, clonesPerHour: [15, 30], logSecs: [0] },
+  swarm: {
+    ...CLUSTER,
+    ...LIGHT,
+    clonesPerHour: [15, 30],
+    logSecs: [0],
+    // A copy resumes without its operator only if all its peers can agree.
+    joins: [0],
+    removals: [0],
+    destroy: [0],
+    secretsPerHour: [0],
+    older: [0, 0, 0, 0, 0, 1],
+    rebuilds: [0, 0, 0, 0, 0, 1],
+    permanentFault: [0, 0, 0, 0, 0, 1],
+  },
 };
 
 const WRONG_CLOCKS: Focus = {

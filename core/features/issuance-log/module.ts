@@ -45,7 +45,7 @@ export const issuanceLog = defineModule<LogApp>()({
       incoming: (tx, input) => {
         if (tx.node.gossip?.membership.removed.has(input.from)) return {};
         const log = logOf(tx.node)?.log;
-        const after = answerPoll(tx, log, input, tx.unready === undefined);
+        const after = answerPoll(tx, log, input, mayVote(tx));
         return after === 'wait'
           ? { wait: { key: growthKey(log!), ms: LOG_LIMITS.logRetryMs } }
           : {};
@@ -74,6 +74,11 @@ export function noteSigned(tx: Transaction<WithLog>, order: LogOrder, { note }: 
   log.schedule(tx.now.monoMs);
 }
 
+/** Two copies of a node must not vote while they find out which of them stays. */
+function mayVote({ unready, node }: Transaction<LogApp>): boolean {
+  return unready === undefined && node.gossip?.membership.duplicates.isInDoubt !== true;
+}
+
 /** A log that has not started yet ignores answers to what was asked under an earlier policy. */
 function startedLog(tx: Transaction<WithLog>): IssuanceLog | undefined {
   const log = logOf(tx.node)?.log;
@@ -86,7 +91,7 @@ function advance(
 ): (Page & { readonly job?: string }) | undefined {
   const replica = logOf(tx.node);
   if (replica === undefined) return undefined;
-  if (runJob(tx, replica, tx.unready === undefined)) return page;
+  if (runJob(tx, replica, mayVote(tx))) return page;
   if (replica.log.takeLeftOutOrders(tx.now.monoMs)) return { ...page, job: 'resume-order' };
   return beginScan(replica.log, page);
 }

@@ -27,7 +27,10 @@ async function remove(logs: readonly unknown[], isForced = false, responder?: st
     if (responder === undefined) throw new Error('connection refused');
     return { node: responder };
   };
-  const side = { command, cluster: { calls: { identify } } } as unknown as OperatorSide;
+  const side = {
+    command,
+    cluster: { calls: { identify, hasCopy: () => responder === 'a copy' } },
+  } as unknown as OperatorSide;
   const result = await removeMember(side, 'b', isForced);
   assert.is(isRemoved, result?.ok === true);
   return { outcome: result?.ok ? result.value : result?.error, unread };
@@ -35,6 +38,7 @@ async function remove(logs: readonly unknown[], isForced = false, responder?: st
 
 test('removing a running node needs force, unless a successor has its URL', async () => {
   assert.is((await remove([NO_LOG], false, 'b')).outcome, 'that node is still running');
+  assert.is((await remove([NO_LOG], false, 'a copy')).outcome, 'that node is still running');
   assert.equal((await remove([NO_LOG], true, 'b')).outcome, REMOVED);
   assert.equal((await remove([NO_LOG], false, 'c')).outcome, REMOVED);
 });

@@ -50,6 +50,7 @@ async function awaitNewVoters({ command }: OperatorSide, removed: string): Promi
 }
 
 async function refuseMember({ command, cluster }: OperatorSide, node: string) {
+  if (cluster?.calls.hasCopy(node)) return STILL_RUNNING;
   const answer = cluster && (await command({ kind: 'status' }));
   if (!answer?.ok) return undefined;
   const { members, awaitsData, source } = answer.value;
