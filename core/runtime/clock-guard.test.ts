@@ -96,6 +96,37 @@ test('a doubt ends if the clock is set back while the node is down', () => {
   assert.is(doubtOf(restarted(rig, -30 * DAY_MS + MINUTE_MS)), undefined);
 });
 
+test('a correction ends a doubt, however long before the restart the jump was', () => {
+  const rig = new Rig();
+  rig.jumpClock(DAY_MS);
+  rig.advance(40 * MINUTE_MS);
+  assert.is(doubtOf(restarted(rig, MINUTE_MS - DAY_MS)), undefined);
+});
+
+test('a node that its peers have stopped doubts its clock after a restart without them', () => {
+  const rig = new Rig();
+  rig.submit({ kind: 'measure-clocks', hasStopped: true });
+  assert.is(doubtOf(restarted(rig, 0)), 'other nodes have disagreed with the clock');
+});
+
+test('a confirmation ends once the peers agree', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const rig = cluster.rig('a');
+  cluster.rig('b').jumpClock(DAY_MS);
+  cluster.run(2);
+  rig.administer({ kind: 'confirm-clock', timeMs: rig.now.wallMs });
+  const doubtAfter = (jumpMs: number) => {
+    cluster.rig('b').jumpClock(jumpMs);
+    cluster.run(2);
+    return doubtOf(rig);
+  };
+  assert.equal([0, -DAY_MS, DAY_MS].map(doubtAfter), [
+    undefined,
+    undefined,
+    'the clock disagrees with 1 other node',
+  ]);
+});
+
 test('an operator ends a doubt by confirming the time that the node shows', () => {
   const rig = new Rig();
   rig.jumpClock(DAY_MS);

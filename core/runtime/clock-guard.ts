@@ -11,45 +11,54 @@ import { type Context, slot } from './context.ts';
 import type { App, Persist, RuntimeEffect } from './contract.ts';
 import { type Refusal, refusal } from './result.ts';
 
-/** The metadata key of a stored jump. Its value is passed back as the option `clockJump`. */
-export const CLOCK_JUMP = 'clock/jump';
+/** The metadata key of a stored doubt. Its value is passed back as the option `clockDoubt`. */
+export const CLOCK_DOUBT = 'clock/doubt';
 
 export const CLOCK_FIX =
   "correct the node's clock or, if it is right, run: akamu node confirm-clock";
 
-const clockOf = slot(({ options }: Context) => {
-  return { jumps: new ClockJumps(options.clockJump), isConfirmed: false };
+const clockOf = slot(({ options }: Context): { jumps: ClockJumps; confirmedMonoMs?: number } => {
+  return { jumps: new ClockJumps(options.clockDoubt) };
 });
 
-/** Call at every step. Logs a jump, and stores the doubt when it begins or ends. */
-export function watchClock<A extends App>(node: Context<A>): RuntimeEffect<A>[] {
+/**
+ * Call at every step. Logs a jump, and stores the doubt when it begins or ends. `isOverruled`: the
+ * host has stopped serving because of the peers' clocks.
+ */
+export function watchClock<A extends App>(
+  node: Context<A>,
+  isOverruled: boolean,
+): RuntimeEffect<A>[] {
   const clock = clockOf(node);
-  const jumpMs = clock.jumps.observe(node.now);
-  if (isLargeGap(clock.jumps.netMs)) {
+  const { jumps, confirmedMonoMs } = clock;
+  const jumpMs = jumps.observe(node.now);
+  if (confirmedMonoMs !== undefined) {
+    if (jumpMs !== undefined || haveAllAgreed(node, confirmedMonoMs)) delete clock.confirmedMonoMs;
+  } else if (isOverruled) jumps.overrule(node.now.monoMs);
+  if (jumps.isInDoubt) {
     const { agreeing, against } = countVotes(node, []);
-    if (agreeing > 0 && agreeing >= against) clock.jumps.forget();
+    if (agreeing > 0 && agreeing >= against) jumps.forget();
   }
-  const effects = storeJump(node);
+  const effects = storeDoubt(node);
   if (jumpMs === undefined) return effects;
-  clock.isConfirmed = false;
   const fields = { by: jumpText(jumpMs), was: formatTime(node.now.wallMs - jumpMs) };
   const message = 'the clock jumped';
   return [...effects, { kind: 'log', level: 'warn', target: 'node', message, fields }];
 }
 
-/** Trusts the clock, whatever the peers say, until it jumps again or the node restarts. */
+/** Trusts the clock until it jumps again, the node restarts, or no peer disagrees any more. */
 export function trustClock(node: Context): Persist[] {
   const clock = clockOf(node);
   clock.jumps.forget();
-  clock.isConfirmed = true;
-  return storeJump(node);
+  clock.confirmedMonoMs = node.now.monoMs;
+  return storeDoubt(node);
 }
 
-/** What the node knows of its clock without its peers. */
+/** What the node knows of its clock without its peers' current times. */
 export function ownClock(node: Context): OwnClock {
-  const { jumps, isConfirmed } = clockOf(node);
-  if (isConfirmed) return 'confirmed';
-  return isLargeGap(jumps.netMs) ? 'jumped' : 'steady';
+  const { jumps, confirmedMonoMs } = clockOf(node);
+  if (confirmedMonoMs !== undefined) return 'confirmed';
+  return jumps.isInDoubt ? 'doubted' : 'steady';
 }
 
 /**
@@ -61,7 +70,11 @@ export function clockDoubt(node: Context, skewedPeers: readonly string[] = []): 
   if (own === 'confirmed') return undefined;
   const { agreeing, against } = countVotes(node, skewedPeers);
   if (against > agreeing) return `the clock disagrees with ${pluralize(against, 'other node')}`;
-  return own === 'jumped' ? `the clock jumped ${jumpText(clockOf(node).jumps.netMs)}` : undefined;
+  if (own === 'steady') return undefined;
+  const { netMs } = clockOf(node).jumps;
+  return isLargeGap(netMs)
+    ? `the clock jumped ${jumpText(netMs)}`
+    : 'other nodes have disagreed with the clock';
 }
 
 /** The response to an irreversible command while the clock cannot be trusted. */
@@ -78,10 +91,18 @@ function countVotes({ gossip, now }: Context, skewedPeers: readonly string[]) {
   return { agreeing: skews.length - against, against };
 }
 
-function storeJump(node: Context): Persist[] {
+/** Whether every peer has synced since this time, with a clock that is close to ours. */
+function haveAllAgreed(node: Context, sinceMonoMs: number): boolean {
+  const { gossip } = node;
+  const peers = gossip?.membership.peers ?? [];
+  const haveSynced = peers.every((peer) => gossip!.clockOf(peer, sinceMonoMs) !== undefined);
+  return haveSynced && countVotes(node, []).against === 0;
+}
+
+function storeDoubt(node: Context): Persist[] {
   const text = clockOf(node).jumps.takeChange(node.now.wallMs);
   if (text === undefined) return [];
-  return [{ kind: 'persist', records: [], forget: [], metadata: new Map([[CLOCK_JUMP, text]]) }];
+  return [{ kind: 'persist', records: [], forget: [], metadata: new Map([[CLOCK_DOUBT, text]]) }];
 }
 
 function jumpText(ms: number): string {

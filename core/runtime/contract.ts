@@ -23,7 +23,7 @@ export interface Options {
   /** The replica state that was durable. */
   readonly replica: Omit<ReplicaState, 'schema'>;
   /** The stored doubt about the clock, if any (clock-guard.ts). */
-  readonly clockJump?: string | undefined;
+  readonly clockDoubt?: string | undefined;
   /** Absent in single-node mode. */
   readonly gossip?: ClusterOptions;
   /** The application's settings. A `configure` input replaces them. */

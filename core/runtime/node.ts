@@ -113,7 +113,9 @@ export class Node<A extends App, Command extends Named> {
 
   step(now: Now, input: RuntimeInput<A, Command> | A['input']): readonly RuntimeEffect<A>[] {
     this.#state.now = now;
-    this.#effects = watchClock<A>(this.#state);
+    const isOverruled =
+      input.kind === 'measure-clocks' && 'hasStopped' in input && input.hasStopped;
+    this.#effects = watchClock<A>(this.#state, isOverruled === true);
     if (typeof (input as { from?: unknown }).from === 'string') {
       this.#gossip({ kind: 'contact', peer: (input as { from: string }).from });
     }

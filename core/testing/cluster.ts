@@ -41,6 +41,8 @@ export class Cluster {
   readonly routes: Map<string, (from: string) => string> = new Map();
   /** The URLs that a node lists from its next start, if not those of the first nodes. */
   readonly peers = new Map<string, readonly string[]>();
+  /** The nodes that have `existing_cluster` set from their next start. */
+  readonly invited = new Set<string>();
   readonly #urls = new Map<string, string>();
   /** Messages delivered so far. */
   messages = 0;
@@ -94,7 +96,8 @@ export class Cluster {
     const gossip = { self, peers, intervalMs: 1000, fanOut: 0, page: this.#page, digestKey };
     const protocol = this.protocols.get(node) ?? PROTOCOL;
     const { durability = 'local' } = options;
-    const rig = new Rig({ ...options, node, gossip: { ...gossip, protocol, durability } });
+    const own = { protocol, durability, isInvited: this.invited.has(node) };
+    const rig = new Rig({ ...options, node, gossip: { ...gossip, ...own } });
     rig.settle = (isAnswered) => this.#settle(isAnswered);
     return rig;
   }

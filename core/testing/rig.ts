@@ -31,7 +31,7 @@ import {
   SCHEMA,
 } from '../modules.ts';
 import { Node } from '../node.ts';
-import { CLOCK_JUMP } from '../runtime/clock-guard.ts';
+import { CLOCK_DOUBT } from '../runtime/clock-guard.ts';
 import type { Changes } from '../runtime/commit-log.ts';
 import type { ClusterOptions } from '../runtime/contract.ts';
 import { Executor } from '../runtime/executor.ts';
@@ -196,7 +196,7 @@ export class Rig {
     this.node = new Node({
       node,
       replica: this.#replicaOf(options, node),
-      clockJump: this.metadata.get(CLOCK_JUMP),
+      clockDoubt: this.metadata.get(CLOCK_DOUBT),
       ...(options.gossip !== undefined && { gossip: options.gossip }),
       nonces: { issuer: nonceIssuerId(node), boot: bootOf(this.database), key: new Uint8Array(32) },
       policy: this.policy,

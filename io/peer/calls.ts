@@ -22,7 +22,7 @@ import {
   type FastCall,
   NODE_ID_HEADER,
   type Sent,
-  UNFIT_HEADER,
+  UNHEALTHY_HEADER,
 } from './channel/channel.ts';
 import type { Content } from './channel/content.ts';
 import { readOutcome } from './channel/fast-call.ts';
@@ -335,7 +335,7 @@ export class Calls implements PeerPort {
         this.#skew.observe(peer, url, answer.headers.date);
         const has = (header: string): boolean => header.toLowerCase() in answer.headers;
         // A node that is out of service, or a proxy in front of it, sends no node ID.
-        const canServe = senderOf(answer) !== undefined && !has(UNFIT_HEADER);
+        const canServe = senderOf(answer) !== undefined && !has(UNHEALTHY_HEADER);
         this.#skew.peers.responded(peer, canServe, has(CLOCK_JUMP_HEADER));
       }
       if (answer.status === 200) return { sent, answer };
@@ -397,8 +397,13 @@ export class Calls implements PeerPort {
     const client = name === 'fast' ? this.#fastClient : this.#client;
     const { path, type, maxBytes } = GOSSIP_PATHS[name];
     const { node, boot } = this.#channel;
-    const unfit = name === 'sync' && !this.#skew.canServe && { [UNFIT_HEADER]: '1' };
-    const headers = { 'Content-Type': type, [NODE_ID_HEADER]: node, [BOOT_HEADER]: boot, ...unfit };
+    const unhealthy = name === 'sync' && !this.#skew.canServe && { [UNHEALTHY_HEADER]: '1' };
+    const headers = {
+      'Content-Type': type,
+      [NODE_ID_HEADER]: node,
+      [BOOT_HEADER]: boot,
+      ...unhealthy,
+    };
     return client.post({ url, path, headers, body, timeoutMs, maxBytes });
   }
 }

@@ -20,7 +20,7 @@ export async function syncFor(
   if (!syncsFirst || query['after'] !== undefined) return [];
   if (node === 'stopped' || node.cluster === undefined) return [];
   const result = await within(TIMEOUT_MS, node.command({ kind: 'sync' }));
-  return result?.ok ? result.value.unreachable : [];
+  return result?.ok ? result.value.unreachable : node.cluster.peerUrls();
 }
 
 /** Says in a "not found" error that one of these nodes may have the object. */

@@ -7,7 +7,7 @@ import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { toId } from '../../core/lib/id.ts';
-import { CLOCK_JUMP } from '../../core/runtime/clock-guard.ts';
+import { CLOCK_DOUBT } from '../../core/runtime/clock-guard.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Store } from '../../io/store/store.ts';
 
@@ -15,7 +15,7 @@ export interface NodeIdentity {
   /** 20 bytes, base64url. */
   readonly node: string;
   readonly replica: ReplicaState;
-  readonly clockJump?: string | undefined;
+  readonly clockDoubt?: string | undefined;
 }
 
 /**
@@ -40,7 +40,7 @@ export async function loadIdentity(
     // A database that can be read but not written must not make the node ready.
     const entries = new Map([['boot', boot] as const, ['node', known] as const]);
     await store.commit({ records: [], forget: [], meta: entries });
-    return { node: known, replica, clockJump: meta.get(CLOCK_JUMP) };
+    return { node: known, replica, clockDoubt: meta.get(CLOCK_DOUBT) };
   }
   const node = known ?? toId(randomBytes(20));
   const fresh = emptyReplica(schema, `${node}.${boot}`, boot);

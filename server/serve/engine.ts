@@ -198,6 +198,7 @@ export class ServerEngine implements Engine {
     if (usable === undefined) return 'stopped';
     const { driver, membership, rotation, rekey, store } = usable;
     const { context } = usable.node;
+    const gossip = context.gossip!;
     const { log } = this.#policy;
     return {
       command: (command, by) => driver.command(command, caller ?? by, sender),
@@ -206,9 +207,10 @@ export class ServerEngine implements Engine {
       cluster: membership && {
         descriptor: membership.descriptor,
         calls: membership.calls,
-        duplicateUrl: context.gossip!.membership.duplicateUrl,
-        servesIncompleteData: () => context.gossip!.servesIncompleteData(context),
-        missingPeers: () => context.gossip!.missingPeers,
+        duplicateUrl: gossip.membership.duplicateUrl,
+        servesIncompleteData: () => gossip.servesIncompleteData(context),
+        peerUrls: () => gossip.membership.peers.map((peer) => gossip.membership.urlOf(peer)),
+        missingPeers: () => gossip.missingPeers,
         rotate: (by) => new Promise((resolve) => rotation!.run(resolve, by)),
       },
       rekey,
@@ -263,8 +265,8 @@ export class ServerEngine implements Engine {
 
   #measureClocks(): void {
     const { usable } = this.#supervisor;
-    if (usable?.membership?.calls.clocks.peers.takeMeasurement(hostNow()))
-      usable.driver.submit({ kind: 'measure-clocks' });
+    const input = usable?.membership?.calls.clocks.peers.takeMeasurement(hostNow());
+    if (input !== undefined) usable!.driver.submit(input);
   }
 
   async #boot(boot: Boot): Promise<Running> {

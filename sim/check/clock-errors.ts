@@ -1,7 +1,7 @@
 // Compares the nodes' clocks with true time, for checkers of what a wrong clock may cause.
 // Its margins are wide, so that it needs no copy of the product's rules.
 
-import { CLOCK_JUMP } from '../../core/runtime/clock-guard.ts';
+import { CLOCK_DOUBT } from '../../core/runtime/clock-guard.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Observed } from './checker.ts';
@@ -36,7 +36,7 @@ export class ClockErrors {
     const isLong = this.trueMs - EPOCH_MS > 5 * MINUTE_MS;
     if (isLong || Math.max(Math.abs(errorMs), Math.abs(shiftMs)) > MINUTE_MS)
       this.areAllCorrect = false;
-    const isUnaware = input.kind === 'boot' && !nodes[node]!.disk.metadata.has(CLOCK_JUMP);
+    const isUnaware = input.kind === 'boot' && !nodes[node]!.disk.metadata.has(CLOCK_DOUBT);
     if (errorMs > FAR_MS && isUnaware) this.#aheadSince.set(node, -Infinity);
     if (errorMs > FAR_MS && !this.#aheadSince.has(node)) this.#aheadSince.set(node, now.monoMs);
     this.#isLoneJump =

@@ -6,7 +6,7 @@ import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { DURABILITIES, type Durability } from '../../core/gossip/contract.ts';
 import { assert } from '../../core/lib/assert.ts';
-import { CLOCK_JUMP } from '../../core/runtime/clock-guard.ts';
+import { CLOCK_DOUBT } from '../../core/runtime/clock-guard.ts';
 import type { Options as NodeOptions } from '../../core/runtime/contract.ts';
 import { stream } from '../lib/prng.ts';
 import { isJoiner } from '../plan/members.ts';
@@ -46,7 +46,7 @@ export function runtimeOptions(
   return {
     node: machine.id,
     replica: replicaAtStart(machine, env),
-    clockJump: machine.disk.metadata.get(CLOCK_JUMP),
+    clockDoubt: machine.disk.metadata.get(CLOCK_DOUBT),
     ...(options.nodes > 1 && {
       gossip: {
         self,

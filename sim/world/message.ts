@@ -21,7 +21,7 @@ interface Sealed extends Call {
 /** What a sync says outside the sealed message: of the receiver's clock, and of the sender. */
 export interface ClockReport {
   readonly hasJumped?: true;
-  readonly isUnfit?: true;
+  readonly isUnhealthy?: true;
 }
 
 export type PeerContent =

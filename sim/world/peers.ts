@@ -157,7 +157,7 @@ export class Peers {
       case 'send-sync': {
         const { ask, push } = call;
         const sealedTo = this.#keyOf(call.peer);
-        return { kind: 'ask', ...header, ask, push, sealedTo, ...this.#fitness() };
+        return { kind: 'ask', ...header, ask, push, sealedTo, ...this.#health() };
       }
       case 'send-handshake':
         return { kind: 'introduce', ...header, hello: hello!, secret: this.#owner.secret.current };
@@ -202,7 +202,7 @@ export class Peers {
       return;
     }
     this.#observeClock(peer, theirMs);
-    this.clocks.responded(peer, content.isUnfit !== true, content.hasJumped === true);
+    this.clocks.responded(peer, content.isUnhealthy !== true, content.hasJumped === true);
     this.clocks.checked(peer, 'outgoing', content.kind === 'page' && this.#isFresh(theirMs));
   }
 
@@ -212,11 +212,11 @@ export class Peers {
 
   #clockReport(peer: string): ClockReport {
     const hasJumped = hasFeature(this.#owner, 'clock-reports') && this.clocks.hasJumped(peer);
-    return { ...(hasJumped && { hasJumped }), ...this.#fitness() };
+    return { ...(hasJumped && { hasJumped }), ...this.#health() };
   }
 
-  #fitness(): ClockReport {
-    return this.clocks.canServe(this.#owner.now()) ? {} : { isUnfit: true };
+  #health(): ClockReport {
+    return this.clocks.canServe(this.#owner.now()) ? {} : { isUnhealthy: true };
   }
 
   #isFresh(issuedMs: number): boolean {
@@ -233,7 +233,7 @@ export class Peers {
     const isUntimely = isSync && !this.#isFresh(content.issuedMs);
     if (isSync) {
       this.#observeClock(from, content.issuedMs);
-      this.clocks.requested(from, content.isUnfit !== true);
+      this.clocks.requested(from, content.isUnhealthy !== true);
       this.clocks.checked(from, 'incoming', !isUntimely);
     }
     if (isForOther || this.#rejects(from, 'request', content)) {

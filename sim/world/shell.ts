@@ -231,8 +231,8 @@ export class Process {
   }
 
   #measureClocks(): void {
-    if (this.#peers.clocks.takeMeasurement(this.#machine.now()))
-      this.host.submit({ kind: 'measure-clocks' });
+    const input = this.#peers.clocks.takeMeasurement(this.#machine.now());
+    if (input !== undefined) this.host.submit(input);
   }
 
   get skewedPeers(): readonly string[] {

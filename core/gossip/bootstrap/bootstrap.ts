@@ -4,7 +4,7 @@
 
 import { hasUnfinishedTransfer, type ReplicaState } from '../../crdt/replica.ts';
 import type { Schema } from '../../crdt/schema.ts';
-import { awaitedUrls, type InitialSync, isInitialSyncDone, type KnownPeers } from '../readiness.ts';
+import { type InitialSync, isInitialSyncDone, type KnownPeers } from '../readiness.ts';
 
 /** How many intervals a node waits for a peer that may know more. */
 const TIMEOUT_INTERVALS = 2;
@@ -86,9 +86,9 @@ export class Bootstrap {
     return !this.#isOver && this.#synced.has(peer);
   }
 
-  /** The URLs of the peers that this process has yet to sync with. */
-  awaitedUrls(membership: KnownPeers): readonly string[] {
-    return awaitedUrls(this.#synced, membership);
+  /** The peers that this process has completed a sync with. */
+  get synced(): ReadonlySet<string> {
+    return this.#synced;
   }
 
   /** Ends the initial sync on an operator's word. */

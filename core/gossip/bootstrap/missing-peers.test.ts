@@ -38,19 +38,38 @@ test('a peer is missing until it answers, across restarts', () => {
   assertMissing(cluster, 'a', false);
 });
 
-test('a node that copies from the founders misses the peer too', () => {
+test('a node that copies from the founders misses the peer too, although it does not list it', () => {
   const cluster = founded();
+  cluster.peers.set('late', [urlOf('a')]);
   cluster.add('late', urlOf('late'));
   cluster.run(1);
   assertMissing(cluster, 'late', true);
 });
 
-test('a peer is no longer missing once it is not listed', () => {
+test('a peer is no longer missing once no founder lists it', () => {
   const cluster = founded();
-  const rig = cluster.rig('a');
-  rig.submit({ kind: 'configure', policy: rig.policy, peers: [urlOf('b')] });
-  assertMissing(cluster, 'a', false);
-  assertMissing(cluster, 'b', true);
+  for (const [name, other] of ['ab', 'ba']) {
+    assertMissing(cluster, 'a', true);
+    const rig = cluster.rig(name!);
+    rig.submit({ kind: 'configure', policy: rig.policy, peers: [urlOf(other!)] });
+    cluster.run(1);
+  }
+  for (const name of 'ab') assertMissing(cluster, name, false);
+});
+
+test('neither an invited node nor a new one that meets it founds a cluster', () => {
+  const cluster = Cluster.unacquainted(['old']);
+  cluster.stop('old');
+  cluster.invited.add('a');
+  cluster.peers.set('a', ['old', 'b'].map(urlOf));
+  cluster.peers.set('b', [urlOf('a')]);
+  for (const name of 'ab') cluster.add(name, urlOf(name));
+  cluster.run(10);
+  for (const name of 'ab')
+    assert.is(cluster.rig(name).node.unready, "waiting for a peer with the cluster's data");
+  cluster.restart('old', {});
+  cluster.run(25);
+  for (const name of 'ab') assertMissing(cluster, name, false);
 });
 
 test('a peer that is listed after the cluster was founded is not missing', () => {

@@ -1,6 +1,5 @@
 // The peers that a new node began to serve without, although they may hold the cluster's data. It
-// announces their URLs in its `node` record, so they survive a restart, and reach the nodes that
-// copy their data from it.
+// announces their URLs in its `node` record, so they survive a restart, and count on every node.
 // Invariant: a URL stays until this node has synced with the peer there, or no longer waits for it.
 
 import { registerValue, UNKNOWN_BOUNDS } from '../../crdt/lattice.ts';
@@ -30,9 +29,10 @@ export class MissingPeers {
     return this.announced.length === 0 && this.#reported.size === 0;
   }
 
-  /** Whether this node or another has announced this URL. */
-  has(url: string): boolean {
-    return [this.announced, ...this.#reported.values()].some((urls) => urls.includes(url));
+  /** The URLs that this node or one of these members has announced. */
+  of(members: readonly string[]): readonly string[] {
+    const reported = members.flatMap((member) => this.#reported.get(member) ?? []);
+    return [...new Set([...this.announced, ...reported])];
   }
 
   /** Applies the current version of a `node` record. */
@@ -64,7 +64,6 @@ export class MissingPeers {
 
 /** Earlier releases forward any value, so a malformed one is ignored and not rejected. */
 function readMissingPeers(record: StoredRecord): readonly string[] {
-  if (NODE.stored(record, 'status') === 'removed') return [];
   const value = registerValue(NODE.stored(record, 'missing'));
   return Array.isArray(value) ? value.filter(isNodeUrl) : [];
 }

@@ -1,34 +1,40 @@
 // Notices when the wall clock jumps against the monotonic clock, and remembers by how much until
-// the clock has run steadily for an hour. A suspended machine looks the same when it resumes.
+// the clock has run steadily for an hour. A suspended machine looks the same when it resumes. That
+// peers have overruled the clock is remembered likewise, because the jump may have gone unseen.
 // Invariant: a jump and its correction cancel out. Downtime counts as elapsed, but not as steady.
 
 import { isJsonObject, parseJson } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { Now } from '../../lib/time.ts';
 
-/** A large jump, and the wall time at which it was stored. */
-interface StoredJump {
+/** A doubt, and the wall time at which it was stored. */
+interface StoredDoubt {
   readonly netMs: number;
+  readonly isOverruled: boolean;
   readonly wallMs: number;
 }
 
 export class ClockJumps {
-  readonly #inherited: StoredJump | undefined;
+  #stored: StoredDoubt | undefined;
   #offsetMs: number | undefined;
   #netMs: number;
-  #storedNetMs: number;
+  #isOverruled: boolean;
   #steadySinceMonoMs = 0;
 
   /** `stored`: the last text that an earlier process got from `takeChange`. */
   constructor(stored?: string) {
-    this.#inherited = readJump(stored);
-    this.#netMs = this.#inherited?.netMs ?? 0;
-    this.#storedNetMs = this.#netMs;
+    this.#stored = readDoubt(stored);
+    this.#netMs = this.#stored?.netMs ?? 0;
+    this.#isOverruled = this.#stored?.isOverruled ?? false;
   }
 
   /** The sum of the jumps since the clock was last steady. Positive is ahead. */
   get netMs(): number {
     return this.#netMs;
+  }
+
+  get isInDoubt(): boolean {
+    return this.#isOverruled || isLargeGap(this.#netMs);
   }
 
   /** Returns how far the clock has jumped since the last reading, if it has. */
@@ -38,27 +44,42 @@ export class ClockJumps {
     // Of the jumps between two processes, only one that goes back can be told from downtime.
     const jumpMs =
       this.#offsetMs === undefined
-        ? Math.min(0, wallMs - (this.#inherited?.wallMs ?? wallMs))
+        ? Math.min(0, wallMs - (this.#stored?.wallMs ?? wallMs))
         : offsetMs - this.#offsetMs;
     this.#offsetMs = offsetMs;
     if (monoMs - this.#steadySinceMonoMs >= LIMITS.clockMemoryMs) this.forget();
     if (Math.abs(jumpMs) < LIMITS.clockJumpMs) return undefined;
     // A small jump does not prolong a wait, or a machine that is often paused would wait forever.
-    if (isLargeGap(jumpMs) || !isLargeGap(this.#netMs)) this.#steadySinceMonoMs = monoMs;
+    if (isLargeGap(jumpMs) || !this.isInDoubt) this.#steadySinceMonoMs = monoMs;
     this.#netMs += jumpMs;
     return jumpMs;
   }
 
-  forget(): void {
-    this.#netMs = 0;
+  /** The node has stopped serving because of its peers' clocks. */
+  overrule(monoMs: number): void {
+    this.#isOverruled = true;
+    this.#steadySinceMonoMs = monoMs;
   }
 
-  /** The text to store for the next process, or null to delete it. Undefined if it is unchanged. */
+  forget(): void {
+    this.#netMs = 0;
+    this.#isOverruled = false;
+  }
+
+  /**
+   * The text to store for the next process, or null to delete it; undefined if the stored one will
+   * do. Its time is kept recent, because that process measures a correction from it.
+   */
   takeChange(wallMs: number): string | null | undefined {
-    const netMs = isLargeGap(this.#netMs) ? this.#netMs : 0;
-    if (netMs === this.#storedNetMs) return undefined;
-    this.#storedNetMs = netMs;
-    return netMs === 0 ? null : JSON.stringify({ netMs, wallMs } satisfies StoredJump);
+    const before = this.#stored;
+    if (!this.isInDoubt) {
+      this.#stored = undefined;
+      return before && null;
+    }
+    const isSame = before?.netMs === this.#netMs && before.isOverruled === this.#isOverruled;
+    if (isSame && wallMs - before.wallMs < LIMITS.clockJumpMs) return undefined;
+    this.#stored = { netMs: this.#netMs, isOverruled: this.#isOverruled, wallMs };
+    return JSON.stringify(this.#stored);
   }
 }
 
@@ -66,9 +87,10 @@ export function isLargeGap(ms: number): boolean {
   return Math.abs(ms) > LIMITS.clockGapMs;
 }
 
-function readJump(text: string | undefined): StoredJump | undefined {
+function readDoubt(text: string | undefined): StoredDoubt | undefined {
   const json = text === undefined ? undefined : parseJson(text);
   if (!isJsonObject(json)) return undefined;
-  const { netMs, wallMs } = json;
-  return typeof netMs === 'number' && typeof wallMs === 'number' ? { netMs, wallMs } : undefined;
+  const { netMs, isOverruled, wallMs } = json;
+  if (typeof netMs !== 'number' || typeof wallMs !== 'number') return undefined;
+  return { netMs, isOverruled: isOverruled === true, wallMs };
 }

@@ -182,8 +182,8 @@ test('two nodes whose clocks both jump never both stop', () => {
   assert.equal(together.actions, ['hold', 'hold']);
   assert.equal(together.round().actions, [undefined, undefined]);
   const apart = tolerant(0, 0);
-  apart.ownClocks.set(1, 'jumped');
-  apart.set(1, 3600).round().set(0, -3600).ownClocks.set(0, 'jumped');
+  apart.ownClocks.set(1, 'doubted');
+  apart.set(1, 3600).round().set(0, -3600).ownClocks.set(0, 'doubted');
   assert.equal(apart.actions, ['serve', 'stop']);
   apart.sync(0, 1);
   assert.equal(apart.actions, ['serve', 'serve']);
@@ -203,16 +203,26 @@ test('a node with a wrong clock serves while no peer is ready and reachable', ()
 });
 
 test('a node that cannot call its peer stays out while that peer keeps calling', () => {
-  const cluster = tolerant(0, 0).set(1, 3600).round([0]);
-  cluster.nodes[1]!.unreachable('0', cluster.now(1).monoMs);
+  const cluster = tolerant(0, 0).set(1, 3600);
+  const fail = () => cluster.nodes[1]!.unreachable('0', cluster.now(1).monoMs);
+  fail();
+  cluster.round([0]);
+  fail();
   assert.equal(cluster.pass(59_000).out, [1]);
   assert.equal(cluster.pass(1000).out, []);
+});
+
+test('a peer that dies right after its own call is given up after five seconds', () => {
+  const cluster = tolerant(0, 0).round([0]).set(1, 3600);
+  cluster.nodes[1]!.takeMeasurement(cluster.now(1));
+  assert.equal(cluster.pass(5000).actions, [undefined, 'serve']);
+  assert.equal(cluster.pass(3_600_000).actions, [undefined, undefined]);
 });
 
 test('a stored jump outlasts a restart of both nodes, until an operator confirms the time', () => {
   const cluster = tolerant(0, 3600);
   assert.equal(cluster.out, []);
-  cluster.ownClocks.set(1, 'jumped');
+  cluster.ownClocks.set(1, 'doubted');
   assert.equal(cluster.round().out, [1]);
   cluster.ownClocks.set(1, 'confirmed');
   assert.equal(cluster.out, []);

@@ -8,6 +8,7 @@
 
 import { LIMITS } from '../../lib/limits.ts';
 import { formatOffset, type Now } from '../../lib/time.ts';
+import type { NetworkInput } from '../contract.ts';
 import { isLargeGap } from './clock-jumps.ts';
 
 /** A peer's time may be known to the second only, so a smaller gap is noise. */
@@ -21,7 +22,7 @@ const MEASURE_PAUSE_MS = 1_000;
 export type Direction = 'outgoing' | 'incoming';
 
 /** What a node knows of its clock without its peers (core/runtime/clock-guard.ts). */
-export type OwnClock = 'steady' | 'jumped' | 'confirmed';
+export type OwnClock = 'steady' | 'doubted' | 'confirmed';
 
 /** The node that these peers belong to. */
 export interface LocalState {
@@ -61,8 +62,8 @@ interface Peer {
   canServe: boolean;
   /** Since when a sync with it has been overdue or failing. */
   silentSinceMonoMs: number | undefined;
-  /** When it last responded to a call of ours. */
-  responseMonoMs: number;
+  /** How our calls to it end. `one-way`: they fail, and it has called us since. */
+  calls: 'answered' | 'failing' | 'one-way';
   /** The directions in which the last sync failed because of its timestamp. */
   readonly rejected: Set<Direction>;
 }
@@ -94,7 +95,7 @@ export class PeerClocks {
         isBlamingUs: false,
         canServe: true,
         silentSinceMonoMs: undefined,
-        responseMonoMs: Number.NEGATIVE_INFINITY,
+        calls: 'answered',
         rejected: new Set(),
       });
       return;
@@ -119,13 +120,15 @@ export class PeerClocks {
   /** Notes what a peer's request says about it. Call it after `observe`. */
   requested(name: string, canServe: boolean): void {
     const peer = this.#peers.get(name);
-    if (peer !== undefined) peer.canServe = canServe;
+    if (peer === undefined) return;
+    peer.canServe = canServe;
+    if (peer.calls === 'failing') peer.calls = 'one-way';
   }
 
   /** The same for its response, which also says whether it saw our clock jump. */
   responded(name: string, canServe: boolean, isBlamingUs: boolean): void {
     const peer = this.#peers.get(name);
-    if (peer) Object.assign(peer, { canServe, isBlamingUs, responseMonoMs: peer.monoMs });
+    if (peer) Object.assign(peer, { canServe, isBlamingUs, calls: 'answered' });
   }
 
   /** A peer that does not respond is not cut off by a clock. Its clock still counts as a vote. */
@@ -133,6 +136,7 @@ export class PeerClocks {
     const peer = this.#peers.get(name);
     if (peer === undefined) return;
     peer.rejected.clear();
+    if (peer.calls === 'answered') peer.calls = 'failing';
     peer.silentSinceMonoMs ??= monoMs;
   }
 
@@ -165,7 +169,7 @@ export class PeerClocks {
     let verdict: ClockVerdict | undefined;
     for (const peer of this.#peers.values()) {
       const error = this.#errorAgainst(peer, now);
-      if (error === undefined) continue;
+      if (error === undefined || now.monoMs - peer.monoMs >= LIMITS.clockMemoryMs) continue;
       const isCurrent = !isLargeGap(now.wallMs - now.monoMs - peer.ownOffsetMs);
       const canServe = peer.canServe && isReachable(peer, now.monoMs);
       if (canServe && (isCurrent || this.#isCutOff(peer))) return { error, action: 'stop' };
@@ -179,12 +183,13 @@ export class PeerClocks {
     return this.verdict(now) === undefined && this.#local.isReady();
   }
 
-  /** Whether to sync with all peers now, because the verdict depends on their latest state. */
-  takeMeasurement(now: Now): boolean {
-    if (now.monoMs < this.#measureMonoMs || this.verdict(now) === undefined) return false;
+  /** The input that starts a sync with all peers, if the verdict needs their latest state now. */
+  takeMeasurement(now: Now): NetworkInput | undefined {
+    const verdict = now.monoMs < this.#measureMonoMs ? undefined : this.verdict(now);
+    if (verdict === undefined) return undefined;
     this.#measureMonoMs = now.monoMs + MEASURE_PAUSE_MS;
     for (const peer of this.#peers.values()) peer.silentSinceMonoMs ??= now.monoMs;
-    return true;
+    return { kind: 'measure-clocks', hasStopped: verdict.action === 'stop' };
   }
 
   #errorAgainst(peer: Peer, { wallMs, monoMs }: Now): string | undefined {
@@ -199,7 +204,7 @@ export class PeerClocks {
     const theirs = this.#countNear(peer.theirOffsetMs, radiusMs);
     const ours = this.#countNear(ownMs, radiusMs) + 1;
     const jump = jumpOf(peer, { theirOffsetMs: peer.theirOffsetMs, ownOffsetMs: ownMs });
-    const isOurJump = own === 'jumped' || (jump ? jump.by === 'us' : peer.isBlamingUs);
+    const isOurJump = own === 'doubted' || (jump ? jump.by === 'us' : peer.isBlamingUs);
     const isAtFault = theirs > ours || (theirs === ours && isOurJump);
     return isAtFault ? describe(gapMs, theirs, isCutOff) : undefined;
   }
@@ -217,9 +222,8 @@ export class PeerClocks {
 
 /** One lost call proves nothing. Behind a one-way firewall, only the peer's own calls do. */
 function isReachable(peer: Peer, monoMs: number): boolean {
-  const isOneWay = peer.monoMs - peer.responseMonoMs > LIMITS.directSyncMs;
   const silentMs = monoMs - (peer.silentSinceMonoMs ?? monoMs);
-  return silentMs < (isOneWay ? LIMITS.recentlyGoneMs : LIMITS.directSyncMs);
+  return silentMs < (peer.calls === 'one-way' ? LIMITS.recentlyGoneMs : LIMITS.directSyncMs);
 }
 
 /** A clock has been corrected since the last measurement, so its rejections are out of date. */

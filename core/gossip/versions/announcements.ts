@@ -25,6 +25,8 @@ export type Announcement = {
   readonly opened: number;
   readonly settings: Fingerprints;
   readonly label?: NodeLabel;
+  /** It was set up to join a cluster that has data. */
+  readonly isInvited?: true;
 };
 
 export const NODE_NAME: RegExp = /^[A-Za-z0-9][\w.-]{0,62}$/;
@@ -96,6 +98,10 @@ export class Announcements {
   configure(settings: Fingerprints, label: NodeLabel | undefined): void {
     const part = { settings, ...readLabel(label) };
     if (!sameJson({ ...this.#own, ...part }, this.#own)) this.#change(part);
+  }
+
+  noteInvitation(): void {
+    this.#change({ isInvited: true });
   }
 
   /** Notes that the gates up to this version have opened. */
@@ -174,12 +180,13 @@ export class Announcements {
 export function readAnnouncement(stored: Json | undefined): Announcement {
   const value = registerValue(stored);
   if (!isJsonObject(value)) return UNANNOUNCED;
-  const { opened, settings, label } = value;
+  const { opened, settings, label, isInvited } = value;
   return {
     protocol: readProtocol(value),
     opened: count(opened) ? opened : 0,
     settings: isFingerprints(settings) ? settings : {},
     ...readLabel(label),
+    ...(isInvited === true && { isInvited }),
   };
 }
 

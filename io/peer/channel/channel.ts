@@ -20,7 +20,7 @@ export const BOOT_HEADER = 'X-Akamu-Boot';
 /** On a sync response: the responder saw the caller's clock jump. Legacy peers ignore it. */
 export const CLOCK_JUMP_HEADER = 'X-Akamu-Clock-Jump';
 /** On a sync request or response: the sender is not ready, or suspects its own clock. */
-export const UNFIT_HEADER = 'X-Akamu-Unfit';
+export const UNHEALTHY_HEADER = 'X-Akamu-Unhealthy';
 /** Media type of sealed requests and responses. */
 export const SEALED_TYPE = 'application/pkcs7-mime';
 /** Media type of fast-channel requests and responses. */

@@ -79,9 +79,10 @@ export function replicaFindings(
     return [
       {
         code: 'data-incomplete',
-        message: `Node ${name} began to serve without a peer, and may miss its data`,
+        message: `Node ${name} may be missing data, because its cluster began without a peer`,
         details: [...missing, 'Its CRLs are valid for only 10 minutes meanwhile.'],
-        fix: 'start that peer; if it is permanently gone, delete it from [gossip] peers and reload',
+        fix: 'start that peer. If it is permanently gone, remove it or, if it is no member, delete it from [gossip] peers on every node. To see which, run',
+        command: 'akamu cluster status',
         page: '/cluster',
       },
     ];

@@ -212,7 +212,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     details: [
       'A node doubts its clock after a jump, or if its peers disagree with it. If the time is right,',
       'this ends the doubt: the node serves again, and carries out recalls and pruning that are',
-      'due. While peers still disagree, the confirmation lasts until the node restarts.',
+      'due. If peers still disagree, you must confirm it again after a restart.',
     ],
     options: [...SERVER_OPTIONS, YES, JSON_OPTION],
     run: lazy(async () => (await import('./cli/overrides.ts')).confirmClock),

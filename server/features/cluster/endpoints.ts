@@ -19,7 +19,7 @@ import {
   type FastCall,
   type FastRequest,
   NODE_ID_HEADER,
-  UNFIT_HEADER,
+  UNHEALTHY_HEADER,
 } from '../../../io/peer/channel/channel.ts';
 import type { Content } from '../../../io/peer/channel/content.ts';
 import { outcomeContent } from '../../../io/peer/channel/fast-call.ts';
@@ -315,14 +315,14 @@ function clockHeaders(
   const headers: (readonly [string, string])[] = [['Date', formatHttpDate(Date.now())]];
   if (node !== undefined && calls.clocks.peers.hasJumped(node))
     headers.push([CLOCK_JUMP_HEADER, '1']);
-  if (!calls.clocks.canServe) headers.push([UNFIT_HEADER, '1']);
+  if (!calls.clocks.canServe) headers.push([UNHEALTHY_HEADER, '1']);
   return headers;
 }
 
 function callerOf(message: IncomingMessage): Caller {
   const node = headerOf(message, NODE_ID_HEADER);
   const boot = headerOf(message, BOOT_HEADER);
-  const canServe = headerOf(message, UNFIT_HEADER) === undefined;
+  const canServe = headerOf(message, UNHEALTHY_HEADER) === undefined;
   return { socket: message.socket, node, boot, canServe };
 }
 

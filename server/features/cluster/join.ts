@@ -46,6 +46,7 @@ export interface ClusterSide {
   /** The URL of the running copy that this node has yielded to, if any. */
   readonly duplicateUrl: string | undefined;
   readonly servesIncompleteData: () => boolean;
+  readonly peerUrls: () => readonly string[];
   /** The URLs of the peers that the cluster was founded without. */
   readonly missingPeers: () => readonly string[];
   /** Rotates the node's KEM key. Resolves to undefined if the node stopped first. */

@@ -144,12 +144,12 @@ function denialOf({ policy, reported }: AtNode, command: ManualCommand): string 
   if (reported.has(key.spkiHash)) return 'its key was reported as compromised';
   if (name === undefined) return undefined;
   const profile = policy.profiles?.get(name);
-  const isUnfit =
+  const isUnhealthy =
     profile === undefined ||
     profile.allowedBindings.length > 0 ||
     profile.terms.keyTypes?.includes(key.keyType) === false ||
     (name === KEYED && identifiers.some(({ type }) => type !== 'dns'));
-  return isUnfit ? `the profile ${name} does not allow it` : undefined;
+  return isUnhealthy ? `the profile ${name} does not allow it` : undefined;
 }
 
 /** Whether the validity is allowed, and the certificate is not a Merkle Tree certificate. */
