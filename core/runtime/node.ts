@@ -127,10 +127,9 @@ export class Node<A extends App, Command extends Named> {
         this.#runnable.push(...this.#waiting.leave(key));
       // A node that resumes repeats the jobs that follow a start.
       if (this.isDuplicate) this.#wasReady = false;
-      if (!this.#wasReady && this.#state.unready === undefined) {
-        this.#wasReady = true;
-        this.#trigger('ready');
-      }
+      const isReady = this.#state.unready === undefined;
+      if (isReady && !this.#wasReady) this.#trigger('ready');
+      this.#wasReady = isReady;
     } while (this.#runnable.length > 0);
     this.#planWake();
     return this.#effects;

@@ -21,6 +21,7 @@ import {
   CLOCK_JUMP_HEADER,
   type FastCall,
   NODE_ID_HEADER,
+  PRESENCE_HEADER,
   type Sent,
   UNHEALTHY_HEADER,
 } from './channel/channel.ts';
@@ -196,7 +197,9 @@ export class Calls implements PeerPort {
   /** Like `handshake`, but a failure is not recorded as a contact error. */
   readonly identify = async (url: string, inquiry?: InquiryRole): Promise<Introduction> => {
     const introduction = this.#channel.introduce(url, inquiry);
-    const answer = await this.#post('identity', url, introduction.body).catch((error: unknown) => {
+    const { body, presence } = introduction;
+    const headers = { [PRESENCE_HEADER]: presence };
+    const answer = await this.#post('identity', url, body, { headers }).catch((error: unknown) => {
       this.#channel.sightings.noteFailure(url);
       throw error;
     });
@@ -204,7 +207,8 @@ export class Calls implements PeerPort {
     if (isForeign) throw new Error(OTHER_CA);
     if (answer.status !== 200) throw new Error(describeResponse(answer));
     const descriptor = await this.#opened(url, async () => {
-      return this.#channel.concludeHandshake(introduction, answer.body);
+      const theirs = answer.headers[PRESENCE_HEADER.toLowerCase()]?.toString();
+      return this.#channel.concludeHandshake(introduction, answer.body, theirs);
     });
     if (descriptor.node === this.#channel.node && this.#channel.wasAnsweredElsewhere(introduction))
       throw new DuplicateNodeError(descriptor);
@@ -329,7 +333,8 @@ export class Calls implements PeerPort {
   ): Promise<{ readonly sent: Sent; readonly answer: PeerResponse }> {
     for (let isSecond = false; ; isSecond = true) {
       const sent = await this.#sealed(url, seal);
-      const answer = await this.#post(path, url, sent.body, timeoutMs);
+      const headers = path === 'sync' && !this.#skew.canServe ? { [UNHEALTHY_HEADER]: '1' } : {};
+      const answer = await this.#post(path, url, sent.body, { timeoutMs, headers });
       const isOtherNode = (senderOf(answer) ?? peer) !== peer;
       if (path === 'sync' && !isOtherNode) {
         this.#skew.observe(peer, url, answer.headers.date);
@@ -392,18 +397,14 @@ export class Calls implements PeerPort {
     name: GossipPathName,
     url: string,
     body: Uint8Array,
-    timeoutMs: number = GOSSIP_PATHS[name].timeoutMs,
+    options: { readonly timeoutMs?: number; readonly headers: { readonly [name: string]: string } },
   ): Promise<PeerResponse> {
     const client = name === 'fast' ? this.#fastClient : this.#client;
     const { path, type, maxBytes } = GOSSIP_PATHS[name];
     const { node, boot } = this.#channel;
-    const unhealthy = name === 'sync' && !this.#skew.canServe && { [UNHEALTHY_HEADER]: '1' };
-    const headers = {
-      'Content-Type': type,
-      [NODE_ID_HEADER]: node,
-      [BOOT_HEADER]: boot,
-      ...unhealthy,
-    };
+    const { timeoutMs = GOSSIP_PATHS[name].timeoutMs } = options;
+    const own = { 'Content-Type': type, [NODE_ID_HEADER]: node, [BOOT_HEADER]: boot };
+    const headers = { ...own, ...options.headers };
     return client.post({ url, path, headers, body, timeoutMs, maxBytes });
   }
 }

@@ -50,7 +50,8 @@ test('it waits through a restart', async () => {
 });
 
 test('it asks for the maintenance check, and prints a warning without failing', async () => {
-  const warning: RequestListener = ({ url }, reply) => reply.end(`ready\nfrom ${url}\n`);
+  const warning: RequestListener = ({ url }, reply) =>
+    reply.writeHead(503, { 'Akamu-Degraded': 'true' }).end(`ready\nfrom ${url}\n`);
   const run = await withServer([warning], wait);
   assert.equal(run, { code: 0, out: 'ready\n', err: 'warning: from /readyz?for=maintenance\n' });
 });

@@ -55,7 +55,7 @@ async function fetchReadiness(server: AdminServer, path: string): Promise<Readin
       .split('\n')
       .map((line) => printable(line))
       .join('\n  ');
-    if (status === 200) return { state: 'ready', text };
+    if (status === 200 || headers['akamu-degraded'] === 'true') return { state: 'ready', text };
     if (status < 500)
       throw new AdminFailure(`HTTP status ${status}; check [admin] listen_addr\n  ${text}`);
     return { state: headers['akamu-downloading'] === 'true' ? 'downloading' : 'unready', text };

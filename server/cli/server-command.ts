@@ -24,7 +24,8 @@ export async function findServer(
   let hasWarned = false;
   const onUnreachable = (urls: readonly string[]): void => {
     const fix = 'run this command again when all nodes are up';
-    if (!hasWarned) warn(context, `${unreachableText(urls)}, which this leaves out; ${fix}`);
+    if (!hasWarned)
+      warn(context, `this result may be incomplete: ${unreachableText(urls)}; ${fix}`);
     hasWarned = true;
   };
   return { ...config, remote: readRemoteOptions(values, env), hostProof, onUnreachable };

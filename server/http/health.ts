@@ -16,7 +16,7 @@ export interface Page {
 export const MAINTENANCE_HEALTH = '/readyz?for=maintenance';
 
 const TEXT = 'text/plain; charset=utf-8';
-export const READY_PAGE: Page = { status: 200, type: TEXT, body: 'ready\n' };
+const READY_PAGE: Page = { status: 200, type: TEXT, body: 'ready\n' };
 export const NOT_FOUND: WebResponse = response({ status: 404, type: TEXT, body: 'not found\n' });
 export const USE_GET: WebResponse = response({
   status: 405,
@@ -58,6 +58,12 @@ export function healthPages(
 export function notReadyPage(reason: string, isDownloading: boolean): Page {
   const headers = [['Akamu-Downloading', `${isDownloading}`]] as const;
   return { status: 503, type: TEXT, body: `not ready: ${reason}\n`, headers };
+}
+
+/** The node serves, but others must not be taken down. Waiting would not change that. */
+export function degradedPage(problem: string): Page {
+  const headers = [['Akamu-Degraded', 'true']] as const;
+  return { status: 503, type: TEXT, body: `${READY_PAGE.body}${problem}\n`, headers };
 }
 
 export function renderPage(

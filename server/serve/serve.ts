@@ -91,7 +91,8 @@ async function serveUntilStopped(
     print: process.stderr.isTTY ? (text) => void process.stderr.write(text) : undefined,
   });
   await tasks.start();
-  await node.shareCopies();
+  // This waits for peers, which must not delay a stop.
+  await Promise.race([node.shareCopies(), stopped]);
   const signal = await stopped;
   report(nodeEvent({ kind: 'node-stopping', signal }));
   serviceManager.stopping();

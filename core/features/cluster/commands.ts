@@ -50,7 +50,7 @@ const NOT_WAITING = refusal(
 const STILL_PROGRESSING = refusal(
   'conflict',
   'this node is still starting or downloading',
-  'watch its progress with: akamu ready --wait',
+  'if its source is lost, retry in 30 seconds, when the download counts as stalled',
 );
 
 export function clusterStatus(tx: Transaction, cluster: Gossip) {

@@ -50,7 +50,7 @@ test('the log survives rebuilding every node, each the moment that the last stop
 
 test('one of two nodes is rebuilt: it does not wait until the old one is removed', () => {
   const cluster = formed('ab');
-  assert.is(rebuild(cluster, 'b'), 'degraded');
+  assert.is(rebuild(cluster, 'b'), 'blocked');
   cluster.run(4);
   assert.equal(status(cluster.rig('b2')).requiredVoters, ['a']);
   cluster.rig('b2').administer({ kind: 'remove', node: 'b' });

@@ -16,7 +16,9 @@ export type FaultTolerance =
   /** `isDownloading`: this node is far behind, so the wait may be long. */
   | { readonly state: 'settling'; readonly awaited: string; readonly isDownloading?: boolean }
   /** The log is stalled, or would be without one more node. */
-  | { readonly state: 'degraded' };
+  | { readonly state: 'degraded' }
+  /** One of two voters was rebuilt, and the log is stalled until an operator removes it. */
+  | { readonly state: 'blocked'; readonly voter: string };
 
 /** Only valid once the votes are loaded. */
 export function faultTolerance(replica: LogReplica): FaultTolerance {
@@ -37,8 +39,20 @@ export function faultTolerance(replica: LogReplica): FaultTolerance {
   if (2 * (voting.length - 1) > voters.length) return { state: 'full' };
   const awaited = awaitedStep(replica, voting);
   if (awaited !== undefined) return { state: 'settling', awaited };
+  const [missing, ...more] = voters.filter((voter) => !voting.includes(voter));
+  if (voters.length === 2 && more.length === 0 && missing && wasRebuilt(replica, missing))
+    return { state: 'blocked', voter: missing };
   const isComplete = voting.length === voters.length && voters.includes(node);
   return { state: isComplete ? 'full' : 'degraded' };
+}
+
+/** Whether another node, which may be this one, has taken over a voter's URL. */
+function wasRebuilt({ node, cluster }: LogReplica, voter: string): boolean {
+  if (cluster === undefined || voter === node) return false;
+  const { membership } = cluster;
+  const hasSuccessor =
+    membership.replaced.has(voter) || membership.successorOf(voter) !== undefined;
+  return hasSuccessor || membership.urlOf(voter) === membership.self.url;
 }
 
 /** The next step that needs no operator, if any. `voting`: the voters that can vote. */

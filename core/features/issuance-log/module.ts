@@ -99,8 +99,12 @@ function advance(
 /** A node that has become ready calls its peers, so that they can make it a voter. */
 function callPeers({ node, now }: Transaction<LogApp>): undefined {
   const log = logOf(node)?.log;
-  log?.catchUpBy(now.monoMs);
-  log?.schedule(now.monoMs);
+  if (log === undefined) return;
+  // It has resumed after yielding to a copy of itself, which may have voted under its ID.
+  const hasResumed = node.gossip?.membership.duplicates.hasResumed === true;
+  if (hasResumed && (log.slot?.votes.voters.length ?? 0) > 1) log.noteDataLoss();
+  log.catchUpBy(now.monoMs);
+  log.schedule(now.monoMs);
 }
 
 function committed(node: Context, { records, metadata, isMerge }: Commit): void {

@@ -46,6 +46,18 @@ test('a node that copies from the founders misses the peer too, although it does
   assertMissing(cluster, 'late', true);
 });
 
+test('a node that copies from the founders keeps missing a peer that it lists', () => {
+  const cluster = founded();
+  cluster.add('late', urlOf('late'));
+  cluster.run(1);
+  for (const name of 'ab') {
+    const rig = cluster.rig(name);
+    rig.submit({ kind: 'configure', policy: rig.policy, peers: [urlOf('late')] });
+  }
+  cluster.run(2);
+  assertMissing(cluster, 'late', true);
+});
+
 test('a peer is no longer missing once no founder lists it', () => {
   const cluster = founded();
   for (const [name, other] of ['ab', 'ba']) {

@@ -78,6 +78,7 @@ interface Inquiry {
 export class Duplicates {
   #inquiry: Inquiry | undefined;
   #hasYielded = false;
+  #hasResumed = false;
   #hasNews = false;
   #sendMonoMs = 0;
   /** When this process renewed its key although no peer had seen a copy. */
@@ -88,6 +89,11 @@ export class Duplicates {
 
   get hasYielded(): boolean {
     return this.#hasYielded;
+  }
+
+  /** Whether this process has ever resumed. */
+  get hasResumed(): boolean {
+    return this.#hasResumed;
   }
 
   /** Where the other copy says that it is, during an inquiry. */
@@ -173,6 +179,7 @@ export class Duplicates {
     this.#hasYielded = verdict === 'yield';
     this.#inquiry = this.#hasYielded ? newInquiry(inquiry.url) : undefined;
     if (verdict !== 'resume') return;
+    this.#hasResumed = true;
     this.#renewalsMonoMs = [];
     this.#isCopySeen = false;
   }

@@ -69,7 +69,7 @@ export type MembershipView = Pick<
   | 'isGenuine'
 > & {
   readonly announcements: Pick<Announcements, 'own' | 'of' | 'labelOf' | 'has' | 'revision'>;
-  readonly duplicates: Pick<Duplicates, 'hasYielded' | 'mayRenew' | 'isInDoubt'>;
+  readonly duplicates: Pick<Duplicates, 'hasYielded' | 'hasResumed' | 'mayRenew' | 'isInDoubt'>;
 };
 
 export class Membership {

@@ -21,6 +21,8 @@ export const BOOT_HEADER = 'X-Akamu-Boot';
 export const CLOCK_JUMP_HEADER = 'X-Akamu-Clock-Jump';
 /** On a sync request or response: the sender is not ready, or suspects its own clock. */
 export const UNHEALTHY_HEADER = 'X-Akamu-Unhealthy';
+/** On both messages of a handshake: see presence.ts. */
+export const PRESENCE_HEADER = 'X-Akamu-Presence';
 /** Media type of sealed requests and responses. */
 export const SEALED_TYPE = 'application/pkcs7-mime';
 /** Media type of fast-channel requests and responses. */
@@ -159,9 +161,9 @@ export interface Channel {
   /** Starts a handshake: builds the body for POST …/admin/gossip/identity at `url`. */
   introduce(url: string, inquiry?: InquiryRole): Handshake;
   /** Verifies a handshake request and builds the response. */
-  answerHandshake(body: Uint8Array): AnsweredHandshake;
+  answerHandshake(body: Uint8Array, presence?: string): AnsweredHandshake;
   /** Verifies a handshake response and returns the responder's descriptor. */
-  concludeHandshake(introduction: Handshake, body: Uint8Array): Introduction;
+  concludeHandshake(introduction: Handshake, body: Uint8Array, presence?: string): Introduction;
   /** For a concluded handshake: true only if this channel did not answer it itself. */
   wasAnsweredElsewhere(introduction: Handshake): boolean;
 
@@ -184,12 +186,15 @@ export interface AnsweredHandshake {
   /** The caller's descriptor. */
   readonly descriptor: NodeDescriptor;
   /** Ignore `descriptor`: its sender has yielded to a copy, or the response shows a newer one. */
-  readonly isOutdated: boolean;
-  /** The response body. */
+  readonly isIgnored: boolean;
+  /** The response body, and its PRESENCE_HEADER. */
   readonly body: Uint8Array;
+  readonly presence: string;
 }
 
 /** An outgoing handshake. It accepts one response. */
 export interface Handshake {
   readonly body: Uint8Array;
+  /** The value of its PRESENCE_HEADER. */
+  readonly presence: string;
 }

@@ -36,18 +36,22 @@ test('a node without the CA key gets no introduction, and its own is rejected', 
   refused('identity', () => alice.concludeHandshake(question, body));
 });
 
-test('an inquiry is answered with sightings, and an earlier release can ignore both', () => {
+test('an inquiry is answered with sightings, which are bound to their message', () => {
   const inquiry = alice.introduce('', 'yielded');
-  const { body, isOutdated } = bob.answerHandshake(inquiry.body);
-  assert.ok(isOutdated);
-  const [own] = alice.concludeHandshake(inquiry, body).sightings!;
+  const { body, presence, isIgnored } = bob.answerHandshake(inquiry.body, inquiry.presence);
+  assert.ok(isIgnored);
+  refused('identity', () => alice.concludeHandshake(inquiry, body, inquiry.presence));
+  const [own] = alice.concludeHandshake(inquiry, body, presence).sightings!;
   assert.equal([own!.process, own!.hasYielded], [alice.boot, true]);
-  const {
-    presence: _,
-    presenceMac: __,
-    ...older
-  } = JSON.parse(Buffer.from(inquiry.body).toString());
-  assert.not(bob.answerHandshake(toUtf8(JSON.stringify(older))).isOutdated);
+  assert.not(bob.answerHandshake(inquiry.body).isIgnored, 'as from an earlier release');
+});
+
+test('a handshake has only the members that the first releases require', () => {
+  const { body, presence } = alice.introduce('', 'active');
+  for (const each of [body, bob.answerHandshake(body, presence).body]) {
+    const members = Object.keys(JSON.parse(Buffer.from(each).toString())).sort();
+    assert.equal(members, ['challenge', 'descriptor', 'known', 'mac', 'version']);
+  }
 });
 
 test('a modified or truncated introduction is rejected', () => {
@@ -97,7 +101,7 @@ test('a replayed request cannot pin older keys', () => {
   // A replayed request pins the old descriptor, which is harmless and is replaced later.
   assert.equal(bob.answerHandshake(old).descriptor, ALICE.descriptor);
   bob.members([renewed.descriptor], []);
-  assert.ok(bob.answerHandshake(old).isOutdated);
+  assert.ok(bob.answerHandshake(old).isIgnored);
   assert.equal(
     bob.answerHandshake(channelOf(renewed).introduce('').body).descriptor,
     renewed.descriptor,

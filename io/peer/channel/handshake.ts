@@ -2,17 +2,14 @@
 // under a key derived from the cluster secret. Any descriptor returned here was sent by a holder of
 // that secret and is signed by its own node key. Membership is decided elsewhere.
 // The response is bound to the caller's challenge and the whole request, so it is fresh. A request
-// can be replayed, but it only repeats a descriptor that its node once signed, and a newer descriptor
-// or a removal takes precedence. At worst, the process that sent it seems to be still running.
+// can be replayed, but harmlessly: it only repeats a descriptor that its node once signed, and a
+// newer descriptor or a removal takes precedence.
 // Each side also sends the newest descriptor it has of the other. That is how a node restored from
-// a backup learns that it has had a newer key. `presence` has a MAC of its own, because earlier
-// releases do not know it.
+// a backup learns that it has had a newer key.
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { canonical, isJson } from '../../../core/crdt/canonical.ts';
-import { id, matching, object, optional } from '../../../core/crdt/shape.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
-import { isSightings } from '../../../core/gossip/members/sightings.ts';
 import {
   equalBytes,
   fromBase64Url,
@@ -21,7 +18,7 @@ import {
   toUtf8,
 } from '../../../core/lib/bytes.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
-import type { Hello, Presence } from '../../../core/runtime/admission.ts';
+import type { Hello } from '../../../core/runtime/admission.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { bodyHash } from './content.ts';
 import { refuse } from './refusal.ts';
@@ -30,12 +27,6 @@ import { refuse } from './refusal.ts';
 export const MAX_HANDSHAKE_BYTES = 8_192;
 
 const DESCRIPTOR_BOUNDS = { size: MAX_HANDSHAKE_BYTES, depth: 2 };
-const PRESENCE_BOUNDS = { size: MAX_HANDSHAKE_BYTES, depth: 4 };
-const isPresence = object({
-  process: id,
-  inquiry: optional(matching(/^(?:active|yielded)$/)),
-  sightings: optional(isSightings),
-});
 const VERSION = 2;
 const CHALLENGE_BYTES = 32;
 
@@ -61,9 +52,9 @@ export function answerHandshake(key: Uint8Array, own: Hello, request: Uint8Array
 
 /** Verifies a response. Fails with `identity`, or `unbound` if it belongs to another request. */
 export function concludeHandshake(key: Uint8Array, request: Uint8Array, answer: Uint8Array): Hello {
-  const { challenge, key: _, ...hello } = read(() => [key], 'answer', answer);
+  const { challenge, descriptor, known } = read(() => [key], 'answer', answer);
   if (challenge !== bodyHash(request)) refuse('unbound');
-  return hello;
+  return { descriptor, known };
 }
 
 type Direction = 'request' | 'answer';
@@ -74,19 +65,14 @@ function bodyOf(
   hello: Hello,
   challenge: string,
 ): Uint8Array {
-  const { descriptor, known, presence } = hello as unknown as { [member in keyof Hello]: Json };
-  const transcript = transcriptOf(direction, challenge, descriptor, known);
-  const mac = toBase64Url(macOf(key, transcript));
-  const more = presence && {
-    presence,
-    presenceMac: toBase64Url(presenceMacOf(key, transcript, presence)),
-  };
-  return toUtf8(JSON.stringify({ version: VERSION, challenge, descriptor, known, mac, ...more }));
+  const { descriptor, known } = hello as unknown as { readonly [member in keyof Hello]: Json };
+  const mac = toBase64Url(macOf(key, transcriptOf(direction, challenge, descriptor, known)));
+  return toUtf8(JSON.stringify({ version: VERSION, challenge, descriptor, known, mac }));
 }
 
 function read(keysOf: KeysOf, direction: Direction, body: Uint8Array): Verified {
   const json = parse(body);
-  // Unknown members are ignored. The MAC does not cover them.
+  // Other members are ignored. The MAC does not cover them.
   const { version, challenge, descriptor, known, mac } = json;
   if (version !== VERSION) refuse('identity', 'unsupported version');
   if (typeof challenge !== 'string' || fromBase64Url(challenge)?.length !== CHALLENGE_BYTES) {
@@ -106,28 +92,7 @@ function read(keysOf: KeysOf, direction: Direction, body: Uint8Array): Verified 
     challenge,
     descriptor: genuine(descriptor),
     known: known === null ? null : genuine(known),
-    ...(('presence' in json || 'presenceMac' in json) && {
-      presence: readPresence(key, transcript, json),
-    }),
   };
-}
-
-function readPresence(
-  key: Uint8Array,
-  transcript: string,
-  { presence, presenceMac }: { readonly [member: string]: unknown },
-): Presence {
-  const claimed = typeof presenceMac === 'string' ? fromBase64Url(presenceMac) : undefined;
-  const isValid =
-    claimed !== undefined &&
-    isJson(presence, PRESENCE_BOUNDS) &&
-    equalBytes(claimed, presenceMacOf(key, transcript, presence)) &&
-    isPresence(presence);
-  return isValid ? (presence as Presence) : refuse('identity', 'the presence is malformed');
-}
-
-function presenceMacOf(key: Uint8Array, transcript: string, presence: Json): Uint8Array {
-  return macOf(key, canonical(['akamu presence', transcript, presence]));
 }
 
 function genuine(json: Json): NodeDescriptor {

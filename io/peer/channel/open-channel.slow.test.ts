@@ -205,7 +205,7 @@ test('an introduction carries the new key, and one with the old key is outdated'
   const hello = alice.concludeHandshake(wish, body);
   assert.equal(hello, bob.descriptor);
   alice.members([hello], []);
-  assert.ok(alice.answerHandshake(before.body).isOutdated);
+  assert.ok(alice.answerHandshake(before.body).isIgnored);
 });
 
 test('closing the channel fails calls in flight and later ones', async () => {

@@ -50,6 +50,7 @@ import {
   readHandshake,
   requestHandshake,
 } from './handshake.ts';
+import { openPresence, sealPresence } from './presence.ts';
 import { ChannelRefusal, REFUSAL_NAMES, type RefusalName, refuse } from './refusal.ts';
 import type { Incoming, MessageKind } from './sealed-messages.ts';
 import { SealingThread } from './sealing-thread.ts';
@@ -258,36 +259,46 @@ class ThreadedChannel implements Channel {
 
   introduce(url: string, inquiry?: InquiryRole): Handshake {
     const own = this.#admission.hello(url, inquiry);
-    const introduction = { body: requestHandshake(this.#identityKeys[0]!, own) };
+    const key = this.#identityKeys[0]!;
+    const body = requestHandshake(key, own);
+    const introduction = { body, presence: sealPresence(key, body, own.presence!) };
     this.#introductions.set(introduction, [url, own]);
     const sent = this.#sentHandshakes.add(bodyHash(introduction.body));
     if (sent.size > MAX_SENT_HANDSHAKES) sent.delete(sent.values().next().value!);
     return introduction;
   }
 
-  answerHandshake(body: Uint8Array): AnsweredHandshake {
+  answerHandshake(body: Uint8Array, presence?: string): AnsweredHandshake {
     return this.#countedNow(() => {
-      const theirs = readHandshake((node) => {
+      const verified = readHandshake((node) => {
         return this.#identityKeys.slice(
           0,
           this.#admission.acceptsEarlierSecret(node) ? undefined : 1,
         );
       }, body);
+      const theirs = { ...verified, presence: openPresence(verified.key, body, presence) };
       const isOurs = this.#sentHandshakes.delete(bodyHash(body));
       // An identical copy may yield to this response, so our handshakes in flight prove nothing.
       if (!isOurs && sameDescriptor(theirs.descriptor, this.descriptor))
         this.#sentHandshakes.clear();
       const own = this.#admission.answer(theirs);
       const answer = answerHandshake(theirs.key, own, body);
-      return { descriptor: theirs.descriptor, isOutdated: isIgnored(theirs, own), body: answer };
+      return {
+        descriptor: theirs.descriptor,
+        isIgnored: isIgnored(theirs, own),
+        body: answer,
+        presence: sealPresence(theirs.key, answer, own.presence!),
+      };
     });
   }
 
-  concludeHandshake(introduction: Handshake, body: Uint8Array): Introduction {
+  concludeHandshake(introduction: Handshake, body: Uint8Array, presence?: string): Introduction {
     return this.#countedNow(() => {
       const [url, own] =
         this.#introductions.get(introduction) ?? refuse('unbound', 'it was already answered');
-      const hello = concludeHandshake(this.#identityKeys[0]!, introduction.body, body);
+      const key = this.#identityKeys[0]!;
+      const verified = concludeHandshake(key, introduction.body, body);
+      const hello = { ...verified, presence: openPresence(key, body, presence) };
       this.#introductions.delete(introduction);
       const sightings = hello.presence?.sightings;
       if (this.#admission.conclude(url, own, hello))

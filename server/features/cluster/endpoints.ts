@@ -19,6 +19,7 @@ import {
   type FastCall,
   type FastRequest,
   NODE_ID_HEADER,
+  PRESENCE_HEADER,
   UNHEALTHY_HEADER,
 } from '../../../io/peer/channel/channel.ts';
 import type { Content } from '../../../io/peer/channel/content.ts';
@@ -58,9 +59,14 @@ interface Caller {
   readonly node: string | undefined;
   readonly boot: string | undefined;
   readonly canServe: boolean;
+  readonly presence: string | undefined;
 }
 
-type Endpoint = (side: PeerSide, caller: Caller, body: Uint8Array) => Promise<Uint8Array>;
+type Endpoint = (
+  side: PeerSide,
+  caller: Caller,
+  body: Uint8Array,
+) => Promise<Omit<EndpointResponse, 'status'>>;
 
 const ENDPOINTS = {
   sync: async ({ channel, driver, calls }, { node, canServe }, body) => {
@@ -74,20 +80,20 @@ const ENDPOINTS = {
     calls.clocks.requested(from, issueMs, true, canServe);
     calls.calledBy(from);
     const page = await driver.serve({ kind: 'sync-request', from, ask, push });
-    return await channel.sealAnswer(request, page);
+    return { body: await channel.sealAnswer(request, page) };
   },
   fast: async (side, caller, body) => {
     const { channel } = side;
     const request = await channel.openFast(caller.node, body);
-    return await channel.sealFastAnswer(request, await answerFast(side, caller, request));
+    return { body: await channel.sealFastAnswer(request, await answerFast(side, caller, request)) };
   },
-  identity: async ({ channel, driver, calls }, { boot }, body) => {
-    const { descriptor, isOutdated, body: answer } = channel.answerHandshake(body);
-    const isPeer = descriptor.node !== channel.node && !isOutdated;
+  identity: async ({ channel, driver, calls }, { boot, presence }, body) => {
+    const { descriptor, isIgnored, ...answer } = channel.answerHandshake(body, presence);
+    const isPeer = descriptor.node !== channel.node && !isIgnored;
     if (isPeer) calls.noteHandshake(descriptor.node, boot);
     if (isPeer || supersedes(descriptor, channel.descriptor))
       driver.submit({ kind: 'handshake', url: null, descriptor });
-    return answer;
+    return { body: answer.body, headers: [[PRESENCE_HEADER, answer.presence]] };
   },
   settings: async ({ driver, clusterSecret, settings }, _, body) => {
     requireJoinRequest(clusterSecret, body);
@@ -95,7 +101,7 @@ const ENDPOINTS = {
     if (!status?.ok) throw new ExchangeError('stopped');
     const { url, members } = status.value;
     const urls = [url, ...members.map((member) => member.url)];
-    return answerJoinRequest(clusterSecret, body, { ...settings(), urls });
+    return { body: answerJoinRequest(clusterSecret, body, { ...settings(), urls }) };
   },
 } as const satisfies { readonly [name in GossipPathName]: Endpoint };
 
@@ -152,6 +158,7 @@ function answerRequest(
 interface EndpointResponse {
   readonly status: number;
   readonly body: Uint8Array | string;
+  readonly headers?: WebResponse['headers'];
   /** The error is transient. */
   readonly isTransient?: boolean;
 }
@@ -252,8 +259,7 @@ export class Endpoints {
     body: Uint8Array,
   ): Promise<EndpointResponse> {
     try {
-      const answer = await ENDPOINTS[name](side, caller, body);
-      return { status: 200, body: answer };
+      return { status: 200, ...(await ENDPOINTS[name](side, caller, body)) };
     } catch (error) {
       if (error instanceof ChannelRefusal) return this.#refused(caller, error);
       if (!(error instanceof ExchangeError)) throw error;
@@ -323,7 +329,8 @@ function callerOf(message: IncomingMessage): Caller {
   const node = headerOf(message, NODE_ID_HEADER);
   const boot = headerOf(message, BOOT_HEADER);
   const canServe = headerOf(message, UNHEALTHY_HEADER) === undefined;
-  return { socket: message.socket, node, boot, canServe };
+  const presence = headerOf(message, PRESENCE_HEADER);
+  return { socket: message.socket, node, boot, canServe, presence };
 }
 
 function headerOf({ headers }: IncomingMessage, name: string): string | undefined {
@@ -333,11 +340,15 @@ function headerOf({ headers }: IncomingMessage, name: string): string | undefine
 
 function response(
   name: GossipPathName,
-  { status, body, isTransient = false }: EndpointResponse,
+  { status, body, headers: own = [], isTransient = false }: EndpointResponse,
   identityHeaders: readonly (readonly [string, string])[],
 ): WebResponse {
   if (typeof body !== 'string') {
-    const headers = [['Content-Type', GOSSIP_PATHS[name].type], ...identityHeaders] as const;
+    const headers = [
+      ['Content-Type', GOSSIP_PATHS[name].type],
+      ...identityHeaders,
+      ...own,
+    ] as const;
     return { status, headers, body, route: 'gossip' };
   }
   const plain = [

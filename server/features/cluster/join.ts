@@ -5,7 +5,6 @@
 import type { LocalState } from '../../../core/gossip/clocks/peer-clocks.ts';
 import type { GossipOptions } from '../../../core/gossip/gossip.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
-import { DUPLICATE_FIX } from '../../../core/gossip/members/duplicates.ts';
 import type { Result } from '../../../core/runtime/result.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
@@ -164,6 +163,8 @@ async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> 
   );
   if (url === undefined) return;
   throw new OperatorError(
-    `this node is already running at ${url}, so this database is a copy; ${DUPLICATE_FIX}`,
+    `this node is already running at ${url}, so this database is a copy; keep it, because it ` +
+      'may have writes that no peer has; to replicate them, stop the other copy and start this ' +
+      'one; then run only one, or give the second an empty database',
   );
 }

@@ -10,12 +10,12 @@ import { listLinks, OneWayLinks } from '../../../io/peer/one-way-links.ts';
 export class PeerWatch {
   readonly #log: Log;
   readonly #oneWayLinks: OneWayLinks;
-  readonly #yieldTo: (url: string) => void;
+  readonly #foundCopy: (url: string) => void;
   #clockAction: ClockVerdict['action'] | undefined;
 
-  /** `yieldTo` stops the node in favor of its copy at that URL. */
-  constructor(log: Log, yieldTo: (url: string) => void) {
-    this.#yieldTo = yieldTo;
+  /** `foundCopy` tells the core that a copy of this node has answered at its URL. */
+  constructor(log: Log, foundCopy: (url: string) => void) {
+    this.#foundCopy = foundCopy;
     this.#log = log;
     this.#oneWayLinks = new OneWayLinks(log);
   }
@@ -23,7 +23,7 @@ export class PeerWatch {
   check(calls: Calls | undefined, gossip: Parameters<typeof listLinks>[0] | undefined): void {
     this.#logClock(calls?.clocks.verdict);
     if (gossip?.membership.isStopped) return;
-    void calls?.checkOwnUrl(this.#yieldTo);
+    void calls?.checkOwnUrl(this.#foundCopy);
     const { monoMs } = hostNow();
     if (gossip !== undefined) this.#oneWayLinks.check(listLinks(gossip, monoMs), monoMs);
   }

@@ -39,7 +39,7 @@ const stalled = check({
           ...(cluster?.ok ? truncateList(reasons, MAX_VOTERS) : []),
           'Other certificates are still issued; orders with the mtc profile are on hold.',
         ],
-        fix: stallFix(voters),
+        fix: stallFix(voters, node.cluster?.descriptor.node),
         page: '/log',
       },
     ];

@@ -16,16 +16,23 @@ test('a change of voters fails the check, and a long catch-up counts as a downlo
   assert.match(page!.body, 'the issuance log is waiting for its entries');
 });
 
-test('a stalled or paused log passes with a warning', async () => {
+test('a stalled or paused log fails the check, and tells the command not to wait', async () => {
   const voters = [
     { node: 'A', votes: true },
     { node: 'B', votes: false },
   ];
   const stalled = await pageOf(withLog({ tolerance: { state: 'degraded' }, stopped: 'x', voters }));
   const paused = await pageOf({ logError: 'EROFS' });
-  assert.equal([stalled?.status, paused?.status], [200, 200]);
+  for (const page of [stalled, paused])
+    assert.equal([page?.status, page?.headers], [503, [['Akamu-Degraded', 'true']]]);
   assert.match(stalled!.body, /^ready\n.* is stalled; .* akamu node remove B\n$/);
   assert.match(paused!.body, /^ready\n.* is paused on this node: EROFS\n$/);
+});
+
+test('the rebuilt one of two voters fails the check until it is removed', async () => {
+  const page = await pageOf(withLog({ tolerance: { state: 'blocked', voter: 'B' } }));
+  assert.equal([page?.status, page?.headers], [503, [['Akamu-Downloading', 'false']]]);
+  assert.match(page!.body, 'akamu node remove B');
 });
 
 test('a healthy or disabled log adds nothing to /readyz', async () => {

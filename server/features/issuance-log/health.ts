@@ -1,9 +1,9 @@
 // The health check of `akamu ready --wait`: like /readyz, but it also fails while the issuance log
-// is about to regain its fault tolerance, and warns if the log cannot do that by itself.
-// Invariant: a stalled, paused or disabled log never fails it.
+// could not lose another node.
+// Invariant: the command waits only for what will end by itself, or what its own rebuild has caused.
 
 import type { LogStatus } from '../../../core/features/issuance-log/status.ts';
-import { notReadyPage, type Page, READY_PAGE } from '../../http/health.ts';
+import { degradedPage, notReadyPage, type Page } from '../../http/health.ts';
 import type { Engine } from '../../node/engine.ts';
 import { stallFix } from './stall-fix.ts';
 
@@ -17,18 +17,23 @@ export async function logHealthPage(engine: Engine): Promise<Page | undefined> {
   if (!response?.ok) return notReadyPage('the issuance log did not report its status', false);
   const { tolerance } = response.value;
   if (tolerance.state === 'full') return undefined;
-  if (tolerance.state === 'degraded') return warn(describeDegraded(response.value));
-  const reason = `the issuance log is waiting for ${tolerance.awaited}`;
+  if (tolerance.state === 'degraded')
+    return warn(describeDegraded(response.value, node.cluster?.descriptor.node));
   const advice = 'This node serves clients, but do not take down another one yet.';
+  if (tolerance.state === 'blocked') {
+    const fix = `Its old voter was rebuilt, so run: akamu node remove ${tolerance.voter}`;
+    return notReadyPage(`the issuance log is stalled\n${advice}\n${fix}`, false);
+  }
+  const reason = `the issuance log is waiting for ${tolerance.awaited}`;
   return notReadyPage(`${reason}\n${advice}`, tolerance.isDownloading === true);
 }
 
-function describeDegraded({ stopped, voters }: LogStatus): string {
+function describeDegraded({ stopped, voters }: LogStatus, self: string | undefined): string {
   return stopped === null
     ? 'would stall without one more node; see: akamu cluster status'
-    : `is stalled; ${stallFix(voters)}`;
+    : `is stalled; ${stallFix(voters, self)}`;
 }
 
 function warn(problem: string): Page {
-  return { ...READY_PAGE, body: `${READY_PAGE.body}the issuance log ${problem}\n` };
+  return degradedPage(`the issuance log ${problem}`);
 }

@@ -5,7 +5,7 @@ import type { Voter } from '../../../core/features/issuance-log/status.ts';
 
 const PAGE = 'docs/extras/issuance-log.md';
 
-export function stallFix(voters: readonly Voter[]): string {
+export function stallFix(voters: readonly Voter[], self: string | undefined): string {
   if (voters.length === 1) {
     return (
       'run the only voter with the log enabled and its latest data. ' +
@@ -13,7 +13,7 @@ export function stallFix(voters: readonly Voter[]): string {
     );
   }
   const [missing, ...more] = voters.filter(({ votes }) => !votes);
-  if (voters.length === 2 && more.length === 0)
+  if (voters.length === 2 && more.length === 0 && missing!.node !== self)
     return `bring the missing voter back. If it is lost, run: akamu node remove ${missing!.node}`;
   return (
     'start the missing nodes with their own data; replacing or removing them does not help. ' +

@@ -10,6 +10,7 @@ import { type Check, check } from '../../health/check.ts';
 const LOW_BELOW = 0.1;
 const ENOUGH_ABOVE = 0.12;
 const BYTES_PER_MIB = 1_048_576;
+const STILL_SIGNING = 'The node still issues certificates and CRLs, with the dates of this clock.';
 const DATABASE_FIX = 'check the disk or the database server; the node resumes by itself';
 
 const readiness = check({
@@ -59,10 +60,11 @@ const clock = check({
       doc: 'The [clock](cluster.md#clocks) jumped or disagrees with other nodes, so recalls and pruning wait. Correct or confirm it.',
     },
   },
-  run: ({ engine: { clockDoubt }, self }) => {
+  run: ({ engine: { clockDoubt, unreadyReason }, self }) => {
     if (clockDoubt === undefined) return [];
     const message = `Recalls and pruning are paused on ${self.name}, because ${clockDoubt}`;
-    return [{ code: 'clock-untrusted', message, fix: CLOCK_FIX }];
+    const details = unreadyReason === undefined ? [STILL_SIGNING] : [];
+    return [{ code: 'clock-untrusted', message, details, fix: CLOCK_FIX }];
   },
 });
 

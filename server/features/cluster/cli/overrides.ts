@@ -20,7 +20,7 @@ export async function stopWaiting(values: OptionValues, context: Context): Promi
   const result = await callRoute(server, 'POST /admin/gossip/stop-waiting', {}, 'missingPeers');
   report(values, context, result, ({ missingPeers }) => {
     const next =
-      missingPeers.length > 0 ? '\nnext: drop the lost nodes; see: akamu cluster status' : '';
+      missingPeers.length > 0 ? '\nnext: remove or unlist the lost nodes; see: akamu status' : '';
     return `this node now serves, although its data may be incomplete${next}`;
   });
   return EXIT.ok;
@@ -29,8 +29,8 @@ export async function stopWaiting(values: OptionValues, context: Context): Promi
 export async function confirmClock(values: OptionValues, context: Context): Promise<ExitCode> {
   const server = await findServer(values, context);
   const question =
-    `Is it ${formatTime(Date.now())} (UTC) now? Recalls and pruning that are due by then will ` +
-    'be carried out, and cannot be undone. Type yes to confirm: ';
+    `Is it ${formatTime(Date.now())} (UTC) now? The node will sign with this date even if its peers ` +
+    'disagree, and carry out the recalls and pruning that are due. Type yes to confirm: ';
   if (!(await confirm(values, context, question, 'the clock was not confirmed')))
     return EXIT.failure;
   const body = { timeMs: Date.now() };

@@ -62,7 +62,7 @@ export const DRIFT_FIX =
 const REMOVED_FIX = 'stop this node; to rejoin, start it with an empty database';
 
 const NO_SOURCE = {
-  fix: "start a node that has the cluster's data. If all of them are permanently gone, run:",
+  fix: "start its peers. If all nodes that have the cluster's data are lost, run:",
   command: 'akamu node stop-waiting',
 };
 

@@ -20,7 +20,7 @@ let aheadMs = read();
 Date.now = () => now() + aheadMs;
 process.on('SIGUSR2', () => (aheadMs = read()));`;
 const SIX_MINUTES_MS = 360_000;
-const TWO_DAYS_MS = 172_800_000;
+const THREE_DAYS_MS = 259_200_000;
 const COMMAND = ['-r', './ahead.cjs', PROGRAM];
 
 class Server {
@@ -135,10 +135,10 @@ test('a node six minutes ahead syncs by default, and is not ready if a limit cut
 
 test('a node whose clock jumped stops while its peer serves, until it is confirmed', async () => {
   await withServers(async (right, skewed) => {
-    const wrong = /^not ready: this node's clock is wrong: 2 days ahead of another node/;
+    const wrong = /^not ready: this node's clock is wrong: 3 days ahead of another node/;
     skewed.start(0);
     for (const server of [right, skewed]) await server.shows('/readyz', /^ready/);
-    skewed.setClock(TWO_DAYS_MS);
+    skewed.setClock(THREE_DAYS_MS);
     await skewed.shows('/readyz', wrong);
     assert.is(await right.get('/readyz'), 'ready\n');
 
@@ -146,7 +146,7 @@ test('a node whose clock jumped stops while its peer serves, until it is confirm
     await skewed.shows('/readyz', /^ready/);
     // After both have restarted, only the database knows of the jump.
     await skewed.kill();
-    skewed.start(TWO_DAYS_MS);
+    skewed.start(THREE_DAYS_MS);
     right.start(0);
     await right.shows('/readyz', /^ready/);
     await skewed.shows('/readyz', wrong);
