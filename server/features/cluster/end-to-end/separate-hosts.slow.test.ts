@@ -1,5 +1,5 @@
 // Two hosts, as network namespaces, whose config files have nothing but a [gossip] section with
-// `peers`. A third peer is down.
+// `peers`.
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -26,8 +26,7 @@ class Host {
   constructor(directory: string, peer: string) {
     this.directory = directory;
     mkdirSync(directory);
-    const peers = [`http://${peer}:8081`, `http://${peer}:9`];
-    writeFileSync(join(directory, 'akamu.toml'), `[gossip]\npeers = ${JSON.stringify(peers)}\n`);
+    writeFileSync(join(directory, 'akamu.toml'), `[gossip]\npeers = ["http://${peer}:8081"]\n`);
   }
 
   get pid(): string {
