@@ -144,6 +144,15 @@ test('responses about the cluster match their schemas', () => {
     await a.ready();
     const api = await administratorOf(a);
     await api.ok('POST', '/admin/gossip/rotate');
+    await api.ok('POST', '/admin/clock/confirm', { timeMs: Date.now() });
+    const invited = await start('invited', { gossip: { existingCluster: true } });
+    const path = '/admin/gossip/stop-waiting';
+    const ofInvited = new ApiClient(invited.url, coverage, invited.asHost('POST', path));
+    await until(
+      () => /waiting/.test(invited.engine.unreadyReason!),
+      () => 'it is still starting',
+    );
+    await ofInvited.ok('POST', path);
     const b = await start('b', { gossip: { peers: [a.url] } });
     await b.ready();
     await poll(api, '/admin/gossip/status', ({ members }) => members[0]?.lagEvents);

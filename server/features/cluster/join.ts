@@ -163,8 +163,8 @@ async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> 
   );
   if (url === undefined) return;
   throw new OperatorError(
-    `this node is already running at ${url}, so this database is a copy; keep it, because it ` +
-      'may have writes that no peer has; to replicate them, stop the other copy and start this ' +
-      'one; then run only one, or give the second an empty database',
+    `this node is already running at ${url}, so this database is a copy; keep this database, ` +
+      'which may have writes that no peer has; to replicate them, stop the other copy and start ' +
+      'this one; then run only one, or give the second an empty database',
   );
 }

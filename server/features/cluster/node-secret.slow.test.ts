@@ -62,6 +62,7 @@ key_file = "${this.path(`${folder}/key.pem`)}"\ncert_file = "${this.path(`${fold
     try {
       node = await ServerNode.open(options);
       await node.start();
+      await node.shareCopies();
       return await use(node);
     } finally {
       await node?.close();

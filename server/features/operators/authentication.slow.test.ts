@@ -116,6 +116,8 @@ const NEED_CREDENTIALS = [
   'POST /admin/import/certs',
   'POST /admin/import/crl',
   'POST /admin/gossip/register',
+  'POST /admin/gossip/stop-waiting',
+  'POST /admin/clock/confirm',
   'POST /admin/gossip/secret',
   'POST /admin/retention/prune',
   'POST /admin/data-loss/accept',

@@ -38,12 +38,15 @@ test('new nodes serve after their first contact, whatever names they have for ea
       return start(`n${at}`, { port: ports[at]!, gossip: { peers, intervalSecs: 3600 } });
     };
     const [a, b] = [await launch(0), await launch(1)];
-    await a.logged(/first-contact merge complete/);
-    await b.logged(/first-contact merge complete/);
-    for (const { engine } of [a, b])
-      assert.is(engine.unreadyReason, undefined, 'while the third is down');
+    for (const member of [a, b]) {
+      const isWaiting = () => /remaining peers/.test(member.engine.unreadyReason ?? '');
+      await until(isWaiting, () => member.lines.join('\n'));
+    }
     const c = await launch(2);
-    for (const member of [a, b, c]) await member.ready();
+    for (const member of [a, b, c]) {
+      await member.logged(/first-contact merge complete/);
+      assert.is(member.engine.unreadyReason, undefined);
+    }
   });
 });
 
