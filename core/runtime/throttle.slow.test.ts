@@ -2,11 +2,14 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { OrderRules } from '../features/acme/contract/rules.ts';
 import type { Durability } from '../gossip/contract.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { Client, derOf, path, type RequestOverrides, read } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { encodeCsr, type Rig } from '../testing/rig.ts';
+import { throttleOf } from './throttle.ts';
+import { freshMemory } from './transaction.ts';
 
 const SMALL_DELTA = { records: 20, bytes: 100_000 };
 let hosts = 0;
@@ -16,11 +19,13 @@ function started(durability: Durability = 'replicated', names = ['a', 'b', 'c'])
   const cluster = new Cluster(names, { durability }, SMALL_DELTA);
   const a = cluster.rig('a');
   const client = Client.registered(a);
+  const busy = Client.registered(a);
+  const quiet = Client.registered(a);
   const { pem } = client.certificate(['x.example.com']);
   cluster.run(2);
   for (const rig of cluster.rigs.values()) rig.settle = () => {};
   a.effects.length = 0;
-  return { cluster, a, client, pem };
+  return { cluster, a, client, busy, quiet, pem };
 }
 
 function order(client: Client, count: number, overrides?: RequestOverrides): number[] {
@@ -120,6 +125,78 @@ testWithLimits('while peers hang, orders start slowly and in turn', { throttleWa
   assert.equal(statuses(a, queued), [undefined, 201, undefined, undefined, undefined]);
   cluster.pass(LIMITS.throttleWaitMs);
   assert.equal(statuses(a, queued), [undefined, 201, 201, 201, 503]);
+});
+
+/** Two accounts on a node whose bucket is empty. */
+function contended(limits: Partial<OrderRules> = {}) {
+  const { cluster, a, busy, quiet } = started();
+  const rules = { excluded: {}, bindings: new Map(), accounts: new Map(), ...limits };
+  a.submit({ kind: 'configure', policy: { ...a.node.context.policy, rules } });
+  emptyBucket(a);
+  return { cluster, a, busy, quiet };
+}
+
+function emptyBucket({ node: { context } }: Rig): void {
+  for (let i = 0; i < LIMITS.throttleBurst; i++)
+    throttleOf(context).tryAdmit(freshMemory(context.now));
+}
+
+test('an order that will be refused does not queue', () => {
+  const { cluster, a, busy, quiet } = contended({
+    ordersPerHour: 1,
+    excluded: { dns: ['example.org'] },
+  });
+  order(busy, 1);
+  cluster.pass(LIMITS.throttleLagMs);
+  emptyBucket(a);
+  const identifier = { type: 'dns', value: 'example.org' };
+  const requests = [
+    ...order(busy, 1),
+    quiet.begin('/acme/new-order', { identifiers: [] }).id,
+    quiet.begin('/acme/new-order', { identifiers: [identifier] }).id,
+    quiet.begin('/acme/new-authz', { identifier }).id,
+    ...order(quiet, 1),
+  ];
+  assert.equal(statuses(a, requests), [429, 400, 400, 403, undefined]);
+});
+
+const IDENTIFIER = { type: 'dns', value: 'same.example.com' };
+for (const [route, payload] of Object.entries({
+  'new-order': { identifiers: [IDENTIFIER] },
+  'new-authz': { identifier: IDENTIFIER },
+})) {
+  for (const limit of ['ordersPerHour', 'nameOrdersPerHour']) {
+    test(`a ${route} request counts against ${limit} for as long as it is queued`, () => {
+      const { cluster, a, busy } = contended({ [limit]: 2 });
+      const send = () => busy.begin(`/acme/${route}`, payload).id;
+      const requests = [send(), send(), send()];
+      assert.equal(statuses(a, requests), [undefined, undefined, 429]);
+      const retrySecs = Number(read(a.response(requests[2]!)!).header('retry-after'));
+      assert.is(retrySecs * 1000, LIMITS.throttleWaitMs);
+      a.submit({ kind: 'abandon', request: requests[0]! });
+      requests.push(send());
+      cluster.pass(LIMITS.throttleLagMs);
+      assert.equal(statuses(a, [...requests, send()]), [undefined, 201, 429, 201, 429]);
+    });
+  }
+}
+
+test('accounts take turns in the queue', () => {
+  const { cluster, a, busy, quiet } = contended();
+  const [b1, b2, b3, b4, q1, q2] = [...order(busy, 4), ...order(quiet, 2)];
+  a.effects.length = 0;
+  cluster.pass(LIMITS.throttleLagMs);
+  const started = a.effects.flatMap((one) => (one.kind === 'respond' ? [one.request] : []));
+  assert.equal(started, [b1, q1, b2, q2, b3, b4]);
+});
+
+testWithLimits('a full queue drops the orders of its busiest account', { throttleQueue: 4 }, () => {
+  const { cluster, a, busy, quiet } = contended();
+  const requests = [...order(busy, 5), ...order(quiet, 3)];
+  const waits = undefined;
+  assert.equal(statuses(a, requests), [waits, waits, 503, 503, 503, waits, waits, 503]);
+  cluster.pass(LIMITS.throttleLagMs);
+  assert.equal(statuses(a, requests), [201, 201, 503, 503, 503, 201, 201, 503]);
 });
 
 test('at light load, hung peers delay no order', () => {

@@ -1,14 +1,16 @@
 // Flow control for requests that start new work, so that overload delays them instead of making
-// acknowledgements time out. It is a token bucket with a FIFO queue. As in TCP, confirmations set
-// the pace: a prompt one adds a token, and a late one adds none. An order usually has two, so the
-// work in progress can double each time that it completes. Time adds tokens too, because not all
-// work ends in a confirmation. Light load never empties the bucket.
+// acknowledgements time out. It is a token bucket with a queue in which the owners of the requests
+// take turns. As in TCP, confirmations set the pace: a prompt one adds a token, and a late one adds
+// none. An order usually has two, so the work in progress can double each time that it completes.
+// Time adds tokens too, because not all work ends in a confirmation. Light load never empties the
+// bucket.
 // Invariant: however late confirmations are, a token is added every `LIMITS.throttleSlowRefillMs`.
 // Never here: which requests start new work (the modules).
 
 import type { RecordKey } from '../crdt/record.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { type Context, slot } from './context.ts';
+import { FairQueue } from './fair-queue.ts';
 import type { Wait } from './module.ts';
 import type { Memory } from './transaction.ts';
 
@@ -18,14 +20,31 @@ interface Ticket {
   state: 'new' | 'queued' | 'admitted';
 }
 
+/** What the throttle knows about a request that has to wait. */
+export interface Work {
+  /** Who takes a turn with it, such as an account. */
+  readonly owner: string;
+  /** The rate limit counters that it will add to. */
+  readonly counters: readonly string[];
+}
+
+interface Queued extends Work {
+  readonly request: number;
+  readonly ticket: Ticket;
+}
+
 const ticketOf = slot((_: Memory): Ticket => ({ state: 'new' }));
 
 export const throttleOf = slot((node: Node) => new Throttle(node));
 
-class Throttle {
+export class Throttle {
   readonly #node: Node;
-  /** By request, oldest first. */
-  readonly #queue = new Map<number, Ticket>();
+  readonly #queue = new FairQueue<Queued>();
+  readonly #byRequest = new Map<number, Queued>();
+  /** By counter, how many queued requests will add to it. */
+  readonly #pending = new Map<string, number>();
+  /** The requests that lost their place in a full queue, and have yet to be woken. */
+  readonly #evicted: number[] = [];
   #tokens: number = LIMITS.throttleBurst;
   #refilledMonoMs: number;
   /** The latest confirmation. Its headroom falls from 1 if it was instant to 0 if it was late. */
@@ -38,34 +57,49 @@ class Throttle {
 
   /** Whether a request may start now. It takes one token, however often its handler runs. */
   tryAdmit(memory: Memory): boolean {
-    if (!this.#node.gossip?.acknowledgements.isEnabled) return true;
+    const { gossip } = this.#node;
+    // The node may have stopped while the request was queued, and no peer would get its writes.
+    if (gossip?.membership.isStopped) return false;
+    if (!gossip?.acknowledgements.isEnabled) return true;
     const ticket = ticketOf(memory);
-    if (ticket.state === 'new' && this.#queue.size === 0 && this.#takeToken())
+    if (ticket.state === 'new' && this.#byRequest.size === 0 && this.#takeToken())
       ticket.state = 'admitted';
     return ticket.state === 'admitted';
   }
 
-  /** Queues a request that was not admitted. Undefined if the queue is full, or took too long. */
-  enqueue(request: number, memory: Memory): Wait | undefined {
+  /** How many queued requests will add to a counter first. Only a new request has any ahead of it. */
+  pendingBefore(memory: Memory, counter: string): number {
+    const count = this.#pending.get(counter) ?? 0;
+    return count > 0 && ticketOf(memory).state === 'new' ? count : 0;
+  }
+
+  /** Queues a request that was not admitted. Undefined if it has no place, or has waited too long. */
+  enqueue(request: number, memory: Memory, { owner, counters }: Work): Wait | undefined {
     const ticket = ticketOf(memory);
-    if (ticket.state === 'queued' || this.#queue.size >= LIMITS.throttleQueue) return undefined;
+    if (ticket.state === 'queued' || !this.#makeRoomFor(owner)) return undefined;
     ticket.state = 'queued';
-    this.#queue.set(request, ticket);
+    const queued = { request, ticket, owner, counters };
+    this.#queue.push(owner, queued);
+    this.#byRequest.set(request, queued);
+    this.#count(queued, 1);
     return { key: waitKey(request), ms: LIMITS.throttleWaitMs };
   }
 
   remove(request: number): void {
-    this.#queue.delete(request);
+    const queued = this.#byRequest.get(request);
+    if (queued === undefined) return;
+    this.#queue.remove(queued.owner, queued);
+    this.#forget(queued);
   }
 
-  /** Admits a queued request for each token, and returns the keys that they wait for. */
+  /** Admits a queued request for each token. Returns the wait keys of all that have left the queue. */
   admitQueued(): readonly RecordKey[] {
-    const keys: RecordKey[] = [];
-    for (const [request, ticket] of this.#queue) {
-      if (!this.#takeToken()) break;
-      ticket.state = 'admitted';
-      this.remove(request);
-      keys.push(waitKey(request));
+    const keys = this.#evicted.splice(0).map(waitKey);
+    while (this.#byRequest.size > 0 && this.#takeToken()) {
+      const queued = this.#queue.shift()!;
+      queued.ticket.state = 'admitted';
+      this.#forget(queued);
+      keys.push(waitKey(queued.request));
     }
     return keys;
   }
@@ -76,6 +110,29 @@ class Throttle {
     const headroom = Math.max(0, 1 - heldMs / LIMITS.throttleLagMs);
     this.#latest = { headroom, monoMs: this.#node.now.monoMs };
     this.#addTokens(headroom);
+  }
+
+  /** A full queue evicts from its busiest owner, so that one owner cannot shut the others out. */
+  #makeRoomFor(owner: string): boolean {
+    if (this.#byRequest.size < LIMITS.throttleQueue) return true;
+    const surplus = this.#queue.surplusFor(owner);
+    if (surplus === undefined) return false;
+    this.remove(surplus.request);
+    this.#evicted.push(surplus.request);
+    return true;
+  }
+
+  #forget(queued: Queued): void {
+    this.#byRequest.delete(queued.request);
+    this.#count(queued, -1);
+  }
+
+  #count({ counters }: Work, change: 1 | -1): void {
+    for (const counter of counters) {
+      const count = (this.#pending.get(counter) ?? 0) + change;
+      if (count === 0) this.#pending.delete(counter);
+      else this.#pending.set(counter, count);
+    }
   }
 
   #takeToken(): boolean {

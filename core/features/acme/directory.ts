@@ -12,8 +12,8 @@ import { answer, type Outcome } from './web/answer.ts';
 import { problem } from './web/problem.ts';
 
 /** Runs a handler for the CA or profile in the URL. Throws if that has no directory. */
-export function scopedBy<C extends Call>(member: keyof Scope, run: (call: C) => Outcome) {
-  return (call: C): Outcome => {
+export function scopedBy<C extends Call, O>(member: keyof Scope, run: (call: C) => O) {
+  return (call: C): O => {
     const { policy } = call;
     const name = call.ids[0]!;
     const scope = { [member]: name };

@@ -10,6 +10,7 @@ import type { JsonObject } from '../../../lib/json.ts';
 import { isDevice } from '../../../lib/names/device.ts';
 import { type Identifier, isWildcard } from '../../../lib/names/identifier.ts';
 import { formatTime } from '../../../lib/time.ts';
+import { throttleOf } from '../../../runtime/throttle.ts';
 import { grantingKey } from '../accounts/grant.ts';
 import type { Transaction } from '../app.ts';
 import {
@@ -27,6 +28,7 @@ import { enforceMailLimit, enforceOrderLimits } from '../orders/rules.ts';
 import type { Policy } from '../policy.ts';
 import { newObjectId } from '../records/creator.ts';
 import { AUTHORIZATION } from '../records/kinds.ts';
+import { orderRateKeys, PREAUTH_PREFIX } from '../records/rates.ts';
 import {
   type AuthorizationSpec,
   activeChallenge,
@@ -39,7 +41,7 @@ import {
 } from '../records/records.ts';
 import type { AccountCall, Call } from '../request.ts';
 import { reusableOf } from '../state.ts';
-import { answer, type Outcome, waitFor } from '../web/answer.ts';
+import { answer, type Outcome, type Throttled, waitFor } from '../web/answer.ts';
 import { stringMember } from '../web/payload-members.ts';
 import { problem } from '../web/problem.ts';
 import { retryAfterSecs } from './attempts.ts';
@@ -48,7 +50,7 @@ import { recordMembers } from './persistent-record.ts';
 import { type Cover, coveringAuthorizations, domainKey, wantsSubdomains } from './subdomain.ts';
 
 /** POST new-authz (§7.4.1). */
-export function newAuthorization(call: AccountCall): Outcome {
+export function newAuthorization(call: AccountCall): Outcome | Throttled {
   const { tx, policy, signed } = call;
   const payload = signed.payload;
   if (payload === undefined) throw problem('malformed', 'new-authz requires a payload');
@@ -79,6 +81,11 @@ export function newAuthorization(call: AccountCall): Outcome {
     covers,
   );
   if (reused === undefined) enforceMailLimit(call, holder, [reading.value]);
+  // An authorization that is reused starts no work.
+  if (reused === undefined && !throttleOf(tx.node).tryAdmit(tx.memory)) {
+    const counters = orderRateKeys(account, [reading.value], call.web.client, PREAUTH_PREFIX);
+    return { kind: 'throttled', owner: account, counters };
+  }
   const grantedBy = reused || subdomains ? undefined : grantingKey(tx, holder, reading.value);
   const how = { subdomains, grantedBy, request: call.web };
   const id = reused ?? createAuthorization(tx, policy, account, reading.value, how);

@@ -10,6 +10,7 @@ import { isDevice } from '../../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../../lib/names/identifier.ts';
 import { senderMember } from '../../../lib/sender.ts';
 import { backdatingMs, formatTime } from '../../../lib/time.ts';
+import { throttleOf } from '../../../runtime/throttle.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import { grantingKey } from '../accounts/grant.ts';
 import type { Transaction } from '../app.ts';
@@ -28,6 +29,7 @@ import { ACME_LIMITS } from '../limits.ts';
 import type { Policy } from '../policy.ts';
 import { certificatePath, newObjectId } from '../records/creator.ts';
 import { CERTIFICATE, ORDER } from '../records/kinds.ts';
+import { orderRateKeys } from '../records/rates.ts';
 import {
   authorizationEndMs,
   authorizationStatuses,
@@ -38,7 +40,7 @@ import {
 } from '../records/records.ts';
 import type { AccountCall } from '../request.ts';
 import { readAutoRenewal, renewalBody } from '../star/auto-renewal.ts';
-import { answer, type Outcome, waitFor } from '../web/answer.ts';
+import { answer, type Outcome, type Throttled, waitFor } from '../web/answer.ts';
 import { optionalString } from '../web/payload-members.ts';
 import { errorObject, type Problem, problem, type Subproblem } from '../web/problem.ts';
 import { cappedByChain, readPeriod } from './period.ts';
@@ -46,7 +48,7 @@ import { type Choice, chosenIssuer, mailTerms, requireAllowedNames } from './pro
 import { enforceMailLimit, enforceOrderLimits, hasExemptionsLeft } from './rules.ts';
 
 /** POST new-order (§7.4). */
-export function newOrder(call: AccountCall): Outcome {
+export function newOrder(call: AccountCall): Outcome | Throttled {
   const { tx, policy, signed } = call;
   const payload = signed.payload;
   if (payload === undefined) throw problem('malformed', 'new-order requires a payload');
@@ -72,6 +74,11 @@ export function newOrder(call: AccountCall): Outcome {
   const reused = reusableAuthorizations(call, account, identifiers, minReuseLifetimeMs(policy));
   const fresh = identifiers.filter((_, index) => reused[index] === undefined);
   enforceMailLimit(call, signed.account, fresh);
+  // Every refusal comes before the queue, and every write after it.
+  if (!throttleOf(tx.node).tryAdmit(tx.memory)) {
+    const counters = orderRateKeys(account, identifiers, call.web.client);
+    return { kind: 'throttled', owner: account, counters };
+  }
   const granted = fresh.filter((name) => grantingKey(tx, signed.account, name) !== undefined);
   const grantedBy = granted[0] && grantingKey(tx, signed.account, granted[0]);
   const authorizations = identifiers.map((identifier, index) => {

@@ -5,10 +5,12 @@
 import { registerMember } from '../../../crdt/fields.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import { featureGate } from '../../../gossip/versions/gates.ts';
+import { LIMITS } from '../../../lib/limits.ts';
 import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
 import { domainOf, mailboxOf } from '../../../lib/names/mail-address.ts';
 import { constraintViolation } from '../../../lib/names/name-constraints.ts';
 import { DAY_MS } from '../../../lib/time.ts';
+import { throttleOf } from '../../../runtime/throttle.ts';
 import type { Transaction } from '../app.ts';
 import type { Rules } from '../contract/rules.ts';
 import { ACME_LIMITS } from '../limits.ts';
@@ -81,7 +83,7 @@ export function ruleViolation(
 /**
  * Throws rateLimited if the account, a name or the client has reached its hourly limit of orders.
  * Other accounts count against a name only with their certificates, because anyone can place an order.
- * Pre-authorizations have the same limits but are counted separately.
+ * Pre-authorizations have the same limits but are counted separately. Queued orders count too.
  */
 export function enforceOrderLimits(
   { tx, policy, web }: Call,
@@ -94,7 +96,12 @@ export function enforceOrderLimits(
   if (rules === undefined) return;
   const perAccount = rulesFor(policy, account).find((one) => one.ordersPerHour)?.ordersPerHour;
   const wait = (key: RateKey, limit: number | undefined): number => {
-    return limit === undefined ? 0 : rates.waitMs(key, limit, tx.now.monoMs);
+    if (limit === undefined) return 0;
+    const ms = rates.waitMs(key, limit, tx.now.monoMs);
+    const queued = throttleOf(tx.node).pendingBefore(tx.memory, key);
+    if (ms > 0 || queued === 0) return ms;
+    // A queued order may still be abandoned, so the client can try again once all have left.
+    return rates.waitMs(key, limit - queued, tx.now.monoMs) > 0 ? LIMITS.throttleWaitMs : 0;
   };
   const of = what === 'orders' ? '' : PREAUTH_PREFIX;
   const ofAccount = wait(`account ${of}${account.id}`, perAccount);

@@ -45,6 +45,20 @@ export function nameRateKey(account: string, name: Identifier): RateKey {
   return `name ${account} ${identifierKey(name)}`;
 }
 
+/** The counters of an order, or of a pre-authorization if `prefix` is `PREAUTH_PREFIX`. */
+export function orderRateKeys(
+  account: string,
+  names: readonly Identifier[],
+  client: string | undefined,
+  prefix = '',
+): readonly RateKey[] {
+  return [
+    `account ${prefix}${account}`,
+    ...names.map((name) => nameRateKey(prefix + account, name)),
+    ...(client ? [`client ${prefix}${client}` as const] : []),
+  ];
+}
+
 export class Rates {
   readonly #limit: number;
   /** A few slots per key, with the most recently counted key last. */
@@ -96,8 +110,7 @@ function keysOf(record: StoredRecord, nowMs: number): readonly RateKey[] {
   if (record.kind === 'order') {
     const { account, identifiers, createdMs, client, renewalOf } = orderSpec(record);
     if (createdMs < nowMs - HOUR_MS || renewalOf !== undefined) return [];
-    const names = identifiers.map((name) => nameRateKey(account, name));
-    return [`account ${account}`, ...names, ...(client ? [`client ${client}` as const] : [])];
+    return orderRateKeys(account, identifiers, client);
   }
   if (record.kind === 'certificate') {
     if (!CERTIFICATE.read(record, 'made') || issuedMsOf(record) < nowMs - HOUR_MS) return [];
@@ -113,9 +126,7 @@ function keysOf(record: StoredRecord, nowMs: number): readonly RateKey[] {
         ? [`mailbox ${mailboxOf(identifier.value)}`, `mails of ${account}`]
         : [];
     if (alone === undefined) return mails;
-    const name = nameRateKey(PREAUTH_PREFIX + account, identifier);
-    const client = alone.client && (`client ${PREAUTH_PREFIX}${alone.client}` as const);
-    return [...mails, `account ${PREAUTH_PREFIX}${account}`, name, ...(client ? [client] : [])];
+    return [...mails, ...orderRateKeys(account, [identifier], alone.client, PREAUTH_PREFIX)];
   }
   const created = ACCOUNT.read(record, 'made');
   if (created?.client === undefined || (created.createdMs ?? nowMs) < nowMs - HOUR_MS) return [];

@@ -5,6 +5,7 @@
 import type { RecordKey } from '../../../crdt/record.ts';
 import type { Json } from '../../../lib/json.ts';
 import type { WebResponse } from '../../../lib/web.ts';
+import type { Work } from '../../../runtime/throttle.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import type { Policy } from '../policy.ts';
 import { type Problem, problem, problemDocument } from './problem.ts';
@@ -29,6 +30,11 @@ export interface Link {
 export type Outcome =
   | { readonly kind: 'answer'; readonly answer: Answer }
   | { readonly kind: 'wait'; readonly key: RecordKey; readonly ms: number };
+
+/** A request for new work has passed every check, but the throttle has not admitted it. */
+export interface Throttled extends Work {
+  readonly kind: 'throttled';
+}
 
 export function answer(status: number, parts: Omit<Answer, 'status'> = {}): Outcome {
   return { kind: 'answer', answer: { status, ...parts } };

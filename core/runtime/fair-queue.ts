@@ -1,0 +1,46 @@
+// A queue whose owners take turns (round robin), so that one with many entries delays the others
+// by only one entry each.
+// Invariant: between two turns of an owner that has entries, no other owner has more than one.
+
+export class FairQueue<T> {
+  /** By owner, in the order of their turns. Each owner's entries are oldest first, and never empty. */
+  readonly #byOwner = new Map<string, T[]>();
+
+  push(owner: string, entry: T): void {
+    const entries = this.#byOwner.get(owner);
+    if (entries === undefined) this.#byOwner.set(owner, [entry]);
+    else entries.push(entry);
+  }
+
+  /** Takes the oldest entry of the owner whose turn it is. */
+  shift(): T | undefined {
+    for (const [owner, entries] of this.#byOwner) {
+      this.#byOwner.delete(owner);
+      if (entries.length > 1) this.#byOwner.set(owner, entries);
+      return entries.shift();
+    }
+    return undefined;
+  }
+
+  /** The entry must be in the queue. */
+  remove(owner: string, entry: T): void {
+    const entries = this.#byOwner.get(owner)!;
+    entries.splice(entries.indexOf(entry), 1);
+    if (entries.length === 0) this.#byOwner.delete(owner);
+  }
+
+  /**
+   * The entry to drop when the queue is full and `owner` has a new one: the newest entry of the
+   * owner that has the most. Undefined if `owner` would then have the most itself.
+   */
+  surplusFor(owner: string): T | undefined {
+    let most = (this.#byOwner.get(owner)?.length ?? 0) + 1;
+    let surplus: T | undefined;
+    for (const entries of this.#byOwner.values()) {
+      if (entries.length <= most) continue;
+      most = entries.length;
+      surplus = entries.at(-1);
+    }
+    return surplus;
+  }
+}
