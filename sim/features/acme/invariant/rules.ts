@@ -2,8 +2,9 @@
 // created. No order is created or certificate signed for a forbidden name, and hourly limits are
 // neither exceeded nor applied early.
 // Detects: orders and signatures for forbidden names; one order, account or email too many; rate
-// limit errors below the limit. Misses: usage on nodes that have not synced yet, or from before the
-// process started; the limits of orders that replace a certificate, which may be exempt.
+// limit errors below the limit; an order that queues although it is over a limit. Misses: usage on
+// nodes that have not synced yet, or from before the process started; the limits of orders that
+// replace a certificate, which may be exempt.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { registerValue } from '../../../../core/crdt/lattice.ts';
@@ -17,12 +18,14 @@ import {
 } from '../../../../core/features/acme/records/records.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import type { Now } from '../../../../core/lib/time.ts';
-import type { Checker } from '../../../check/checker.ts';
-import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
+import type { Checker, Observed } from '../../../check/checker.ts';
+import { nodeFinding, originOf, recordFinding, recordText } from '../../../check/explanation.ts';
 import { type Held, perWrite, type WriteJudge } from '../../../check/writes.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { isClosedNow, mayOrder } from '../model/rules.ts';
+import { FAIRNESS, isNewWork, queuedBy } from './fair-queue.ts';
 
 const INVARIANT = 'every node enforces the name policy and rate limits';
 const HOUR_MS = 3_600_000;
@@ -35,6 +38,8 @@ interface AtNode {
   policy: Policy;
   /** Event times on the node's clock, by rate limit key (account, name, client and so on). */
   readonly moments: Map<string, number[]>;
+  /** The open requests for new work. Those in the queue count against the limits. */
+  readonly open: Map<number, WebRequest>;
 }
 
 export function rules(): Checker {
@@ -43,12 +48,17 @@ export function rules(): Checker {
 
 function judgeOf(node: number, world: WorldView): WriteJudge {
   const { policy, disk } = world.nodes[node]!;
-  const at: AtNode = { policy, moments: new Map() };
+  const at: AtNode = { policy, moments: new Map(), open: new Map() };
   const model = (held: Held) => ({ ...at, get: (kind: string, id: string) => held({ kind, id }) });
   const found = (id: string, what: string) => recordFinding(world, INVARIANT, node, id, what);
   return {
-    step: ({ input }) => {
+    step: (step, held) => {
+      const { input } = step;
       if (input.kind === 'configure') at.policy = input.policy;
+      if (input.kind === 'abandon') at.open.delete(input.request);
+      if (isNewWork(input)) at.open.set(input.request, input.web);
+      const error = errorInQueuing(at, step, held);
+      return error === undefined ? undefined : nodeFinding(world, FAIRNESS, node, error);
     },
     write: ({ records }, held, { now }) => {
       for (const record of at.policy.rules ? records : []) {
@@ -71,6 +81,7 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
       return denied && found(id, `signs for ${denied.value}, which the policy denies`);
     },
     reply: ({ input, response }, { now }) => {
+      at.open.delete(input.request);
       if (input.kind !== 'request' || response.from || !at.policy.rules) return undefined;
       const { account } = metadataOf(input.web);
       const { client = '' } = input.web;
@@ -83,9 +94,9 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
 
 /** Why the node should not have created this record, if it should not. */
 function errorIn(
-  { policy, moments }: AtNode,
+  at: AtNode,
   record: StoredRecord,
-  { monoMs }: Now,
+  now: Now,
   model: Parameters<typeof mayOrder>[0],
 ): string | undefined {
   if (record.kind === 'order') {
@@ -93,16 +104,36 @@ function errorIn(
     if (orderSpec(record).replaced !== undefined) return undefined;
   }
   const account = model.get('account', String(registerMember(record, 'made', 'account')));
-  const full = limitsOf(policy, record, account).find(([key, limit]) => {
+  return reachedLimit(at, keysOf(record), account, now);
+}
+
+/** Why the node should have refused the order that it queues in this step, if it should. */
+function errorInQueuing(at: AtNode, step: Observed<'step'>, held: Held): string | undefined {
+  const web = queuedBy(step)?.web;
+  if (web === undefined) return undefined;
+  const { route, account = '', payload, isGenuine } = metadataOf(web);
+  if (!isGenuine || route !== 'new-order' || payload?.['replaces'] !== undefined) return undefined;
+  const holder = held({ kind: 'account', id: account });
+  const reached = reachedLimit(at, keysOfRequest(web), holder, step.now);
+  return reached && `queues an order, although ${reached}`;
+}
+
+function reachedLimit(
+  { policy, moments }: AtNode,
+  keys: readonly string[],
+  account: StoredRecord | undefined,
+  { monoMs }: Now,
+): string | undefined {
+  const full = limitsOf(policy, keys, account).find(([key, limit]) => {
     return since(moments.get(key), monoMs - HOUR_MS) >= limit;
   });
   return full && `${full[0]} has reached its hourly limit of ${full[1]}`;
 }
 
-/** The hourly limits that apply to a record. */
+/** The hourly limits of these keys. */
 function limitsOf(
   { rules: all, mail }: Policy,
-  record: StoredRecord,
+  keys: readonly string[],
   account: StoredRecord | undefined,
 ): readonly (readonly [key: string, most: number])[] {
   const kid = String(account && registerMember(account, 'eab', 'kid'));
@@ -116,7 +147,7 @@ function limitsOf(
     mails: mail?.mailsPerAccountHour,
     mailbox: mail?.mailsPerMailboxHour,
   };
-  return keysOf(record).flatMap((key) => {
+  return keys.flatMap((key) => {
     const limit = limits[key.split(' ')[0]!];
     return limit === undefined ? [] : [[key, limit] as const];
   });
@@ -149,6 +180,14 @@ function keysOf(record: StoredRecord): readonly string[] {
   return renewalOf === undefined ? keysFor(account, identifiers, client) : [];
 }
 
+/** The keys that a request for new work counts against while it is queued. */
+function keysOfRequest(web: WebRequest): readonly string[] {
+  const { route, account = '', payload = {} } = metadataOf(web);
+  const names = [payload['identifiers'] ?? payload['identifier']].flat().filter(Boolean);
+  const keys = keysFor(account, names as unknown as readonly Identifier[], web.client);
+  return route === 'new-authz' ? keys.map((key) => `${key} alone`) : keys;
+}
+
 function keysFor(account: string, names: readonly Identifier[], client?: string): string[] {
   const perName = names.map(({ value }) => `name ${account} ${value}`);
   return [`account ${account}`, ...perName, `client ${client}`];
@@ -156,7 +195,7 @@ function keysFor(account: string, names: readonly Identifier[], client?: string)
 
 /** Whether any limit that applies to this request may have been reached. */
 function isFull(
-  { policy: { rules: all, mail }, moments }: AtNode,
+  { policy: { rules: all, mail }, moments, open }: AtNode,
   { account, client }: { readonly account: string | undefined; readonly client: string },
   { monoMs }: Now,
 ): boolean {
@@ -164,9 +203,12 @@ function isFull(
   const limits = [all, ...all.bindings.values(), ...all.accounts.values()].flatMap((one) => {
     return one.ordersPerHour ?? [];
   });
-  return [...moments].some(([key, times]) => {
+  const usage = new Map<string, number>();
+  for (const [key, times] of moments) usage.set(key, since(times, monoMs - HOUR_MS - SLOT_MS));
+  for (const key of [...open.values()].flatMap(keysOfRequest))
+    usage.set(key, (usage.get(key) ?? 0) + 1);
+  return [...usage].some(([key, recent]) => {
     const [what, requester] = key.split(' ');
-    const recent = since(times, monoMs - HOUR_MS - SLOT_MS);
     if (what === 'account') return requester === account && recent >= Math.min(...limits);
     if (what === 'mails') return requester === account && recent >= mail!.mailsPerAccountHour;
     if (what === 'mailbox') return recent >= mail!.mailsPerMailboxHour;

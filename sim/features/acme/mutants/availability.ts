@@ -3,6 +3,7 @@
 import { rejectRequest } from '../../../../core/features/acme/routes.ts';
 import { busyAnswer } from '../../../../core/features/acme/web/answer.ts';
 import { Bootstrap } from '../../../../core/gossip/bootstrap/bootstrap.ts';
+import { Throttle } from '../../../../core/runtime/throttle.ts';
 import {
   type Mutant,
   onInput,
@@ -12,6 +13,7 @@ import {
   UNCHANGED,
 } from '../../../check/mutant.ts';
 import { SECOND } from '../../../lib/clock.ts';
+import type { ClientDecision } from '../../../plan/plan.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { Effect, Input } from '../../../world/types.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
@@ -19,6 +21,16 @@ import { metadataOf } from '../client/exchange-metadata.ts';
 const SMALL = { clients: 1, safetySecs: 10, gossipIntervalMs: 5000 };
 /** The run's own deadline outlasts a defect of ten minutes. */
 const LONG_OUTAGE = { ...SMALL, permanentFault: 2, livenessSecs: 900 };
+const CONGESTED = {
+  nodes: 2,
+  clients: 2,
+  sticky: 1,
+  safetySecs: 30,
+  flowsPerHour: 0,
+  throttleBurst: 1,
+  throttleRefillMs: 1500,
+  throttleSlowRefillMs: 3000,
+};
 
 export const AVAILABILITY: readonly Mutant[] = [
   {
@@ -109,6 +121,29 @@ export const AVAILABILITY: readonly Mutant[] = [
       }),
     ],
   },
+  {
+    name: 'admits queued orders in the order of their arrival',
+    what: 'an account waits for all orders that a busy one has queued before it',
+    catchers: ['fair-queue'],
+    seeds: 2,
+    options: CONGESTED,
+    // Both clients register. Then client 1 takes the token, and queues behind three other orders.
+    script: [
+      ...[0, 1].map((client) => flow(4, client, 'connect', { node: 0 })),
+      ...[0, 1].map((client) => orderAt(5, client)),
+      orderAt(20, 1),
+      ...[20.1, 20.2, 20.3].map((secs) => orderAt(secs, 0)),
+      orderAt(20.4, 1),
+    ],
+    build: UNCHANGED,
+    patches: [
+      patch(Throttle, 'enqueue', (real) => {
+        return function (this: Throttle, request, memory, work) {
+          return real.call(this, request, memory, { ...work, owner: '' });
+        };
+      }),
+    ],
+  },
 ];
 
 function refuse({ node }: Machine, request: number): readonly Effect[] {
@@ -130,4 +165,18 @@ function isFor(route: string, input: Input): boolean {
 function missesMember({ node }: Machine): boolean {
   const { gossip } = node!.context;
   return gossip?.membership.peers.some((peer) => !gossip.links.to(peer).mayBeUp()) ?? false;
+}
+
+function orderAt(secs: number, client: number): ClientDecision {
+  const identifiers = [{ type: 'dns', value: `c${client}-${secs}.example` }];
+  return flow(secs, client, 'certificate', { identifiers });
+}
+
+function flow(
+  secs: number,
+  client: number,
+  operation: string,
+  members: ClientDecision['with'],
+): ClientDecision {
+  return { kind: 'client', atUs: Math.round(secs * SECOND), client, operation, with: members };
 }
