@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import type { Relayed, WebResponse } from '../core/lib/web.ts';
 import type { Effect, Input } from '../core/modules.ts';
 import type { CallOutcome } from '../core/runtime/peer-call.ts';
+import { SLICE_MS } from '../io/driver/pacer.ts';
 import { Driver, type Ports } from './driver.ts';
 
 const WEB = { method: 'POST', target: '/', contentType: 'application/jose+json', body: '{}' };
@@ -74,6 +75,23 @@ test('a forwarded request identifies the node that forwarded it', () => {
   const [, first, second] = inputs;
   assert.not.ok('via' in first!);
   assert.equal((second as Extract<Input, { kind: 'request' }>).via, via);
+});
+
+test('a burst does not hold up other inputs, and a request abandoned in it never runs', async () => {
+  let monoMs = 0;
+  const work = (): readonly Effect[] => {
+    monoMs += SLICE_MS;
+    return [];
+  };
+  const { driver, inputs } = driverOf(work, undefined, { now: () => ({ wallMs: 0, monoMs }) });
+  const [, abandon] = [1, 2, 3].map(() => driver.request(WEB, () => {}));
+  abandon!();
+  driver.submit({ kind: 'tick' });
+  await turn();
+  assert.equal(
+    inputs.map(({ kind }) => kind),
+    ['boot', 'request', 'tick', 'request'],
+  );
 });
 
 test('any outcome of a forwarded request becomes exactly one input', async () => {

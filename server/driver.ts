@@ -15,6 +15,7 @@ import type { Akamu, Command, Effect, Input, ResultOf } from '../core/modules.ts
 import type { StateMachine } from '../core/runtime/executor.ts';
 import type { Answered } from '../core/runtime/host/host.ts';
 import { type DriverPorts, RuntimeDriver } from '../io/driver/driver.ts';
+import { Pacer } from '../io/driver/pacer.ts';
 import type { LogKey } from './features/issuance-log/log-signer.ts';
 
 declare module './node/engine.ts' {
@@ -43,6 +44,8 @@ export type Watch = Ports['watch'];
 
 export class Driver extends RuntimeDriver<Akamu, Command> {
   readonly #entropy: Ports['entropy'];
+  /** A forwarded request has waited once already, so it does not join the clients' backlog. */
+  readonly #pacers: { readonly direct: Pacer; readonly forwarded: Pacer };
 
   constructor(node: StateMachine<Input, Effect>, ports: Ports) {
     const pass = <T>(result: Promise<T>, done: (value: T) => void): void => {
@@ -74,6 +77,8 @@ export class Driver extends RuntimeDriver<Akamu, Command> {
       },
     });
     this.#entropy = ports.entropy;
+    const monoMs = (): number => ports.now().monoMs;
+    this.#pacers = { direct: new Pacer(monoMs), forwarded: new Pacer(monoMs) };
   }
 
   /**
@@ -81,10 +86,24 @@ export class Driver extends RuntimeDriver<Akamu, Command> {
    * possibly before this returns. The returned function abandons the request.
    */
   request(web: WebRequest, answered: Answered<Akamu['response']>, via?: Via): () => void {
-    const request = this.host.open(answered);
-    const input = { kind: 'request', request, web, entropy: this.#entropy(32) } as const;
-    this.submit(via === undefined ? input : { via, ...input });
-    return () => this.host.abandon(request);
+    let request: number | undefined;
+    let isAbandoned = false;
+    this.#pacers[via === undefined ? 'direct' : 'forwarded'].run((waitedMs) => {
+      if (isAbandoned) return;
+      request = this.host.open(answered);
+      const input = {
+        kind: 'request',
+        request,
+        web,
+        entropy: this.#entropy(32),
+        waitedMs,
+      } as const;
+      this.submit(via === undefined ? input : { via, ...input });
+    });
+    return () => {
+      isAbandoned = true;
+      if (request !== undefined) this.host.abandon(request);
+    };
   }
 
   override command<C extends Command>(
