@@ -204,8 +204,8 @@ cluster: what several nodes cost and give, clients choosing a node at random for
   --sticky             a cluster takes part whose clients stay with one node each
 
 overload: unconfirmed acknowledgements in a mass renewal on three nodes
-  --clients 1000       clients, which all start at once
-  --seconds 60         for how long they start new orders
+  --clients 1000       clients, which all start at once: in a burst, then sustained
+  --seconds 60         length of the sustained load
   --before CHECKOUT    also measure another built checkout
 
 log: what the issuance log costs when it is short, and when it is long

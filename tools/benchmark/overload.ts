@@ -1,13 +1,16 @@
 // The overload benchmark: a mass renewal on three nodes. All clients start at once, and pick a node
-// at random for every request. It counts the acknowledgements that no peer confirmed.
-// Invariant: the initial burst is part of the measurement.
+// at random for every request. It counts the acknowledgements that no peer confirmed, in two loads:
+// a sudden burst on an idle cluster, and sustained load from clients that are already connected.
+// Invariant: each load has a new cluster, and its first seconds are part of the measurement.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { programIn, startCluster, sumOfMetric } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
-import { openClients, runFlows } from '../load/load.ts';
+import { type Budget, type Load, newClient, openClients, runFlows } from '../load/load.ts';
 import type { AcmeClient } from '../rig/acme-client.ts';
 import type { AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { getText } from '../rig/connection.ts';
+import { cpuMsOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import { figure, percentile, table } from './report.ts';
 
@@ -23,7 +26,10 @@ export interface OverloadBenchOptions {
 
 export interface OverloadRow {
   readonly build: 'this' | 'before';
+  readonly load: keyof typeof LOADS;
   readonly certsPerSecond: number;
+  /** Of all nodes together. */
+  readonly cpuMsPerCert: number;
   readonly p99Ms: number;
   /** Responses that waited for a peer. */
   readonly acknowledgements: number;
@@ -33,7 +39,15 @@ export interface OverloadRow {
   readonly failures: readonly string[];
 }
 
+/** The arguments of `openClients`, for one client. */
+type Opening = [Load, directoryUrl: string, Map<string, string>, origins: readonly string[]];
+
+const LOADS = { burst: prepareBurst, sustained: prepareSustained };
 const NODES = 3;
+const BURST_ACCOUNTS = 9;
+const BURST_FLOWS_PER_CLIENT = 2;
+/** Long enough for the nodes to close their idle connections to each other. */
+const IDLE_MS = 25_000;
 const REGISTRATIONS_AT_ONCE = 50;
 /** A slow response should show in the latency, and not end the run. */
 const TIMEOUT_MS = 120_000;
@@ -48,9 +62,11 @@ export async function runOverload(
   const testbed = await openTestbed(options.directory);
   try {
     const rows: OverloadRow[] = [];
-    for (const [build, each] of builds) {
-      print(`${build}: ${options.clients} clients for ${options.seconds} s`);
-      rows.push({ build, ...(await measure(testbed, options, each)) });
+    for (const load of Object.keys(LOADS) as OverloadRow['load'][]) {
+      for (const [build, each] of builds) {
+        print(`${build}: ${load} load of ${options.clients} clients`);
+        rows.push({ build, load, ...(await measure(testbed, options, load, each)) });
+      }
     }
     return rows;
   } finally {
@@ -59,10 +75,21 @@ export async function runOverload(
 }
 
 export function renderOverload(rows: readonly OverloadRow[]): string {
-  const titles = ['build', 'certs/s', 'p99 ms', 'acknowledgements', 'unconfirmed %', 'retries'];
+  const titles = [
+    'load',
+    'build',
+    'certs/s',
+    'CPU ms',
+    'p99 ms',
+    'acks',
+    'unconfirmed %',
+    'retries',
+  ];
   const lines = rows.map((row) => [
+    row.load,
     row.build,
     figure(row.certsPerSecond),
+    figure(row.cpuMsPerCert),
     figure(row.p99Ms),
     String(row.acknowledgements),
     figure((100 * row.unconfirmed) / row.acknowledgements),
@@ -74,9 +101,10 @@ export function renderOverload(rows: readonly OverloadRow[]): string {
 
 async function measure(
   testbed: Testbed,
-  { clients: workers, seconds }: OverloadBenchOptions,
+  options: OverloadBenchOptions,
+  name: OverloadRow['load'],
   each: Partial<AkamuOptions>,
-): Promise<Omit<OverloadRow, 'build'>> {
+): Promise<Omit<OverloadRow, 'build' | 'load'>> {
   const cluster = await startCluster(testbed, NODES, each);
   const clients: AcmeClient[] = [];
   let retries = 0;
@@ -90,18 +118,18 @@ async function measure(
       timeoutMs: TIMEOUT_MS,
       onRetry: () => retries++,
     };
-    const open = () => openClients(load, nodes[0]!.directoryUrl, keyAuthorizations, origins);
-    while (clients.length < workers) {
-      const length = Math.min(REGISTRATIONS_AT_ONCE, workers - clients.length);
-      clients.push(...(await Promise.all(Array.from({ length }, open))).flat());
-    }
+    const opening: Opening = [load, nodes[0]!.directoryUrl, keyAuthorizations, origins];
+    const budget = await LOADS[name](options, opening, clients);
     const pool = new CsrPool('o');
-    pool.fill(workers);
+    pool.fill(budget.flows ?? options.clients);
+    const cpuMs = (): number => nodes.reduce((sum, { pid }) => sum + cpuMsOf(pid), 0);
+    const startCpuMs = cpuMs();
     const start = await countAcknowledgements(nodes);
-    const { latenciesMs, elapsedMs, failures } = await runFlows(clients, pool, { seconds });
+    const { latenciesMs, elapsedMs, failures } = await runFlows(clients, pool, budget);
     const end = await countAcknowledgements(nodes);
     return {
       certsPerSecond: latenciesMs.length / (elapsedMs / 1000),
+      cpuMsPerCert: (cpuMs() - startCpuMs) / latenciesMs.length,
       p99Ms: percentile(latenciesMs, 99),
       acknowledgements: end.all - start.all,
       unconfirmed: end.unconfirmed - start.unconfirmed,
@@ -112,6 +140,38 @@ async function measure(
     for (const client of clients) client.close();
     await cluster.close();
   }
+}
+
+/** Adds clients that share a few accounts, and have neither a connection nor a nonce yet. */
+async function prepareBurst(
+  { clients: count }: OverloadBenchOptions,
+  opening: Opening,
+  clients: AcmeClient[],
+): Promise<Budget> {
+  const [load, ...rest] = opening;
+  const accounts = Math.min(BURST_ACCOUNTS, count);
+  clients.push(...(await openClients({ ...load, workers: accounts, accounts }, ...rest)));
+  for (const client of clients) client.close();
+  while (clients.length < count) {
+    const { key, kid } = clients[clients.length % accounts]!;
+    clients.push(Object.assign(newClient(key, ...opening), { kid }));
+  }
+  await sleep(IDLE_MS);
+  return { flows: BURST_FLOWS_PER_CLIENT * count };
+}
+
+/** Adds clients that have just registered an account each. */
+async function prepareSustained(
+  { clients: count, seconds }: OverloadBenchOptions,
+  opening: Opening,
+  clients: AcmeClient[],
+): Promise<Budget> {
+  while (clients.length < count) {
+    const length = Math.min(REGISTRATIONS_AT_ONCE, count - clients.length);
+    const opened = await Promise.all(Array.from({ length }, () => openClients(...opening)));
+    clients.push(...opened.flat());
+  }
+  return { seconds };
 }
 
 async function countAcknowledgements(nodes: readonly AkamuProcess[]) {

@@ -64,19 +64,30 @@ export async function openClients(
   const clients: AcmeClient[] = [];
   for (let i = 0; i < load.workers; i++) {
     const own = nodes?.filter((_, at) => !load.isSticky || at === i % nodes.length);
-    const client = new AcmeClient(directoryUrl, {
-      key: keys[i % keys.length]!,
-      solver: http01Solver(keyAuthorizations),
-      firstPollMs: firstPollMsFor(load.workers),
-      transport: own && connectTo(own, load.timeoutMs),
-      failFast: load.onRetry === undefined,
-      hooks: { retried: (reason) => reason !== 'badNonce' && load.onRetry?.() },
-      maxNonceRetries: 3,
-    });
+    const client = newClient(keys[i % keys.length]!, load, directoryUrl, keyAuthorizations, own);
     await client.register();
     clients.push(client);
   }
   return clients;
+}
+
+/** A client that has not sent anything yet. It sends each request to one of `nodes` at random. */
+export function newClient(
+  key: SigningKey,
+  load: Load,
+  directoryUrl: string,
+  keyAuthorizations: Map<string, string>,
+  nodes?: readonly string[],
+): AcmeClient {
+  return new AcmeClient(directoryUrl, {
+    key,
+    solver: http01Solver(keyAuthorizations),
+    firstPollMs: firstPollMsFor(load.workers),
+    transport: nodes && connectTo(nodes, load.timeoutMs),
+    failFast: load.onRetry === undefined,
+    hooks: { retried: (reason) => reason !== 'badNonce' && load.onRetry?.() },
+    maxNonceRetries: 3,
+  });
 }
 
 /** Obtains one certificate from this node with a new account, and returns its chain. */
