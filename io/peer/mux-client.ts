@@ -1,10 +1,11 @@
 // Sends fast-channel calls over one multiplexed connection per peer, which costs less CPU than
-// an HTTP request for each. The upgrade is tried in the background after a plain call has succeeded.
-// Invariant: a call never waits for an upgrade. Without a usable connection it is a plain POST, so
-// older nodes and proxies that refuse the upgrade keep working.
+// an HTTP request for each. The first call is a plain POST, and the upgrade starts beside it.
+// Invariant: a call waits for an upgrade only briefly. Without a usable connection it is a plain
+// POST, so older nodes and proxies that refuse the upgrade keep working.
 
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
 import {
   KEEP_MS,
   NoAnswer,
@@ -17,11 +18,18 @@ import { CLOSING, encodeFrame, FrameReader, MUX_PATH, MUX_PROTOCOL } from './mux
 
 /** After a refused upgrade, or a connection that never worked, the next attempt waits this long. */
 const RETRY_MS = 60_000;
+/**
+ * For this long, further calls wait for an upgrade. Otherwise a burst opens hundreds of connections,
+ * and syncs queue behind them: a busy peer accepts only one in each turn of its event loop.
+ */
+const UPGRADE_WAIT_MS = 750;
 
 export class MuxClient {
   readonly #plain: PeerClient;
   /** By base URL. Undefined while an upgrade is in progress or backing off. */
   readonly #connections = new Map<string, Connection | undefined>();
+  /** By base URL, the upgrades that calls still wait for. */
+  readonly #upgrades = new Map<string, Promise<void>>();
   #isClosed = false;
 
   constructor(plain: PeerClient) {
@@ -30,18 +38,22 @@ export class MuxClient {
 
   /** Like `PeerClient.post`. The headers must be the same in all calls to one URL. */
   async post(request: PeerRequest): Promise<PeerResponse> {
-    const connection = this.#connections.get(request.url);
-    if (connection === undefined || !connection.isUsable(request.maxBytes)) {
-      const response = await this.#plain.post(request);
-      if (response.status === 200 && !this.#connections.has(request.url)) this.#upgrade(request);
-      return response;
+    const { url } = request;
+    if (!this.#connections.has(url)) {
+      const first = this.#plain.post(request);
+      this.#upgrade(request, first);
+      return await first;
     }
     const endMs = performance.now() + request.timeoutMs;
-    const response = await connection.call(request);
+    const rest = () => ({ ...request, timeoutMs: Math.max(1, endMs - performance.now()) });
+    const upgrade = this.#upgrades.get(url);
+    const call = upgrade === undefined ? request : await upgrade.then(rest);
+    const connection = this.#connections.get(url);
+    if (!connection?.isUsable(call.maxBytes)) return await this.#plain.post(call);
+    const response = await connection.call(call);
     if (response !== undefined && response.status !== CLOSING) return response;
     // The peer or a proxy may close a connection just as we use it, so retry once.
-    const timeoutMs = Math.max(1, endMs - performance.now());
-    return await this.#plain.post({ ...request, timeoutMs }, response === undefined);
+    return await this.#plain.post(rest(), response === undefined);
   }
 
   /** Closes all connections. Calls in flight fail. */
@@ -51,22 +63,31 @@ export class MuxClient {
     for (const connection of this.#connections.values()) connection?.close();
   }
 
-  #upgrade(request: PeerRequest): void {
+  #upgrade(request: PeerRequest, first: Promise<PeerResponse>): void {
     const { url } = request;
-    const ended = (hasWorked: boolean): void => {
+    const ended = (mayRetry: boolean): void => {
       this.#connections.set(url, undefined);
-      if (hasWorked) this.#connections.delete(url);
+      if (mayRetry) this.#connections.delete(url);
       else setTimeout(() => this.#connections.delete(url), RETRY_MS).unref();
     };
     this.#connections.set(url, undefined);
-    this.#plain.upgrade({ ...request, path: MUX_PATH }, MUX_PROTOCOL).then(
+    const upgrade = this.#plain.upgrade({ ...request, path: MUX_PATH }, MUX_PROTOCOL).then(
       ({ socket, headers }) => {
         const connection = new Connection(socket, headers, ended);
         this.#connections.set(url, connection);
         if (this.#isClosed) connection.close();
       },
-      () => ended(false),
+      // A peer that fails the plain call too has not refused the upgrade: it is down or starting.
+      () => {
+        first.then(
+          ({ status }) => ended(status !== 200),
+          () => ended(true),
+        );
+      },
     );
+    const wait = Promise.race([upgrade, delay(UPGRADE_WAIT_MS, undefined, { ref: false })]);
+    this.#upgrades.set(url, wait);
+    void wait.then(() => this.#upgrades.delete(url));
   }
 }
 

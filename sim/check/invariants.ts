@@ -152,6 +152,8 @@ export const SYMPTOMS = {
     'A client would get a certificate for a key that is known to be compromised.',
   'every node enforces the name policy and rate limits':
     'A client of {node} would get past the name policy or a rate limit, or be limited early.',
+  'a busy account does not hold up the others':
+    'Clients of {node} would wait or get 503, because one account sends many orders.',
   'an unavailable signer never fails an order':
     'A client would see its order fail because the CA key was briefly unavailable.',
 

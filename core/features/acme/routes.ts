@@ -7,7 +7,7 @@ import type { WebRequest, WebResponse } from '../../lib/web.ts';
 import { unreachablePeers } from '../../runtime/absence.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
-import { throttleOf } from '../../runtime/throttle.ts';
+import { throttleOf, type Work } from '../../runtime/throttle.ts';
 import type { Memory } from '../../runtime/transaction.ts';
 import { CA_PATHS } from '../ca/paths.ts';
 import { caById } from '../ca/policy.ts';
@@ -61,6 +61,7 @@ import {
   type Outcome,
   problemAnswer,
   renderAnswer,
+  type Throttled,
 } from './web/answer.ts';
 import { noncesOf } from './web/nonce.ts';
 import { coverageOf, Problem, parseProblemType, problem } from './web/problem.ts';
@@ -74,13 +75,13 @@ interface Route {
   readonly payload: 'get' | 'post' | 'both';
   /** `records`: a node that is behind could respond wrongly, such as with an incomplete CRL. */
   readonly about: 'records' | 'this node';
-  readonly run: (call: Call) => Outcome;
+  readonly run: (call: Call) => Outcome | Throttled;
   /** Set if a GET needs only the policy. */
   readonly runWithoutNode?: (call: CaCall) => Outcome;
 }
 
 /** A request that the throttle did not admit is queued, handed back or refused. */
-type Throttled =
+type Deferred =
   Wait | { readonly kind: 'yours' } | { readonly kind: 'refused'; readonly answer: Answer };
 
 const ROUTES: readonly Route[] = [
@@ -141,8 +142,6 @@ const SIGNED_METHODS = ['POST', 'OPTIONS'];
 /** Replaces an error that may be wrong because a peer has newer state. */
 const UNSURE = busyAnswer('some cluster nodes did not respond in time; try again');
 const QUEUE_FULL = busyAnswer('too many new orders are waiting; try again');
-/** The routes that start new work. Only these wait or fail when replication cannot keep up. */
-const THROTTLED: ReadonlySet<string> = new Set(['new-order', 'new-authz']);
 /** Tells the node that forwarded a request to serve the request itself. */
 const YOURS: WebResponse = {
   status: 503,
@@ -206,11 +205,15 @@ export function respondWithoutNode(policy: Policy, web: WebRequest): WebResponse
 }
 
 /** Turns a request away if this node has stopped, or may lack records that the answer depends on. */
-function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | undefined {
+function admit(
+  tx: Transaction,
+  { web, via, waitedMs = 0 }: ClientRequest,
+): WebResponse | undefined {
   const { gossip } = tx.node;
   if (gossip === undefined) return undefined;
   tx.gossip({ kind: 'client-request' });
-  if (via !== undefined) {
+  if (via === undefined) throttleOf(tx.node).noteBacklog(waitedMs);
+  else {
     tx.gossip({ kind: 'contact', peer: via.from });
     tx.memory.deadlineMonoMs =
       tx.now.monoMs + (via.isSpent ? ACME_LIMITS.relayedSpentMs : ACME_LIMITS.relayedMs);
@@ -243,7 +246,8 @@ function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
       const response = { status, headers, body, route: match.route.name, from };
       return type === undefined ? response : { ...response, problem: type };
     }
-    const outcome = runRoute(tx, input, match.route, match.ids, readQuery(search));
+    const result = runRoute(tx, input, match.route, match.ids, readQuery(search));
+    const outcome = result.kind === 'throttled' ? defer(tx, input, result) : result;
     if (outcome.kind === 'wait') return outcome;
     if (outcome.kind === 'yours') return YOURS;
     if (outcome.kind === 'refused') return frame(tx, web, match.route, outcome.answer, BUSY);
@@ -300,18 +304,15 @@ function runRoute(
   const request = signedRequest(tx, input, signer);
   if ('kind' in request) return request;
   checkPayload(route, request);
-  const throttled = THROTTLED.has(route.name) ? throttle(tx, input) : undefined;
-  return throttled ?? route.run({ tx, policy, web, ids, query, signed: request });
+  return route.run({ tx, policy, web, ids, query, signed: request });
 }
 
-/** Undefined if the request may start. It is authenticated, so its nonce is spent. */
-function throttle(tx: Transaction, { request, via }: ClientRequest): Throttled | undefined {
-  // The node may have stopped while the request was queued, and no peer would get the order.
+/** The request is authenticated, so its nonce is spent. */
+function defer(tx: Transaction, { request, via }: ClientRequest, work: Work): Deferred {
   if (tx.node.gossip?.membership.isStopped) return { kind: 'refused', answer: notReadyAnswer(tx) };
-  if (throttleOf(tx.node).tryAdmit(tx.memory)) return undefined;
   // A call between nodes would time out in the queue, and the caller may be less busy.
   if (via !== undefined) return { kind: 'yours' };
-  const wait = throttleOf(tx.node).enqueue(request, tx.memory);
+  const wait = throttleOf(tx.node).enqueue(request, tx.memory, work);
   if (wait === undefined) return { kind: 'refused', answer: QUEUE_FULL };
   tx.mark('a new order was queued');
   return { kind: 'wait', ...wait };
@@ -416,9 +417,9 @@ function signed<S extends Signer>(
   path: string,
   signer: S,
   payload: Route['payload'],
-  handler: (call: CallSignedBy<S>) => Outcome,
+  handler: (call: CallSignedBy<S>) => Outcome | Throttled,
 ): Route {
-  const run = (call: Call): Outcome => {
+  const run: Route['run'] = (call) => {
     assert(isSignedBy(call, signer), 'the request must be authenticated as its route requires');
     return handler(call);
   };

@@ -148,6 +148,26 @@ test('calls share one connection, and a slow one delays no other', async () => {
   });
 });
 
+test('a burst of calls waits for the upgrade, and opens no connection for each', async () => {
+  await withPeer(async ({ client, request, paths }) => {
+    const post = () => client.post({ ...request, body: Buffer.from('echo') });
+    await Promise.all(Array.from({ length: 20 }, post));
+    assert.equal(paths, ['/fast']);
+  });
+});
+
+test('a peer that was down is asked for the upgrade as soon as it is back', async () => {
+  await withPeer(async (peer) => {
+    const { client, request, server } = peer;
+    const { port } = server.address() as AddressInfo;
+    await once(server.close(), 'close');
+    const error = await client.post({ ...request, body: Buffer.from('') }).catch((one) => one);
+    assert.ok(error instanceof NoAnswer && !error.isSent);
+    await once(server.listen(port, '127.0.0.1'), 'listening');
+    await peer.connect();
+  });
+});
+
 test('a peer that refuses the upgrade is asked once, and gets plain requests', async () => {
   await withPeer(async ({ client, request, paths }) => {
     const post = () => client.post({ ...request, body: Buffer.from('echo') });

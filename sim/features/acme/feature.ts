@@ -6,6 +6,7 @@ import { answers } from './invariant/answers.ts';
 import { availability } from './invariant/availability.ts';
 import { control } from './invariant/control.ts';
 import { durableBeforeVisible } from './invariant/durable-before-visible.ts';
+import { fairQueue } from './invariant/fair-queue.ts';
 import { grants } from './invariant/grants.ts';
 import { history } from './invariant/history.ts';
 import { leases } from './invariant/leases.ts';
@@ -44,6 +45,7 @@ export const ACME: Feature = {
     history,
     absence,
     rules,
+    fairQueue,
     reportedKeys,
     signerOutages,
     takeovers,
