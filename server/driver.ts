@@ -88,16 +88,10 @@ export class Driver extends RuntimeDriver<Akamu, Command> {
   request(web: WebRequest, answered: Answered<Akamu['response']>, via?: Via): () => void {
     let request: number | undefined;
     let isAbandoned = false;
-    this.#pacers[via === undefined ? 'direct' : 'forwarded'].run((waitedMs) => {
+    this.#pacers[via === undefined ? 'direct' : 'forwarded'].run(() => {
       if (isAbandoned) return;
       request = this.host.open(answered);
-      const input = {
-        kind: 'request',
-        request,
-        web,
-        entropy: this.#entropy(32),
-        waitedMs,
-      } as const;
+      const input = { kind: 'request', request, web, entropy: this.#entropy(32) } as const;
       this.submit(via === undefined ? input : { via, ...input });
     });
     return () => {

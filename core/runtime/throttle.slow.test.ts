@@ -199,16 +199,6 @@ testWithLimits('a full queue drops the orders of its busiest account', { throttl
   assert.equal(statuses(a, requests), [201, 201, 503, 503, 503, 201, 201, 503]);
 });
 
-test('a backlog in the host slows new orders before any confirmation is late', () => {
-  const { cluster, a, busy } = contended();
-  const queued = order(busy, 2);
-  const web = { method: 'GET', target: '/acme/directory', contentType: '', body: '' };
-  const request = { kind: 'request', request: -1, web, entropy: new Uint8Array(32) } as const;
-  a.submit({ ...request, waitedMs: LIMITS.throttleLagMs });
-  cluster.pass(LIMITS.throttleSlowRefillMs + 10);
-  assert.equal(statuses(a, queued), [201, undefined]);
-});
-
 test('at light load, hung peers delay no order', () => {
   const { cluster, a, client } = started();
   cluster.drops = () => true;

@@ -3,7 +3,7 @@
 // take turns. As in TCP, confirmations set the pace: a prompt one adds a token, and a late one adds
 // none. An order usually has two, so the work in progress can double each time that it completes.
 // Time adds tokens too, because not all work ends in a confirmation. Light load never empties the
-// bucket. A backlog in the host counts as lateness, so that new work waits, and not work in progress.
+// bucket.
 // Invariant: however late confirmations are, a token is added every `LIMITS.throttleSlowRefillMs`.
 // Never here: which requests start new work (the modules).
 
@@ -47,8 +47,8 @@ export class Throttle {
   readonly #evicted: number[] = [];
   #tokens: number = LIMITS.throttleBurst;
   #refilledMonoMs: number;
-  /** How long the latest confirmation took, and how long the latest request waited in the host. */
-  readonly #lags = { confirmation: { ms: 0, monoMs: 0 }, backlog: { ms: 0, monoMs: 0 } };
+  /** The latest confirmation. Its headroom falls from 1 if it was instant to 0 if it was late. */
+  #latest = { headroom: 1, monoMs: 0 };
 
   constructor(node: Node) {
     this.#node = node;
@@ -107,15 +107,9 @@ export class Throttle {
   /** Notes how long a response was held. Without a reachable peer that is 0, so nothing slows. */
   noteRelease(heldMs: number): void {
     this.#refill();
-    this.#lags.confirmation = { ms: heldMs, monoMs: this.#node.now.monoMs };
-    this.#addTokens(this.#headroom());
-  }
-
-  /** Notes how long a client's request waited for the host to start it. */
-  noteBacklog(waitedMs: number): void {
-    if (waitedMs === 0 && this.#lags.backlog.ms === 0) return;
-    this.#refill();
-    this.#lags.backlog = { ms: waitedMs, monoMs: this.#node.now.monoMs };
+    const headroom = Math.max(0, 1 - heldMs / LIMITS.throttleLagMs);
+    this.#latest = { headroom, monoMs: this.#node.now.monoMs };
+    this.#addTokens(headroom);
   }
 
   /** A full queue evicts from its busiest owner, so that one owner cannot shut the others out. */
@@ -150,19 +144,11 @@ export class Throttle {
 
   #refill(): void {
     const { monoMs } = this.#node.now;
-    const intervalMs = Math.min(
-      LIMITS.throttleRefillMs / this.#headroom(),
-      LIMITS.throttleSlowRefillMs,
-    );
+    const isRecent = monoMs < this.#latest.monoMs + LIMITS.throttleMemoryMs;
+    const headroom = isRecent ? this.#latest.headroom : 1;
+    const intervalMs = Math.min(LIMITS.throttleRefillMs / headroom, LIMITS.throttleSlowRefillMs);
     this.#addTokens((monoMs - this.#refilledMonoMs) / intervalMs);
     this.#refilledMonoMs = monoMs;
-  }
-
-  /** Falls from 1 without any lag to 0 when confirmations are late. */
-  #headroom(): number {
-    const sinceMonoMs = this.#node.now.monoMs - LIMITS.throttleMemoryMs;
-    const recent = Object.values(this.#lags).filter(({ monoMs }) => monoMs > sinceMonoMs);
-    return Math.max(0, 1 - recent.reduce((sum, { ms }) => sum + ms, 0) / LIMITS.throttleLagMs);
   }
 
   #addTokens(count: number): void {

@@ -8,17 +8,15 @@ function paced() {
   let monoMs = 0;
   const pacer = new Pacer(() => monoMs);
   const started: string[] = [];
-  const waits: number[] = [];
   const send = (names: string): void => {
     for (const name of names.split(' ')) {
-      pacer.run((waitedMs) => {
-        waits.push(waitedMs);
+      pacer.run(() => {
         started.push(name);
         monoMs += SLICE_MS / 2;
       });
     }
   };
-  return { send, waits, take: () => started.splice(0).join(' ') };
+  return { send, take: () => started.splice(0).join(' ') };
 }
 
 test('a burst is spread over turns in order, and later requests start at once again', async () => {
@@ -33,13 +31,6 @@ test('a burst is spread over turns in order, and later requests start at once ag
   await turn();
   send('h');
   assert.is(take(), 'h');
-});
-
-test('a request learns how long it has waited', async () => {
-  const { send, waits } = paced();
-  send('a b c d');
-  await turn();
-  assert.equal(waits, [0, 0, 0, SLICE_MS / 2]);
 });
 
 test('the backlog is bounded', () => {

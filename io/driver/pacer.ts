@@ -3,18 +3,15 @@
 // two nodes to reach a second disk, so long turns make its acknowledgement time out.
 // Invariant: requests start in order, and one waits only in a turn that has spent its time slice.
 
-/** How long one turn may start requests. Shorter slices mean smaller commits and more syncs. */
-export const SLICE_MS = 25;
+/** How long one turn may start requests. Finishing them takes several times as long again. */
+export const SLICE_MS = 6;
 /** Beyond this backlog, requests run at once, which makes the node read its sockets more slowly. */
 export const MAX_BACKLOG = 10_000;
-
-/** `waitedMs` is the time that the request has spent in the backlog. */
-type Start = (waitedMs: number) => void;
 
 export class Pacer {
   readonly #monoMs: () => number;
   /** Oldest first. */
-  readonly #backlog: { readonly start: Start; readonly sinceMs: number }[] = [];
+  readonly #backlog: (() => void)[] = [];
   /** Undefined until the first request of a turn. */
   #sliceEndMs: number | undefined;
 
@@ -23,27 +20,25 @@ export class Pacer {
   }
 
   /** Calls `start` now, or in a later turn if this one has no time left. */
-  run(start: Start): void {
-    const sinceMs = this.#monoMs();
-    this.#backlog.push({ start, sinceMs });
-    if (this.#sliceEndMs === undefined) this.#beginSlice(sinceMs);
-    else if (sinceMs < this.#sliceEndMs || this.#backlog.length > MAX_BACKLOG) this.#next(sinceMs);
+  run(start: () => void): void {
+    this.#backlog.push(start);
+    if (this.#sliceEndMs === undefined) this.#beginSlice();
+    else if (this.#monoMs() < this.#sliceEndMs || this.#backlog.length > MAX_BACKLOG) this.#next();
   }
 
-  #beginSlice(beginMs: number): void {
-    const endMs = beginMs + SLICE_MS;
+  #beginSlice(): void {
+    const endMs = this.#monoMs() + SLICE_MS;
     this.#sliceEndMs = endMs;
-    for (let nowMs = beginMs; this.#backlog.length > 0 && nowMs < endMs; nowMs = this.#monoMs())
-      this.#next(nowMs);
+    do this.#next();
+    while (this.#backlog.length > 0 && this.#monoMs() < endMs);
     // Scheduled last, so that the commit of these requests starts before the next slice.
     setImmediate(() => {
       this.#sliceEndMs = undefined;
-      if (this.#backlog.length > 0) this.#beginSlice(this.#monoMs());
+      if (this.#backlog.length > 0) this.#beginSlice();
     });
   }
 
-  #next(nowMs: number): void {
-    const { start, sinceMs } = this.#backlog.shift()!;
-    start(nowMs - sinceMs);
+  #next(): void {
+    this.#backlog.shift()!();
   }
 }

@@ -66,8 +66,6 @@ export type AcmeInput =
       readonly entropy: Uint8Array;
       /** Absent if the request came directly from the client. */
       readonly via?: Via;
-      /** How long the host took to start it. */
-      readonly waitedMs?: number;
     }
   | {
       readonly kind: 'validated';

@@ -205,15 +205,11 @@ export function respondWithoutNode(policy: Policy, web: WebRequest): WebResponse
 }
 
 /** Turns a request away if this node has stopped, or may lack records that the answer depends on. */
-function admit(
-  tx: Transaction,
-  { web, via, waitedMs = 0 }: ClientRequest,
-): WebResponse | undefined {
+function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | undefined {
   const { gossip } = tx.node;
   if (gossip === undefined) return undefined;
   tx.gossip({ kind: 'client-request' });
-  if (via === undefined) throttleOf(tx.node).noteBacklog(waitedMs);
-  else {
+  if (via !== undefined) {
     tx.gossip({ kind: 'contact', peer: via.from });
     tx.memory.deadlineMonoMs =
       tx.now.monoMs + (via.isSpent ? ACME_LIMITS.relayedSpentMs : ACME_LIMITS.relayedMs);
