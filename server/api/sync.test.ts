@@ -37,7 +37,7 @@ test('every answer from the records names the members that it leaves out', async
     const revoke = ['cert', 'revoke', '--name', 'a.test', '--yes'];
     const { code, err } = await runCommand(revoke, { env });
     assert.is(code, 0, err);
-    assert.is(err.split(`warning: ${a.url} is unreachable`).length, 2, err);
+    assert.is(err.split(`may be incomplete: ${a.url} is unreachable`).length, 2, err);
   });
 });
 
