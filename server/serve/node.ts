@@ -49,7 +49,7 @@ import {
   shareInstalled,
 } from '../features/ca/installed-certificates.ts';
 import { issuingFrom, serialFingerprints } from '../features/ca/issuers.ts';
-import { localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.ts';
+import { fileSharer, localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.ts';
 import { markerFile } from '../features/ca/marker.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
@@ -231,10 +231,11 @@ export class ServerNode {
   async shareCopies(): Promise<void> {
     const view = this.engine.operator();
     if (view === 'stopped') return;
-    await shareInstalled(this.#renewals.splice(0), view, this.log);
+    const share = fileSharer(view, this.log);
+    await shareInstalled(this.#renewals.splice(0), share);
     await shareCopies(
       this.authorities,
-      view,
+      share,
       this.log,
       !this.live.current.server.forbidKeyReplication,
     );

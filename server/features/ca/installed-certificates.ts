@@ -4,13 +4,12 @@
 
 import { hash } from 'node:crypto';
 import type { CaFile } from '../../../core/features/ca/files.ts';
-import type { Log } from '../../../io/log.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Store } from '../../../io/store/store.ts';
-import type { OperatorSide } from '../../node/engine.ts';
 import { readableCertificates } from './authority/chain-record.ts';
 import { keyHash } from './authority/derive.ts';
 import type { Authorities } from './issuers.ts';
+import type { ShareFile } from './key-copies.ts';
 import { localCopy } from './key-copies.ts';
 
 export function installedCertificates(id: string, files: readonly CaFile[]): readonly CaFile[] {
@@ -48,17 +47,9 @@ export async function rememberInstalled(
 
 export async function shareInstalled(
   certificates: readonly Renewal[],
-  { command }: Pick<OperatorSide, 'command'>,
-  log: Log,
+  share: ShareFile,
 ): Promise<void> {
-  for (const { id, pem } of certificates) {
-    const result = await command({ kind: 'add-ca-file', ca: sharedName(id), pem });
-    if (result?.ok) continue;
-    log.warn('ca', 'cannot replicate an intermediate certificate', {
-      ca: id,
-      reason: result?.error,
-    });
-  }
+  for (const { id, pem } of certificates) await share(sharedName(id), { pem });
 }
 
 /** Those that share their key with another. After a change of key, key-copies.ts replicates both. */

@@ -2,7 +2,7 @@
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
-import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
+import { type CaRecords, NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
@@ -71,25 +71,27 @@ export async function saveCopies(
   await commit(new Map([[ERASURE_DUE, null]]));
 }
 
+/** Replicates a file of a CA. A failure is logged. */
+export type ShareFile = (ca: string, file: KeyCopy, records?: CaRecords) => Promise<void>;
+
+export function fileSharer({ command }: Pick<OperatorSide, 'command'>, log: Log): ShareFile {
+  return async (ca, { pem, key }, records = NO_CA_RECORDS) => {
+    const result = await command({ kind: 'add-ca-file', ca, pem, records, ...(key && { key }) });
+    if (result?.ok) return;
+    log.warn('ca', 'cannot replicate an intermediate certificate', { ca, reason: result?.error });
+  };
+}
+
 /**
  * Replicates both keys of a CA whose files were replaced. Also replicates a revoked certificate, so
  * that its key stays revoked if `cert_file` is overwritten. It is idempotent.
  */
 export async function shareCopies(
   authorities: Authorities,
-  { command }: Pick<OperatorSide, 'command'>,
+  share: ShareFile,
   log: Log,
   mayShareKeys: boolean,
 ): Promise<void> {
-  const share = async (
-    ca: string,
-    { pem, key }: KeyCopy,
-    records = NO_CA_RECORDS,
-  ): Promise<void> => {
-    const result = await command({ kind: 'add-ca-file', ca, pem, records, ...(key && { key }) });
-    if (result?.ok) return;
-    log.warn('ca', 'cannot replicate an intermediate certificate', { ca, reason: result?.error });
-  };
   for (const { id, history, revocation } of authorities.values()) {
     if (history === undefined) continue;
     const { loaded, replacement, records } = history;
