@@ -95,7 +95,7 @@ export const SYMPTOMS = {
   'exactly one of two copies of a node stops':
     'Either {node} and its copy would both serve, one from stale data, or neither would.',
   'the copy that the peers sync with stays':
-    'Starting a clone of {node} for a minute would take {node} out of service.',
+    'Starting a clone of {node} for a minute would take the original out of service.',
   'a node that has yielded resumes once it is alone':
     '{node} would stay out of service after its copy was shut down.',
   'nodes accept messages only from members':

@@ -5,10 +5,10 @@
 // every peer, which reports the processes that it has seen under our ID (sightings.ts). This process
 // yields if
 //
-// 1. most of the peers that see both prefer the other, or no peer sees both and
-// 2. the other answers our handshakes with a later descriptor or at our own URL, while no peer
-//    vouches for us, or
-// 3. the other keeps overtaking our key (core/features/cluster/key-rotator.ts).
+// 1. most of the peers that see both prefer the other,
+// 2. no peer sees both or vouches for us, and the other answers our handshakes at our own URL, or
+//    with a later descriptor while no peer has called us, or
+// 3. no peer sees both, and the other keeps overtaking our key (core/features/cluster/key-rotator.ts).
 //
 // The copy that stays renews its key, so that it has the later descriptor, which peers keep.
 // Invariant: a copy that has yielded sends only inquiries. It resumes once all its peers have
@@ -197,10 +197,12 @@ export class Duplicates {
       return proven.some((pairs) => isLost(pairs, hasWaited)) ? 'yield' : undefined;
     }
     const { monoMs, peers, isCalled } = situation;
-    const isVouchedFor = views.length > 0 || (isAnswered && isCalled && !met?.isAtOwnUrl);
+    const getsCalls = isCalled && !met?.isAtOwnUrl;
+    const isVouchedFor = views.length > 0 || (isAnswered && getsCalls);
     inquiry.mayRenew = isVouchedFor;
+    // If the peers that were calling this process are all silent, it waits for their return.
     if (met !== undefined && !isVouchedFor)
-      return isAnswered || peers.size === 0 || hasWaited ? 'yield' : undefined;
+      return isAnswered || peers.size === 0 || (hasWaited && !getsCalls) ? 'yield' : undefined;
     const renewals = this.#renewalsMonoMs.filter((each) => monoMs - each < RENEWAL_WINDOW_MS);
     // The copy that the peers call outlasts one that they do not.
     if (this.#isOutdated && renewals.length >= (isCalled ? 2 : 1) * MAX_RENEWALS) return 'yield';
