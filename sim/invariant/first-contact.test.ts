@@ -42,4 +42,11 @@ test("data on a peer's swapped-out disk is not waited for", () => {
   assert.equal(history.invariants, []);
 });
 
+test('data on a peer that the operator has unlisted is not waited for', () => {
+  const history = joined(9);
+  history.unlisted.add(0);
+  history.commit(1, [], { 'replica/established': '1' });
+  assert.equal(history.invariants, []);
+});
+
 test.run();

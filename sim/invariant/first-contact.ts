@@ -2,7 +2,7 @@
 // must hold everything that some peer held when both were first up. A restart does not move that
 // time, because a sync that a peer began for one process can reach the next in reverse.
 // Detects: serving partway through the first sync. Misses: nodes without configured peers.
-// A removed peer, or one whose disk is replaced meanwhile, counts as empty.
+// A peer that is removed or unlisted, or whose disk is replaced meanwhile, counts as empty.
 
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
@@ -71,7 +71,9 @@ function judge(
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
-  const isLost = [...others.keys()].some((peer) => peer.isReplaced || isRemoved(peer.id));
+  const isLost = [...others.keys()].some((peer) => {
+    return peer.isReplaced || isRemoved(peer.id) || world.unlisted.has(peer.node);
+  });
   if (world.excused('lost-disk', isLost)) return undefined;
   const what = `starts to serve, but its vector is behind the one that each peer had when it started`;
   return nodeFinding(world, INVARIANT, node, what);

@@ -20,6 +20,7 @@ import type { WorldView } from '../world/world.ts';
 export class History {
   readonly disks: Disk[];
   readonly findings: Finding[] = [];
+  readonly unlisted: Set<number> = new Set();
   readonly world: WorldView;
   readonly #checker: Checker;
   readonly #ledger: Ledger;
@@ -43,6 +44,7 @@ export class History {
         return history.#atUs;
       },
       phase: 'safety',
+      unlisted: this.unlisted,
       get nodes(): WorldView['nodes'] {
         return history.disks.map((disk, index) => history.#view(disk, index));
       },

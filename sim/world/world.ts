@@ -70,6 +70,8 @@ export interface WorldView {
   readonly nodes: readonly NodeView[];
   /** The nodes bound by the invariants: not Byzantine, not removed, and not waiting to join. */
   readonly cluster: readonly NodeView[];
+  /** The machines whose URLs the operator has deleted from every configuration. */
+  readonly unlisted: ReadonlySet<number>;
   /** The hash function for the nodes' state digests. */
   readonly hash: KeyedHash;
   readonly crypto: Cryptography;
