@@ -2,13 +2,19 @@
 
 import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
 import { type Mutant, patch, UNCHANGED } from '../check/mutant.ts';
+import { SECOND } from '../lib/clock.ts';
+import type { Decision } from '../plan/plan.ts';
 
-const JUMPS = {
-  clockCheck: 1,
-  clockToleranceSecs: 30,
-  clockJumpsPerHour: 120,
-  gossipIntervalMs: 1000,
-  safetySecs: 40,
+/** Too far for a tolerance of 30 seconds, but not so far that the gap alone stops a node. */
+const SMALL_JUMP: Decision = {
+  kind: 'clock',
+  atUs: 5 * SECOND,
+  node: 0,
+  forUs: 60 * SECOND,
+  wallByUs: 300 * SECOND,
+  monoByUs: 0,
+  wallPpm: 0,
+  monoPpm: 0,
 };
 
 export const CLOCK: readonly Mutant[] = [
@@ -40,8 +46,15 @@ export const CLOCK: readonly Mutant[] = [
     name: 'keeps serving when peers reject its timestamps',
     what: 'syncs that fail because of a timestamp are not recorded',
     catchers: ['wrong-clock'],
-    seeds: 40,
-    options: { ...JUMPS, nodes: 2 },
+    seeds: 3,
+    options: {
+      nodes: 2,
+      clockCheck: 1,
+      clockToleranceSecs: 30,
+      gossipIntervalMs: 1000,
+      safetySecs: 40,
+    },
+    script: [SMALL_JUMP],
     build: UNCHANGED,
     patches: [patch(PeerClocks, 'checked', () => () => {})],
   },

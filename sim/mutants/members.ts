@@ -58,7 +58,7 @@ export const MEMBERS: readonly Mutant[] = [
   {
     name: 'starts serving after its first delta',
     what: 'a new node ends its initial sync as soon as any delta arrives',
-    catchers: ['first-contact'],
+    catchers: ['founding', 'first-contact'],
     seeds: 3,
     options: { nodes: 3, joins: 1, pageRecords: 2, flowsPerHour: 2400 },
     build: UNCHANGED,
