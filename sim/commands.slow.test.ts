@@ -13,7 +13,7 @@ import { run } from './run.ts';
 import { defaultPlan } from './workloads.ts';
 
 /** An operation may need an object that another one creates, so each runs several times. */
-const ROUNDS = 6;
+const ROUNDS = 8;
 const GAP_US = 100 * MS;
 /** The rates plan nothing here: they only turn on their features. */
 const OPTIONS = quiet({
@@ -26,6 +26,11 @@ const OPTIONS = quiet({
   caChangesPerHour: 1,
   secretsPerHour: 1,
 });
+/** No seed plans `stop-waiting`: the operator sends it when a new node turns out to be stuck. */
+const GIVING_UP: readonly Decision[] = [
+  { kind: 'partition', atUs: 0, forUs: 500 * MS, from: [2], to: [0, 1], bothWays: true },
+  { kind: 'operator', atUs: 300 * MS, node: 2, operation: 'stop-waiting', with: {} },
+];
 
 test('the default swarm plans operations that make every command of the core succeed', () => {
   const missing = new Set(REGISTRY.commands.keys());
@@ -35,7 +40,8 @@ test('the default swarm plans operations that make every command of the core suc
       return undefined;
     },
   }));
-  const decisions = sample().map((one, index) => ({ ...one, atUs: SECOND + index * GAP_US }));
+  const planned = sample().map((one, index) => ({ ...one, atUs: SECOND + index * GAP_US }));
+  const decisions = [...GIVING_UP, ...planned];
   const options = { ...OPTIONS, safetySecs: Math.ceil(decisions.at(-1)!.atUs / SECOND) + 1 };
   const checkers = [() => ({ name: 'commands', ...hooks })];
   assert.is(run({ seed: 1, options, decisions }, { ...AKAMU, checkers }).failure, undefined);

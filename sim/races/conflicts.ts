@@ -18,6 +18,7 @@ export const CONFLICTS: Races = {
       isolate(0, cast, 3),
       operate(0, cast.node, 'revoke', { ...target, reason: 1 }),
       operate(0, cast.peer, cast.draw.pick(['revoke', 'recall']), target),
+      ...[1, 4].map((secs) => operate(secs, cast.node, 'sync')),
     ];
   },
 

@@ -117,6 +117,7 @@ export const OPERATIONS: {
     root: {},
     directory: {},
     status: {},
+    sync: {},
     rotate: {},
     rekey: {},
     'rekey-progress': {},

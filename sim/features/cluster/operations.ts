@@ -39,6 +39,7 @@ export const planConfirmations: Planner = planActs(
 
 export const CLUSTER_OPERATIONS: NonNullable<OperatorActions['operations']> = {
   status: (operator, { node }) => operator.command(node, { kind: 'status' }),
+  sync: (operator, { node }) => operator.command(node, { kind: 'sync' }),
   'stop-waiting': (operator, { node }) => operator.command(node, { kind: 'stop-waiting' }),
   'confirm-clock': (operator, { node }) => {
     const timeMs = EPOCH_MS + Math.floor(operator.world.nowUs / MS);

@@ -2,6 +2,7 @@
 // such as a mail server with a reply, would not try again. history.ts checks the same for clients.
 // The node cannot know what a member has, so this fails even if no member has the record.
 
+import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
@@ -45,6 +46,8 @@ function missingRecord({ input, response, after }: Reply): string | undefined {
   const { command } = input;
   if (response.status === 404 && bodyOf(response)['code'] === 'not_found')
     return `the target of ${command.kind}`;
+  if (command.kind === 'sync' && sameJson(bodyOf(response)['unreachable'] ?? null, []))
+    return 'what a search does not find';
   if (command.kind !== 'mail-reply' || response.status !== 200) return undefined;
   const id = authorizationIn(command.token);
   return after({ kind: 'authorization', id }) === undefined ? `authorization/${id}` : undefined;
