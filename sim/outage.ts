@@ -89,8 +89,6 @@ export class Outage {
       const reason = unfinished();
       if (reason === undefined || !survivors.includes(node)) continue;
       const peers = survivors.filter((peer) => this.#canSync(node, peer));
-      const hasStandIn = peers.some(({ isReady, distrustsClock }) => isReady && !distrustsClock);
-      if (world.excused('outvoted-clock', node.distrustsClock === true && hasStandIn)) continue;
       if (!node.isReady || node.distrustsClock) {
         const isNew = node.startedEmpty === true && !this.#ready.has(node);
         const sources = peers.filter(({ isReady, startedEmpty }) => isReady || !startedEmpty);

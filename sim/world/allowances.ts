@@ -17,7 +17,6 @@ export const ALLOWANCES = [
   'no-second-disk',
   'not-ready',
   'nothing-to-copy',
-  'outvoted-clock',
   'overloaded',
   'peer-may-know',
   'pruned',
