@@ -11,7 +11,7 @@ import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { ServerProcess } from '../../tools/rig/server-process.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { Validator } from '../features/acme/validate/validator.ts';
-import { newKey } from '../features/ca/authority/key-bundle.ts';
+import { newKey } from '../features/ca/authority/leaves/key-bundle.ts';
 import { ROUTES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import type { Member } from '../testing/member.ts';

@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert';
 import { listen } from '../../io/http/listen.ts';
 import { until as eventually } from '../../tools/rig/until.ts';
 import { withStartPage } from '../features/acme/welcome/start-page.ts';
-import { newKey } from '../features/ca/authority/key-bundle.ts';
+import { newKey } from '../features/ca/authority/leaves/key-bundle.ts';
 import { PAGES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { readConfig } from '../testing/config.ts';

@@ -16,7 +16,7 @@ import { PeerClient, type PeerResponse } from '../../io/peer/https-client.ts';
 import { makeNodeKeys } from '../../io/peer/identity/node-keys.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../io/peer/paths.ts';
 import { openCa } from '../features/ca/authority/ca.ts';
-import { firstSecret } from '../features/ca/authority/cluster-secret-file.ts';
+import { firstSecret } from '../features/ca/authority/files/cluster-secret-file.ts';
 import { configOf } from './member.ts';
 
 const LIMITS = {

@@ -15,7 +15,7 @@ import { makeIssuer } from '../../io/pki/x509/issuer.ts';
 import { type CaKey, readCaKey } from '../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../io/pki/x509/name.ts';
-import { issueLeaf, type LeafAuthority } from '../../server/features/ca/authority/issue.ts';
+import { issueLeaf, type LeafAuthority } from '../../server/features/ca/authority/leaves/issue.ts';
 import { planRoot } from '../../server/features/ca/authority/profile.ts';
 import { readToken, SEALING_KEY, type SimCrypto, type SimKey } from '../features/acme/crypto.ts';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type KeyedHash, keyedHash } from '../../core/crdt/digest.ts';
 import { sha256 } from '../../io/pki/crypto/primitives.ts';
 import { openCa } from '../../server/features/ca/authority/ca.ts';
-import { firstSecret } from '../../server/features/ca/authority/cluster-secret-file.ts';
+import { firstSecret } from '../../server/features/ca/authority/files/cluster-secret-file.ts';
 import { digestKey } from '../../server/features/cluster/options.ts';
 import { createNode } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';

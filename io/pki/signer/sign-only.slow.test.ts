@@ -12,7 +12,7 @@ import { runCommand } from '../../../server/cli/testing/command.ts';
 import { configAt, createCas, enter, put } from '../../../server/cli/testing/node-directory.ts';
 import { openAuthorities, plainConfig } from '../../../server/features/ca/authorities.ts';
 import { openCa } from '../../../server/features/ca/authority/ca.ts';
-import { writeSecretFile } from '../../../server/features/ca/authority/cluster-secret-file.ts';
+import { writeSecretFile } from '../../../server/features/ca/authority/files/cluster-secret-file.ts';
 import { renewalFiles } from '../../../server/features/ca/authority/testing/ceremony.ts';
 import { serialFingerprints } from '../../../server/features/ca/issuers.ts';
 import { openSecret } from '../../../server/features/cluster/node-secret.ts';

@@ -15,7 +15,7 @@ import {
   portableSecretFile,
   readSecretFile,
   writeSecretFile,
-} from '../../../server/features/ca/authority/cluster-secret-file.ts';
+} from '../../../server/features/ca/authority/files/cluster-secret-file.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { openSigner } from './open.ts';

@@ -23,8 +23,8 @@ import {
   refuseByClock,
   rememberAuthorities,
 } from './authorities.ts';
-import { firstSecret } from './authority/cluster-secret-file.ts';
 import { CaError } from './authority/config.ts';
+import { firstSecret } from './authority/files/cluster-secret-file.ts';
 import { rootListFile } from './authority/testing/ceremony.ts';
 import type { Authorities } from './issuers.ts';
 import { NextKeys } from './next-keys.ts';

@@ -9,7 +9,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { formatDate } from '../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
-import { mustSwitchRoot } from './authority/revoked-key.ts';
+import { mustSwitchRoot } from './authority/history/revoked-key.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { isInUse } from './start-warnings.ts';
 import type { CaWatch } from './watch.ts';

@@ -3,8 +3,8 @@
 
 import { constants, X509Certificate } from 'node:crypto';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
-import { keyHash } from './authority/derive.ts';
-import { type KnownIssuer, uniqueCertificates } from './authority/issuers.ts';
+import { keyHash } from './authority/history/derive.ts';
+import { type KnownIssuer, uniqueCertificates } from './authority/history/key-history.ts';
 
 type IssuerCertificates = Pick<KnownIssuer, 'id' | 'certificates'>;
 

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
-import { parseCertificates } from './authority/checks.ts';
+import { parseCertificates } from './authority/files/read.ts';
 import type { Authorities } from './issuers.ts';
 import { peek } from './stored.ts';
 

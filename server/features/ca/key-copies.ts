@@ -1,4 +1,4 @@
-// Stores the copies that let a CA outlive the replacement of its files (authority/replaced-key.ts).
+// Stores the copies that let a CA outlive the replacement of its files (authority/history/replaced-key.ts).
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
@@ -8,9 +8,9 @@ import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts'
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Batch, Store } from '../../../io/store/store.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { readableCertificates } from './authority/chain-record.ts';
-import type { KeyCopy } from './authority/create.ts';
-import { copyOf } from './authority/replaced-key.ts';
+import type { KeyCopy } from './authority/files/create.ts';
+import { readableCertificates } from './authority/history/chain-record.ts';
+import { copyOf } from './authority/history/replaced-key.ts';
 import type { Authorities } from './issuers.ts';
 import { weakerProtection } from './key-protection.ts';
 import type { CaConfig } from './settings/cas.ts';

@@ -13,7 +13,7 @@ import { loadConfig } from '../../testing/config.ts';
 import { invitationContent } from '../cluster/setup/invitation.ts';
 import { plainConfig } from './authorities.ts';
 import { openCa } from './authority/ca.ts';
-import { firstSecret } from './authority/cluster-secret-file.ts';
+import { firstSecret } from './authority/files/cluster-secret-file.ts';
 import { localCopies, localCopy } from './key-copies.ts';
 import { weakerProtection } from './key-protection.ts';
 

@@ -9,7 +9,7 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
 import type { Config } from '../../config/config.ts';
-import type { CaHistory } from './authority/create.ts';
+import type { CaHistory } from './authority/files/create.ts';
 import { clusterSecretFile } from './settings/cas.ts';
 
 export const CA_MARKER_FIELDS = {

@@ -7,7 +7,7 @@ import { OperatorError } from '../../../io/operator-error.ts';
 import type { KeyAccess } from '../../../io/pki/signer/password.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
-import { openKey } from './authority/checks.ts';
+import { openKey } from './authority/files/read.ts';
 import type { CaConfig } from './settings/cas.ts';
 
 export class NextKeys {

@@ -16,7 +16,7 @@ import { nextStep } from '../../health/check.ts';
 import { caAddresses, successorAddresses } from './addresses.ts';
 import type { CA } from './api/schemas.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
-import { predatesRotation } from './authority/sealed-key.ts';
+import { predatesRotation } from './authority/history/sealed-key.ts';
 import { unfinishedChanges } from './checks.ts';
 import { type Authorities, issuingFrom } from './issuers.ts';
 import { buildProfiles } from './profiles.ts';

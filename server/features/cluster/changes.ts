@@ -26,7 +26,7 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { groupBy, type Page } from '../../api/find.ts';
 import { BadRequest } from '../../api/shape.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { readChainRecords } from '../ca/authority/chain-record.ts';
+import { readChainRecords } from '../ca/authority/history/chain-record.ts';
 import { readStoredCas } from '../ca/stored.ts';
 import { type Cursor, recalledAfter } from '../revocation/queries.ts';
 import type { Change } from './schemas.ts';

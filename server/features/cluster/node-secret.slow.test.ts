@@ -18,7 +18,7 @@ import { readConfig } from '../../testing/config.ts';
 import { identitySource } from '../acme/own-certificates/server-identity.ts';
 import { plainConfig } from '../ca/authorities.ts';
 import { openCa } from '../ca/authority/ca.ts';
-import type { LaterFile } from '../ca/authority/create.ts';
+import type { LaterFile } from '../ca/authority/files/create.ts';
 import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts';
 import { readStoredCas } from '../ca/stored.ts';
 

@@ -17,7 +17,7 @@ import {
   readSecretFile,
   type SavedSecret,
   writeSecretFile,
-} from '../ca/authority/cluster-secret-file.ts';
+} from '../ca/authority/files/cluster-secret-file.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 

@@ -14,9 +14,13 @@ import { MAX_PAGE_RECORDS, rowToRecord } from '../../../io/store/row.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
 import { storedKeyIds } from '../ca/authorities.ts';
-import { matchIssuer, parseCertificates } from '../ca/authority/checks.ts';
-import { firstSecret, parseSecret, secretBlock } from '../ca/authority/cluster-secret-file.ts';
-import { keyIdsOf } from '../ca/authority/database-match.ts';
+import {
+  firstSecret,
+  parseSecret,
+  secretBlock,
+} from '../ca/authority/files/cluster-secret-file.ts';
+import { keyIdsOf } from '../ca/authority/files/database-match.ts';
+import { matchIssuer, parseCertificates } from '../ca/authority/files/read.ts';
 import { localCopy } from '../ca/key-copies.ts';
 import { type CaConfig, clusterSecretFile } from '../ca/settings/cas.ts';
 import { SECRET_FINGERPRINT } from '../cluster/node-secret.ts';

@@ -18,14 +18,14 @@ import { StoreError } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileCheck } from '../../config/file-settings.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
-import { isSignedBy } from '../ca/authority/chain.ts';
-import { readableCertificates } from '../ca/authority/chain-record.ts';
-import { openKey } from '../ca/authority/checks.ts';
+import { isSignedBy } from '../ca/authority/chain/chain.ts';
 import {
   firstSecret,
   readSecretFile,
   secretFileProtection,
-} from '../ca/authority/cluster-secret-file.ts';
+} from '../ca/authority/files/cluster-secret-file.ts';
+import { openKey } from '../ca/authority/files/read.ts';
+import { readableCertificates } from '../ca/authority/history/chain-record.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
 import { readCaMarker } from '../ca/marker.ts';
 import { tryNextKey } from '../ca/next-keys.ts';

@@ -11,7 +11,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { Path } from '../../config/locate.ts';
 import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
-import type { ChainWarning } from '../ca/authority/chain-warnings.ts';
+import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { logChecks } from '../issuance-log/files.ts';
 import { checkCas } from './ca-check.ts';
 import type { CheckReport } from './check-report.ts';

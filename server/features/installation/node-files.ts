@@ -16,7 +16,10 @@ import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
 import { fileSettings, isCertificateFile } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
-import { encryptedSecretText, portableSecretFile } from '../ca/authority/cluster-secret-file.ts';
+import {
+  encryptedSecretText,
+  portableSecretFile,
+} from '../ca/authority/files/cluster-secret-file.ts';
 import { pendingExportsFile } from '../ca/key-export.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';

@@ -7,7 +7,7 @@ import type { Config } from '../../config/config.ts';
 import type { FileCheck, FileSetting } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { callsPeers } from '../../config/node/gossip.ts';
-import type { ChainWarning } from '../ca/authority/chain-warnings.ts';
+import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { loadCosigner } from './cosigners.ts';
 import { readLogKey } from './key-file.ts';
 import { LOG_KEY_NAME, logKeyFile } from './settings.ts';

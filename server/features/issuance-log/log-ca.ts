@@ -18,7 +18,12 @@ import type { CaKey } from '../../../io/pki/x509/keys.ts';
 import { unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
 import { buildAuthority, leafPolicy, type OpenedCa } from '../ca/authority/ca.ts';
 import type { CaConfig } from '../ca/authority/config.ts';
-import { checked, type LeafAuthority, orRefused, planCertificate } from '../ca/authority/issue.ts';
+import {
+  checked,
+  type LeafAuthority,
+  orRefused,
+  planCertificate,
+} from '../ca/authority/leaves/issue.ts';
 import { FIRST_SERIAL, type LogAuthority, readLogAuthority } from './authority-certificate.ts';
 import { encodeProof, proofError } from './certificate-proof.ts';
 import { certificateOfEntry, PROOF_ALGORITHM, planLogEntry } from './entry.ts';

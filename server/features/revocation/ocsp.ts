@@ -26,8 +26,8 @@ import type { PublicKey } from '../../../io/pki/x509/public-key.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import type { RequestHandler } from '../../node/engine.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/authority/ca.ts';
-import { MAX_ANSWER_MS, type Responder, responderAt } from '../ca/authority/responder.ts';
-import { openRootAuthority, type RootAuthority } from '../ca/authority/root-responder.ts';
+import { MAX_ANSWER_MS, type Responder, responderAt } from '../ca/authority/ocsp/responder.ts';
+import { openRootAuthority, type RootAuthority } from '../ca/authority/ocsp/root-responder.ts';
 import type { Authorities } from '../ca/issuers.ts';
 
 export interface OcspAnswer {

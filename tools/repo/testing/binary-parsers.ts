@@ -59,7 +59,7 @@ import {
   stepObject,
 } from '../../../server/features/acme/validate/testing/device.ts';
 import { FOR_ATTESTATIONS, tpmObject } from '../../../server/features/acme/validate/testing/tpm.ts';
-import { readPurposes } from '../../../server/features/ca/authority/chain-limits.ts';
+import { readPurposes } from '../../../server/features/ca/authority/chain/limits.ts';
 import { readBundle } from '../../../server/features/cluster/setup/invitation-file.ts';
 import {
   authorityName,

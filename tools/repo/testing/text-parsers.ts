@@ -59,7 +59,7 @@ import { invisibleDifference } from '../../../server/features/acme/validate/invi
 import { parseIssueValue } from '../../../server/features/acme/validate/issue-value.ts';
 import { readAnswer } from '../../../server/features/acme/validate/mail-reply.ts';
 import { verifyCopy } from '../../../server/features/audit/testing/copy.ts';
-import { parseChainRecord } from '../../../server/features/ca/authority/chain-record.ts';
+import { parseChainRecord } from '../../../server/features/ca/authority/history/chain-record.ts';
 import { parseReason } from '../../../server/features/ca/cli/reason.ts';
 import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
 import { readNote } from '../../../server/features/issuance-log/note.ts';

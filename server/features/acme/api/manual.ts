@@ -21,9 +21,13 @@ import {
 } from '../../../../io/pki/x509/manual-csr.ts';
 import { type RouteRequest, route } from '../../../api/route.ts';
 import { BadRequest, optionalFlag, optionalText, type Values } from '../../../api/shape.ts';
-import { newKey, passwordError, toPkcs12 } from '../../ca/authority/key-bundle.ts';
-import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../ca/authority/key-formats.ts';
-import { chooseNames, describeLeaf, type LeafContents } from '../../ca/authority/manual-leaf.ts';
+import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
+import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../ca/authority/leaves/key-formats.ts';
+import {
+  chooseNames,
+  describeLeaf,
+  type LeafContents,
+} from '../../ca/authority/leaves/manual-leaf.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
 import type { Signed } from './schemas/manual.ts';
 import {

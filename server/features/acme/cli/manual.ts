@@ -31,8 +31,8 @@ import {
 } from '../../../cli/command.ts';
 import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
-import { newKey, passwordError, toPkcs12 } from '../../ca/authority/key-bundle.ts';
-import { KEY_FORMATS } from '../../ca/authority/key-formats.ts';
+import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
+import { KEY_FORMATS } from '../../ca/authority/leaves/key-formats.ts';
 import type { Previewed, Signed } from '../api/schemas/manual.ts';
 
 const PUBLIC = 0o644;

@@ -6,7 +6,7 @@ import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import { type Choice, renderDialog, renderSelect } from '../../../console/controls.ts';
 import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
-import { DEFAULT_KEY_TYPE, type KeyFormat } from '../../ca/authority/key-formats.ts';
+import { DEFAULT_KEY_TYPE, type KeyFormat } from '../../ca/authority/leaves/key-formats.ts';
 import type { CaDetails } from '../../ca/queries.ts';
 
 const FORMATS: readonly (readonly [KeyFormat, string])[] = [

@@ -13,7 +13,7 @@ import { toPem } from '../../../../io/pki/pem.ts';
 import type { Config } from '../../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
 import type { Machine } from '../../../host/machine.ts';
-import { readCertFile } from '../../ca/authority/checks.ts';
+import { readCertFile } from '../../ca/authority/files/read.ts';
 import { BLANKS, certbotLines, directoryUrl } from './client-commands.ts';
 
 /** The text to print; empty if no person would read it. `rootPem` is the current root, if known. */

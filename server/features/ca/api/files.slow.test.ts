@@ -14,9 +14,9 @@ import { configOf, type Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { plainConfig } from '../authorities.ts';
 import { openCa } from '../authority/ca.ts';
-import { signChainRecord } from '../authority/chain-record.ts';
 import type { CaConfig } from '../authority/config.ts';
-import { newKey } from '../authority/key-bundle.ts';
+import { signChainRecord } from '../authority/history/chain-record.ts';
+import { newKey } from '../authority/leaves/key-bundle.ts';
 import { renewalFiles, rootListFile } from '../authority/testing/ceremony.ts';
 import { sharedCopy } from '../key-copies.ts';
 

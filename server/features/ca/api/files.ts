@@ -6,11 +6,11 @@ import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts'
 import { toPem } from '../../../../io/pki/pem.ts';
 import { route, type ServerSide } from '../../../api/route.ts';
 import type { Infer } from '../../../api/schema.ts';
-import { certificateId } from '../authority/chain-record.ts';
-import { keyHash } from '../authority/derive.ts';
-import { type KeyHistory, latestGeneration } from '../authority/issuers.ts';
-import { CRL_LABEL, newestCrl } from '../authority/root-list.ts';
-import { uploadError } from '../authority/upload.ts';
+import { CRL_LABEL, newestCrl } from '../authority/chain/root-crl.ts';
+import { certificateId } from '../authority/history/chain-record.ts';
+import { keyHash } from '../authority/history/derive.ts';
+import { type KeyHistory, latestGeneration } from '../authority/history/key-history.ts';
+import { uploadError } from '../authority/history/upload.ts';
 import type { CaWatch } from '../watch.ts';
 import { ADDED_CA_FILE, CA_FILES, CA_STATE, CA_WITHDRAWAL } from './schemas.ts';
 

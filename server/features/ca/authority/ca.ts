@@ -14,18 +14,18 @@ import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
 import { deriveSecret } from '../../../../io/pki/x509/signer.ts';
-import { alternateChain, rootCrlSigner } from './chain.ts';
-import { type ChainLimits, chainLimits } from './chain-limits.ts';
-import type { ChainWarning } from './chain-warnings.ts';
-import { firstSecret } from './cluster-secret-file.ts';
+import { alternateChain, rootCrlSigner } from './chain/chain.ts';
+import { type ChainLimits, chainLimits } from './chain/limits.ts';
+import type { ChainWarning } from './chain/warnings.ts';
 import type { CaConfig } from './config.ts';
-import type { CaContext, CaFiles, CaHistory, Revocation } from './create.ts';
-import { keyIdsOf } from './database-match.ts';
-import { keyHash } from './derive.ts';
-import { openCaFiles } from './files.ts';
-import { issueLeaf, issueLeafAsync } from './issue.ts';
-import type { KeyHistory } from './issuers.ts';
-import { LEAF_PURPOSES, type LeafPolicy } from './leaf-policy.ts';
+import { firstSecret } from './files/cluster-secret-file.ts';
+import type { CaContext, CaFiles, CaHistory, Revocation } from './files/create.ts';
+import { keyIdsOf } from './files/database-match.ts';
+import { openCaFiles } from './files/open.ts';
+import { keyHash } from './history/derive.ts';
+import type { KeyHistory } from './history/key-history.ts';
+import { issueLeaf, issueLeafAsync } from './leaves/issue.ts';
+import { LEAF_PURPOSES, type LeafPolicy } from './leaves/leaf-policy.ts';
 
 export interface CertificateAuthority {
   readonly id: string;
@@ -91,7 +91,7 @@ export interface OpenedCa extends CertificateAuthority {
   readonly successors: readonly SuccessorCa[];
   /** What it was built from. A built-in CA has none. */
   readonly history?: KeyHistory;
-  /** The keys that were added to the CA, as the database stores them (sealed-key.ts). */
+  /** The keys that were added to the CA, as the database stores them (history/sealed-key.ts). */
   readonly sealedKeys?: readonly string[];
   /** For a built-in CA, which has no section in the config file: the profiles that select it. */
   readonly profiles?: readonly string[];

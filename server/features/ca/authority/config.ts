@@ -35,7 +35,7 @@ export interface CaConfig extends KeyAccess, NameParts {
   /** Where clients can fetch the root's CRL and certificate. */
   readonly rootCrlUrl?: string;
   readonly rootUrl?: string;
-  /** The URLs of a successor CA (issuers.ts), by its id. */
+  /** The URLs of a successor CA (history/key-history.ts), by its id. */
   readonly successorAddresses?: (
     id: string,
   ) => Pick<CaConfig, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> & { readonly parentUrl?: string };

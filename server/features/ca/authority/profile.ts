@@ -1,7 +1,7 @@
 // The contents of our root, intermediate and leaf certificates (RFC 5280 §4, and the CA/Browser
 // Forum Baseline Requirements where they suit a private CA). Invariant: a leaf's plan is a function
 // of the order, the CSR, the issuer and the policy, so every node plans the same certificate. Never
-// here: signing and linting (lint.ts).
+// here: signing and linting (leaves/lint.ts).
 
 import { createHmac, hash } from 'node:crypto';
 import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
@@ -23,6 +23,7 @@ import {
 import { type Issuer, keyIdOf } from '../../../../io/pki/x509/issuer.ts';
 import { isEmptyName } from '../../../../io/pki/x509/name.ts';
 import type { PublicKey } from '../../../../io/pki/x509/public-key.ts';
+import { nameConstraints } from './chain/name-constraints.ts';
 import {
   type Addresses,
   type LeafPolicy,
@@ -32,8 +33,7 @@ import {
   leafSubject,
   policyClaims,
   urlExtensions,
-} from './leaf-policy.ts';
-import { nameConstraints } from './name-constraints.ts';
+} from './leaves/leaf-policy.ts';
 
 /** Of a manual request's CSR, only the key counts. */
 export type LeafCsr = CsrKey & Partial<Csr>;

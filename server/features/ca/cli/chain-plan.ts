@@ -9,10 +9,10 @@ import {
 } from '../../../../io/pki/x509/certificate.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import type { AdminServer } from '../../../cli/admin-client.ts';
-import { leadsToOldRoot } from '../authority/chain.ts';
-import type { CaFiles } from '../authority/create.ts';
-import { isListedIn, type KeyHistory } from '../authority/issuers.ts';
-import { isKnown, isNewKey, type Proposal, revocationsIn } from '../authority/proposal.ts';
+import { leadsToOldRoot } from '../authority/chain/chain.ts';
+import { isKnown, isNewKey, type Proposal, revocationsIn } from '../authority/changes/proposal.ts';
+import type { CaFiles } from '../authority/files/create.ts';
+import { isListedIn, type KeyHistory } from '../authority/history/key-history.ts';
 import { fetchImpact, type Plan, unknownImpact } from './plan.ts';
 
 /** `next` is the verified proposal. It is published, unless there is a `file` to save it to. */

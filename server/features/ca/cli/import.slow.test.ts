@@ -31,12 +31,12 @@ import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
 import { type CertificateAuthority, openCa } from '../authority/ca.ts';
-import { readCertFile, readKeyFile } from '../authority/checks.ts';
-import { firstSecret } from '../authority/cluster-secret-file.ts';
-import type { LaterFile } from '../authority/create.ts';
-import { importableKeys } from '../authority/external-parent.ts';
-import { buildKeyHistory } from '../authority/issuers.ts';
-import { planRenewal } from '../authority/reissue.ts';
+import { importableKeys } from '../authority/changes/external-parent.ts';
+import { planRenewal } from '../authority/changes/reissue.ts';
+import { firstSecret } from '../authority/files/cluster-secret-file.ts';
+import type { LaterFile } from '../authority/files/create.ts';
+import { readCertFile, readKeyFile } from '../authority/files/read.ts';
+import { buildKeyHistory } from '../authority/history/key-history.ts';
 import { leafOf } from '../authority/testing/leaf.ts';
 import { rootMetadata } from '../held-roots.ts';
 

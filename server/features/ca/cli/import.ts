@@ -8,18 +8,18 @@ import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { show, warn } from '../../../cli/server-command.ts';
-import { type CertFile, openKey, readCertFile } from '../authority/checks.ts';
-import { CaError, caPaths } from '../authority/config.ts';
 import {
   firstRequest,
   importableKeys,
   importChain,
   nextRequest,
-} from '../authority/external-parent.ts';
-import { generationsOf, latestGeneration } from '../authority/issuers.ts';
-import { type NewFile, type Proposal, verify } from '../authority/proposal.ts';
-import { requireUnrevoked } from '../authority/revoked-key.ts';
-import { sealKey } from '../authority/sealed-key.ts';
+} from '../authority/changes/external-parent.ts';
+import { type NewFile, type Proposal, verify } from '../authority/changes/proposal.ts';
+import { CaError, caPaths } from '../authority/config.ts';
+import { type CertFile, openKey, readCertFile } from '../authority/files/read.ts';
+import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
+import { requireUnrevoked } from '../authority/history/revoked-key.ts';
+import { sealKey } from '../authority/history/sealed-key.ts';
 import { approve } from './plan.ts';
 import {
   announceReplication,

@@ -20,9 +20,13 @@ import { keyFileText, loadKeyFile } from '../../../../io/pki/signer/key-file.ts'
 import { runCommand } from '../../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
 import { openStore } from '../../../node/store.ts';
-import { firstSecret, readSecretFile, writeSecretFile } from '../authority/cluster-secret-file.ts';
 import { caPaths } from '../authority/config.ts';
-import { loadIfPresent } from '../authority/files.ts';
+import {
+  firstSecret,
+  readSecretFile,
+  writeSecretFile,
+} from '../authority/files/cluster-secret-file.ts';
+import { loadIfPresent } from '../authority/files/open.ts';
 
 const home = process.cwd();
 const directory = mkdtempSync(join(tmpdir(), 'akamu-ca-keys-'));

@@ -26,15 +26,19 @@ import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { requireConfig } from '../../../cli/server-command.ts';
-import { readChainRecords } from '../authority/chain-record.ts';
+import { caPaths } from '../authority/config.ts';
+import {
+  firstSecret,
+  readSecretFile,
+  writeSecretFile,
+} from '../authority/files/cluster-secret-file.ts';
+import { createCa, creationInProgress } from '../authority/files/create.ts';
 import {
   parseCertificates as certificatesInPem,
   matchIssuer,
   readCertFile,
-} from '../authority/checks.ts';
-import { firstSecret, readSecretFile, writeSecretFile } from '../authority/cluster-secret-file.ts';
-import { caPaths } from '../authority/config.ts';
-import { createCa, creationInProgress } from '../authority/create.ts';
+} from '../authority/files/read.ts';
+import { readChainRecords } from '../authority/history/chain-record.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { peekStoredCas } from '../stored.ts';
 import { approve } from './plan.ts';

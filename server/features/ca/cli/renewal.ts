@@ -15,14 +15,14 @@ import { type Context, type OptionValues, textOption, UsageError } from '../../.
 import { paragraphs } from '../../../cli/layout.ts';
 import { show, warn } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
-import { saveCertificates } from '../authority/cert-file.ts';
-import { readCertFile } from '../authority/checks.ts';
+import { CRL_LABEL } from '../authority/chain/root-crl.ts';
+import { newRoot, requireSwitched, switchRoot } from '../authority/changes/new-root.ts';
+import { beginCeremony, type Ceremony, renew } from '../authority/changes/renewal.ts';
 import { CaError, caPaths } from '../authority/config.ts';
-import type { CaFiles } from '../authority/create.ts';
-import { generationsOf, latestGeneration } from '../authority/issuers.ts';
-import { newRoot, requireSwitched, switchRoot } from '../authority/new-root.ts';
-import { beginCeremony, type Ceremony, renew } from '../authority/renewal.ts';
-import { CRL_LABEL } from '../authority/root-list.ts';
+import type { CaFiles } from '../authority/files/create.ts';
+import { readCertFile } from '../authority/files/read.ts';
+import { saveCertificates } from '../authority/files/save.ts';
+import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
 import { approve } from './plan.ts';
 import {
   type CaSession,

@@ -9,10 +9,10 @@ import {
 } from '../../../../io/pki/x509/certificate.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { textOption } from '../../../cli/command.ts';
-import { isSignedBy } from '../authority/chain.ts';
+import { isSignedBy } from '../authority/chain/chain.ts';
+import { requireSwitched } from '../authority/changes/new-root.ts';
 import { CaError } from '../authority/config.ts';
-import { latestGeneration } from '../authority/issuers.ts';
-import { requireSwitched } from '../authority/new-root.ts';
+import { latestGeneration } from '../authority/history/key-history.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf } from './serial.ts';
 import type { CaSession } from './session.ts';
 

@@ -17,20 +17,20 @@ import { type Context, type OptionValues, textOption } from '../../../cli/comman
 import { messageText, paragraphs } from '../../../cli/layout.ts';
 import { show } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
-import { isSignedBy } from '../authority/chain.ts';
-import { readableCertificates } from '../authority/chain-record.ts';
+import { isSignedBy } from '../authority/chain/chain.ts';
+import { CRL_LABEL } from '../authority/chain/root-crl.ts';
+import { requireSwitched } from '../authority/changes/new-root.ts';
+import { openRootKey, signCrl } from '../authority/changes/renewal.ts';
 import { CaError, caPaths } from '../authority/config.ts';
-import { keyHash } from '../authority/derive.ts';
+import { readableCertificates } from '../authority/history/chain-record.ts';
+import { keyHash } from '../authority/history/derive.ts';
 import {
   generationsOf,
   isListedIn,
   latestGeneration,
   uniqueCertificates,
-} from '../authority/issuers.ts';
-import { requireSwitched } from '../authority/new-root.ts';
-import { openRootKey, signCrl } from '../authority/renewal.ts';
-import { serialsToRevoke } from '../authority/revoked-key.ts';
-import { CRL_LABEL } from '../authority/root-list.ts';
+} from '../authority/history/key-history.ts';
+import { serialsToRevoke } from '../authority/history/revoked-key.ts';
 import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
 import { approve, fetchImpact, type Impact, unknownImpact } from './plan.ts';
 import { parseReason } from './reason.ts';

@@ -11,10 +11,10 @@ import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { warn } from '../../../cli/server-command.ts';
 import type { CA_STATE } from '../api/schemas.ts';
-import { certificateId } from '../authority/chain-record.ts';
 import { CaError } from '../authority/config.ts';
-import type { CaFiles } from '../authority/create.ts';
-import { keyHash } from '../authority/derive.ts';
+import type { CaFiles } from '../authority/files/create.ts';
+import { certificateId } from '../authority/history/chain-record.ts';
+import { keyHash } from '../authority/history/derive.ts';
 
 type ServerState = Infer<typeof CA_STATE>;
 

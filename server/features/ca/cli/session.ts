@@ -25,15 +25,9 @@ import { findServer, warn } from '../../../cli/server-command.ts';
 import { implausibleClockError } from '../../../host/build-date.ts';
 import { certifiedUrl, hostOf } from '../addresses.ts';
 import { plainConfig } from '../authorities.ts';
-import { saveCertificates, saveKey } from '../authority/cert-file.ts';
-import { rootCrlSigner } from '../authority/chain.ts';
-import { newChainWarnings } from '../authority/chain-warnings.ts';
-import { openKey } from '../authority/checks.ts';
-import { firstSecret } from '../authority/cluster-secret-file.ts';
-import { type CaConfig, CaError, caPaths } from '../authority/config.ts';
-import type { CaContext, CaFiles, CaHistory, LaterFile } from '../authority/create.ts';
-import { loadIfPresent } from '../authority/files.ts';
-import { buildKeyHistory, latestGeneration } from '../authority/issuers.ts';
+import { rootCrlSigner } from '../authority/chain/chain.ts';
+import { CRL_LABEL } from '../authority/chain/root-crl.ts';
+import { newChainWarnings } from '../authority/chain/warnings.ts';
 import {
   type CaState,
   filesToPublish,
@@ -42,9 +36,15 @@ import {
   type NewFile,
   type Proposal,
   verify,
-} from '../authority/proposal.ts';
-import { CRL_LABEL } from '../authority/root-list.ts';
-import { tryLeaves } from '../authority/trial-leaves.ts';
+} from '../authority/changes/proposal.ts';
+import { tryLeaves } from '../authority/changes/trial-leaves.ts';
+import { type CaConfig, CaError, caPaths } from '../authority/config.ts';
+import { firstSecret } from '../authority/files/cluster-secret-file.ts';
+import type { CaContext, CaFiles, CaHistory, LaterFile } from '../authority/files/create.ts';
+import { loadIfPresent } from '../authority/files/open.ts';
+import { openKey } from '../authority/files/read.ts';
+import { saveCertificates, saveKey } from '../authority/files/save.ts';
+import { buildKeyHistory, latestGeneration } from '../authority/history/key-history.ts';
 import { waitingText } from '../checks.ts';
 import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';

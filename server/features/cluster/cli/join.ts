@@ -18,9 +18,9 @@ import { readConfig } from '../../../config/read.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
 import { thisMachine } from '../../../host/machine.ts';
-import { firstSecret, readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
-import { keyIdsOf } from '../../ca/authority/database-match.ts';
-import { loadIfPresent } from '../../ca/authority/files.ts';
+import { firstSecret, readSecretFile } from '../../ca/authority/files/cluster-secret-file.ts';
+import { keyIdsOf } from '../../ca/authority/files/database-match.ts';
+import { loadIfPresent } from '../../ca/authority/files/open.ts';
 import {
   attestationRootPaths,
   type JoinSettings,

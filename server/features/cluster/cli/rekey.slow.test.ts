@@ -25,9 +25,9 @@ import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openStore } from '../../../node/store.ts';
-import { readChainRecords } from '../../ca/authority/chain-record.ts';
-import { readSecretFile } from '../../ca/authority/cluster-secret-file.ts';
-import { unsealKey } from '../../ca/authority/sealed-key.ts';
+import { readSecretFile } from '../../ca/authority/files/cluster-secret-file.ts';
+import { readChainRecords } from '../../ca/authority/history/chain-record.ts';
+import { unsealKey } from '../../ca/authority/history/sealed-key.ts';
 import { path, succeeds } from '../../ca/authority/testing/openssl.ts';
 import type { Change } from '../schemas.ts';
 

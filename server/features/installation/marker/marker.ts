@@ -21,7 +21,7 @@ import type { Log } from '../../../../io/log.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { type Batch, type Store, StoreError } from '../../../../io/store/store.ts';
 import { scanRecords } from '../../../node/scan-records.ts';
-import { keyHash } from '../../ca/authority/derive.ts';
+import { keyHash } from '../../ca/authority/history/derive.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import type { CaMarker } from '../../ca/marker.ts';
 import { MAKE_WRITABLE } from '../../cluster/node-secret.ts';

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
-import { readCertFile } from '../../ca/authority/checks.ts';
+import { readCertFile } from '../../ca/authority/files/read.ts';
 import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
 
 const USUAL = 'log-anchor.pem';

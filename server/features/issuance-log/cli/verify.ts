@@ -15,7 +15,7 @@ import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-cl
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { WIDTH } from '../../../cli/layout.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
-import { readCertFile } from '../../ca/authority/checks.ts';
+import { readCertFile } from '../../ca/authority/files/read.ts';
 import {
   type AuditOptions,
   auditLog,

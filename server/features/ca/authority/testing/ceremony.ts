@@ -5,15 +5,15 @@ import { toPem } from '../../../../../io/pki/pem.ts';
 import type { RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
-import { firstSecret } from '../cluster-secret-file.ts';
+import { CRL_LABEL } from '../chain/root-crl.ts';
+import { newRoot, switchRoot } from '../changes/new-root.ts';
+import { filesToPublish, type Proposal, verify } from '../changes/proposal.ts';
+import { beginCeremony, renew, signCrl } from '../changes/renewal.ts';
 import { type CaConfig, caPaths } from '../config.ts';
-import type { CaContext, LaterFile } from '../create.ts';
-import { loadIfPresent } from '../files.ts';
-import { buildKeyHistory, latestGeneration } from '../issuers.ts';
-import { newRoot, switchRoot } from '../new-root.ts';
-import { filesToPublish, type Proposal, verify } from '../proposal.ts';
-import { beginCeremony, renew, signCrl } from '../renewal.ts';
-import { CRL_LABEL } from '../root-list.ts';
+import { firstSecret } from '../files/cluster-secret-file.ts';
+import type { CaContext, LaterFile } from '../files/create.ts';
+import { loadIfPresent } from '../files/open.ts';
+import { buildKeyHistory, latestGeneration } from '../history/key-history.ts';
 
 /** The files of a renewal at `caContext.nowMs`, on top of `caContext.later`. Throws CaError. */
 export function renewalFiles(

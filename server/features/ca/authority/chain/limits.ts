@@ -1,0 +1,124 @@
+// The constraints that a CA's chain puts on leaves: names (RFC 5280 §4.2.1.10) and extended key
+// usages (§4.2.1.12, which all clients apply down the chain). Verifiers reject any violation.
+// Invariant: a constraint that cannot be represented here is made stricter, never looser.
+// Never here: checking a name (core/lib/names/name-constraints.ts).
+
+import { networkText } from '../../../../../core/lib/names/ip-network.ts';
+import type { NameConstraints, Subtrees } from '../../../../../core/lib/names/name-constraints.ts';
+import type { DottedOid } from '../../../../../core/lib/x509.ts';
+import { contextTag, TAG } from '../../../../../io/pki/der.ts';
+import {
+  type DerValue,
+  readChildren,
+  readDer,
+  readObjectIdentifier,
+  readSequence,
+} from '../../../../../io/pki/der-reader.ts';
+import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
+import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
+import { GENERAL_NAME } from '../../../../../io/pki/x509/extensions.ts';
+import { dottedOid, OID, type OidName } from '../../../../../io/pki/x509/oids.ts';
+import { requiredPolicies } from './policies.ts';
+
+export interface ChainLimits {
+  /** One for each certificate that has constraints on DNS names or addresses. */
+  readonly names: readonly NameConstraints[];
+  /** Whether a leaf may have a subject; false if the chain constrains subjects. */
+  readonly hasFreeSubject: boolean;
+  readonly allowsPurpose: (purpose: OidName | DottedOid) => boolean;
+  /** The certificate policies that leaves must carry, if any. */
+  readonly policies: readonly DottedOid[] | undefined;
+}
+
+interface Constraints {
+  readonly names: NameConstraints;
+  readonly hasSubjects: boolean;
+}
+
+/** The intersection of these certificates' constraints. Throws Refusal or DerError. */
+export function chainLimits(chain: readonly Certificate[]): ChainLimits {
+  const constraints = chain.flatMap(constraintsIn);
+  const purposes = chain.flatMap(({ extensions }) => {
+    const found = findExtension(extensions, 'extKeyUsage');
+    return found === undefined ? [] : [readPurposes(found.value)];
+  });
+  return {
+    names: constraints.map(({ names }) => names),
+    hasFreeSubject: constraints.every(({ hasSubjects }) => !hasSubjects),
+    allowsPurpose: (purpose) =>
+      purposes.every((some) => some.has(dottedOid(purpose)) || some.has(OID.anyExtendedKeyUsage)),
+    policies: requiredPolicies(chain),
+  };
+}
+
+/** The dotted identifiers of an extKeyUsage extension. */
+export function readPurposes(value: Uint8Array): ReadonlySet<string> {
+  const purposes = readChildren(readDer(value, TAG.sequence, 'extKeyUsage'), 'extKeyUsage');
+  return new Set(purposes.map((purpose) => readObjectIdentifier(purpose, 'a purpose')));
+}
+
+/** The name constraints of a certificate, if it has any. */
+export function constraintsIn({
+  extensions,
+}: Pick<Certificate, 'extensions'>): readonly Constraints[] {
+  const found = findExtension(extensions, 'nameConstraints');
+  return found === undefined ? [] : [readNameConstraints(found.value)];
+}
+
+function readNameConstraints(value: Uint8Array): Constraints {
+  const what = 'nameConstraints';
+  const fields = readSequence(value, what);
+  const permitted = basesOf(fields.optional(contextTag(0, 'constructed'), 'permittedSubtrees'));
+  const excluded = basesOf(fields.optional(contextTag(1, 'constructed'), 'excludedSubtrees'));
+  fields.end();
+  return {
+    names: {
+      permitted: subtreesOf(permitted, (network) => network ?? []),
+      excluded: subtreesOf(excluded, (network) => network ?? ['0.0.0.0/0', '::/0']),
+    },
+    hasSubjects: [...permitted, ...excluded].some(({ tag }) => tag === DIRECTORY_NAME),
+  };
+}
+
+const DIRECTORY_NAME = contextTag(4, 'constructed');
+
+/** The base names of the subtrees. RFC 5280 requires a minimum of 0 and no maximum. */
+function basesOf(subtrees: DerValue | undefined): readonly DerValue[] {
+  if (subtrees === undefined) return [];
+  return readChildren(subtrees, 'the subtrees').map((subtree) => {
+    const what = 'a subtree';
+    return readSequence(subtree.bytes, what).any('its base');
+  });
+}
+
+function subtreesOf(
+  bases: readonly DerValue[],
+  networksOf: (network: readonly string[] | undefined) => readonly string[],
+): Subtrees {
+  const of = (wanted: number): readonly DerValue[] => bases.filter(({ tag }) => tag === wanted);
+  const dns = of(GENERAL_NAME.dns);
+  const ip = of(GENERAL_NAME.ip);
+  const email = of(GENERAL_NAME.email);
+  return {
+    ...(dns.length > 0 && { dns: dns.map(({ content }) => textOf(content)) }),
+    // The local part can be case-sensitive.
+    ...(email.length > 0 && {
+      email: email.map(({ content }) => Buffer.from(content).toString('latin1')),
+    }),
+    ...(ip.length > 0 && { ip: ip.flatMap(({ content }) => networksOf(networkOf(content))) }),
+  };
+}
+
+function textOf(content: Uint8Array): string {
+  return Buffer.from(content).toString('latin1').toLowerCase();
+}
+
+/** An address and its mask; undefined if the mask is not contiguous. */
+function networkOf(content: Uint8Array): readonly string[] | undefined {
+  const middle = content.length / 2;
+  if (middle !== 4 && middle !== 16) return undefined;
+  const mask = [...content.subarray(middle)].map((byte) => byte.toString(2).padStart(8, '0'));
+  const [, ones] = /^(1*)0*$/.exec(mask.join('')) ?? [];
+  if (ones === undefined) return undefined;
+  return [networkText({ prefix: content.subarray(0, middle), bits: ones.length })];
+}

@@ -1,0 +1,278 @@
+// Creates a CA on first start: a root, an issuing intermediate, and their four files.
+// Invariant: the certificate file is renamed into place last, so a CA exists completely or not at
+// all. An existing root is reused.
+
+import type { CaRecords } from '../../../../../core/features/ca/records.ts';
+import { errorCode } from '../../../../../core/lib/errors.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../../../../core/lib/time.ts';
+import {
+  dropPending,
+  type NewFile,
+  pendingPath,
+  readIfPresent,
+  settle,
+  writePending,
+} from '../../../../../io/files/durable-files.ts';
+import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
+import { toPem } from '../../../../../io/pki/pem.ts';
+import { createSigner } from '../../../../../io/pki/signer/open.ts';
+import { isTokenUri } from '../../../../../io/pki/signer/token-uri.ts';
+import { type Certificate, signCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import type { RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
+import { parseCrl, type RevocationList } from '../../../../../io/pki/x509/crl-reader.ts';
+import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
+import type { RandomBytes } from '../../../../../io/pki/x509/keys.ts';
+import { encodeName, MAX_NAME_PART } from '../../../../../io/pki/x509/name.ts';
+import type { Signer } from '../../../../../io/pki/x509/signer.ts';
+import type { Chain } from '../chain/chain.ts';
+import { CRL_LABEL, signRootCrl } from '../chain/root-crl.ts';
+import { type CaConfig, CaError, type CaPaths } from '../config.ts';
+import type { Addresses } from '../leaves/leaf-policy.ts';
+import {
+  type CaPlanParts,
+  floorToSecond,
+  planIntermediate,
+  planRoot,
+  positiveSerial,
+} from '../profile.ts';
+import { type Lineage, requireUnused } from './database-match.ts';
+import { checkIssuing, matchIssuer, openKey, readCertFile } from './read.ts';
+
+/** Injected dependencies, such as time and randomness. */
+export interface CaContext extends CaHistory {
+  /** Unix milliseconds. */
+  readonly nowMs: number;
+  readonly random: RandomBytes;
+  /** How long to wait for another process that is creating the same CA. Default 10 s. */
+  readonly lockWaitMs?: number;
+  /** Peers may have a renewal, so an expired certificate does not stop the CA from opening. */
+  readonly hasPeers?: boolean;
+  /** If set, opening any other CA fails. */
+  readonly lineage?: Lineage;
+}
+
+/** What a CA is opened with, besides its files. */
+export interface CaHistory {
+  /** Certificates and CRLs signed for this CA since its files were created. */
+  readonly later?: readonly LaterFile[];
+  readonly records?: CaRecords | undefined;
+  /** Revocations to apply as if a CRL had them, to see what they would do. */
+  readonly planned?: CaRecords['revocations'] | undefined;
+  /** The certificates that have been in some node's `cert_file` (ca/installed-certificates.ts). */
+  readonly installed?: readonly LaterFile[];
+  /** The files of other CAs, which may have CRLs of the same root. */
+  readonly crls?: readonly Pick<LaterFile, 'pem'>[];
+  /** The keys in `next_key_files`. */
+  readonly nextKeys?: readonly Signer[];
+  /** The intermediate that the CA started with (history/replaced-key.ts). */
+  readonly first?: KeyCopy | undefined;
+  /** Opens the sealed keys. */
+  readonly secret?: ClusterSecret | undefined;
+}
+
+/** An intermediate certificate, and its sealed key unless that is in a token. */
+export type KeyCopy = Pick<LaterFile, 'pem' | 'key'>;
+
+/** What the other nodes need to know once a CA's files have been replaced. */
+export interface Replacement {
+  readonly first: KeyCopy;
+  /** Undefined if they have the new certificate already. */
+  readonly next: KeyCopy | undefined;
+}
+
+/** A certificate signed after the CA's files were created, as `CaFile` stores it. */
+export interface LaterFile {
+  readonly atMs: number;
+  readonly pem: string;
+  readonly key?: string;
+}
+
+/** A CRL entry, and the certificate in the current chain whose key it revokes. */
+export interface Revocation extends RevokedEntry {
+  readonly certificate: Certificate;
+}
+
+/** An issuer and its known parent certificates, nearest first. */
+export interface CaFiles {
+  readonly issuer: Issuer;
+  readonly parents: readonly Certificate[];
+  readonly alternate?: Chain['alternate'];
+  /** The root's CRL (see `rootCrlSigner`). */
+  readonly rootList?: RevocationList | undefined;
+  /** All that this root has revoked, which may be more than `rootList` has. */
+  readonly rootRevoked?: readonly RevokedEntry[];
+  readonly revokedCas?: readonly RevokedEntry[];
+  /** Set if this key was revoked. */
+  readonly revocation?: Revocation;
+  /** Reasons why clients may reject issued certificates. */
+  readonly warnings?: Chain['warnings'];
+  /** Describes what was just created. */
+  readonly created?: string;
+}
+
+const CREATED = {
+  intermediate: 'a new intermediate CA under the existing root CA',
+  rootCertificate: 'a new root certificate for the existing root key, and an intermediate CA',
+  root: 'a new root CA and intermediate CA',
+} as const;
+const DAYS_PER_YEAR = 365.25;
+
+/**
+ * Creates the CA. The pending key file is the lock: returns undefined if another process holds it
+ * or finished first. Throws CaError if the existing root is unusable or another CA existed before.
+ */
+export function createCa(
+  config: CaConfig,
+  paths: CaPaths,
+  caContext: CaContext,
+  keyInToken?: Signer,
+): CaFiles | undefined {
+  const root = readCertFile('root certificate file', paths.rootCert)?.certificates[0];
+  requireUnused(caContext.lineage, config.id, paths, root);
+  if (paths.key === paths.cert) {
+    throw new CaError(
+      `key_file and cert_file both point to ${paths.key}, which is missing; ` +
+        'restore it, or set two separate files to create a new CA',
+    );
+  }
+  const lockFile = lockPath(paths);
+  if (readIfPresent(pendingPath(lockFile)) !== undefined) return undefined;
+  const newKey = () => createSigner(paths.key, config.keyType, paths, caContext.random);
+  // A key in a token outlasts a failed start, so it is generated as late as possible.
+  const inFile = isTokenUri(paths.key) ? undefined : newKey();
+  if (!lock({ path: lockFile, content: inFile?.content ?? '', mode: 0o600 })) return undefined;
+  try {
+    if (readIfPresent(lockFile) === undefined && readIfPresent(paths.cert) === undefined) {
+      return writeCa(config, paths, caContext, () => keyInToken ?? (inFile ?? newKey()).key);
+    }
+    dropPending(lockFile);
+    return undefined;
+  } catch (error) {
+    dropPending(lockFile);
+    throw error;
+  }
+}
+
+export function creationInProgress(paths: CaPaths): CaError {
+  const pending = pendingPath(lockPath(paths));
+  return new CaError(
+    `${pending} exists: another process is creating this CA or was interrupted; ` +
+      `if no other process is running, delete ${pending} and start again`,
+  );
+}
+
+/** The path whose pending file is the lock. */
+function lockPath({ key, cert }: CaPaths): string {
+  return isTokenUri(key) ? `${cert}.lock` : key;
+}
+
+function lock(file: NewFile): boolean {
+  try {
+    writePending(file);
+    return true;
+  } catch (error) {
+    if (errorCode(error) === 'EEXIST') return false;
+    throw error;
+  }
+}
+
+function writeCa(
+  config: CaConfig,
+  paths: CaPaths,
+  caContext: CaContext,
+  newKey: () => Signer,
+): CaFiles {
+  const { root, files: rootFiles, created } = openRoot(config, paths, caContext);
+  const key = newKey();
+  const parts = caParts(config, caContext, config.commonName, key);
+  const der = signCertificate(planIntermediate(parts, root, rootAddresses(config)), root.key);
+  const list = signRootCrl(root, caContext.nowMs);
+  const content =
+    toPem('CERTIFICATE', der) + toPem('CERTIFICATE', root.certificate.der) + toPem(CRL_LABEL, list);
+  for (const file of [...rootFiles, { path: paths.cert, content, mode: 0o644 }]) {
+    dropPending(file.path);
+    writePending(file);
+  }
+  for (const { path } of rootFiles) settle(path);
+  if (isTokenUri(paths.key)) dropPending(lockPath(paths));
+  else settle(paths.key);
+  settle(paths.cert);
+  return {
+    issuer: makeIssuer(key, der),
+    parents: [root.certificate],
+    rootList: parseCrl(list),
+    created,
+  };
+}
+
+/** The root's URLs, for the issuing certificate. */
+export function rootAddresses({ rootCrlUrl, rootUrl }: CaConfig): Addresses {
+  return {
+    ...(rootCrlUrl !== undefined && { crlUrl: rootCrlUrl }),
+    ...(rootUrl !== undefined && { issuerUrl: rootUrl }),
+  };
+}
+
+/** The existing root, or a new one with the files to write for it (key first). */
+function openRoot(
+  config: CaConfig,
+  paths: CaPaths,
+  caContext: CaContext,
+): { root: Issuer; files: readonly NewFile[]; created: string } {
+  const rootKey = openKey('root key file', paths.rootKey, paths);
+  const file = readCertFile('root certificate file', paths.rootCert);
+  if (rootKey !== undefined && file !== undefined) {
+    const root = matchIssuer(rootKey, file.certificates, paths.rootKey, paths.rootCert);
+    checkIssuing(root.certificate, paths.rootCert, caContext.nowMs);
+    return { root, files: [], created: CREATED.intermediate };
+  }
+  if (file !== undefined) {
+    throw new CaError(
+      `cannot create the intermediate ${paths.cert}, because the key for the root certificate ` +
+        `${paths.rootCert} is missing; restore it as ${paths.rootKey}, or set key_file and ` +
+        'cert_file to another folder to create a new root CA',
+    );
+  }
+  const { key, content } = rootKey
+    ? { key: rootKey, content: undefined }
+    : createSigner(paths.rootKey, config.keyType, paths, caContext.random);
+  const parts = caParts(config, caContext, rootName(config), key);
+  // The root must outlive the issuing certificate so that it can renew it.
+  const notAfterMs = parts.notAfterMs + lifetimeMs(config);
+  const der = signCertificate(planRoot({ ...parts, notAfterMs }), key);
+  const certFile = { path: paths.rootCert, content: toPem('CERTIFICATE', der), mode: 0o644 };
+  const files =
+    content === undefined ? [certFile] : [{ path: paths.rootKey, content, mode: 0o600 }, certFile];
+  return {
+    root: makeIssuer(key, der),
+    files,
+    created: rootKey ? CREATED.rootCertificate : CREATED.root,
+  };
+}
+
+/** The lifetime of CA certificates. Both bounds are inclusive (RFC 5280 §4.1.2.5). */
+export function lifetimeMs({ caValidityYears }: CaConfig): number {
+  return Math.round(caValidityYears * DAYS_PER_YEAR) * DAY_MS - 1000;
+}
+
+function rootName({ commonName }: CaConfig): string {
+  const end = ' Root';
+  return commonName.slice(0, MAX_NAME_PART - end.length) + end;
+}
+
+function caParts(
+  config: CaConfig,
+  caContext: CaContext,
+  commonName: string,
+  key: Signer,
+): CaPlanParts {
+  const notBeforeMs = floorToSecond(caContext.nowMs - CLOCK_GRACE_MS);
+  return {
+    serial: positiveSerial(caContext.random(16)),
+    subject: encodeName({ ...config, commonName }),
+    notBeforeMs,
+    notAfterMs: notBeforeMs + lifetimeMs(config),
+    publicKey: key.publicKey,
+    permittedNames: config.nameConstraints,
+  };
+}

@@ -1,0 +1,80 @@
+// Checks that a CA is the one that the database was used with: at least one key identifier in its
+// chain, or of the key that signed the chain, must match.
+// Invariant: a renewed certificate, a new intermediate under the same root, or a new root over the
+// same intermediate is the same CA. A CA that shares no key is a different one.
+
+import { hash } from 'node:crypto';
+import { toBase64Url } from '../../../../../core/lib/bytes.ts';
+import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
+import {
+  type Extension,
+  findExtension,
+  readAuthorityKeyIdentifier,
+  readSubjectKeyIdentifier,
+} from '../../../../../io/pki/x509/extension-reader.ts';
+import type { OidName } from '../../../../../io/pki/x509/oids.ts';
+import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import { CaError, type CaPaths } from '../config.ts';
+
+/** What a database records about the CA it was used with. */
+export interface Lineage {
+  /** The database's name in error messages. */
+  readonly database: string;
+  /** The result of `keyIdsOf`; empty if all we know is that a CA existed. */
+  readonly keyIds: ReadonlySet<string>;
+}
+
+/** Identifiers of the keys in a chain and of the key that signed its top (RFC 5280 §4.2.1.1). */
+export function keyIdsOf(chain: readonly Certificate[]): ReadonlySet<string> {
+  const ids = chain.flatMap(({ extensions, spki }) => {
+    const own = keyIdIn(extensions, 'subjectKeyIdentifier', readSubjectKeyIdentifier);
+    const signer = keyIdIn(extensions, 'authorityKeyIdentifier', readAuthorityKeyIdentifier);
+    return [own ?? hash('sha256', spki, 'buffer'), ...(signer ? [signer] : [])];
+  });
+  return new Set(ids.map(toBase64Url));
+}
+
+/** Throws CaError if the chain belongs to a different CA. */
+export function requireSame(
+  lineage: Lineage | undefined,
+  id: string,
+  paths: CaPaths,
+  chain: readonly Certificate[],
+): void {
+  if (lineage === undefined || isSame(lineage, chain)) return;
+  throw new CaError(
+    `the CA in ${paths.cert} is not the CA that the database ${lineage.database} knows as ` +
+      `"${id}": they share no key. Restore that CA's files, start with an empty database, or ` +
+      'give this CA a different id',
+  );
+}
+
+/** Throws CaError if a CA existed before, unless the remaining root is that CA's. */
+export function requireUnused(
+  lineage: Lineage | undefined,
+  id: string,
+  paths: CaPaths,
+  root: Certificate | undefined,
+): void {
+  if (lineage === undefined || (root !== undefined && isSame(lineage, [root]))) return;
+  throw new CaError(
+    `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
+      `${lineage.database} already knows this CA. Restore the CA files, or copy them from ` +
+      'another node of the cluster. To discard all data and start over, use an empty database',
+  );
+}
+
+function isSame({ keyIds }: Lineage, chain: readonly Certificate[]): boolean {
+  return keyIds.size === 0 || [...keyIdsOf(chain)].some((id) => keyIds.has(id));
+}
+
+/** An unreadable identifier is ignored; its validity is not checked here. */
+function keyIdIn(
+  extensions: readonly Extension[],
+  name: OidName,
+  read: (value: Uint8Array) => Uint8Array | undefined,
+): Uint8Array | undefined {
+  const found = findExtension(extensions, name);
+  const reading = found && attempt(name, () => read(found.value));
+  return reading?.ok ? reading.value : undefined;
+}

@@ -1,0 +1,251 @@
+// Parses and verifies the files that were added to a CA, and derives the records that the core
+// decides from (core/features/ca/records.ts).
+// Invariant: only what a parent signed, or a chain record names (chain-record.ts), becomes a record.
+// A new key does so only if this node has the private key. Malformed files are skipped.
+
+import { hash } from 'node:crypto';
+import { caFileId } from '../../../../../core/features/ca/files.ts';
+import type {
+  CaChain,
+  CaIssuer,
+  CaRecords,
+  CaRevocation,
+} from '../../../../../core/features/ca/records.ts';
+import { PROPAGATION_MS } from '../../../../../core/features/ca/rollover.ts';
+import { toPem } from '../../../../../io/pki/pem.ts';
+import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
+import type { RevocationList } from '../../../../../io/pki/x509/crl-reader.ts';
+import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
+import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import type { Signer } from '../../../../../io/pki/x509/signer.ts';
+import { findParentChains, isSignedBy } from '../chain/chain.ts';
+import { CRL_LABEL, findRootCrl } from '../chain/root-crl.ts';
+import { firstSecret } from '../files/cluster-secret-file.ts';
+import type { CaFiles, CaHistory, LaterFile } from '../files/create.ts';
+import {
+  certificateId,
+  parseChainRecord,
+  readableCertificates,
+  readChainRecords,
+} from './chain-record.ts';
+import { unsealKey } from './sealed-key.ts';
+
+export interface Derived {
+  readonly records: CaRecords;
+  /** The chain in `cert_file`. */
+  readonly first: CaChain;
+  /** The chains that this node can sign with, by ID. */
+  readonly chains: ReadonlyMap<string, CaFiles>;
+  /** The certificates of every chain by its ID, the key's own first, even without the private key. */
+  readonly certificates: ReadonlyMap<string, readonly Certificate[]>;
+  /** The chains that have been in some node's `cert_file`. They are neither served nor stored. */
+  readonly installed: readonly CaChain[];
+  /** The CRLs of each parent, by the hash of its key. */
+  readonly crls: ReadonlyMap<string, readonly RevocationList[]>;
+}
+
+/** A verified chain, and the file that defines it. */
+interface Candidate extends LaterFile, Pick<CaFiles, 'parents' | 'alternate'> {
+  readonly certificate: Certificate;
+  /** That of its chain record, or 0 for a bare certificate. */
+  readonly number: number;
+  readonly delayMs: number;
+}
+
+/** Hex digits. RFC 5280 §4.1.2.2 allows 40, and a much longer serial would not fit a record ID. */
+const MAX_SERIAL_LENGTH = 128;
+
+/** `own`: the key in `key_file`, if that is no longer the one in `files`. */
+export function deriveRecords(
+  ca: string,
+  files: CaFiles,
+  history: CaHistory,
+  own?: Signer,
+): Derived {
+  const later = (history.later ?? []).toSorted(
+    (a, b) => a.atMs - b.atMs || (a.pem < b.pem ? -1 : 1),
+  );
+  const base = withRenewedRoot(files, later);
+  const candidates = findCandidates(base, later);
+  const first = {
+    ca,
+    id: ca,
+    number: 0,
+    atMs: 0,
+    isRenewal: false,
+    ...describe(base.issuer.certificate, base),
+  };
+  const signers = new Map([[first.key, base.issuer.key]]);
+  const issuers = candidates.flatMap((candidate): CaIssuer[] => {
+    const { certificate, atMs, delayMs } = candidate;
+    const key = keyHash(certificate);
+    if (signers.has(key)) return [];
+    const shared = own?.publicKey.spkiHash === key ? own : unseal(candidate, base, history);
+    const signer = shared ?? history.nextKeys?.find(({ publicKey }) => publicKey.spkiHash === key);
+    if (signer === undefined) return [];
+    signers.set(key, signer);
+    // Only replaced files add a bare certificate after a chain record.
+    const number =
+      candidate.number || (candidates.findLast((each) => each.atMs < atMs)?.number ?? 0);
+    const local = { secretGeneration: history.secret?.generation ?? 0 };
+    return [{ ca, key, number, atMs, delayMs, ...(shared === undefined && { local }) }];
+  });
+  const chains = new Map([[first.id, base]]);
+  const seen = new Set([certificateId(base.issuer.certificate)]);
+  const described = readable(
+    candidates,
+    ({ certificate, parents, alternate, pem, number, atMs }) => {
+      const signer = signers.get(keyHash(certificate));
+      if (signer === undefined) return [];
+      const chain = { issuer: makeIssuer(signer, certificate.der), parents, alternate };
+      const id = fileId(ca, pem);
+      const isRenewal = !seen.has(certificateId(certificate));
+      const record = { ca, id, number, atMs, isRenewal, ...describe(certificate, chain) };
+      for (const each of certificatesOf(chain)) seen.add(certificateId(each));
+      chains.set(id, chain);
+      return [record];
+    },
+  );
+  const installed = findCandidates(base, history.installed ?? []);
+  const certificates = new Map([[first.id, certificatesOf(base)]]);
+  for (const { pem, certificate, parents, alternate = [] } of [...installed, ...candidates]) {
+    certificates.set(fileId(ca, pem), [certificate, ...parents, ...alternate]);
+  }
+  const crls = findCrls(
+    [...certificates.values()],
+    [...crlsIn(files), ...later, ...(history.crls ?? [])],
+  );
+  return {
+    first,
+    chains,
+    certificates,
+    installed: installed.map((each) => ({
+      ...first,
+      ...describe(each.certificate, each),
+      id: `installed/${certificateId(each.certificate)}`,
+      atMs: each.atMs,
+    })),
+    crls,
+    records: { issuers, chains: described, revocations: entriesOf(crls) },
+  };
+}
+
+/** How the records name a key. */
+export function keyHash({ spki }: Pick<Certificate, 'spki'>): string {
+  return hash('sha256', spki, 'base64url');
+}
+
+/** The root CRL in `cert_file`, as a file of its own. */
+export function crlsIn({ rootList }: CaFiles): readonly Pick<LaterFile, 'pem'>[] {
+  return rootList === undefined ? [] : [{ pem: toPem(CRL_LABEL, rootList.der) }];
+}
+
+/** A root certificate for the same key that expires later takes the place of the configured one. */
+function withRenewedRoot(files: CaFiles, later: readonly LaterFile[]): CaFiles {
+  const top = files.parents.at(-1);
+  if (top === undefined || !isSelfIssued(top)) return files;
+  const renewals = readable(later, (file) => {
+    return leadingCertificate(file).filter((each) => isSelfIssued(each) && isSignedBy(each, top));
+  });
+  const root = renewals.reduce((a, b) => (b.notAfterMs > a.notAfterMs ? b : a), top);
+  return root === top ? files : { ...files, parents: files.parents.with(-1, root) };
+}
+
+/** Bare certificates under the configured parent, and then chain records, each oldest first. */
+function findCandidates(base: CaFiles, later: readonly LaterFile[]): readonly Candidate[] {
+  const { parents } = base;
+  const announced = new Set<string>();
+  const bare = readable(later, (file): Candidate[] => {
+    for (const id of parseChainRecord(file.pem)?.certificates ?? []) announced.add(id);
+    const [certificate] = leadingCertificate(file);
+    if (certificate === undefined || parents[0] === undefined) return [];
+    if (isSelfIssued(certificate) || !isSignedBy(certificate, parents[0])) return [];
+    if (file.key === undefined && announced.has(certificateId(certificate))) return [];
+    const isFirstKey = keyHash(certificate) === keyHash(base.issuer.certificate);
+    const alternate = isFirstKey ? base.alternate : undefined;
+    return [{ ...file, certificate, parents, alternate, number: 0, delayMs: PROPAGATION_MS }];
+  });
+  const recorded = readable(readChainRecords(later), (record): Candidate[] => {
+    const [certificate, ...others] = record.certificates;
+    return [{ ...record, certificate, ...findParentChains(certificate, others) }];
+  });
+  return [...bare, ...recorded];
+}
+
+/** Also the ID of the chain that the file defines. */
+export function fileId(ca: string, pem: string): string {
+  return caFileId(ca, hash('sha256', pem, 'buffer'));
+}
+
+function describe(
+  certificate: Certificate,
+  { parents, alternate = [] }: Pick<CaFiles, 'parents' | 'alternate'>,
+): Pick<CaChain, 'key' | 'notAfterMs' | 'path' | 'own'> {
+  const key = keyHash(certificate);
+  const all = [certificate, ...parents, ...alternate];
+  const references = (certificates: readonly Certificate[]) =>
+    certificates.flatMap((each) => {
+      const parent = all.find((upper) => isSignedBy(each, upper));
+      return parent === undefined ? [] : [{ parent: keyHash(parent), serial: each.serial }];
+    });
+  return {
+    key,
+    notAfterMs: Math.max(0, certificate.notAfterMs),
+    path: references([certificate, ...parents]),
+    own: references(all.filter((each) => keyHash(each) === key)),
+  };
+}
+
+function unseal(
+  { certificate, key }: Candidate,
+  base: CaFiles,
+  { secret }: CaHistory,
+): Signer | undefined {
+  if (key === undefined) return undefined;
+  // Earlier releases sealed under the CA's own first key, even if it was not the default CA.
+  const found = secret && unsealKey(secret, certificate, key);
+  return found ?? unsealKey(firstSecret(base.issuer.key), certificate, key);
+}
+
+function findCrls(
+  chains: readonly (readonly Certificate[])[],
+  files: readonly Pick<LaterFile, 'pem'>[],
+): Derived['crls'] {
+  const all = chains.flatMap((chain) => chain.slice(1));
+  const parents = new Map(all.map((parent) => [keyHash(parent), parent]));
+  const pems = [...new Set(files.map(({ pem }) => pem))].filter((pem) => pem.includes(CRL_LABEL));
+  return new Map(
+    [...parents].map(([key, parent]) => [
+      key,
+      pems.flatMap((pem) => findRootCrl(pem, parent) ?? []),
+    ]),
+  );
+}
+
+function entriesOf(crls: Derived['crls']): readonly CaRevocation[] {
+  return [...crls].flatMap(([parent, lists]) => {
+    return lists
+      .flatMap(({ revoked }) => revoked.filter(({ serial }) => serial.length <= MAX_SERIAL_LENGTH))
+      .map(({ serial, atMs, reason }) => ({ parent, serial, atMs: Math.max(0, atMs), reason }));
+  });
+}
+
+export function certificatesOf({
+  issuer,
+  parents,
+  alternate = [],
+}: CaFiles): readonly Certificate[] {
+  return [issuer.certificate, ...parents, ...alternate];
+}
+
+function leadingCertificate(file: LaterFile): readonly Certificate[] {
+  return readableCertificates(file).slice(0, 1);
+}
+
+/** A `flatMap` that skips an item if part of it turns out to be malformed. */
+function readable<T, U>(items: readonly T[], read: (item: T) => readonly U[]): readonly U[] {
+  return items.flatMap((item) => {
+    const reading = attempt('it', () => read(item));
+    return reading.ok ? reading.value : [];
+  });
+}

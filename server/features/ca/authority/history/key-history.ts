@@ -1,0 +1,204 @@
+// The state of a CA after renewals: pairs the core's choice of keys and chains with the actual keys
+// and certificates. A new key creates a successor: a separate CA with its own CRLs and chain. The
+// first key is kept, because it signs the CRLs for older certificates.
+// Never here: making that choice (core/features/ca/hierarchy.ts).
+
+import {
+  type CaKeys,
+  Hierarchy,
+  type KeyState,
+  type ScheduledIssuer,
+} from '../../../../../core/features/ca/hierarchy.ts';
+import type { IssuerPolicy } from '../../../../../core/features/ca/policy.ts';
+import {
+  type CaChain,
+  type CaRecords,
+  type CertificateRef,
+  mergeRecords,
+  NO_CA_RECORDS,
+} from '../../../../../core/features/ca/records.ts';
+import { type KeyStanding, keyStandings } from '../../../../../core/features/ca/standing.ts';
+import { toBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
+import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
+import { subjectKeyId } from '../../../../../io/pki/x509/issuer.ts';
+import { readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
+import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import type { Signer } from '../../../../../io/pki/x509/signer.ts';
+import { isSignedBy, rootCrlSigner } from '../chain/chain.ts';
+import { chainWarnings } from '../chain/warnings.ts';
+import type { CaFiles, CaHistory, Replacement } from '../files/create.ts';
+import { certificateId } from './chain-record.ts';
+import { certificatesOf, type Derived, deriveRecords, keyHash } from './derive.ts';
+
+export interface Successor extends ScheduledIssuer {
+  /** Distinguishes the successors of one CA. */
+  readonly tag: string;
+  readonly files: CaFiles;
+}
+
+/** A key that the CA has had, whether or not this host has the private key. */
+export interface KnownIssuer extends KeyStanding, IssuerPolicy {
+  /** Every certificate for the key. */
+  readonly certificates: readonly Certificate[];
+}
+
+export interface KeyHistory {
+  /** What `key_file` and `cert_file` hold. */
+  readonly loaded: CaFiles;
+  /** The first key. */
+  readonly files: CaFiles;
+  /** Oldest first. */
+  readonly successors: readonly Successor[];
+  /** The later keys that this host does not have. */
+  readonly missing: CaKeys['missing'];
+  readonly issuers: readonly KnownIssuer[];
+  /** The certificates of each chain, by its ID. */
+  readonly chains: Derived['certificates'];
+  /** All those certificates, each once. */
+  readonly certificates: readonly Certificate[];
+  /** The roots among them that have revoked themselves, as `akamu ca retire-root` has them do. */
+  readonly retiredRoots: readonly Certificate[];
+  /** The CA's records, including those that follow from its files but are not stored yet. */
+  readonly records: CaRecords;
+  readonly crls: Derived['crls'];
+  readonly replacement?: Replacement;
+}
+
+/** The files of a CA with everything that was signed for it since. For `own`, see `deriveRecords`. */
+export function buildKeyHistory(
+  ca: string,
+  files: CaFiles,
+  history: CaHistory,
+  own?: Signer,
+): KeyHistory {
+  const derived = deriveRecords(ca, files, history, own);
+  const { first, chains, crls, installed } = derived;
+  const certificates = uniqueCertificates([
+    ...certificatesOf(files),
+    ...[...derived.certificates.values()].flat(),
+  ]);
+  const stored = withoutRootRevocations(history.records ?? NO_CA_RECORDS, certificates);
+  const all = mergeRecords(stored, derived.records);
+  const revocations = [...all.revocations, ...(history.planned ?? [])];
+  const hierarchy = new Hierarchy({ ...all, revocations, chains: [...all.chains, ...installed] });
+  const isRevoked = (each: Certificate) => isListedIn(revocations, each, certificates);
+  const keys = hierarchy.keys(first, ({ id }) => chains.has(id));
+  const filesOf = ({ chain, revocation }: KeyState): CaFiles => {
+    const found = chains.get(chain.id)!;
+    const signer = rootCrlSigner(found);
+    const path = [found.issuer.certificate, ...found.parents];
+    const isListed = ({ parent, serial }: CertificateRef) =>
+      parent === revocation?.parent && serial === revocation.serial;
+    const certificate = path[chain.path.findIndex(isListed)] ?? path[0]!;
+    return {
+      ...found,
+      revokedCas: hierarchy.revokedBy(chain.key),
+      ...(!revocation && found.alternate?.some(isRevoked) && { alternate: undefined }),
+      ...(found !== files && { warnings: (nowMs) => chainWarnings(path, nowMs) }),
+      ...(revocation && { revocation: { ...revocation, certificate } }),
+      ...(signer && {
+        rootList: hierarchy.preferredCrl(crls.get(keyHash(signer))!),
+        rootRevoked: hierarchy.revokedBy(keyHash(signer)),
+      }),
+    };
+  };
+  const successors = keys.successors.map((successor) => {
+    const next = filesOf(successor);
+    return { ...successor, tag: tagOf(next.issuer.keyId), files: next };
+  });
+  const records = {
+    issuers: all.issuers.filter((issuer) => issuer.ca === ca),
+    chains: all.chains.filter((chain) => chain.ca === ca),
+    revocations: all.revocations.filter(({ parent }) => crls.has(parent)),
+  };
+  return {
+    loaded: files,
+    files: filesOf(keys),
+    successors,
+    missing: keys.missing,
+    issuers: knownIssuers(hierarchy, keys, derived, certificates),
+    chains: derived.certificates,
+    certificates,
+    retiredRoots: certificates.filter((each) => isSelfIssued(each) && isRevoked(each)),
+    records,
+    crls,
+  };
+}
+
+/** Whether one of the entries names the certificate. Its signer must be one of `parents`. */
+export function isListedIn(
+  entries: readonly CertificateRef[],
+  certificate: Certificate,
+  parents: readonly Certificate[],
+): boolean {
+  return entries.some(({ parent, serial }) => {
+    if (serial !== certificate.serial) return false;
+    return parents.some((each) => keyHash(each) === parent && isSignedBy(certificate, each));
+  });
+}
+
+export function uniqueCertificates(certificates: readonly Certificate[]): readonly Certificate[] {
+  return [...new Map(certificates.map((each) => [certificateId(each), each])).values()];
+}
+
+function knownIssuers(
+  hierarchy: Hierarchy,
+  keys: CaKeys,
+  { first, installed }: Derived,
+  all: readonly Certificate[],
+): readonly KnownIssuer[] {
+  const { atMs } = installed.find(({ own }) => own[0]?.serial === first.own[0]?.serial) ?? first;
+  const standings = keyStandings(hierarchy, { ...first, atMs }, keys, (chain) =>
+    chainExpiry(chain, all),
+  );
+  const issuers = standings.flatMap((standing) => {
+    const certificates = all.filter((each) => keyHash(each) === standing.key);
+    const keyId = certificates[0] && readKeyId(certificates[0]);
+    if (!keyId?.ok) return [];
+    const id = standing.key === first.key ? first.ca : `${first.ca}.${tagOf(keyId.value)}`;
+    return [{ ...standing, id, keyId: toBase64Url(keyId.value), certificates }];
+  });
+  // A thief can give a key the identifier of an honest one, which must not share its fate.
+  const trusted = issuers.filter(({ status }) => status === 'trusted');
+  const others = issuers.filter(({ id }) => trusted.every((each) => each.id !== id));
+  return [...trusted, ...others];
+}
+
+function chainExpiry({ path, notAfterMs }: CaChain, all: readonly Certificate[]): number {
+  const earlier = all.filter((each) => each.notAfterMs < notAfterMs && isListedIn(path, each, all));
+  return Math.min(notAfterMs, ...earlier.map((each) => each.notAfterMs));
+}
+
+function readKeyId(certificate: Certificate) {
+  const key = readPublicKey(certificate.spki);
+  return key.ok ? attempt('it', () => subjectKeyId(certificate, key.value.bits)) : key;
+}
+
+/**
+ * A stolen member can forge a record, and no new intermediate would recover from one that revokes
+ * the root. So that takes a signed CRL.
+ */
+function withoutRootRevocations(
+  records: CaRecords,
+  certificates: readonly Certificate[],
+): CaRecords {
+  const roots = certificates.filter(isSelfIssued);
+  const revocations = records.revocations.filter(({ parent, serial }) => {
+    return !roots.some((root) => root.serial === serial && keyHash(root) === parent);
+  });
+  return { ...records, revocations };
+}
+
+/** Every key of a CA with its certificates, oldest first. */
+export function generationsOf({ files, successors }: KeyHistory): readonly CaFiles[] {
+  return [files, ...successors.map((successor) => successor.files)];
+}
+
+/** The newest key, which may not issue yet. */
+export function latestGeneration(history: KeyHistory): CaFiles {
+  return generationsOf(history).at(-1)!;
+}
+
+export function tagOf(keyId: Uint8Array): string {
+  return toHex(keyId).slice(0, 8);
+}

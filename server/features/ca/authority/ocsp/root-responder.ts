@@ -1,0 +1,91 @@
+// OCSP for issuing certificates, if the root key is available. Like any CA, the root certifies a
+// weekly responder (responder.ts), which signs the responses.
+// Invariant: the root key is read only to certify a responder, and is not kept in memory.
+
+import { equalBytes } from '../../../../../core/lib/bytes.ts';
+import { fromPem } from '../../../../../io/pki/pem.ts';
+import type { KeyAccess } from '../../../../../io/pki/signer/password.ts';
+import { isTokenUri } from '../../../../../io/pki/signer/token-uri.ts';
+import {
+  type Certificate,
+  isSelfIssued,
+  parseCertificate,
+} from '../../../../../io/pki/x509/certificate.ts';
+import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
+import type { Standing } from '../../../../../io/pki/x509/ocsp-response.ts';
+import { type PublicKey, readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
+import type { Signer } from '../../../../../io/pki/x509/signer.ts';
+import type { OpenedCa } from '../ca.ts';
+import { isSignedBy } from '../chain/chain.ts';
+import { chainLimits } from '../chain/limits.ts';
+import { CaError } from '../config.ts';
+import { openKey } from '../files/read.ts';
+import { type Responder, responderAt } from './responder.ts';
+
+export interface RootAuthority {
+  /** Id of the subordinate CA. */
+  readonly id: string;
+  readonly certificate: Certificate;
+  readonly publicKey: PublicKey;
+  /** The status of the known certificates that it issued, by serial number. */
+  readonly standings: ReadonlyMap<string, Standing>;
+  /** Undefined if the root key is unavailable or the root cannot delegate to a responder. */
+  readonly responderAt: (nowMs: number) => Promise<Responder | undefined>;
+}
+
+/** How long to wait before looking for a missing key again. */
+const RETRY_MS = 60_000;
+
+/** A CA's root; undefined if it is unknown or is not the direct parent. */
+export function openRootAuthority(
+  { id, issuer, successors, rootPem, rootRevoked }: OpenedCa,
+  keyFile: string,
+  access: KeyAccess,
+): RootAuthority | undefined {
+  if (rootPem === undefined) return undefined;
+  const certificate = parseCertificate(fromPem(rootPem)[0]!.der);
+  const key = readPublicKey(certificate.spki);
+  if (!key.ok) return undefined;
+  const issued = [issuer, ...successors.map((successor) => successor.issuer)].filter((below) => {
+    return !isSelfIssued(below.certificate) && isSignedBy(below.certificate, certificate);
+  });
+  if (issued.length === 0) return undefined;
+  const standings = new Map<string, Standing>();
+  for (const { certificate: below } of issued) {
+    const { serial, notBeforeMs: sinceMs, notAfterMs: expiresMs } = below;
+    standings.set(serial, { status: 'good', sinceMs, expiresMs });
+  }
+  for (const { serial, atMs, reason } of rootRevoked) {
+    const expiresMs = standings.get(serial)?.expiresMs ?? certificate.notAfterMs;
+    standings.set(serial, { status: { atMs, reason }, sinceMs: atMs, expiresMs });
+  }
+  let retryMs = Number.NEGATIVE_INFINITY;
+  return {
+    id,
+    certificate,
+    publicKey: key.value,
+    standings,
+    responderAt: async (nowMs) => {
+      if (performance.now() < retryMs) return undefined;
+      const root = keyIn(keyFile, access, certificate);
+      const limits = chainLimits([certificate]);
+      const next = root && (await responderAt(makeIssuer(root, certificate.der), limits, nowMs));
+      // A responder without a certificate would be the root itself.
+      if (next?.certificate !== undefined) return next;
+      retryMs = performance.now() + RETRY_MS;
+      return undefined;
+    },
+  };
+}
+
+function keyIn(file: string, access: KeyAccess, { spki }: Certificate): Signer | undefined {
+  // A root in a token is for commands only: opening it would block the server.
+  if (isTokenUri(file)) return undefined;
+  try {
+    const key = openKey('root key file', file, access);
+    return key && equalBytes(key.publicKey.spki, spki) ? key : undefined;
+  } catch (error) {
+    if (error instanceof CaError) return undefined;
+    throw error;
+  }
+}
