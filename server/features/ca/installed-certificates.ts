@@ -9,8 +9,7 @@ import type { Store } from '../../../io/store/store.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
 import { keyHash } from './authority/history/derive.ts';
 import type { Authorities } from './issuers.ts';
-import type { ShareFile } from './key-copies.ts';
-import { localCopy } from './key-copies.ts';
+import { localCopy, type ShareFile } from './key-copies.ts';
 
 export function installedCertificates(id: string, files: readonly CaFile[]): readonly CaFile[] {
   return files.filter(({ ca, key }) => ca === sharedName(id) && key === undefined);

@@ -78,7 +78,8 @@ export function fileSharer({ command }: Pick<OperatorSide, 'command'>, log: Log)
   return async (ca, { pem, key }, records = NO_CA_RECORDS) => {
     const result = await command({ kind: 'add-ca-file', ca, pem, records, ...(key && { key }) });
     if (result?.ok) return;
-    log.warn('ca', 'cannot replicate an intermediate certificate', { ca, reason: result?.error });
+    const fields = { ca: ca.split('/')[0], reason: result?.error };
+    log.warn('ca', 'cannot replicate an intermediate certificate', fields);
   };
 }
 
