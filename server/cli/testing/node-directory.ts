@@ -5,8 +5,8 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { dirname, join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import { renderErrors } from '../../config/error.ts';
-import { plainConfig } from '../../features/ca/authorities.ts';
-import { openCa } from '../../features/ca/authority/ca.ts';
+import { openCa } from '../../features/ca/authority/testing/open-ca.ts';
+import { plainConfig } from '../../features/ca/plain-config.ts';
 import { loadConfig } from '../../testing/config.ts';
 
 /** Creates the directory and makes it the working directory. */

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
-import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { createLog, type Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
@@ -18,7 +17,6 @@ import { readConfig } from '../../testing/config.ts';
 import { hasIssued } from '../acme/queries/issued.ts';
 import {
   openAuthorities,
-  plainConfig,
   rebuildAuthorities,
   refuseByClock,
   rememberAuthorities,
@@ -28,6 +26,8 @@ import { firstSecret } from './authority/files/cluster-secret-file.ts';
 import { rootListFile } from './authority/testing/ceremony.ts';
 import type { Authorities } from './issuers.ts';
 import { NextKeys } from './next-keys.ts';
+import { plainConfig } from './plain-config.ts';
+import { EMPTY_DATABASE } from './stored.ts';
 
 interface Fixture {
   readonly directory: string;
@@ -114,15 +114,16 @@ function tests(
         { nowMs: Date.now(), random: randomBytes },
         [entry],
       );
-      const stored = { files: [{ ...crl, ca: 'default' }], records: NO_CA_RECORDS };
+      const files = [{ ...crl, ca: 'default' }];
+      const stored = { ...EMPTY_DATABASE, files, marker: undefined, planned: [] };
       const source = { ...stored, nextKeys: new NextKeys(log), secret: firstSecret(issuer.key) };
-      const files = join(directory, 'default');
-      rmSync(files, { recursive: true });
+      const folder = join(directory, 'default');
+      rmSync(folder, { recursive: true });
       rebuildAuthorities(config, authorities, source, log);
       assert.is(authorities.get('default')!.revocation?.serial, entry.serial);
-      assert.not(existsSync(files));
+      assert.not(existsSync(folder));
       await open(['other']);
-      renameSync(join(directory, 'other'), files);
+      renameSync(join(directory, 'other'), folder);
       rebuildAuthorities(config, authorities, source, log);
       assert.is(authorities.get('default')!.chainPem, chainPem);
     }));

@@ -7,37 +7,34 @@ import { existsSync } from 'node:fs';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
-import { MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import { implausibleClockError } from '../../host/build-date.ts';
 import { databaseName } from '../../node/store.ts';
-import { caAddresses, successorAddresses } from './addresses.ts';
-import { buildCa, type OpenedCa, openCa } from './authority/ca.ts';
-import { CaError, type CaConfig as PlainCaConfig } from './authority/config.ts';
+import type { OpenedCa } from './authority/ca.ts';
+import { CaError } from './authority/config.ts';
 import { firstSecret, readSecretFile } from './authority/files/cluster-secret-file.ts';
-import type { CaHistory, KeyCopy } from './authority/files/create.ts';
+import type { CaFiles } from './authority/files/create.ts';
 import type { Lineage } from './authority/files/database-match.ts';
-import { crlsIn } from './authority/history/derive.ts';
-import { copyOf, withHistory } from './authority/history/replaced-key.ts';
-import { installedCertificates } from './installed-certificates.ts';
+import { openCaFiles } from './authority/files/open.ts';
+import { copyOf } from './authority/history/replaced-key.ts';
 import type { Authorities } from './issuers.ts';
-import { localCopy, sharedCopy } from './key-copies.ts';
-import { weakerProtection } from './key-protection.ts';
-import { type CaMarker, withMarker } from './marker.ts';
+import { localCopy, sharedCopy, withLocalCopy } from './key-copies.ts';
+import { type CaInputs, loadCa, loadForStart } from './loader.ts';
+import type { CaMarker } from './marker.ts';
 import { NextKeys } from './next-keys.ts';
+import { plainConfig } from './plain-config.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
 import { startWarnings } from './start-warnings.ts';
-import { readStoredCas, type StoredCas } from './stored.ts';
+import { readStoredCas } from './stored.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const METADATA_PREFIX = 'ca/';
 
-/** What the CAs are opened with, besides their own files. */
-export interface CaSource extends StoredCas, Pick<CaHistory, 'planned'> {
+/** The loader's inputs on a running node. */
+export interface CaSource extends CaInputs {
   readonly nextKeys: NextKeys;
   readonly secret: ClusterSecret;
-  readonly marker?: CaMarker | undefined;
 }
 
 /** Whether the database has a certificate from this CA. */
@@ -52,18 +49,25 @@ export async function openAuthorities(
   marker?: CaMarker,
 ): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const metadata = await store.meta();
-  const stored = { ...(await readStoredCas(store)), nextKeys: new NextKeys(log), marker };
-  stored.nextKeys.scan(config.ca, false);
+  const nextKeys = new NextKeys(log);
+  const stored = { ...(await readStoredCas(store)), metadata, nextKeys, marker, planned: [] };
+  nextKeys.scan(config.ca, false);
+  const onDisk = new Map<string, CaFiles>();
   const authorities = new Map<string, OpenedCa>();
   let secret = readSecretFile(clusterSecretFile(config), config.ca)?.secret;
+  // Each CA is checked before the next one may be created.
   for (const ca of defaultFirst(config.ca)) {
     const keyIds = knownKeyIds(ca.id, metadata) ?? (await forgottenKeyIds(ca, store, hasIssued));
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
-    const history = { ...historyOf(ca.id, stored, localCopy(ca.id, metadata)), secret };
-    const authority = openOne(config, ca, history, lineage, log);
-    if (history.first === undefined) warnOfOtherKey(authority, lineage, log);
-    secret ??= firstSecret(authority.issuer.key);
-    refuseReplacedKey(config, ca, authority, { ...stored, secret });
+    const nowMs = Date.now();
+    refuseByClock(ca, nowMs);
+    const files = openCaFiles(plainConfig(config, ca), { nowMs, random, lineage });
+    onDisk.set(ca.id, files);
+    secret ??= firstSecret(files.issuer.key);
+    const authority = loadForStart(config, ca, onDisk, { ...stored, secret }, nowMs);
+    logOpened(config, ca, authority, log);
+    const hasCopy = sharedCopy(ca.id, stored.files) ?? localCopy(ca.id, metadata);
+    if (!hasCopy) warnOfOtherKey(authority, lineage, log);
     authorities.set(ca.id, authority);
   }
   const source = { ...stored, secret: secret! };
@@ -104,15 +108,13 @@ export function rebuildAuthority(
   id: string,
   source: CaSource,
 ): OpenedCa {
-  const ca = plainConfig(config, config.ca.find((each) => each.id === id)!);
-  const { issuer, history: before } = authorities.get(id)!;
-  const { secret } = source;
-  const onDisk = [...authorities.values()].flatMap((each) =>
-    each.history ? crlsIn(each.history.loaded) : [],
+  const onDisk = new Map(
+    [...authorities].flatMap(([each, { history }]) => (history ? [[each, history.loaded]] : [])),
   );
-  const stored = historyOf(id, source, copyOf(issuer, secret));
-  const history = { ...stored, secret, crls: [...(stored.crls ?? []), ...onDisk] };
-  return buildCa(ca, withHistory(before!.loaded, ca, history, Date.now()), history);
+  // The stored copy may lack the key, or be sealed under an earlier secret.
+  const first = copyOf(authorities.get(id)!.issuer, source.secret);
+  const metadata = withLocalCopy(source.metadata, id, first);
+  return loadCa(config, id, onDisk, { ...source, metadata }, Date.now());
 }
 
 /** Records the CAs' key IDs. Call after startup, as a failed start may have had the wrong CAs. */
@@ -131,40 +133,6 @@ export function storedKeyIds(metadata: ReadonlyMap<string, string>): Map<string,
   const entries = [...metadata].filter(([name]) => name.startsWith(METADATA_PREFIX));
   return new Map(
     entries.map(([name, ids]) => [name.slice(METADATA_PREFIX.length), ids.split(' ')]),
-  );
-}
-
-function historyOf(
-  id: string,
-  { files, records, planned, nextKeys, marker }: Omit<CaSource, 'secret'>,
-  ownCopy: KeyCopy | undefined,
-): CaHistory {
-  const later = files.filter((file) => file.ca === id);
-  const first = sharedCopy(id, files) ?? ownCopy;
-  const installed = installedCertificates(id, files);
-  return withMarker(
-    { later, installed, records, planned, crls: files, nextKeys: nextKeys.of(id), first },
-    marker,
-  );
-}
-
-/** After the files are replaced, other nodes could get both keys only through the database. */
-function refuseReplacedKey(
-  config: Config,
-  { id, certFile }: CaConfig,
-  { history }: OpenedCa,
-  { files, secret }: CaSource,
-): void {
-  const replacement = history?.replacement;
-  if (replacement === undefined || (!replacement.next && sharedCopy(id, files))) return;
-  const weaker = weakerProtection(config.ca, id, secret);
-  const obstacle =
-    (config.server.forbidKeyReplication && 'forbid_key_replication is set') ||
-    (weaker?.isPlain && weaker.message);
-  if (!obstacle) return;
-  throw new CaError(
-    `${certFile} has a new key, and ${obstacle}. Put the previous files back, ` +
-      'add the new key to next_key_files, and install its certificate with akamu ca import',
   );
 }
 
@@ -189,15 +157,7 @@ async function forgottenKeyIds(
   return (await hasIssued(store, id)) ? new Set() : undefined;
 }
 
-function openOne(
-  config: Config,
-  ca: CaConfig,
-  history: CaHistory,
-  lineage: Lineage | undefined,
-  log: Log,
-): OpenedCa {
-  refuseByClock(ca, Date.now());
-  const authority = open(config, ca, history, lineage);
+function logOpened(config: Config, ca: CaConfig, authority: OpenedCa, log: Log): void {
   const { id, keyType, expiresMs, created, rootPem } = authority;
   if (created !== undefined) {
     const root_sha256 = rootPem && fingerprint(rootPem);
@@ -210,7 +170,6 @@ function openOne(
     });
   }
   log.info('ca', 'opened', { id, key_type: keyType, expires: new Date(expiresMs).toISOString() });
-  return authority;
 }
 
 /** A CA created while the clock is years behind would already have expired. */
@@ -221,14 +180,8 @@ export function refuseByClock({ id, keyFile, certFile }: CaConfig, nowMs: number
   throw new CaError(`cannot create CA "${id}": ${reason}; set the clock, then start again`);
 }
 
-function open(config: Config, ca: CaConfig, history: CaHistory, lineage?: Lineage): OpenedCa {
-  return openCa(plainConfig(config, ca), {
-    nowMs: Date.now(),
-    hasPeers: config.gossip !== undefined,
-    random: (length) => new Uint8Array(randomBytes(length)),
-    ...history,
-    ...(lineage && { lineage }),
-  });
+function random(length: number): Uint8Array {
+  return new Uint8Array(randomBytes(length));
 }
 
 /** As `openssl x509 -noout -fingerprint -sha256` shows it. */
@@ -245,27 +198,4 @@ function warnOfOtherKey({ id, keyIds }: OpenedCa, lineage: Lineage | undefined, 
     'the CA has a new key: earlier EAB keys stop working, as do CRL and OCSP for earlier certificates';
   const fix = 'restore the previous files and the database, start once, then replace the files';
   log.warn('ca', message, { id, fix });
-}
-
-/** The settings with which a CA's files are opened. */
-export function plainConfig(config: Config, ca: CaConfig): PlainCaConfig {
-  const { crlUrl: _, ocspUrl, ...rest } = ca;
-  return {
-    ...rest,
-    commonName: ownName(config, ca),
-    ...caAddresses(config, ca),
-    ...(ocspUrl !== undefined && { ocspUrl }),
-    successorAddresses: (id) => successorAddresses(config, ca, id),
-  };
-}
-
-/** A CRL covers all certificates with its issuer name (RFC 5280 §5), so names must be unique. */
-function ownName({ ca: all }: Config, { id, commonName, organization }: CaConfig): string {
-  const alike = all.filter((one) => {
-    return one.commonName === commonName && one.organization === organization;
-  });
-  const first = alike.find(({ isDefault }) => isDefault) ?? alike[0];
-  if (first === undefined || first.id === id) return commonName;
-  const remaining = Math.max(0, MAX_NAME_PART - id.length - 1);
-  return `${commonName.slice(0, remaining)} ${id}`.trim().slice(0, MAX_NAME_PART);
 }

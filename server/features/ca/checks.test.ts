@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { createMetrics } from '../../../io/metrics.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
-import { openCa } from './authority/ca.ts';
+import { openCa } from './authority/testing/open-ca.ts';
 import { CA_CHECKS } from './checks.ts';
 import { measureCas } from './metrics.ts';
 

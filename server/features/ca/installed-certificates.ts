@@ -3,16 +3,39 @@
 // Invariant: these certificates only become known. No node serves one because of this.
 
 import { hash } from 'node:crypto';
-import type { CaFile } from '../../../core/features/ca/files.ts';
+import { equalBytes } from '../../../core/lib/bytes.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Store } from '../../../io/store/store.ts';
+import type { LaterFile } from './authority/files/create.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
 import { keyHash } from './authority/history/derive.ts';
 import type { Authorities } from './issuers.ts';
 import { localCopy, type ShareFile } from './key-copies.ts';
+import type { CaDatabase } from './stored.ts';
 
-export function installedCertificates(id: string, files: readonly CaFile[]): readonly CaFile[] {
-  return files.filter(({ ca, key }) => ca === sharedName(id) && key === undefined);
+/**
+ * The replicated certificates, and those that the start will replicate because `current` has
+ * overwritten them.
+ */
+export function installedCertificates(
+  id: string,
+  current: Certificate,
+  { files, metadata }: CaDatabase,
+  nowMs: number,
+): readonly LaterFile[] {
+  const shared = files.filter(({ ca, key }) => ca === installedName(id) && key === undefined);
+  const overwritten = localCertificates(id, metadata).filter((pem) => {
+    const [earlier] = readableCertificates({ pem });
+    if (earlier === undefined || shared.some((file) => file.pem === pem)) return false;
+    return equalBytes(earlier.spki, current.spki) && !equalBytes(earlier.der, current.der);
+  });
+  return [...shared, ...overwritten.map((pem) => ({ pem, atMs: nowMs }))];
+}
+
+/** The certificates that this node has started with, in PEM. */
+function localCertificates(id: string, metadata: ReadonlyMap<string, string>): string[] {
+  return [...metadata].filter(([name]) => name.startsWith(localPrefix(id))).map(([, pem]) => pem);
 }
 
 /** One of several certificates that a CA's key has had. */
@@ -30,8 +53,8 @@ export async function rememberInstalled(
   const found: Renewal[] = [];
   for (const { id, history } of authorities.values()) {
     if (history === undefined) continue;
-    const prefix = `ca-cert/${id}/`;
-    const stored = [...metadata].filter(([key]) => key.startsWith(prefix)).map(([, pem]) => pem);
+    const prefix = localPrefix(id);
+    const stored = localCertificates(id, metadata);
     const current = toPem('CERTIFICATE', history.loaded.issuer.certificate.der);
     // Earlier releases kept only the certificate that they last started with.
     const last = localCopy(id, metadata)?.pem ?? current;
@@ -48,7 +71,7 @@ export async function shareInstalled(
   certificates: readonly Renewal[],
   share: ShareFile,
 ): Promise<void> {
-  for (const { id, pem } of certificates) await share(sharedName(id), { pem });
+  for (const { id, pem } of certificates) await share(installedName(id), { pem });
 }
 
 /** Those that share their key with another. After a change of key, key-copies.ts replicates both. */
@@ -57,7 +80,11 @@ function renewals(pems: readonly string[]): readonly string[] {
   return pems.filter((_, at) => keys.filter((key) => key === keys[at]).length > 1);
 }
 
+function localPrefix(id: string): string {
+  return `ca-cert/${id}/`;
+}
+
 /** No CA can have this ID, so older nodes ignore the files. */
-function sharedName(id: string): string {
+export function installedName(id: string): string {
   return `${id}/installed`;
 }

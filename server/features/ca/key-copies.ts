@@ -33,6 +33,15 @@ export function localCopy(id: string, meta: ReadonlyMap<string, string>): KeyCop
   return text === undefined ? undefined : JSON.parse(text);
 }
 
+/** The metadata with `copy` as this node's copy for the CA `id`. */
+export function withLocalCopy(
+  meta: ReadonlyMap<string, string>,
+  id: string,
+  copy: KeyCopy,
+): ReadonlyMap<string, string> {
+  return new Map(meta).set(LOCAL + id, JSON.stringify(copy));
+}
+
 /** The metadata with this node's copies. It omits a key that is in a token, or that a copy would weaken. */
 export function localCopies(
   cas: readonly CaConfig[],

@@ -11,11 +11,11 @@ import { fromPem, toPem } from '../../../io/pki/pem.ts';
 import { configAt, createCas, enter, put } from '../../cli/testing/node-directory.ts';
 import { loadConfig } from '../../testing/config.ts';
 import { invitationContent } from '../cluster/setup/invitation.ts';
-import { plainConfig } from './authorities.ts';
-import { openCa } from './authority/ca.ts';
 import { firstSecret } from './authority/files/cluster-secret-file.ts';
+import { openCa } from './authority/testing/open-ca.ts';
 import { localCopies, localCopy } from './key-copies.ts';
 import { weakerProtection } from './key-protection.ts';
+import { plainConfig } from './plain-config.ts';
 
 const home = process.cwd();
 const directory = mkdtempSync(join(tmpdir(), 'akamu-key-protection-'));

@@ -7,11 +7,11 @@ import { readAnyPrivateKey } from '../../../io/pki/credentials.ts';
 import { passwordFileOf, readPassword } from '../../../io/pki/signer/password.ts';
 import { protectionOf } from '../../../io/pki/signer/sealed-secret.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
-import type { CaConfig } from './authority/config.ts';
+import type { AuthorityConfig } from './authority/config.ts';
 import { firstSecret } from './authority/files/cluster-secret-file.ts';
 import { openKey } from './authority/files/read.ts';
 
-type Ca = Pick<CaConfig, 'id' | 'keyFile' | 'keyPasswordFile'>;
+type Ca = Pick<AuthorityConfig, 'id' | 'keyFile' | 'keyPasswordFile'>;
 
 export interface WeakerProtection {
   /** True if the copy would open with no password at all. */

@@ -4,12 +4,10 @@
 import { hash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { count, object, type Shape, string, type TypeOf, time } from '../../../core/crdt/shape.ts';
-import { mergeRecords, NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
 import type { Config } from '../../config/config.ts';
-import type { CaHistory } from './authority/files/create.ts';
 import { clusterSecretFile } from './settings/cas.ts';
 
 export const CA_MARKER_FIELDS = {
@@ -57,15 +55,6 @@ export function readMarkerAs<T>(
     warn(`cannot check the database for lost revocations: ${file}: ${errorMessage(error)}`);
     return undefined;
   }
-}
-
-export function withMarker(history: CaHistory, marker: CaMarker | undefined): CaHistory {
-  const seen = { ...NO_CA_RECORDS, revocations: marker?.caRevocations ?? [] };
-  return {
-    ...history,
-    records: mergeRecords(history.records ?? NO_CA_RECORDS, seen),
-    crls: [...(history.crls ?? []), ...(marker?.retirements ?? [])],
-  };
 }
 
 /** The `list` of a record's fields has a limit on its length. */

@@ -8,9 +8,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { readConfig } from '../../testing/config.ts';
-import { plainConfig } from './authorities.ts';
-import { openCa } from './authority/ca.ts';
-import { type CaSource, describeCas } from './queries.ts';
+import { openCa } from './authority/testing/open-ca.ts';
+import { plainConfig } from './plain-config.ts';
+import { type CaView, describeCas } from './queries.ts';
 
 let directory = '';
 
@@ -25,7 +25,7 @@ function section(id: string, more: string): string {
 key_file = ${file('key.pem')}\ncert_file = ${file('cert.pem')}\n${more}\n`;
 }
 
-function sourceOf(...more: readonly string[]): CaSource {
+function sourceOf(...more: readonly string[]): CaView {
   const text = `base_url = "https://acme.test"
 ${section('lab', 'key_type = "rsa:2048"')}
 ${section('main', 'is_default = true\ncrl_url = "http://crl.test/ca/crl"\nocsp_url = "http://crl.test/ca/ocsp"')}

@@ -28,7 +28,7 @@ export type Endpoint = CaDetails['crl'];
 export type OtherKey = CaDetails['otherKeys'][number];
 export type CaDetails = Infer<typeof CA>;
 
-export interface CaSource {
+export interface CaView {
   readonly config: Config;
   readonly authorities: Authorities;
   readonly version: string;
@@ -39,7 +39,7 @@ export interface CaSource {
 
 /** The default CA comes first. `cas`: the only CAs that the caller may know about. */
 export function describeCas(
-  source: CaSource,
+  source: CaView,
   nowMs: number,
   cas?: readonly string[],
 ): readonly CaDetails[] {
@@ -49,7 +49,7 @@ export function describeCas(
     .sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
 }
 
-function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails {
+function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
   const { config, version } = source;
   const { baseUrl } = config;
   const { id } = opened;
@@ -88,18 +88,18 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
   };
 }
 
-function warningsOf({ waitsFor }: CaSource, opened: OpenedCa): readonly string[] {
+function warningsOf({ waitsFor }: CaView, opened: OpenedCa): readonly string[] {
   return unfinishedChanges(opened, waitsFor).map((each) => `${each.message}; ${nextStep(each)}`);
 }
 
-function profilesFor({ config, authorities }: CaSource, id: string, nowMs: number): string[] {
+function profilesFor({ config, authorities }: CaView, id: string, nowMs: number): string[] {
   const all = [...buildProfiles(config, issuingFrom(authorities, nowMs))];
   return all.filter(([, { terms }]) => isWithin([id], terms.ca)).map(([name]) => name);
 }
 
 /** The key in `key_file` has no date, so it always counts as earlier. */
 function predatesRekey(
-  { secret }: CaSource,
+  { secret }: CaView,
   { sealedKeys = [], history }: OpenedCa,
   { issuer }: CertificateAuthority,
 ): boolean {
@@ -110,7 +110,7 @@ function predatesRekey(
 }
 
 function otherKeysOf(
-  source: CaSource,
+  source: CaView,
   settings: CaConfig,
   opened: OpenedCa,
   issuing: CertificateAuthority,

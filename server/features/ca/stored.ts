@@ -8,11 +8,12 @@ import {
   CA_ISSUER,
   CA_REVOCATION,
   type CaRecords,
+  NO_CA_RECORDS,
   readCaRecords,
 } from '../../../core/features/ca/records.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import type { Store } from '../../../io/store/store.ts';
+import { type Store, StoreError } from '../../../io/store/store.ts';
 import { recordsWhere } from '../../api/find.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -24,6 +25,19 @@ export interface StoredCas {
   readonly records: CaRecords;
 }
 
+/** All that the loader needs from a node's database. The metadata is not replicated. */
+export interface CaDatabase extends StoredCas {
+  readonly metadata: ReadonlyMap<string, string>;
+}
+
+export const EMPTY_DATABASE: CaDatabase = {
+  files: [],
+  records: NO_CA_RECORDS,
+  metadata: new Map(),
+};
+
+/** How SQLite, PostgreSQL and MariaDB report that no node has started on a database yet. */
+const NO_TABLES = /no such table|meta" does not exist|meta' doesn't exist/;
 const RECORD_KINDS = [CA_REVOCATION, CA_ISSUER, CA_CHAIN];
 
 /** Reads from a running node, but queries its database only after a change or a restart. */
@@ -52,10 +66,19 @@ export function readStoredCas(store: Pick<Store, 'select'>): Promise<StoredCas> 
   });
 }
 
-/** The same for a stopped node, without creating, locking or migrating its database. */
-export async function peekStoredCas(database: DatabaseConfig): Promise<StoredCas> {
-  const stored = await peek(database, (reader) => readAll((kind) => recordsWhere(reader, kind)));
-  return stored ?? readAll(async () => []);
+/** For a stopped node, without creating, locking or migrating its database. Rejects with a StoreError. */
+export async function peekCaDatabase(database: DatabaseConfig): Promise<CaDatabase> {
+  const read = async (reader: Reader): Promise<CaDatabase> => {
+    const rows = await reader.rows('SELECT meta.key, value FROM meta');
+    const metadata = new Map(rows.map(([key, value]) => [String(key), String(value)]));
+    return { ...(await readAll((kind) => recordsWhere(reader, kind))), metadata };
+  };
+  try {
+    return (await peek(database, read)) ?? EMPTY_DATABASE;
+  } catch (error) {
+    if (error instanceof StoreError && NO_TABLES.test(error.message)) return EMPTY_DATABASE;
+    throw error;
+  }
 }
 
 /** Reads from this host's database; undefined if it has none. Rejects with a StoreError. */

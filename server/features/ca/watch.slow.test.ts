@@ -15,9 +15,9 @@ import { runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { configOf, configText, type Member } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
-import { plainConfig } from './authorities.ts';
 import type { OpenedCa } from './authority/ca.ts';
 import { renewalFiles, rootListFile } from './authority/testing/ceremony.ts';
+import { plainConfig } from './plain-config.ts';
 
 interface Host {
   readonly node: Member;

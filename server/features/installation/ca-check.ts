@@ -2,7 +2,6 @@
 // Invariant: without the database, no chain is judged, because it may have been replaced there.
 
 import { existsSync } from 'node:fs';
-import { NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
@@ -24,52 +23,48 @@ import {
   readSecretFile,
   secretFileProtection,
 } from '../ca/authority/files/cluster-secret-file.ts';
+import type { CaFiles } from '../ca/authority/files/create.ts';
 import { openKey } from '../ca/authority/files/read.ts';
 import { readableCertificates } from '../ca/authority/history/chain-record.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
+import type { FilesByCa } from '../ca/loader.ts';
 import { readCaMarker } from '../ca/marker.ts';
 import { tryNextKey } from '../ca/next-keys.ts';
-import { type PreviewSource, plannedConstraints, previewCa, previewFiles } from '../ca/preview.ts';
+import { plannedConstraints, previewCa, previewFiles } from '../ca/preview.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 import { ownNameWarnings, type StartWarning, startWarnings } from '../ca/start-warnings.ts';
-import { peek, peekStoredCas } from '../ca/stored.ts';
+import { type CaDatabase, peekCaDatabase } from '../ca/stored.ts';
 import { requireKnownSecret } from '../cluster/node-secret.ts';
 import type { CheckReport } from './check-report.ts';
 import { isCredential } from './systemd/system.ts';
 
-type Stored = Omit<PreviewSource, 'marker' | 'secret' | 'nextKeys'>;
-
 const DATABASE: FileCheck['settings'] = [[['database', 'url'], '']];
-/** How SQLite, PostgreSQL and MariaDB report that no node has started on a database yet. */
-const NO_TABLES = /no such table|meta" does not exist|meta' doesn't exist/;
 
 export async function checkCas(config: Config, report: CheckReport, nowMs: number): Promise<void> {
   const stored = await readDatabase(config, report);
   // A start also goes on without a marker that it cannot read.
   const marker = readCaMarker(config, () => {});
-  const secret = checkSecret(config, report);
+  const saved = checkSecret(config, report);
+  const { onDisk, readable } = readFiles(config, report, nowMs);
+  if (stored === undefined) return;
+  const secret = saved ?? derivedSecret(config, onDisk);
   const authorities = new Map<string, OpenedCa>();
-  for (const ca of defaultFirst(config.ca)) {
-    const settings = caSettings(config, ca);
-    const key = isTokenUri(ca.keyFile)
-      ? 'locked'
-      : report.attempt(settings, () => openKey('key_file', ca.keyFile, ca), 'locked');
+  for (const ca of readable) {
     const open = (): void => {
-      const files = previewFiles(ca, key);
-      if (stored === undefined) return;
-      const nextKeys = secret === undefined ? [] : openNextKeys(config, ca, report);
-      const opened = previewCa(config, ca, files, { ...stored, marker, secret, nextKeys }, nowMs);
+      const keys = secret === undefined ? [] : openNextKeys(config, ca, report);
+      const inputs = { ...stored, marker, secret, nextKeys: { of: () => keys }, planned: [] };
+      const opened = previewCa(config, ca, onDisk, inputs, nowMs);
       if (opened !== undefined) authorities.set(ca.id, opened);
       const planned = ownNameWarnings(config, ca.id, opened ? [] : plannedConstraints(ca));
       for (const warning of planned) addWarning(config, report, { ...warning, id: ca.id });
     };
-    report.attempt(settings, open, undefined);
+    report.attempt(caSettings(config, ca), open, undefined);
   }
-  if (stored === undefined || report.errors.length > 0) return;
+  if (report.errors.length > 0) return;
   const keys = [...authorities.values()].map(({ issuer }) => issuer.key);
   // Without its file, the secret is derived from a CA key.
-  if (secret !== undefined || (!existsSync(clusterSecretFile(config)) && keys.every(isInMemory))) {
-    const candidates = keys.map(firstSecret).concat(secret ?? []);
+  if (saved !== undefined || (!existsSync(clusterSecretFile(config)) && keys.every(isInMemory))) {
+    const candidates = keys.map(firstSecret).concat(saved ?? []);
     report.attempt(
       DATABASE,
       () => requireKnownSecret(config, stored.metadata, candidates),
@@ -77,6 +72,32 @@ export async function checkCas(config: Config, report: CheckReport, nowMs: numbe
     );
   }
   checkIssuers(config, authorities, report, nowMs);
+}
+
+/** `readable`: the CAs whose files have no error, including those that the start would create. */
+function readFiles(config: Config, report: CheckReport, nowMs: number) {
+  const onDisk = new Map<string, CaFiles>();
+  const readable = defaultFirst(config.ca).filter((ca) => {
+    const settings = caSettings(config, ca);
+    const key = isTokenUri(ca.keyFile)
+      ? 'locked'
+      : report.attempt(settings, () => openKey('key_file', ca.keyFile, ca), 'locked');
+    const read = (): boolean => {
+      const files = previewFiles(ca, key, nowMs);
+      if (files !== undefined) onDisk.set(ca.id, files);
+      return true;
+    };
+    return report.attempt(settings, read, false);
+  });
+  return { onDisk, readable };
+}
+
+/** The secret that a start without its file derives from the default CA's key, if that is in reach. */
+function derivedSecret(config: Config, onDisk: FilesByCa): ClusterSecret | undefined {
+  const key = onDisk.get(defaultFirst(config.ca)[0]!.id)?.issuer.key;
+  if (key === undefined || !isInMemory(key) || existsSync(clusterSecretFile(config)))
+    return undefined;
+  return firstSecret(key);
 }
 
 /** What would go wrong once the server has started. */
@@ -122,18 +143,13 @@ function addWarning(
 async function readDatabase(
   { database }: Config,
   report: CheckReport,
-): Promise<Stored | undefined> {
+): Promise<CaDatabase | undefined> {
   // Its TLS files are unusable.
   if (report.errors.some(({ paths }) => paths[0]?.[0] === 'database')) return undefined;
   try {
-    const sql = 'SELECT meta.key, value FROM meta';
-    const rows = (await peek(database, (reader) => reader.rows(sql))) ?? [];
-    const metadata = new Map(rows.map(([key, value]) => [String(key), String(value)]));
-    return { ...(await peekStoredCas(database)), metadata };
+    return await peekCaDatabase(database);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    if (NO_TABLES.test(error.message))
-      return { files: [], records: NO_CA_RECORDS, metadata: new Map() };
     const target = parseDatabaseUrl(database.url);
     const isSocket = target !== undefined && 'host' in target && target.host.startsWith('/');
     report.add(DATABASE, {

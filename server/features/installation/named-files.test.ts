@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import { readConfig } from '../../testing/config.ts';
-import { openCa } from '../ca/authority/ca.ts';
+import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { CheckReport } from './check-report.ts';
 import { checkNamedFiles } from './named-files.ts';
 

@@ -17,7 +17,7 @@ import { type Issuer, makeIssuer } from '../../../io/pki/x509/issuer.ts';
 import type { CaKey } from '../../../io/pki/x509/keys.ts';
 import { unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
 import { buildAuthority, leafPolicy, type OpenedCa } from '../ca/authority/ca.ts';
-import type { CaConfig } from '../ca/authority/config.ts';
+import type { AuthorityConfig } from '../ca/authority/config.ts';
 import {
   checked,
   type LeafAuthority,
@@ -35,7 +35,7 @@ export interface LogCa {
 }
 
 /** `config`: that of the default CA, whose validity period also applies here. */
-export function openLogCa(config: CaConfig, key: CaKey, anchorPem: string): LogCa {
+export function openLogCa(config: AuthorityConfig, key: CaKey, anchorPem: string): LogCa {
   const anchor = fromPem(anchorPem)[0]!.der;
   const issuer = makeIssuer(key, anchor);
   const own = { ...config, id: LOG_CA };

@@ -17,7 +17,8 @@ import type { CaKeyType } from '../../../io/pki/x509/keys.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
-import { type OpenedCa, openCa } from '../ca/authority/ca.ts';
+import type { OpenedCa } from '../ca/authority/ca.ts';
+import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { type OcspAnswer, type OcspOptions, OcspResponses } from './ocsp.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);

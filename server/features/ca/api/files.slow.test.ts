@@ -12,20 +12,20 @@ import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import { configOf, type Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
-import { plainConfig } from '../authorities.ts';
-import { openCa } from '../authority/ca.ts';
-import type { CaConfig } from '../authority/config.ts';
+import type { AuthorityConfig } from '../authority/config.ts';
 import { signChainRecord } from '../authority/history/chain-record.ts';
 import { newKey } from '../authority/leaves/key-bundle.ts';
 import { renewalFiles, rootListFile } from '../authority/testing/ceremony.ts';
+import { openCa } from '../authority/testing/open-ca.ts';
 import { sharedCopy } from '../key-copies.ts';
+import { plainConfig } from '../plain-config.ts';
 
 const PATH = '/admin/ca/default/files';
 const caContext = () => ({ nowMs: Date.now(), random: randomBytes });
 
 interface Fixture {
   readonly node: Member;
-  readonly config: CaConfig;
+  readonly config: AuthorityConfig;
   readonly directory: string;
   /** Runs `akamu ca …` on the node's host. */
   readonly akamuCa: (...args: string[]) => Promise<CommandRun>;
@@ -46,7 +46,7 @@ function withNode(run: (fixture: Fixture) => Promise<void>): Promise<void> {
   });
 }
 
-function caConfigIn(directory: string): CaConfig {
+function caConfigIn(directory: string): AuthorityConfig {
   const config = configOf(directory);
   return plainConfig(config, config.ca[0]!);
 }
@@ -58,7 +58,7 @@ async function logIn(node: Member): Promise<ApiClient> {
 }
 
 /** Puts a root CRL with this many entries into `cert_file`. */
-function growRootCrl(config: CaConfig, length: number): void {
+function growRootCrl(config: AuthorityConfig, length: number): void {
   const entries = Array.from({ length }, (_, n) => {
     return { serial: `1${String(n).padStart(31, '0')}`, atMs: Date.now(), reason: 2 };
   });

@@ -141,6 +141,7 @@ function describeState(
     records: history.records,
     crls: newestCrls.map(({ der }) => toPem(CRL_LABEL, der)),
     certificates: history.certificates.map(({ der }) => toPem('CERTIFICATE', der)),
+    sharedFiles: source.files.filter((file) => file.ca.startsWith(`${ca}/`)),
     nextKeys: source.nextKeys.of(ca).map(({ publicKey }) => publicKey.spkiHash),
     newest: {
       certificate: certificateId(issuer.certificate),

@@ -128,6 +128,12 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
   }),
   crls: s.texts("Each parent's CRL with the highest number, in PEM format."),
   certificates: s.addedLater(s.texts('Every certificate that its chains have had, in PEM format.')),
+  sharedFiles: s.addedLater(
+    s.list(
+      CA_FILE,
+      'What nodes have replicated about their own files, such as a key that was replaced.',
+    ),
+  ),
   nextKeys: s.texts(`The keys that this node has from next_key_files: ${KEY_HASH}.`),
   newest: s.object('NewestCaKey', 'The newest key that this node has.', {
     certificate: s.text('SHA-256 of its certificate, in base64url.'),

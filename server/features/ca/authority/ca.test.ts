@@ -28,9 +28,10 @@ import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { type CaKey, generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
-import { type CertificateAuthority, openCa } from './ca.ts';
-import { type CaConfig, CaError } from './config.ts';
+import type { CertificateAuthority } from './ca.ts';
+import { type AuthorityConfig, CaError } from './config.ts';
 import { planIntermediate, planRoot } from './profile.ts';
+import { openCa } from './testing/open-ca.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 let seed = 1;
@@ -38,7 +39,9 @@ const random = (length: number): Uint8Array => new Uint8Array(length).fill(seed+
 const caContext = { nowMs: NOW_MS, random, lockWaitMs: 60 };
 const directories: string[] = [];
 
-function configure(changes: Partial<CaConfig> = {}): CaConfig & { directory: string } {
+function configure(
+  changes: Partial<AuthorityConfig> = {},
+): AuthorityConfig & { directory: string } {
   const directory = mkdtempSync(join(tmpdir(), 'akamu-ca-'));
   directories.push(directory);
   return {
@@ -56,7 +59,12 @@ function configure(changes: Partial<CaConfig> = {}): CaConfig & { directory: str
 }
 
 /** A configuration whose files exist. */
-function stored(files: { key?: string; cert?: string; rootKey?: string; root?: string }): CaConfig {
+function stored(files: {
+  key?: string;
+  cert?: string;
+  rootKey?: string;
+  root?: string;
+}): AuthorityConfig {
   const directory = configure().directory;
   const paths = {
     key: join(directory, 'ca-key.pem'),
@@ -70,7 +78,7 @@ function stored(files: { key?: string; cert?: string; rootKey?: string; root?: s
   return configure({ keyFile: paths.key, certFile: paths.cert });
 }
 
-function refuses(config: CaConfig, pattern: RegExp): void {
+function refuses(config: AuthorityConfig, pattern: RegExp): void {
   try {
     openCa(config, caContext);
   } catch (error) {

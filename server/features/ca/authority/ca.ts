@@ -17,11 +17,11 @@ import { deriveSecret } from '../../../../io/pki/x509/signer.ts';
 import { alternateChain, rootCrlSigner } from './chain/chain.ts';
 import { type ChainLimits, chainLimits } from './chain/limits.ts';
 import type { ChainWarning } from './chain/warnings.ts';
-import type { CaConfig } from './config.ts';
+import type { AuthorityConfig } from './config.ts';
 import { firstSecret } from './files/cluster-secret-file.ts';
-import type { CaContext, CaFiles, CaHistory, Revocation } from './files/create.ts';
+import type { CaFiles, Revocation } from './files/create.ts';
 import { keyIdsOf } from './files/database-match.ts';
-import { openCaFiles } from './files/open.ts';
+import type { CaHistory } from './history/ca-history.ts';
 import { keyHash } from './history/derive.ts';
 import type { KeyHistory } from './history/key-history.ts';
 import { issueLeaf, issueLeafAsync } from './leaves/issue.ts';
@@ -97,19 +97,18 @@ export interface OpenedCa extends CertificateAuthority {
   readonly profiles?: readonly string[];
 }
 
-/** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
-export function openCa(config: CaConfig, caContext: CaContext): OpenedCa {
-  return buildCa(config, openCaFiles(config, caContext), caContext);
-}
-
 /** Builds a CA and its successors. */
-export function buildCa(config: CaConfig, history: KeyHistory, caContext: CaHistory): OpenedCa {
+export function buildCa(
+  config: AuthorityConfig,
+  history: KeyHistory,
+  inputs: Pick<CaHistory, 'secret' | 'later'>,
+): OpenedCa {
   const { files, successors } = history;
-  const secret = caContext.secret ?? firstSecret(files.issuer.key);
+  const secret = inputs.secret ?? firstSecret(files.issuer.key);
   return {
     ...buildAuthority(config, files, hasStableSeed(files.issuer.key) ? undefined : secret),
     history,
-    sealedKeys: caContext.later?.flatMap(({ key }) => key ?? []) ?? [],
+    sealedKeys: inputs.later.flatMap(({ key }) => key ?? []),
     successors: successors.map(({ tag, sinceMs, local, files: own }) => {
       const id = `${config.id}.${tag}`;
       const addresses = config.successorAddresses?.(id);
@@ -123,7 +122,7 @@ export function buildCa(config: CaConfig, history: KeyHistory, caContext: CaHist
 
 /** Builds a CA from its loaded files. `secret` seeds the serial numbers in place of the key. */
 export function buildAuthority(
-  config: CaConfig,
+  config: AuthorityConfig,
   files: CaFiles,
   secret?: ClusterSecret,
 ): CertificateAuthority {
@@ -182,7 +181,7 @@ function beyondLimits({ names }: ChainLimits, request: IssueRequest): string | u
   return reasons.find((reason) => reason !== undefined);
 }
 
-export function leafPolicy(config: CaConfig, limits: ChainLimits): LeafPolicy {
+export function leafPolicy(config: AuthorityConfig, limits: ChainLimits): LeafPolicy {
   const { validityDays, crlUrl, ocspUrl, issuerUrl } = config;
   const purposes = LEAF_PURPOSES.filter(limits.allowsPurpose);
   return {

@@ -8,8 +8,8 @@ import { keyFolder } from '../../../../io/pki/signer/token-uri.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
 import type { NameParts } from '../../../../io/pki/x509/name.ts';
 
-/** One `[[ca]]` entry. */
-export interface CaConfig extends KeyAccess, NameParts {
+/** One `[[ca]]` entry, with the name and the URLs that follow from the rest of the config file. */
+export interface AuthorityConfig extends KeyAccess, NameParts {
   readonly id: string;
   /** The issuing key: a file or a PKCS#11 URI. */
   readonly keyFile: string;
@@ -36,9 +36,12 @@ export interface CaConfig extends KeyAccess, NameParts {
   readonly rootCrlUrl?: string;
   readonly rootUrl?: string;
   /** The URLs of a successor CA (history/key-history.ts), by its id. */
-  readonly successorAddresses?: (
-    id: string,
-  ) => Pick<CaConfig, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> & { readonly parentUrl?: string };
+  readonly successorAddresses?: (id: string) => Pick<
+    AuthorityConfig,
+    'crlUrl' | 'issuerUrl' | 'rootCrlUrl'
+  > & {
+    readonly parentUrl?: string;
+  };
 }
 
 export interface CaPaths extends KeyAccess {
@@ -54,7 +57,8 @@ export class CaError extends OperatorError {
 }
 
 export function caPaths(
-  config: Pick<CaConfig, 'keyFile' | 'certFile' | 'rootKeyFile' | 'rootCertFile'> & KeyAccess,
+  config: Pick<AuthorityConfig, 'keyFile' | 'certFile' | 'rootKeyFile' | 'rootCertFile'> &
+    KeyAccess,
 ): CaPaths {
   return {
     key: config.keyFile,

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
 import { readCsr } from '../../../../io/pki/x509/csr.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
-import { openCa } from './ca.ts';
+import { openCa } from './testing/open-ca.ts';
 import {
   caContext,
   configure,

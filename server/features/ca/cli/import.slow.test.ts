@@ -30,7 +30,7 @@ import { type CertifyOptions, OpensslPki } from '../../../../tools/rig/openssl-p
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
-import { type CertificateAuthority, openCa } from '../authority/ca.ts';
+import type { CertificateAuthority } from '../authority/ca.ts';
 import { importableKeys } from '../authority/changes/external-parent.ts';
 import { planRenewal } from '../authority/changes/reissue.ts';
 import { firstSecret } from '../authority/files/cluster-secret-file.ts';
@@ -38,6 +38,7 @@ import type { LaterFile } from '../authority/files/create.ts';
 import { readCertFile, readKeyFile } from '../authority/files/read.ts';
 import { buildKeyHistory } from '../authority/history/key-history.ts';
 import { leafOf } from '../authority/testing/leaf.ts';
+import { NO_HISTORY, openCa } from '../authority/testing/open-ca.ts';
 import { rootMetadata } from '../held-roots.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
@@ -315,7 +316,7 @@ test('a pending key cannot be imported once the cluster secret has been rotated'
   await host.request(' --new-key', {});
   const { issuer } = await host.latest();
   const [history, secret] = [
-    buildKeyHistory('default', { issuer, parents: [] }, {}),
+    buildKeyHistory('default', { issuer, parents: [] }, NO_HISTORY),
     firstSecret(issuer.key),
   ];
   const state = { history, secret, later: await host.later() };

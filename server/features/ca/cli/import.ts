@@ -65,7 +65,8 @@ export async function importCa(values: OptionValues, context: Context): Promise<
   const session = await openSession(command);
   const { issuer, parents, alternate = [] } = latestGeneration(session.history);
   const keys = [...givenKey(command), ...importableKeys(session, file)];
-  const proposal = importChain(file, keys, [issuer.certificate, ...parents], alternate);
+  const known = [issuer.certificate, ...parents];
+  const proposal = importChain(file, keys, known, alternate, command.caContext.nowMs);
   warnOfName(session, proposal);
   const installed = await install(session, { ...proposal, changesRoot: values.has('new-root') });
   if (installed !== undefined) show(values, context, installed, installedText);
@@ -93,7 +94,7 @@ async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
     );
   }
   const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
-  const proposal = importChain(file, [key], [], roots);
+  const proposal = importChain(file, [key], [], roots ?? [], caContext.nowMs);
   const files = verify(proposal, undefined, caContext.nowMs);
   warnOfChain(command, files);
   const { notAfterMs } = files.issuer.certificate;

@@ -33,7 +33,7 @@ const directory = mkdtempSync(join(tmpdir(), 'akamu-ca-keys-'));
 const SECRET = 'data/ca/cluster-secret.pem';
 const PROTECTED = '[[ca]]\nkey_password_file = "password"\nrequire_encrypted_key = true\n';
 
-const issuingKey = () => loadIfPresent(caPaths(configAt().ca[0]!))!.issuer.key;
+const issuingKey = () => loadIfPresent(caPaths(configAt().ca[0]!), Date.now())!.issuer.key;
 const plainSecretsIn = (folder: string): string[] => {
   const files = Object.entries(filesIn(folder));
   return files.filter(([, text]) => /BEGIN (PRIVATE KEY|AKAMU)/.test(text)).map(([name]) => name);

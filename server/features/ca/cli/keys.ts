@@ -40,9 +40,10 @@ import {
 } from '../authority/files/read.ts';
 import { readChainRecords } from '../authority/history/chain-record.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
-import { peekStoredCas } from '../stored.ts';
+import { peekCaDatabase } from '../stored.ts';
+import { fetchDatabase } from './inputs.ts';
 import { approve } from './plan.ts';
-import { type CaCommand, laterFiles, selectCa } from './session.ts';
+import { type CaCommand, selectCa } from './session.ts';
 
 export async function encryptKeys(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
@@ -172,8 +173,8 @@ async function requireServiceCanUse(command: CaCommand, file: string): Promise<v
 async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Promise<void> {
   const { config, ca } = command;
   const later =
-    (await laterFiles(command)) ??
-    (await peekStoredCas(config.database)).files.filter((each) => each.ca === ca.id);
+    (await fetchDatabase(command))?.later ??
+    (await peekCaDatabase(config.database)).files.filter((each) => each.ca === ca.id);
   const plain = later.map((each) => ({ ...each, certificates: certificatesInPem(each.pem) }));
   const newest = [...plain, ...readChainRecords(later)]
     .filter((each) => each.key !== undefined)

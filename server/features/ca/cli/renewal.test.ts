@@ -8,7 +8,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
-import { type OpenedCa, openCa } from '../authority/ca.ts';
+import type { OpenedCa } from '../authority/ca.ts';
+import { openCa } from '../authority/testing/open-ca.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-renew-'));
 const at = (name: string): string => join(directory, name);

@@ -18,7 +18,7 @@ import { keyHash } from '../authority/history/derive.ts';
 
 type ServerState = Infer<typeof CA_STATE>;
 
-interface Target {
+export interface Target {
   readonly config: AdminServer;
   readonly ca: { readonly id: string };
   readonly context: Context;

@@ -24,7 +24,6 @@ import { paragraphs } from '../../../cli/layout.ts';
 import { findServer, warn } from '../../../cli/server-command.ts';
 import { implausibleClockError } from '../../../host/build-date.ts';
 import { certifiedUrl, hostOf } from '../addresses.ts';
-import { plainConfig } from '../authorities.ts';
 import { rootCrlSigner } from '../authority/chain/chain.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { newChainWarnings } from '../authority/chain/warnings.ts';
@@ -38,31 +37,30 @@ import {
   verify,
 } from '../authority/changes/proposal.ts';
 import { tryLeaves } from '../authority/changes/trial-leaves.ts';
-import { type CaConfig, CaError, caPaths } from '../authority/config.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../authority/config.ts';
 import { firstSecret } from '../authority/files/cluster-secret-file.ts';
-import type { CaContext, CaFiles, CaHistory, LaterFile } from '../authority/files/create.ts';
+import type { CaContext, CaFiles } from '../authority/files/create.ts';
 import { loadIfPresent } from '../authority/files/open.ts';
 import { openKey } from '../authority/files/read.ts';
 import { saveCertificates, saveKey } from '../authority/files/save.ts';
-import { buildKeyHistory, latestGeneration } from '../authority/history/key-history.ts';
+import { generationOnDisk, latestGeneration } from '../authority/history/key-history.ts';
 import { waitingText } from '../checks.ts';
 import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';
-import { installedCertificates } from '../installed-certificates.ts';
 import { weakerProtection } from '../key-protection.ts';
-import { readCaMarker, withMarker } from '../marker.ts';
 import { tryNextKey } from '../next-keys.ts';
+import { plainConfig } from '../plain-config.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
-import { peekStoredCas } from '../stored.ts';
 import { BACKUP_DUE } from './backup-due.ts';
 import { chainPlan } from './chain-plan.ts';
+import { fetchDatabase, loadHistory, stoppedInputs, withoutLaterChains } from './inputs.ts';
 import { approve, type Plan } from './plan.ts';
-import { confirmChain, fetchState, requireLoadedKey } from './server-state.ts';
+import { confirmChain, requireLoadedKey } from './server-state.ts';
 
 /** One command's view of a CA's settings. */
 export interface CaCommand {
   readonly config: AdminServer;
-  readonly ca: CaConfig;
+  readonly ca: AuthorityConfig;
   readonly caContext: CaContext;
   readonly values: OptionValues;
   readonly context: Context;
@@ -103,29 +101,26 @@ export async function selectCa(values: OptionValues, context: Context): Promise<
 
 /** Opens an existing CA, even an expired one. */
 export async function openSession(command: CaCommand): Promise<CaSession> {
-  const paths = caPaths(command.ca);
-  const files = loadIfPresent(paths);
+  const { config, ca, caContext } = command;
+  const files = loadIfPresent(caPaths(ca), caContext.nowMs);
   if (files === undefined) {
-    throw new CaError(`no CA found in ${paths.cert}; start the server once to create it`);
+    throw new CaError(`no CA found in ${ca.certFile}; start the server once to create it`);
   }
-  const later = await laterFiles(command);
-  const secret = hostSecret(command.config) ?? firstSecret(files.issuer.key);
-  const { id } = command.ca;
-  if (later === undefined) {
+  const running = await fetchDatabase(command);
+  const secret = hostSecret(config) ?? firstSecret(files.issuer.key);
+  if (running === undefined) {
+    const inputs = await stoppedInputs(command, secret);
     // Only the key in `key_file` can be changed now, but every known revocation applies to it.
-    const marker = readCaMarker(command.config, (message) => warn(command.context, message));
-    const stored = withMarker(await storedHistory(command, secret), marker);
-    const { records } = buildKeyHistory(id, files, stored);
-    const history = buildKeyHistory(id, files, { ...stored, records, later: [] });
-    return { ...command, later, secret, history };
+    const { records } = loadHistory(command, files, inputs);
+    const history = loadHistory(command, files, { ...withoutLaterChains(inputs), records });
+    return { ...command, later: undefined, secret, history };
   }
-  await requireCurrentSecret(command.config, secret);
-  const state = await fetchState(command);
-  const own = { later, secret, nextKeys: openNextKeys(command) };
-  const crls = state?.crls.map((pem) => ({ pem })) ?? [];
-  const installed = state?.certificates?.map((pem) => ({ pem, atMs: 0 })) ?? [];
-  const history = buildKeyHistory(id, files, { ...own, installed, records: state?.records, crls });
-  return { ...command, ...own, history };
+  await requireCurrentSecret(config, secret);
+  const { database, later } = running;
+  const nextKeys = openNextKeys(command);
+  const own = { secret, nextKeys: { of: () => nextKeys }, marker: undefined, planned: [] };
+  const history = loadHistory(command, files, { ...database, ...own });
+  return { ...command, later, secret, nextKeys, history };
 }
 
 /** Opens the key at `location`, or generates one there. `label` names the setting or option. */
@@ -244,7 +239,10 @@ export async function install(
     const waitMs = latestGeneration(history).revocation ? 0 : delayMs;
     return { ...installed, ...(hasNewKey && { delayMs: waitMs }), ...(isLocal && lacking) };
   }
-  if (later !== undefined && (hasNewKey || history.successors.length > 0)) {
+  if (
+    later !== undefined &&
+    (hasNewKey || latestGeneration(history) !== generationOnDisk(history))
+  ) {
     throw new CaError('--output only works for the key in key_file; omit it');
   }
   const { rootList } = latestGeneration(history);
@@ -280,8 +278,9 @@ function warnOfNewKey(session: CaSession, key: Signer, isLocal: boolean): void {
 /** Opens the CA as the server will. Throws if that does not use the new certificate. */
 async function confirmSaved(session: CaSession, { issuer }: CaFiles): Promise<void> {
   const { ca, secret } = session;
-  const stored = await storedHistory(session, secret);
-  const { certificate } = buildKeyHistory(ca.id, loadIfPresent(caPaths(ca))!, stored).files.issuer;
+  const files = loadIfPresent(caPaths(ca), Date.now())!;
+  const history = loadHistory(session, files, await stoppedInputs(session, secret));
+  const { certificate } = (generationOnDisk(history) ?? history.files).issuer;
   if (equalBytes(certificate.der, issuer.certificate.der)) return;
   throw new CaError(
     `${ca.certFile} was updated, but the server will keep using a certificate from its database, ` +
@@ -390,26 +389,6 @@ function delayIn(values: OptionValues, hasNewKey: boolean): number | undefined {
   throw new CaError(`--delay must be a number of seconds from 0 to ${MAX_DELAY_SECS}`);
 }
 
-/** Undefined if no server is running. */
-export async function laterFiles({
-  config,
-  ca,
-}: CaCommand): Promise<readonly LaterFile[] | undefined> {
-  const files: LaterFile[] = [];
-  try {
-    for (let after: string | undefined; ; ) {
-      const input = { ca: ca.id, after };
-      const page = await callRoute(config, 'GET /admin/ca/{ca}/files', input, 'files');
-      files.push(...page.files);
-      if (!page.next) return files;
-      after = page.next;
-    }
-  } catch (error) {
-    if (error instanceof AdminFailure && error.isDown) return undefined;
-    throw error;
-  }
-}
-
 /** The root certificates that clients may have installed. */
 export async function heldRoots({ config, context }: CaCommand): Promise<readonly Certificate[]> {
   try {
@@ -418,28 +397,6 @@ export async function heldRoots({ config, context }: CaCommand): Promise<readonl
     if (!(error instanceof StoreError)) throw error;
     warn(context, `cannot check the chain against earlier root certificates: ${error.message}`);
     return [];
-  }
-}
-
-/** Root CRLs replicate through the database, so `cert_file` may not show that a key was revoked. */
-async function storedHistory(
-  { config, ca, context }: CaCommand,
-  secret: ClusterSecret,
-): Promise<CaHistory> {
-  try {
-    const { files, records } = await peekStoredCas(config.database);
-    const installed = installedCertificates(ca.id, files);
-    return {
-      later: files.filter((file) => file.ca === ca.id),
-      installed,
-      crls: files,
-      records,
-      secret,
-    };
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    warn(context, `cannot check whether the key was revoked: ${error.message}`);
-    return { secret };
   }
 }
 

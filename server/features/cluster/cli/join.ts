@@ -102,7 +102,7 @@ function clusterSecret(url: string): Uint8Array {
       `${key} is encrypted; join with an invitation instead (akamu cluster invite)`,
     );
   }
-  const files = exists && loadIfPresent({ key, cert, rootCert: root, rootKey: '' });
+  const files = exists && loadIfPresent({ key, cert, rootCert: root, rootKey: '' }, Date.now());
   if (files) {
     const saved = readSecretFile(LOCAL_SECRET);
     const isOfThisCa = saved?.caKeyIds.some((id) =>

@@ -12,7 +12,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConfig } from '../../../testing/config.ts';
 import { issueToServer } from '../../acme/own-certificates/own-certificate.ts';
-import { openCa } from '../../ca/authority/ca.ts';
+import { openCa } from '../../ca/authority/testing/open-ca.ts';
 
 const CLIENT = new URL('../../../../io/peer/https-client.js', import.meta.url).href;
 

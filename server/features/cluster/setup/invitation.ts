@@ -60,7 +60,7 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
     );
   }
   for (const [index, ca] of config.ca.entries()) {
-    if (loadIfPresent(caPaths(ca)) === undefined) {
+    if (loadIfPresent(caPaths(ca), Date.now()) === undefined) {
       throw new OperatorError(
         `${ca.keyFile} does not exist; start this node once to create the CA, and run this ` +
           "command in the server's directory",

@@ -10,8 +10,9 @@ import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../../core/lib/time.ts';
 import { skipIf } from '../../../../../core/testing/skip.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
-import { type OpenedCa, openCa } from '../ca.ts';
+import type { OpenedCa } from '../ca.ts';
 import { CaError } from '../config.ts';
+import { openCa } from '../testing/open-ca.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 
@@ -121,6 +122,40 @@ function refusalOf(...parameters: Parameters<typeof open>): string {
   }
   throw new Error('it was opened');
 }
+
+test('of several certificates for one key, the valid one is used, in any order and either file', () => {
+  const expired = {
+    root: make('root-old', { key: 'root.key', days: 2 }),
+    policy: make('policy-old', { by: 'root', key: 'policy.key', days: 2 }),
+    issuing: make('issuing-old', { by: 'policy', key: 'issuing.key', days: 2 }),
+  };
+  const [old, valid] = [Object.values(expired).join(''), issuing + policy + root];
+  const layouts: readonly (readonly [cert: string, rootCert: string])[] = [
+    [old + valid, ''],
+    [valid + old, ''],
+    [old, valid],
+    [valid, old],
+    [issuing + policy, expired.root + root],
+  ];
+  // Before they expire, they already lose to those that last longer.
+  for (const days of [0, 5]) {
+    for (const [cert, rootCert] of layouts) {
+      const ca = open(cert, rootCert, days);
+      assert.equal([ca.chainPem, ca.rootPem, warningsOf(ca, days)], [issuing + policy, root, '']);
+    }
+  }
+});
+
+test('a root that its intermediate names by serial number wins over a reissue that lasts longer', () => {
+  const extensions = [
+    ...CA,
+    'subjectKeyIdentifier=hash',
+    'authorityKeyIdentifier=keyid,issuer:always',
+  ];
+  const pinning = make('issuing-pinning', { by: 'root', key: 'issuing.key', extensions });
+  const reissue = make('root-long', { key: 'root.key', days: 2000 });
+  assert.is(open(pinning + reissue + root).rootPem, root);
+});
 
 test('a chain is assembled from certificates in any order and any file', () => {
   const layouts: readonly (readonly [cert: string, rootCert?: string])[] = [

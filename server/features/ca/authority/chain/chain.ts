@@ -32,16 +32,16 @@ export interface Chain {
 }
 
 /**
- * Finds an issuing certificate's parents in its own file and in the root file. Throws CaError if
- * its own file contains unrelated certificates.
+ * Finds an issuing certificate's parents among `all`, which are in order of preference. Throws
+ * CaError if its own file, which holds `inFile`, contains unrelated certificates.
  */
 export function findChain(
   issuing: Certificate,
+  all: readonly Certificate[],
   inFile: readonly Certificate[],
-  besides: readonly Certificate[],
   paths: CaPaths,
 ): Chain {
-  const known = [...inFile, ...besides].filter((each) => each !== issuing);
+  const known = all.filter((each) => each !== issuing);
   const { parents, alternate } = findParentChains(issuing, known);
   const chain = [issuing, ...parents];
   for (const each of chain) refuseBroken(each, paths.cert);

@@ -15,7 +15,8 @@ import { toPem } from '../../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
-import { type CertificateAuthority, openCa } from '../ca.ts';
+import type { CertificateAuthority } from '../ca.ts';
+import { openCa } from '../testing/open-ca.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 

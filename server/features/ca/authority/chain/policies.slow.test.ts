@@ -13,9 +13,10 @@ import { skipIf } from '../../../../../core/testing/skip.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
 import { issueToServer } from '../../../acme/own-certificates/own-certificate.ts';
-import { type OpenedCa, openCa } from '../ca.ts';
-import type { CaConfig } from '../config.ts';
+import type { OpenedCa } from '../ca.ts';
+import type { AuthorityConfig } from '../config.ts';
 import { leafOf } from '../testing/leaf.ts';
+import { openCa } from '../testing/open-ca.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 
@@ -27,7 +28,7 @@ const SETTINGS = { id: 'default', commonName: 'CA', keyType: 'ec:P-256' } as con
 
 test.after(() => rmSync(pki.directory, { recursive: true }));
 
-function open(name: string, more: Partial<CaConfig> = {}): OpenedCa {
+function open(name: string, more: Partial<AuthorityConfig> = {}): OpenedCa {
   const files = { keyFile: pki.path(`${name}.key`), certFile: pki.path(`${name}.pem`) };
   const config = { ...SETTINGS, ...files, validityDays: 90, caValidityYears: 10, ...more };
   return openCa(config, { nowMs: Date.now(), random: randomBytes });

@@ -11,9 +11,9 @@ import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { readCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { unwrapOrRefuse } from '../../../../../io/pki/x509/refusal.ts';
-import { openCa } from '../ca.ts';
 import { keyHash } from '../history/derive.ts';
 import { rootListFile } from '../testing/ceremony.ts';
+import { openCa } from '../testing/open-ca.ts';
 import { CRL_LABEL, findRootCrl } from './root-crl.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);

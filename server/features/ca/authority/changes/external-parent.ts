@@ -22,7 +22,8 @@ import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findParentChains, isSignedBy } from '../chain/chain.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import { findRootCrl } from '../chain/root-crl.ts';
-import { type CaConfig, CaError } from '../config.ts';
+import { validFirst } from '../chain/valid-first.ts';
+import { type AuthorityConfig, CaError } from '../config.ts';
 import type { CaContext } from '../files/create.ts';
 import type { CertFile } from '../files/read.ts';
 import { generationsOf, type KeyHistory, latestGeneration } from '../history/key-history.ts';
@@ -35,7 +36,7 @@ import { successorParts } from './renewal.ts';
 export const CSR_LABEL = 'CERTIFICATE REQUEST';
 
 /** A request in PEM for a CA that has no certificate yet. */
-export function firstRequest(config: CaConfig, key: Signer): string {
+export function firstRequest(config: AuthorityConfig, key: Signer): string {
   return request(key, encodeName(config), [
     basicConstraintsCa(0),
     keyUsage(CA_KEY_USAGES),
@@ -47,7 +48,7 @@ export function firstRequest(config: CaConfig, key: Signer): string {
 /** A request in PEM for the current intermediate, or for a successor with `newKey`. */
 export function nextRequest(
   history: KeyHistory,
-  config: CaConfig,
+  config: AuthorityConfig,
   caContext: CaContext,
   newKey?: Signer,
 ): string {
@@ -95,7 +96,8 @@ export function importChain(
   { certificates, pem }: CertFile,
   keys: readonly Signer[],
   known: readonly Certificate[],
-  others: readonly Certificate[] = [],
+  others: readonly Certificate[],
+  nowMs: number,
 ): Proposal {
   const ownOf = (key: Signer) =>
     certificates.filter(({ spki }) => equalBytes(spki, key.publicKey.spki));
@@ -106,12 +108,16 @@ export function importChain(
         'from akamu ca csr, or pass the key with --key FILE',
     );
   }
-  const byExpiry = (a: Certificate, b: Certificate): number => b.notAfterMs - a.notAfterMs;
-  const issuing = ownOf(key).sort(byExpiry)[0]!;
+  const bestFirst = (all: readonly Certificate[]) =>
+    validFirst(
+      all.toSorted((a, b) => b.notAfterMs - a.notAfterMs),
+      nowMs,
+    );
+  const issuing = bestFirst(ownOf(key))[0]!;
   const pool = [...certificates, ...known, ...others].filter(
     ({ spki }) => !equalBytes(spki, issuing.spki),
   );
-  const { parents: ancestors, alternate = [] } = findParentChains(issuing, pool.sort(byExpiry));
+  const { parents: ancestors, alternate = [] } = findParentChains(issuing, bestFirst(pool));
   const top = ancestors.at(-1) ?? issuing;
   const trusted = known.at(-1);
   // The root may be left out, but only if the CA has run without it so far.

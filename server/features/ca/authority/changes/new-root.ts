@@ -21,7 +21,7 @@ import { alternateChain, leadsToOldRoot } from '../chain/chain.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import { signRootCrl } from '../chain/root-crl.ts';
 import { pathLengthLimit } from '../chain/warnings.ts';
-import { type CaConfig, CaError } from '../config.ts';
+import { type AuthorityConfig, CaError } from '../config.ts';
 import { type CaContext, type CaFiles, lifetimeMs } from '../files/create.ts';
 import { generationsOf, tagOf } from '../history/key-history.ts';
 import { planRoot, positiveSerial } from '../profile.ts';
@@ -39,7 +39,7 @@ import {
 /** A root for `rootKey`, its cross-certificate, and an intermediate for `key`. Throws CaError. */
 export function newRoot(
   ceremony: Ceremony,
-  config: CaConfig,
+  config: AuthorityConfig,
   caContext: CaContext,
   { rootKey, key }: { readonly rootKey: Signer; readonly key: Signer },
   heldRoots: readonly Certificate[] = [],

@@ -25,7 +25,7 @@ import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../../io/printable.ts';
 import { crossSignedIntermediate, leadsToOldRoot, parentsOf } from '../chain/chain.ts';
 import { newestCrl, signRootCrl } from '../chain/root-crl.ts';
-import { type CaConfig, CaError, caPaths } from '../config.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../config.ts';
 import { type CaContext, type CaFiles, lifetimeMs, rootAddresses } from '../files/create.ts';
 import { openKey } from '../files/read.ts';
 import { keyHash } from '../history/derive.ts';
@@ -54,7 +54,7 @@ export interface RenewalOptions {
  * signed. Throws CaError.
  */
 export function beginCeremony(
-  config: CaConfig,
+  config: AuthorityConfig,
   history: KeyHistory,
   rootKeyFile: string,
   candidates: readonly CaFiles[] = [latestGeneration(history)],
@@ -85,7 +85,7 @@ export function beginCeremony(
 }
 
 /** Throws CaError. */
-export function openRootKey(config: CaConfig, rootKeyFile: string): Signer {
+export function openRootKey(config: AuthorityConfig, rootKeyFile: string): Signer {
   // `akamu ca encrypt` cannot reach a key that is kept offline.
   const isOffline = resolve(rootKeyFile) !== resolve(caPaths(config).rootKey);
   const access = isOffline ? { ...config, requireEncryptedKey: false } : config;
@@ -102,7 +102,7 @@ export function openRootKey(config: CaConfig, rootKeyFile: string): Signer {
 /** Signs the next intermediate certificate, and the root's if that is due. Throws CaError. */
 export function renew(
   ceremony: Ceremony,
-  config: CaConfig,
+  config: AuthorityConfig,
   caContext: CaContext,
   { newKey, renewsRoot = false }: RenewalOptions = {},
 ): Proposal {
@@ -168,7 +168,7 @@ export function signCrl(
 export function successorParts(
   history: KeyHistory,
   { publicKey }: Pick<CaKey, 'publicKey'>,
-  config: CaConfig,
+  config: AuthorityConfig,
   { nowMs, random }: CaContext,
 ): CaPlanParts {
   const taken = generationsOf(history).map(({ issuer }) => issuer.certificate.subject);
@@ -206,13 +206,13 @@ export function datedName(
  * The URL extensions of a certificate that the ceremony's root signs. For a root of our own, they
  * follow the configuration, whose hostname may have changed. Any other root's stay as they are.
  */
-export function rootUrls(ceremony: Ceremony, config: CaConfig): readonly Uint8Array[] {
+export function rootUrls(ceremony: Ceremony, config: AuthorityConfig): readonly Uint8Array[] {
   const urls = isOwnRoot(ceremony.root) ? configuredUrls(ceremony, config) : [];
   return urls.length > 0 ? urls : extensionsOf(ceremony.files.issuer.certificate, URL_EXTENSIONS);
 }
 
 /** A later root is served under the tag of the first intermediate that it signed. */
-export function laterRootUrls(config: CaConfig, tag: string): readonly Uint8Array[] {
+export function laterRootUrls(config: AuthorityConfig, tag: string): readonly Uint8Array[] {
   const { rootCrlUrl: crlUrl, parentUrl: issuerUrl } =
     config.successorAddresses?.(`${config.id}.${tag}`) ?? {};
   return urlExtensions({ ...(crlUrl && { crlUrl }), ...(issuerUrl && { issuerUrl }) });
@@ -254,7 +254,10 @@ function renewRoot(root: Issuer, notAfterMs: number, caContext: CaContext): Issu
 }
 
 /** The URLs at which the current configuration serves a root of this CA. */
-function configuredUrls({ history, root }: Ceremony, config: CaConfig): readonly Uint8Array[] {
+function configuredUrls(
+  { history, root }: Ceremony,
+  config: AuthorityConfig,
+): readonly Uint8Array[] {
   const isRoot = ({ spki }: Certificate): boolean => equalBytes(spki, root.certificate.spki);
   if (history.files.parents.some(isRoot)) return urlExtensions(rootAddresses(config));
   const first = history.successors.find(({ files }) => parentsOf(files).some(isRoot));

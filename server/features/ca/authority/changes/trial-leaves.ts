@@ -15,7 +15,7 @@ import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { buildAuthority, type CertificateAuthority } from '../ca.ts';
-import { type CaConfig, CaError } from '../config.ts';
+import { type AuthorityConfig, CaError } from '../config.ts';
 import type { CaContext, CaFiles } from '../files/create.ts';
 
 export interface Change {
@@ -35,7 +35,7 @@ export interface Change {
  */
 export async function tryLeaves(
   change: Change,
-  config: CaConfig,
+  config: AuthorityConfig,
   caContext: CaContext,
 ): Promise<void> {
   const before = buildAuthority(config, change.current);

@@ -2,7 +2,6 @@
 // Invariant: the certificate file is renamed into place last, so a CA exists completely or not at
 // all. An existing root is reused.
 
-import type { CaRecords } from '../../../../../core/features/ca/records.ts';
 import { errorCode } from '../../../../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../../core/lib/time.ts';
 import {
@@ -13,7 +12,6 @@ import {
   settle,
   writePending,
 } from '../../../../../io/files/durable-files.ts';
-import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
 import { createSigner } from '../../../../../io/pki/signer/open.ts';
 import { isTokenUri } from '../../../../../io/pki/signer/token-uri.ts';
@@ -26,7 +24,8 @@ import { encodeName, MAX_NAME_PART } from '../../../../../io/pki/x509/name.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import type { Chain } from '../chain/chain.ts';
 import { CRL_LABEL, signRootCrl } from '../chain/root-crl.ts';
-import { type CaConfig, CaError, type CaPaths } from '../config.ts';
+import { validFirst } from '../chain/valid-first.ts';
+import { type AuthorityConfig, CaError, type CaPaths } from '../config.ts';
 import type { Addresses } from '../leaves/leaf-policy.ts';
 import {
   type CaPlanParts,
@@ -39,35 +38,14 @@ import { type Lineage, requireUnused } from './database-match.ts';
 import { checkIssuing, matchIssuer, openKey, readCertFile } from './read.ts';
 
 /** Injected dependencies, such as time and randomness. */
-export interface CaContext extends CaHistory {
+export interface CaContext {
   /** Unix milliseconds. */
   readonly nowMs: number;
   readonly random: RandomBytes;
   /** How long to wait for another process that is creating the same CA. Default 10 s. */
   readonly lockWaitMs?: number;
-  /** Peers may have a renewal, so an expired certificate does not stop the CA from opening. */
-  readonly hasPeers?: boolean;
   /** If set, opening any other CA fails. */
-  readonly lineage?: Lineage;
-}
-
-/** What a CA is opened with, besides its files. */
-export interface CaHistory {
-  /** Certificates and CRLs signed for this CA since its files were created. */
-  readonly later?: readonly LaterFile[];
-  readonly records?: CaRecords | undefined;
-  /** Revocations to apply as if a CRL had them, to see what they would do. */
-  readonly planned?: CaRecords['revocations'] | undefined;
-  /** The certificates that have been in some node's `cert_file` (ca/installed-certificates.ts). */
-  readonly installed?: readonly LaterFile[];
-  /** The files of other CAs, which may have CRLs of the same root. */
-  readonly crls?: readonly Pick<LaterFile, 'pem'>[];
-  /** The keys in `next_key_files`. */
-  readonly nextKeys?: readonly Signer[];
-  /** The intermediate that the CA started with (history/replaced-key.ts). */
-  readonly first?: KeyCopy | undefined;
-  /** Opens the sealed keys. */
-  readonly secret?: ClusterSecret | undefined;
+  readonly lineage?: Lineage | undefined;
 }
 
 /** An intermediate certificate, and its sealed key unless that is in a token. */
@@ -122,7 +100,7 @@ const DAYS_PER_YEAR = 365.25;
  * or finished first. Throws CaError if the existing root is unusable or another CA existed before.
  */
 export function createCa(
-  config: CaConfig,
+  config: AuthorityConfig,
   paths: CaPaths,
   caContext: CaContext,
   keyInToken?: Signer,
@@ -177,7 +155,7 @@ function lock(file: NewFile): boolean {
 }
 
 function writeCa(
-  config: CaConfig,
+  config: AuthorityConfig,
   paths: CaPaths,
   caContext: CaContext,
   newKey: () => Signer,
@@ -206,7 +184,7 @@ function writeCa(
 }
 
 /** The root's URLs, for the issuing certificate. */
-export function rootAddresses({ rootCrlUrl, rootUrl }: CaConfig): Addresses {
+export function rootAddresses({ rootCrlUrl, rootUrl }: AuthorityConfig): Addresses {
   return {
     ...(rootCrlUrl !== undefined && { crlUrl: rootCrlUrl }),
     ...(rootUrl !== undefined && { issuerUrl: rootUrl }),
@@ -215,14 +193,15 @@ export function rootAddresses({ rootCrlUrl, rootUrl }: CaConfig): Addresses {
 
 /** The existing root, or a new one with the files to write for it (key first). */
 function openRoot(
-  config: CaConfig,
+  config: AuthorityConfig,
   paths: CaPaths,
   caContext: CaContext,
 ): { root: Issuer; files: readonly NewFile[]; created: string } {
   const rootKey = openKey('root key file', paths.rootKey, paths);
   const file = readCertFile('root certificate file', paths.rootCert);
   if (rootKey !== undefined && file !== undefined) {
-    const root = matchIssuer(rootKey, file.certificates, paths.rootKey, paths.rootCert);
+    const roots = validFirst(file.certificates, caContext.nowMs);
+    const root = matchIssuer(rootKey, roots, paths.rootKey, paths.rootCert);
     checkIssuing(root.certificate, paths.rootCert, caContext.nowMs);
     return { root, files: [], created: CREATED.intermediate };
   }
@@ -251,17 +230,17 @@ function openRoot(
 }
 
 /** The lifetime of CA certificates. Both bounds are inclusive (RFC 5280 §4.1.2.5). */
-export function lifetimeMs({ caValidityYears }: CaConfig): number {
+export function lifetimeMs({ caValidityYears }: AuthorityConfig): number {
   return Math.round(caValidityYears * DAYS_PER_YEAR) * DAY_MS - 1000;
 }
 
-function rootName({ commonName }: CaConfig): string {
+function rootName({ commonName }: AuthorityConfig): string {
   const end = ' Root';
   return commonName.slice(0, MAX_NAME_PART - end.length) + end;
 }
 
 function caParts(
-  config: CaConfig,
+  config: AuthorityConfig,
   caContext: CaContext,
   commonName: string,
   key: Signer,

@@ -11,9 +11,10 @@ import { signCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { type Issuer as AnyIssuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
-import { type CertificateAuthority, openCa } from '../ca.ts';
-import { type CaConfig, CaError } from '../config.ts';
+import type { CertificateAuthority } from '../ca.ts';
+import { type AuthorityConfig, CaError } from '../config.ts';
 import { planIntermediate, planRoot } from '../profile.ts';
+import { openCa } from '../testing/open-ca.ts';
 import type { Lineage } from './database-match.ts';
 
 type Issuer = AnyIssuer<CaKey>;
@@ -24,7 +25,9 @@ const directories: string[] = [];
 
 const newKey = (): CaKey => generateCaKey('ec:P-256', random);
 
-function configure(files: { key?: CaKey; cert?: readonly Issuer[]; root?: Issuer } = {}): CaConfig {
+function configure(
+  files: { key?: CaKey; cert?: readonly Issuer[]; root?: Issuer } = {},
+): AuthorityConfig {
   const directory = mkdtempSync(join(tmpdir(), 'akamu-lineage-'));
   directories.push(directory);
   const [keyFile, certFile] = [join(directory, 'key.pem'), join(directory, 'cert.pem')];
@@ -60,12 +63,12 @@ function issuingUnder(root: Issuer, key: CaKey = newKey()): Issuer {
   return makeIssuer(key, signCertificate(planIntermediate(partsOf(key, 'CA'), root), root.key));
 }
 
-function open(config: CaConfig, used?: CertificateAuthority): CertificateAuthority {
+function open(config: AuthorityConfig, used?: CertificateAuthority): CertificateAuthority {
   const lineage: Lineage | undefined = used && { database: 'my.db', keyIds: used.keyIds };
   return openCa(config, { nowMs: NOW_MS, random, lockWaitMs: 60, ...(lineage && { lineage }) });
 }
 
-function refuses(config: CaConfig, used: CertificateAuthority, pattern: RegExp): void {
+function refuses(config: AuthorityConfig, used: CertificateAuthority, pattern: RegExp): void {
   const directory = join(config.keyFile, '..');
   const before = readdirSync(directory);
   assert.throws(

@@ -12,6 +12,7 @@ import {
   readAuthorityKeyIdentifier,
   readSubjectKeyIdentifier,
 } from '../../../../../io/pki/x509/extension-reader.ts';
+import type { Issuer } from '../../../../../io/pki/x509/issuer.ts';
 import type { OidName } from '../../../../../io/pki/x509/oids.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import { CaError, type CaPaths } from '../config.ts';
@@ -39,9 +40,9 @@ export function requireSame(
   lineage: Lineage | undefined,
   id: string,
   paths: CaPaths,
-  chain: readonly Certificate[],
+  { issuer, parents }: { readonly issuer: Issuer; readonly parents: readonly Certificate[] },
 ): void {
-  if (lineage === undefined || isSame(lineage, chain)) return;
+  if (lineage === undefined || isSame(lineage, [issuer.certificate, ...parents])) return;
   throw new CaError(
     `the CA in ${paths.cert} is not the CA that the database ${lineage.database} knows as ` +
       `"${id}": they share no key. Restore that CA's files, start with an empty database, or ` +

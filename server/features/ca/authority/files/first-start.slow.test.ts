@@ -14,15 +14,17 @@ import { fromPem } from '../../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
-import { openCa } from '../ca.ts';
-import type { CaConfig } from '../config.ts';
+import type { AuthorityConfig } from '../config.ts';
+import { openCa } from '../testing/open-ca.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
 const caContext = { nowMs: NOW_MS, random };
 const directory = mkdtempSync(join(tmpdir(), 'akamu-start-'));
 
-function configure(changes: Pick<CaConfig, 'keyType'> & Partial<CaConfig>): CaConfig {
+function configure(
+  changes: Pick<AuthorityConfig, 'keyType'> & Partial<AuthorityConfig>,
+): AuthorityConfig {
   return {
     id: 'default',
     keyFile: join(directory, changes.keyType, 'ca-key.pem'),
@@ -36,7 +38,7 @@ function configure(changes: Pick<CaConfig, 'keyType'> & Partial<CaConfig>): CaCo
 
 test('processes that start concurrently all open the same CA', async () => {
   const config = configure({ keyType: 'rsa:2048' });
-  const module = new URL('../ca.js', import.meta.url).href;
+  const module = new URL('../testing/open-ca.js', import.meta.url).href;
   const script = `
     const { openCa } = await import(${JSON.stringify(module)});
     const random = (length) => crypto.getRandomValues(new Uint8Array(length));

@@ -10,67 +10,48 @@ import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findChain, rootCrlSigner } from '../chain/chain.ts';
 import { findRootCrl } from '../chain/root-crl.ts';
-import { type CaConfig, CaError, type CaPaths, caPaths } from '../config.ts';
-import { type KeyHistory, latestGeneration } from '../history/key-history.ts';
-import { withHistory } from '../history/replaced-key.ts';
+import { validFirst } from '../chain/valid-first.ts';
+import { type AuthorityConfig, CaError, type CaPaths, caPaths } from '../config.ts';
 import { type CaContext, type CaFiles, createCa, creationInProgress } from './create.ts';
 import { requireSame } from './database-match.ts';
 import {
   type CertFile,
-  checkCa,
-  checkIssuing,
   keyMatchesCertificate,
   matchIssuer,
   openKey,
   parseCertificates,
   readCertFile,
+  withFileName,
 } from './read.ts';
 
 const LOCK_WAIT_MS = 10_000;
 const LOCK_POLL_MS = 25;
 const COMPLETED = 'the remaining CA files after an interrupted start';
 
-/** Loads the CA, or creates it if neither key nor certificate file exists. Throws CaError. */
-export function openCaFiles(config: CaConfig, caContext: CaContext): KeyHistory {
+/** Reads the CA's files, or creates them if neither key nor certificate exists. Throws CaError. */
+export function openCaFiles(config: AuthorityConfig, caContext: CaContext): CaFiles {
   const paths = caPaths(config);
-  const reading = attempt('a certificate', () => openOrCreate(config, paths, caContext));
-  if (reading.ok) return reading.value;
-  throw new CaError(`${paths.cert}: ${reading.reason}`);
-}
-
-function openOrCreate(config: CaConfig, paths: CaPaths, caContext: CaContext): KeyHistory {
   const waitMs = caContext.lockWaitMs ?? LOCK_WAIT_MS;
   for (let waitedMs = 0; waitedMs <= waitMs; waitedMs += LOCK_POLL_MS) {
-    const files = loadIfPresent(paths) ?? createCa(config, paths, caContext);
-    if (files !== undefined) return checkedHistory(config, files, caContext);
+    const files = withFileName(paths.cert, () => {
+      return loadIfPresent(paths, caContext.nowMs) ?? createCa(config, paths, caContext);
+    });
+    if (files !== undefined) {
+      requireSame(caContext.lineage, config.id, paths, files);
+      return files;
+    }
     block(LOCK_POLL_MS);
   }
   throw creationInProgress(paths);
 }
 
-/** Adds the CA's history to its files. Throws CaError if a node cannot start with them. */
-export function checkedHistory(
-  config: CaConfig,
-  files: CaFiles,
-  caContext: Omit<CaContext, 'random'>,
-): KeyHistory {
-  const paths = caPaths(config);
-  requireSame(caContext.lineage, config.id, paths, [files.issuer.certificate, ...files.parents]);
-  const complete = withHistory(files, config, caContext, caContext.nowMs);
-  const { issuer, parents } = latestGeneration(complete);
-  // A later key is in the database, so it can be renewed only while the server runs.
-  if (caContext.hasPeers || complete.successors.length > 0) checkCa(issuer.certificate, paths.cert);
-  else checkIssuing(issuer.certificate, paths.cert, caContext.nowMs, parents);
-  return complete;
-}
-
-/** Loads the CA; undefined if neither key nor certificate exists. */
-export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
+/** Reads the CA's files; undefined if neither key nor certificate exists. */
+export function loadIfPresent(paths: CaPaths, nowMs: number): CaFiles | undefined {
   const key = openKey('key_file', paths.key, paths);
   const settled = readCertFile('cert_file', paths.cert);
   const cert = settled ?? (key && pendingCert(paths, key));
   if (key !== undefined && cert !== undefined) {
-    const files = loadCa(paths, key, cert);
+    const files = matchFiles(paths, key, cert, nowMs);
     return settled === undefined ? { ...files, created: COMPLETED } : files;
   }
   requireNeither(paths, key, cert);
@@ -109,10 +90,14 @@ function pendingCert(paths: CaPaths, key: Signer): CertFile | undefined {
   return { certificates: reading.ok ? reading.value : [], pem };
 }
 
-export function loadCa(paths: CaPaths, key: Signer, { certificates, pem }: CertFile): CaFiles {
-  const issuer = matchIssuer(key, certificates, paths.key, paths.cert);
-  const issuing = certificates.find(({ der }) => der === issuer.certificate.der)!;
+/** Finds the key's certificate and its chain in `cert_file` and the root file. Throws CaError. */
+export function matchFiles(paths: CaPaths, key: Signer, file: CertFile, nowMs: number): CaFiles {
+  // The root file may have a reissue of the key's certificate, but not its only one.
+  matchIssuer(key, file.certificates, paths.key, paths.cert);
   const besides = readCertFile('root certificate file', paths.rootCert)?.certificates ?? [];
-  const chain = findChain(issuing, certificates, besides, paths);
-  return { issuer, ...chain, rootList: findRootCrl(pem, rootCrlSigner(chain) ?? issuing) };
+  const all = validFirst([...file.certificates, ...besides], nowMs);
+  const issuer = matchIssuer(key, all, paths.key, paths.cert);
+  const issuing = all.find(({ der }) => der === issuer.certificate.der)!;
+  const chain = findChain(issuing, all, file.certificates, paths);
+  return { issuer, ...chain, rootList: findRootCrl(file.pem, rootCrlSigner(chain) ?? issuing) };
 }

@@ -61,6 +61,13 @@ export function parseCertificates(pem: string): readonly Certificate[] {
   return blocks.map(({ der }) => parseCertificate(der));
 }
 
+/** Turns a malformed certificate into a CaError that names its file. */
+export function withFileName<T>(certFile: string, read: () => T): T {
+  const reading = attempt('a certificate', read);
+  if (reading.ok) return reading.value;
+  throw new CaError(`${certFile}: ${reading.reason}`);
+}
+
 function plainPem(label: string, read: () => string): string | undefined {
   try {
     return read();

@@ -21,7 +21,8 @@ import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findParentChains, isSignedBy } from '../chain/chain.ts';
 import { CRL_LABEL, findRootCrl } from '../chain/root-crl.ts';
 import { firstSecret } from '../files/cluster-secret-file.ts';
-import type { CaFiles, CaHistory, LaterFile } from '../files/create.ts';
+import type { CaFiles, LaterFile } from '../files/create.ts';
+import type { CaHistory } from './ca-history.ts';
 import {
   certificateId,
   parseChainRecord,
@@ -62,9 +63,7 @@ export function deriveRecords(
   history: CaHistory,
   own?: Signer,
 ): Derived {
-  const later = (history.later ?? []).toSorted(
-    (a, b) => a.atMs - b.atMs || (a.pem < b.pem ? -1 : 1),
-  );
+  const later = history.later.toSorted((a, b) => a.atMs - b.atMs || (a.pem < b.pem ? -1 : 1));
   const base = withRenewedRoot(files, later);
   const candidates = findCandidates(base, later);
   const first = {
@@ -81,7 +80,7 @@ export function deriveRecords(
     const key = keyHash(certificate);
     if (signers.has(key)) return [];
     const shared = own?.publicKey.spkiHash === key ? own : unseal(candidate, base, history);
-    const signer = shared ?? history.nextKeys?.find(({ publicKey }) => publicKey.spkiHash === key);
+    const signer = shared ?? history.nextKeys.find(({ publicKey }) => publicKey.spkiHash === key);
     if (signer === undefined) return [];
     signers.set(key, signer);
     // Only replaced files add a bare certificate after a chain record.
@@ -106,15 +105,12 @@ export function deriveRecords(
       return [record];
     },
   );
-  const installed = findCandidates(base, history.installed ?? []);
+  const installed = findCandidates(base, history.installed);
   const certificates = new Map([[first.id, certificatesOf(base)]]);
   for (const { pem, certificate, parents, alternate = [] } of [...installed, ...candidates]) {
     certificates.set(fileId(ca, pem), [certificate, ...parents, ...alternate]);
   }
-  const crls = findCrls(
-    [...certificates.values()],
-    [...crlsIn(files), ...later, ...(history.crls ?? [])],
-  );
+  const crls = findCrls([...certificates.values()], [...crlsIn(files), ...later, ...history.crls]);
   return {
     first,
     chains,

@@ -13,10 +13,11 @@ import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { readConfig } from '../../../../testing/config.ts';
 import { buildPolicy } from '../../../acme/policy.ts';
-import { type OpenedCa, openCa } from '../ca.ts';
-import { type CaConfig, CaError } from '../config.ts';
+import type { OpenedCa } from '../ca.ts';
+import { type AuthorityConfig, CaError } from '../config.ts';
 import type { LaterFile } from '../files/create.ts';
 import { newRootFiles, renewalFiles, rootListFile, switchFiles } from '../testing/ceremony.ts';
+import { openCa } from '../testing/open-ca.ts';
 import { latestGeneration } from './key-history.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
@@ -28,7 +29,7 @@ const at = (nowMs: number) => ({ nowMs, random });
 
 test.after(() => rmSync(directory, { recursive: true }));
 
-function createConfig(name: string): CaConfig & { readonly rootKeyFile: string } {
+function createConfig(name: string): AuthorityConfig & { readonly rootKeyFile: string } {
   const config = {
     ...{ id: 'default', keyFile: join(directory, name, 'key.pem') },
     ...{ certFile: join(directory, name, 'cert.pem'), commonName: 'CA', validityDays: 90 },
@@ -64,7 +65,7 @@ test('a certificate for the same key replaces the old one, even if that has expi
 
 test('after a change of hostname, whatever our roots sign has the new one in its URLs', () => {
   const plain = createConfig('hostname');
-  const on = (host: string, rootKeyFile = plain.rootKeyFile): CaConfig => ({
+  const on = (host: string, rootKeyFile = plain.rootKeyFile): AuthorityConfig => ({
     ...plain,
     rootKeyFile,
     rootCrlUrl: `http://${host}/ca/default/root.crl`,

@@ -15,7 +15,6 @@ import {
   type CaRecords,
   type CertificateRef,
   mergeRecords,
-  NO_CA_RECORDS,
 } from '../../../../../core/features/ca/records.ts';
 import { type KeyStanding, keyStandings } from '../../../../../core/features/ca/standing.ts';
 import { toBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
@@ -26,7 +25,9 @@ import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { isSignedBy, rootCrlSigner } from '../chain/chain.ts';
 import { chainWarnings } from '../chain/warnings.ts';
-import type { CaFiles, CaHistory, Replacement } from '../files/create.ts';
+import type { CaFiles, Replacement } from '../files/create.ts';
+import { checkCa, checkIssuing } from '../files/read.ts';
+import type { CaHistory } from './ca-history.ts';
 import { certificateId } from './chain-record.ts';
 import { certificatesOf, type Derived, deriveRecords, keyHash } from './derive.ts';
 
@@ -77,9 +78,9 @@ export function buildKeyHistory(
     ...certificatesOf(files),
     ...[...derived.certificates.values()].flat(),
   ]);
-  const stored = withoutRootRevocations(history.records ?? NO_CA_RECORDS, certificates);
+  const stored = withoutRootRevocations(history.records, certificates);
   const all = mergeRecords(stored, derived.records);
-  const revocations = [...all.revocations, ...(history.planned ?? [])];
+  const revocations = [...all.revocations, ...history.planned];
   const hierarchy = new Hierarchy({ ...all, revocations, chains: [...all.chains, ...installed] });
   const isRevoked = (each: Certificate) => isListedIn(revocations, each, certificates);
   const keys = hierarchy.keys(first, ({ id }) => chains.has(id));
@@ -192,6 +193,25 @@ function withoutRootRevocations(
 /** Every key of a CA with its certificates, oldest first. */
 export function generationsOf({ files, successors }: KeyHistory): readonly CaFiles[] {
   return [files, ...successors.map((successor) => successor.files)];
+}
+
+/** Throws CaError if a node cannot start with this CA. Peers may have a renewal of an expired one. */
+export function requireUsable(
+  history: KeyHistory,
+  certFile: string,
+  nowMs: number,
+  hasPeers: boolean,
+): void {
+  const { issuer, parents } = latestGeneration(history);
+  // A later key is in the database, so it can be renewed only while the server runs.
+  if (hasPeers || history.successors.length > 0) checkCa(issuer.certificate, certFile);
+  else checkIssuing(issuer.certificate, certFile, nowMs, parents);
+}
+
+/** The key in `key_file`, with the chain that it serves; undefined if it was withdrawn. */
+export function generationOnDisk(history: KeyHistory): CaFiles | undefined {
+  const { spkiHash } = history.loaded.issuer.key.publicKey;
+  return generationsOf(history).find(({ issuer }) => issuer.key.publicKey.spkiHash === spkiHash);
 }
 
 /** The newest key, which may not issue yet. */

@@ -10,25 +10,27 @@ import { toPem } from '../../../../../io/pki/pem.ts';
 import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { isInMemory } from '../../../../../io/pki/x509/keys.ts';
 import { isSignedBy } from '../chain/chain.ts';
-import { type CaConfig, CaError, type CaPaths, caPaths } from '../config.ts';
-import type { CaFiles, CaHistory, KeyCopy } from '../files/create.ts';
+import { type AuthorityConfig, CaError, type CaPaths, caPaths } from '../config.ts';
+import type { CaFiles, KeyCopy } from '../files/create.ts';
+import { publicHalf } from '../files/public-half.ts';
 import { parseCertificates } from '../files/read.ts';
+import type { CaHistory } from './ca-history.ts';
 import { buildKeyHistory, type KeyHistory } from './key-history.ts';
 import { sealKey, unsealKey } from './sealed-key.ts';
 
-export function copyOf({ certificate, key }: Issuer, secret: ClusterSecret): KeyCopy {
+export function copyOf({ certificate, key }: Issuer, secret: ClusterSecret | undefined): KeyCopy {
   const pem = toPem('CERTIFICATE', certificate.der);
-  return { pem, ...(isInMemory(key) && { key: sealKey(secret, key) }) };
+  return { pem, ...(secret && isInMemory(key) && { key: sealKey(secret, key) }) };
 }
 
 /** All keys of a CA, whichever of them its files now hold. Throws CaError. */
 export function withHistory(
   files: CaFiles,
-  config: CaConfig,
+  config: AuthorityConfig,
   history: CaHistory,
   nowMs: number,
 ): KeyHistory {
-  const { later = [], first, secret } = history;
+  const { later, first, secret } = history;
   const paths = caPaths(config);
   const { certificate: current, key: own } = files.issuer;
   const [original] = first === undefined ? [] : parseCertificates(first.pem);
@@ -39,9 +41,10 @@ export function withHistory(
   if (parent === undefined || !isSignedBy(original, parent)) {
     throw refusal(paths, 'the two certificates do not have the same parent');
   }
-  const key =
-    secret && first.key !== undefined ? unsealKey(secret, original, first.key) : undefined;
-  if (secret === undefined || key === undefined) {
+  const open = (sealed: string) =>
+    secret ? unsealKey(secret, original, sealed) : publicHalf(original);
+  const key = first.key === undefined ? undefined : open(first.key);
+  if (key === undefined) {
     throw refusal(
       paths,
       'the previous key is in a token or has its own password, or the cluster secret is missing',

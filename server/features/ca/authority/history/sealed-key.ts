@@ -2,7 +2,7 @@
 // Invariant: a key that was sealed after a rotation cannot be opened with anything from before it.
 
 import { hash } from 'node:crypto';
-import { fromBase64Url, toBase64Url, toUtf8 } from '../../../../../core/lib/bytes.ts';
+import { equalBytes, fromBase64Url, toBase64Url, toUtf8 } from '../../../../../core/lib/bytes.ts';
 import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
 import { seal, unsealAny } from '../../../../../io/pki/crypto/sealing.ts';
 import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
@@ -22,7 +22,7 @@ export function unsealKey(
   const bytes = fromBase64Url(sealed);
   const pem = bytes && unsealAny(secret.keys('issuing keys'), contextOf(spki), bytes);
   const key = pem && readCaKey(Buffer.from(pem).toString('utf8'));
-  return key?.ok ? key.value : undefined;
+  return key?.ok && equalBytes(key.value.publicKey.spki, spki) ? key.value : undefined;
 }
 
 /** False only if `sealed` is this key, sealed since the secret's last rotation. */

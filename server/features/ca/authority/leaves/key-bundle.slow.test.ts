@@ -9,7 +9,7 @@ import { toBase64Url } from '../../../../../core/lib/bytes.ts';
 import { skip } from '../../../../../core/testing/skip.ts';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
-import { openCa } from '../ca.ts';
+import { openCa } from '../testing/open-ca.ts';
 import { caContext, configure, path } from '../testing/openssl.ts';
 import { newKey, toPkcs12 } from './key-bundle.ts';
 

@@ -12,8 +12,9 @@ import { toPem } from '../../../../../io/pki/pem.ts';
 import { readCsr } from '../../../../../io/pki/x509/csr.ts';
 import { type CaKeyType, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
-import { type CertificateAuthority, openCa } from '../ca.ts';
-import type { CaConfig } from '../config.ts';
+import type { CertificateAuthority } from '../ca.ts';
+import type { AuthorityConfig } from '../config.ts';
+import { openCa } from './open-ca.ts';
 
 export const NAMES: readonly Identifier[] = [
   { type: 'dns', value: '*.wild.test' },
@@ -40,7 +41,7 @@ export function succeeds(...parameters: readonly string[]): string {
   return output;
 }
 
-export function configure(name: string, keyType: CaKeyType): CaConfig {
+export function configure(name: string, keyType: CaKeyType): AuthorityConfig {
   return {
     id: name,
     keyFile: path(`${name}/key.pem`),

@@ -1,0 +1,35 @@
+// Opens one CA without a config file or a database, for tests that choose its history.
+
+import { NO_CA_RECORDS } from '../../../../../core/features/ca/records.ts';
+import { buildCa, type OpenedCa } from '../ca.ts';
+import type { AuthorityConfig } from '../config.ts';
+import type { CaContext } from '../files/create.ts';
+import { openCaFiles } from '../files/open.ts';
+import { withFileName } from '../files/read.ts';
+import type { CaHistory } from '../history/ca-history.ts';
+import { requireUsable } from '../history/key-history.ts';
+import { withHistory } from '../history/replaced-key.ts';
+
+export type TestContext = CaContext & Partial<CaHistory>;
+
+export const NO_HISTORY: CaHistory = {
+  later: [],
+  records: NO_CA_RECORDS,
+  planned: [],
+  installed: [],
+  crls: [],
+  nextKeys: [],
+  first: undefined,
+  secret: undefined,
+};
+
+/** Creates the CA's files if there are none. Throws CaError. */
+export function openCa(config: AuthorityConfig, context: TestContext): OpenedCa {
+  const inputs = { ...NO_HISTORY, ...context };
+  const files = openCaFiles(config, context);
+  return withFileName(config.certFile, () => {
+    const history = withHistory(files, config, inputs, context.nowMs);
+    requireUsable(history, config.certFile, context.nowMs, false);
+    return buildCa(config, history, inputs);
+  });
+}

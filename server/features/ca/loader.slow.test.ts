@@ -1,0 +1,103 @@
+// The start, `akamu config check` and the commands see the same CA.
+
+import { appendFileSync, copyFileSync, mkdirSync, rmSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { OpenedCa } from './authority/ca.ts';
+import { rootListFile } from './authority/testing/ceremony.ts';
+import { type Host, withHost } from './testing/host.ts';
+
+const REVOKED = /^1 .*its issuer was revoked/;
+
+function crlRevoking(host: Host, { issuer }: OpenedCa): string {
+  const entry = { serial: issuer.certificate.serial, atMs: Date.now(), reason: 2 };
+  return rootListFile(...host.ceremony(), [entry]).pem;
+}
+
+/** Adds a second CA under the same root. */
+function addLab(host: Host): void {
+  mkdirSync(host.path('lab'));
+  for (const name of ['root.pem', 'root-key.pem'])
+    copyFileSync(host.path(`ca/${name}`), host.path(`lab/${name}`));
+  host.settings = `is_default = true\n[[ca]]\nid = "lab"
+key_file = "${host.path('lab/key.pem')}"\ncert_file = "${host.path('lab/cert.pem')}"`;
+}
+
+test("a CRL in another CA's cert_file revokes a key for config check and the commands too", () =>
+  withHost(async (host) => {
+    const ca = await host.startOnce();
+    addLab(host);
+    await host.startOnce();
+    appendFileSync(host.path('lab/cert.pem'), crlRevoking(host, ca));
+    assert.match(await host.run('config check'), REVOKED);
+    assert.match(await host.run('ca renew'), /^1 .*was revoked/);
+    assert.ok((await host.startOnce()).revocation);
+  }));
+
+for (const isReplicated of [true, false]) {
+  const state = isReplicated ? 'replicated' : 'known only to this node';
+  test(`config check applies the revocation of an overwritten certificate that is ${state}`, () =>
+    withHost(async (host) => {
+      const ca = await host.startOnce();
+      assert.match(await host.run('ca renew'), /^0 /);
+      if (isReplicated) await host.startOnce();
+      appendFileSync(host.path('ca/cert.pem'), crlRevoking(host, ca));
+      assert.match(await host.run('config check'), REVOKED);
+      assert.ok((await host.startOnce()).revocation);
+    }));
+}
+
+test('config check refuses a replaced key that the start must not replicate', () =>
+  withHost(async (host) => {
+    host.settings = '[server]\nforbid_key_replication = true';
+    await host.startOnce();
+    host.replaceFiles();
+    const refusal = /has a new key, and forbid_key_replication is set/;
+    assert.match(await host.run('config check'), new RegExp(`^1 .*${refusal.source}`));
+    assert.match(await host.startOnce().then(() => 'started', String), refusal);
+  }));
+
+test("config check finds the first key lost if the cluster secret's file is missing", () =>
+  withHost(async (host) => {
+    await host.startOnce();
+    host.replaceFiles();
+    assert.match(await host.run('config check'), /^0 /);
+    rmSync(host.path('a/cluster-secret.pem'));
+    const refusal = /has a different key than this CA had before/;
+    assert.match(await host.run('config check'), refusal);
+    assert.match(await host.startOnce().then(() => 'started', String), refusal);
+  }));
+
+test('a command refuses replaced files that the start refuses', () =>
+  withHost(async (host) => {
+    await host.startOnce();
+    for (const name of ['ca/root.pem', 'ca/root-key.pem']) rmSync(host.path(name));
+    host.replaceFiles();
+    assert.match(await host.run('ca renew'), /^1 .*do not have the same parent/);
+  }));
+
+test('after the files were replaced, the commands renew the new key, whether or not the server runs', () =>
+  withHost(async (host) => {
+    const first = await host.startOnce();
+    const serials = new Set([host.replaceFiles().issuer.certificate.serial]);
+    const requireRenewed = async (): Promise<void> => {
+      await host.node.caWatch.refresh();
+      const { issuer, successors } = host.node.authorities.get('default')!;
+      assert.is(issuer.certificate.serial, first.issuer.certificate.serial);
+      assert.is(successors.length, 1);
+      const { serial } = successors[0]!.issuer.certificate;
+      assert.not(serials.has(serial));
+      serials.add(serial);
+    };
+    await host.startOnce();
+    host.settings = 'ca_validity_years = 11';
+    assert.match(await host.run('ca renew'), /^0 .*saved to/);
+    await host.start();
+    await requireRenewed();
+    host.settings = 'ca_validity_years = 12';
+    assert.match(await host.run(`ca renew --output ${host.path('renewed.pem')}`), /^0 .*saved to/);
+    assert.match(await host.run('ca renew'), /^0 .*all nodes will start using it/);
+    await requireRenewed();
+  }));
+
+test.run();

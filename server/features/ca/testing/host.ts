@@ -1,0 +1,83 @@
+// A host whose node can be stopped, edited and started again. The commands read the same config
+// file, CA files and database as the node.
+
+import { randomBytes } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { runCommand } from '../../../cli/testing/command.ts';
+import { configOf, configText, type Member } from '../../../testing/member.ts';
+import { type Start, withMembers } from '../../../testing/members.ts';
+import type { OpenedCa } from '../authority/ca.ts';
+import { openCa } from '../authority/testing/open-ca.ts';
+import { plainConfig } from '../plain-config.ts';
+
+export function withHost(use: (host: Host) => Promise<void>): Promise<void> {
+  return withMembers((start, _, directory) => use(new Host(start, directory)));
+}
+
+export class Host {
+  /** TOML that continues the first `[[ca]]` section. */
+  settings = '';
+  readonly #start: Start;
+  readonly #directory: string;
+  #node: Member | undefined;
+
+  constructor(start: Start, directory: string) {
+    this.#start = start;
+    this.#directory = directory;
+  }
+
+  get node(): Member {
+    return this.#node!;
+  }
+
+  path(name: string): string {
+    return join(this.#directory, name);
+  }
+
+  async start(): Promise<Member> {
+    this.#node = await this.#start('a', { settings: this.settings });
+    await this.#node.ready();
+    await this.#node.caWatch.refresh();
+    return this.#node;
+  }
+
+  stop(): Promise<void> {
+    return this.node.close();
+  }
+
+  /** Starts and stops the node. Returns its default CA. */
+  async startOnce(): Promise<OpenedCa> {
+    const { authority, authorities } = await this.start();
+    await this.stop();
+    return authorities.get(authority.id)!;
+  }
+
+  /** Runs `akamu LINE`. Returns the exit code and all output, on one line. */
+  async run(line: string): Promise<string> {
+    const file = this.path('akamu.toml');
+    const sections = [
+      'listen_addr = "127.0.0.1:8443"',
+      configText(this.#directory, this.settings),
+      ...(this.settings.includes('[server]') ? [] : ['[server]']),
+      `cluster_secret_file = "${this.path('a/cluster-secret.pem')}"`,
+      `[admin]\nlisten_addr = "127.0.0.1:${this.node.port}"`,
+      `[database]\nurl = "sqlite://${this.path('a.db')}"`,
+    ];
+    writeFileSync(file, sections.join('\n'));
+    const { code, out, err } = await runCommand([...line.split(' '), '--config', file]);
+    return `${code} ${err}${out}`.replace(/\s+/g, ' ');
+  }
+
+  /** The first arguments of the functions in authority/testing/ceremony.ts. */
+  ceremony(nowMs: number = Date.now()) {
+    const config = configOf(this.#directory, this.settings);
+    return [plainConfig(config, config.ca[0]!), { nowMs, random: randomBytes }] as const;
+  }
+
+  /** Overwrites the first CA's files with a new intermediate under the same root. */
+  replaceFiles(): OpenedCa {
+    for (const name of ['ca/key.pem', 'ca/cert.pem']) rmSync(this.path(name));
+    return openCa(...this.ceremony());
+  }
+}
